@@ -20,15 +20,42 @@ const WITHOUT_ID_AND_TRANSPORT: readonly string[] = Object.freeze(['id', 'transp
 /** Where a contact is put together. */
 const scratch = new Uint8Array(limits.contactBytes);
 
-/** Contacts that were parsed here are frozen: one that comes back from the application stands for the same bytes (bench: `rpc`). */
-const parsedHere = new WeakMap<object, EncodedContact>();
+/** Its constructor returns the given object, so that a subclass adds its private fields to that one. */
+class Carrier {
+  constructor(object: object) {
+    // biome-ignore lint/correctness/noConstructorReturn: see above
+    return object;
+  }
+}
 
-/** Seconds for which holders keep a contact. Apart from the contacts, since few hosts ask for a time of their own. */
-const lifetimes = new WeakMap<EncodedContact, number>();
+/**
+ * Contacts that were parsed here are frozen: one that comes back from the application stands for the same bytes (bench: `rpc`). Each has
+ * them in a private field, which no other code can see. A WeakMap would hold up garbage collection (bench: `memory --loop`).
+ */
+class ParsedHere extends Carrier {
+  readonly #encoded: EncodedContact;
 
-/** Marks: the bytes were written here; they have memory of their own. */
+  private constructor(contact: Contact, encoded: EncodedContact) {
+    super(contact);
+    this.#encoded = encoded;
+  }
+
+  /** `fields`: all but the id, frozen at every depth. */
+  static contactOf(encoded: EncodedContact, fields: object): Contact {
+    const contact = { id: encoded.id, ...fields };
+    new ParsedHere(contact, encoded);
+    return Object.freeze(contact);
+  }
+
+  static encodedOf(contact: object): EncodedContact | undefined {
+    return #encoded in contact ? contact.#encoded : undefined;
+  }
+}
+
+/** Marks: the bytes were written here; they have memory of their own; the object is shared. */
 const CANONICAL = 1;
 const KEPT = 2;
+const SHARED = 4;
 
 export class EncodedContact {
   /** Never changed; `keep` moves them. */
@@ -39,14 +66,14 @@ export class EncodedContact {
   #parsed: Contact | Refusal | string | undefined;
   #addresses: readonly TransportInfo[] | undefined;
   #idBytes: Uint8Array | undefined;
-  readonly #isShared: boolean;
   // One field, since there may be a million of them.
   #marks = 0;
   #change = 0;
+  #lifetimeSeconds: number | undefined;
 
   private constructor(bytes: Uint8Array, isShared = false) {
     this.bytes = bytes;
-    this.#isShared = isShared;
+    if (isShared) this.#marks = SHARED;
   }
 
   /** Bytes from the wire whose lengths the decoder has checked. They are kept, not copied. */
@@ -61,12 +88,12 @@ export class EncodedContact {
 
   /** The same contact as an object that nobody else has, for what is said of this one alone. */
   apart(): EncodedContact {
-    return this.#isShared ? new EncodedContact(this.bytes) : this;
+    return this.isShared ? new EncodedContact(this.bytes) : this;
   }
 
   /** Whether other senders of the same bytes have been given this same object. */
   get isShared(): boolean {
-    return this.#isShared;
+    return (this.#marks & SHARED) > 0;
   }
 
   /** Checks everything that a contact must be, and encodes it canonically. */
@@ -74,7 +101,7 @@ export class EncodedContact {
     if (typeof contact !== 'object' || contact === null) {
       return new Refusal('BAD_CONTACT', `expected object, got ${typeName(contact)}`);
     }
-    const encodedBefore = parsedHere.get(contact);
+    const encodedBefore = ParsedHere.encodedOf(contact);
     if (encodedBefore !== undefined) return encodedBefore;
     return EncodedContact.#encode(contact, WITHOUT_ID, undefined);
   }
@@ -129,12 +156,11 @@ export class EncodedContact {
    * travels beside it. Not to be set where the object is shared.
    */
   get lifetimeSeconds(): number | undefined {
-    return lifetimes.get(this);
+    return this.#lifetimeSeconds;
   }
 
   set lifetimeSeconds(seconds: number | undefined) {
-    if (seconds === undefined) lifetimes.delete(this);
-    else lifetimes.set(this, seconds);
+    this.#lifetimeSeconds = seconds;
   }
 
   /** At its host: by which change it was registered. Counted from the first, since large numbers take memory of their own. */
@@ -173,8 +199,10 @@ export class EncodedContact {
   parse(): Contact | Refusal {
     if (this.#parsed === undefined || typeof this.#parsed === 'string') {
       const json = this.#parsed ?? this.#canonicalText();
-      this.#parsed = json === undefined ? parseContact(this) : contactOf(this.id, json);
-      if (!(this.#parsed instanceof Refusal)) parsedHere.set(this.#parsed, this);
+      this.#parsed =
+        json === undefined
+          ? parseContact(this)
+          : ParsedHere.contactOf(this, parseCanonicalJson(json) as object);
     }
     return this.#parsed;
   }
@@ -236,14 +264,9 @@ export class EncodedContact {
   }
 }
 
-/** `json`: what `encode` has written. */
-function contactOf(id: ContactId, json: string): Contact {
-  return Object.freeze({ id, ...(parseCanonicalJson(json) as object) });
-}
-
 function parseContact(encoded: EncodedContact): Contact | Refusal {
   const json = encoded.bytes.subarray(1 + (encoded.bytes[0] as number));
-  if (json.length === 0) return Object.freeze({ id: encoded.id });
+  if (json.length === 0) return ParsedHere.contactOf(encoded, {});
   const fields = parseJson(json);
   if (fields instanceof Refusal) return fields;
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) {
@@ -251,7 +274,7 @@ function parseContact(encoded: EncodedContact): Contact | Refusal {
   }
   if (Object.hasOwn(fields, 'id')) return new Refusal('DUPLICATE_KEY', 'id');
   const transportFault = checkTransport((fields as Contact).transport);
-  return transportFault ?? Object.freeze({ id: encoded.id, ...(fields as object) });
+  return transportFault ?? ParsedHere.contactOf(encoded, fields);
 }
 
 function listOfAddresses(parsed: Contact | Refusal): readonly TransportInfo[] {
