@@ -3,6 +3,7 @@
 import type { Contact } from '../contracts/contact.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
+import { LatestMap } from '../runtime/latest-map.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Change } from './directory/merged-contacts.js';
 import { Feed } from './feed.js';
@@ -31,8 +32,8 @@ export class ServiceList {
   readonly #services = new Map<string, Instances>();
   // Only for services with readers. Bounded by the readers.
   readonly #feeds = new Map<string, { readonly feed: Feed<Instances>; readers: number }>();
-  // Numbers of the last changes of services that have ended. Bounded by limits.endedServices.
-  readonly #ended = new Map<string, number>();
+  // Numbers of the last changes of services that have ended.
+  readonly #ended = new LatestMap<string, number>(limits.endedServices);
   /** The number for services in neither map. None of them has changed since. */
   #numberOfOthers = 0;
   #number = 0;
@@ -111,11 +112,7 @@ export class ServiceList {
 
   #end({ name, number }: Instances): void {
     this.#services.delete(name);
-    this.#ended.set(name, number);
-    if (this.#ended.size <= limits.endedServices) return;
-    const [[oldest, forgotten]] = this.#ended as Iterable<[string, number]> as [[string, number]];
-    this.#ended.delete(oldest);
-    this.#numberOfOthers = forgotten;
+    this.#numberOfOthers = this.#ended.set(name, number) ?? this.#numberOfOthers;
   }
 }
 

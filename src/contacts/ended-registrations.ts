@@ -3,11 +3,11 @@
 
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
-import { LazyMap } from '../runtime/lazy-map.js';
+import { LatestMap } from '../runtime/latest-map.js';
 
 export class EndedRegistrations {
-  // In the order of their numbers. Bounded by limits.endedRemembered: the oldest goes.
-  readonly #numbers = new LazyMap<ContactId, number>();
+  // In the order of their numbers.
+  readonly #numbers = new LatestMap<ContactId, number>(limits.endedRemembered);
   /** Some of what has ended up to here is not known any more. */
   #forgottenUpTo: number;
 
@@ -21,11 +21,7 @@ export class EndedRegistrations {
   }
 
   add(id: ContactId, number: number): void {
-    this.#numbers.set(id, number);
-    if (this.#numbers.size <= limits.endedRemembered) return;
-    const [[oldest, forgotten]] = this.#numbers as Iterable<[ContactId, number]> as [[ContactId, number]];
-    this.#numbers.delete(oldest);
-    this.#forgottenUpTo = forgotten;
+    this.#forgottenUpTo = this.#numbers.set(id, number) ?? this.#forgottenUpTo;
   }
 
   /** The id is registered again. */

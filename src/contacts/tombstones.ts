@@ -2,7 +2,7 @@
 
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
-import { LazyMap } from '../runtime/lazy-map.js';
+import { LatestMap } from '../runtime/latest-map.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 
 interface Tombstone {
@@ -12,8 +12,8 @@ interface Tombstone {
 
 export class Tombstones {
   readonly #now: () => number;
-  // By id; those that bind one host or node alone, by id and host. Bounded by limits.tombstones; in order of expiry, since all live equally long.
-  readonly #tombstones = new LazyMap<string, Tombstone>();
+  // By id; those that bind one host or node alone, by id and host. In order of expiry, since all live equally long.
+  readonly #tombstones = new LatestMap<string, Tombstone>(limits.tombstones);
 
   constructor(now: () => number) {
     this.#now = now;
@@ -26,11 +26,8 @@ export class Tombstones {
   /** Remembers what was withdrawn for as long as it could have lived. `host`: the only host, or node, that it binds. */
   add(withdrawn: EncodedContact, host?: string): void {
     const key = keyFor(withdrawn.id, host);
-    this.#tombstones.delete(key);
     withdrawn.forgetParsed();
     this.#tombstones.set(key, { contact: withdrawn, until: this.#now() + limits.registrationMs });
-    const [oldest] = this.#tombstones.keys();
-    if (this.#tombstones.size > limits.tombstones && oldest !== undefined) this.#tombstones.delete(oldest);
   }
 
   /** What was withdrawn of the id; with a `host`, also what binds that one alone. */

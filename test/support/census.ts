@@ -8,8 +8,8 @@ type CollectionClass = new (...args: never[]) => Collection;
 
 /** A line of the engine. Packages bound what they keep, and the simulation is no part of a node. */
 const ENGINE = /(?<!node_modules.*)\/((?:src|transports)\/(?!simulation\/)[^:)]+:\d+)/;
-/** Makes maps for others: the line that fills such a map counts. */
-const LAZY_MAP = 'src/runtime/lazy-map.ts';
+/** These make maps for others: the line that fills such a map counts. */
+const MAP_CLASSES = /src\/runtime\/(lazy|latest)-map\.ts/;
 
 /** Runs the scenario, which may call `count` to learn how many entries each line has left that are still in use. */
 export async function withCensus(
@@ -25,8 +25,8 @@ export async function withCensus(
     new Proxy(plain, {
       construct(target, args, newTarget) {
         const collection = Reflect.construct(target, args, newTarget) as Collection;
-        const [, , maker = '', caller = ''] = new Error().stack?.split('\n') ?? [];
-        const line = ENGINE.exec(maker.includes(LAZY_MAP) ? caller : maker)?.[1];
+        const [, , ...frames] = new Error().stack?.split('\n') ?? [];
+        const line = ENGINE.exec(frames.find((frame) => !MAP_CLASSES.test(frame)) ?? '')?.[1];
         if (line !== undefined) made.push({ line, collection: new WeakRef(collection) });
         return collection;
       },
@@ -41,7 +41,7 @@ export async function withCensus(
   };
 
   try {
-    Error.stackTraceLimit = 3;
+    Error.stackTraceLimit = 4;
     Object.assign(globalThis, { Map: counted(PlainMap), Set: counted(PlainSet) });
     await scenario(count);
   } finally {
