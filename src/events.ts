@@ -2,8 +2,7 @@
 
 import type { JoinState } from './bootstrap/report.js';
 import type { ArbiterFault } from './contacts/arbitrate.js';
-import type { Conflict, Equivocation } from './contacts/conflict.js';
-import type { Displacement } from './contacts/displacements.js';
+import type { Conflict, Displacement, Equivocation } from './contacts/conflict.js';
 import type { Contact } from './contracts/contact.js';
 import type { FaultCode } from './errors.js';
 import type { ContactId } from './id/contact-id.js';

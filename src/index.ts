@@ -10,8 +10,7 @@ export type {
 } from './bootstrap/report.js';
 export type { CallOptions, CloseOptions, LookupOptions, RegisterOptions } from './call-options.js';
 export type { ArbiterFault } from './contacts/arbitrate.js';
-export type { Conflict, Equivocation } from './contacts/conflict.js';
-export type { Displacement } from './contacts/displacements.js';
+export type { Conflict, Displacement, Equivocation } from './contacts/conflict.js';
 export type {
   AdmissionContext,
   Arbiter,

@@ -1,8 +1,7 @@
 // The parts of a node that walks and contacts need, where the network around it is played: by a model of many nodes, or by a test.
 
-import type { Conflict, Equivocation } from '../../src/contacts/conflict.js';
+import type { Conflict, Displacement, Equivocation } from '../../src/contacts/conflict.js';
 import type { PartsForContacts } from '../../src/contacts/contacts.js';
-import type { Displacement } from '../../src/contacts/displacements.js';
 import type { Key } from '../../src/id/key.js';
 import type { PartsForWalker } from '../../src/lookup/walker.js';
 import type { EncodedContact } from '../../src/wire/contact-codec.js';
@@ -56,7 +55,7 @@ export interface PlayedHolder extends Pick<PartsForContacts, 'arbitration' | 'ad
 
 export function partsOfHolder(holder: PlayedHolder): PartsForContacts {
   const { own, now, arbitration, admission, onConflict, onEquivocation, onDisplaced } = holder;
-  const heard = { conflict: onConflict, equivocation: onEquivocation, displaced: onDisplaced };
+  const heard = { conflict: onConflict, equivocation: onEquivocation };
   return {
     options: { runtime: { now } },
     self: { contact: own },
@@ -64,6 +63,9 @@ export function partsOfHolder(holder: PlayedHolder): PartsForContacts {
     admission,
     routing: { isTooFarToHold: holder.isTooFarToHold ?? (() => false) },
     reports: { happened: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
-    registrar: { onClaimRefused: holder.onClaimRefused ?? (() => {}) },
+    registrar: {
+      onClaimRefused: holder.onClaimRefused ?? (() => {}),
+      onDisplaced: (lost, standing) => onDisplaced?.({ own: lost.contact, standing: standing.contact }),
+    },
   };
 }

@@ -91,7 +91,7 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
         if (hearing !== 'none') heard += ids.length;
       },
     },
-    { walker, alarms, findNode, count: (what) => counts[what]++ },
+    { runtime, walker, alarms, findNode, count: (what) => counts[what]++ },
     new AbortScope(),
   );
   const startMs = runtime.now();

@@ -18,6 +18,12 @@ export interface Equivocation {
   readonly candidate: Contact;
 }
 
+/** A registration of this node has lost to a contact from elsewhere: the entity has moved, or another node claims it. */
+export interface Displacement {
+  readonly own: Contact;
+  readonly standing: Contact;
+}
+
 interface PartsForConflicts {
   readonly arbitration: Arbitration;
   readonly reports: { happened(name: 'conflict', conflict: Conflict): void };

@@ -15,7 +15,6 @@ import type { Conflict, Equivocation } from './conflict.js';
 import { ContactCache } from './contact-cache.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
 import { DeadHosts } from './dead-hosts.js';
-import { type Displacement, Displacements } from './displacements.js';
 import { HeldContacts, type Known } from './held-contacts.js';
 import { LocalRegistrations } from './local-registrations.js';
 import { foreign, hostOf, isHostOrRelay, refusalOfAnnounce, type Sender } from './rights.js';
@@ -33,10 +32,13 @@ export interface PartsForContacts {
   readonly reports: {
     happened(name: 'conflict', conflict: Conflict): void;
     happened(name: 'equivocation', equivocation: Equivocation): void;
-    happened(name: 'displaced', displacement: Displacement): void;
   };
-  /** `onClaimRefused`: another node claimed an id that is registered here, and lost. The holders should be told our contact again. */
-  readonly registrar: { onClaimRefused(id: ContactId): void };
+  readonly registrar: {
+    /** Another node claimed an id that is registered here, and lost. The holders should be told our contact again. */
+    onClaimRefused(id: ContactId): void;
+    /** A registration has lost to the contact of another node. */
+    onDisplaced(own: EncodedContact, standing: EncodedContact): void;
+  };
 }
 
 /** Where contacts are kept. Written by their rules alone. */
@@ -44,7 +46,6 @@ export interface ContactStores {
   readonly registrations: LocalRegistrations;
   readonly held: HeldContacts;
   readonly cache: ContactCache;
-  readonly displacements: Displacements;
 }
 
 type From = Partial<Pick<Circumstances, 'isWithdrawal' | 'isAnnounced' | 'isFromHost'>> & {
@@ -55,23 +56,19 @@ export class Contacts implements ContactStores {
   readonly registrations: LocalRegistrations;
   readonly held: HeldContacts;
   readonly cache: ContactCache;
-  readonly displacements: Displacements;
   readonly deadHosts = new DeadHosts();
   readonly #parts: PartsForContacts;
   readonly #single: SingleContacts;
   readonly #shared: SharedContacts;
 
   constructor(parts: PartsForContacts) {
-    const { options, self, arbitration, reports } = parts;
+    const { options, self, arbitration } = parts;
     const { runtime } = options;
     const now = () => runtime.now();
     this.#parts = parts;
     this.registrations = new LocalRegistrations(now, wallClock(runtime));
     this.held = new HeldContacts(self.contact.key, now, (a, b) => arbitration.decide(a, b));
     this.cache = new ContactCache(now);
-    this.displacements = new Displacements(this.registrations, (displacement) =>
-      reports.happened('displaced', displacement),
-    );
     this.#single = new SingleContacts(parts, this);
     this.#shared = new SharedContacts(parts, this);
   }

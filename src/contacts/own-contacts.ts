@@ -85,10 +85,11 @@ export class OwnContacts {
 
   /** Another contact has won against our registration, or is merged with it. */
   #giveWay(contact: EncodedContact, standing: EncodedContact, ttlMs: number): void {
-    const { registrations, displacements } = this.#stores;
+    const { arbitration, registrar } = this.#parts;
+    const { registrations } = this.#stores;
     registrations.learn(contact.id, standing, ttlMs);
     const own = registrations.own(contact.id);
     const hasLost = standing.equals(contact) && own !== undefined && !own.equals(standing);
-    if (hasLost && !this.#parts.arbitration.isMerged(own, standing)) displacements.happened(own, standing);
+    if (hasLost && !arbitration.isMerged(own, standing)) registrar.onDisplaced(own, standing);
   }
 }

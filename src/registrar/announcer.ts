@@ -7,7 +7,7 @@ import { LazyMap } from '../runtime/lazy-map.js';
 import { jittered } from '../runtime/random.js';
 import type { Hearing } from './hearing.js';
 import { AT_ONCE, Renewals } from './renewals.js';
-import { Turns, type TurnsDependencies } from './turns.js';
+import { type Caller, Turns, type TurnsDependencies } from './turns.js';
 
 export interface AnnouncerDependencies extends Omit<TurnsDependencies, 'onDone'> {
   readonly isRegistered: (id: ContactId) => boolean;
@@ -43,18 +43,16 @@ export class Announcer {
   }
 
   /**
-   * Announces the registration. Resolves when its holders were told, or at once while no other node is known: then it is announced as
-   * soon as one is. `wasHeld`: holders may have the id from a registration that has ended.
-   * @throws DisgoverError `ERR_CLOSED`; the signal's reason, and the announce goes on.
+   * Announces the registration. The caller is done when its holders were told, or at once while no other node is known: then it is
+   * announced as soon as one is. `wasHeld`: holders may have the id from a registration that has ended.
    */
-  announce(id: ContactId, signal?: AbortSignal, wasHeld = false): Promise<void> {
-    if (signal?.aborted) return Promise.reject(signal.reason);
-    if (this.#isClosed) return Promise.reject(new DisgoverError('CLOSED', 'the node is closed'));
+  announce(id: ContactId, caller: Caller, wasHeld = false): void {
+    if (this.#isClosed) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
     this.#renewals.startAnew(id);
-    if (this.#deps.hasNodes()) return this.#turns.join(id, signal);
+    if (this.#deps.hasNodes()) return this.#turns.join(id, caller);
     if (wasHeld || this.isHeld(id)) this.#turns.add([id]);
     else this.#untold.add(id);
-    return Promise.resolve();
+    caller.onDone();
   }
 
   /** Whether holders may have the contact. */

@@ -16,7 +16,6 @@ import { Relays } from '../relay/relays.js';
 import type { Reports } from '../reports.js';
 import type { Routing } from '../routing/routing.js';
 import type { NodesQuery, RequestOptions, RpcClient } from '../rpc/client.js';
-import { abortable } from '../runtime/abort.js';
 import type { Alarms } from '../runtime/alarms.js';
 import { SleepWatch } from '../runtime/sleep-watch.js';
 import type { Session } from '../session/session.js';
@@ -24,13 +23,17 @@ import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Nodes } from '../wire/messages.js';
 import { Absence } from './absence.js';
 import { Announcer } from './announcer.js';
-import { Calls, type Ending, type Registering } from './calls.js';
+import { Calls } from './calls/calls.js';
+import { Overlaps } from './calls/overlaps.js';
+import type { Registering } from './calls/register-call.js';
+import type { Ending } from './calls/unregister-call.js';
 import { Entities } from './entities.js';
 import { Refusals } from './refusals.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { SelfCheck } from './self-check.js';
 import { Teller } from './teller.js';
 import { Turnover } from './turnover.js';
+import type { Caller } from './turns.js';
 import { Withdrawals } from './withdrawals.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
@@ -57,6 +60,7 @@ const WITHDRAW_MS = 1_500;
 export class Registrar {
   readonly #parts: PartsForRegistrar;
   readonly #calls: Calls;
+  readonly #overlaps: Overlaps;
   readonly #entities: Entities;
   readonly #teller: Teller;
   readonly #announcer: Announcer;
@@ -112,13 +116,18 @@ export class Registrar {
       tell: (contact, signal) => this.#teller.withdraw(contact, signal),
       sweep: (...sweep) => this.#teller.sweeping.withdraw(...sweep),
     });
+    this.#overlaps = new Overlaps(contacts.registrations, (event) => reports.happened('displaced', event));
     this.#calls = new Calls(runtime, {
       contacts,
       entities: this.#entities,
       listed: (id) => parts.extensions.find(id),
-      ready: (signal) => (self.isDialOnly ? abortable(this.#relays.ready(), signal) : undefined),
-      announce: (contact, registering) => this.#announce(contact, registering),
-      end: (contact, how, signal) => this.#end(contact, how, signal),
+      overlaps: this.#overlaps,
+      ready: () => (self.isDialOnly ? this.#relays.ready() : undefined),
+      announce: (contact, call) => this.#announce(contact, call),
+      end: (contact, how, caller) => this.#end(contact, how, caller),
+      onWithdrawn: () => {
+        if (contacts.registrations.size === 0) this.#relays.rest();
+      },
       onFault: (fault) => reports.fault(fault),
     });
   }
@@ -189,6 +198,11 @@ export class Registrar {
     this.#announcer.repeat(id);
   }
 
+  /** A registration has lost to the contact of another node. */
+  onDisplaced(own: EncodedContact, standing: EncodedContact): void {
+    this.#overlaps.displaced(own, standing);
+  }
+
   onSessionClosed(session: Session): void {
     this.#relays.onSessionClosed(session);
   }
@@ -211,34 +225,31 @@ export class Registrar {
     this.#relays.close();
   }
 
-  #announce(contact: EncodedContact, { given, lifetimeSeconds, signal }: Registering): Promise<void> {
+  #announce(contact: EncodedContact, call: Registering): void {
     const { contacts, self } = this.#parts;
     const { id } = contact;
     const observed = contacts.register(contact);
     if (observed instanceof Refusal) throw DisgoverError.from(observed);
     const registered = contacts.registrations.own(id);
-    if (registered !== undefined) registered.lifetimeSeconds = lifetimeSeconds;
-    if (self.isDialOnly) this.#relayed.keep(given);
-    return this.#announcer.announce(id, signal, this.#withdrawals.forget(id));
+    if (registered !== undefined) registered.lifetimeSeconds = call.lifetimeSeconds;
+    if (self.isDialOnly) this.#relayed.keep(call.given);
+    this.#announcer.announce(id, call, this.#withdrawals.forget(id));
   }
 
-  #end(contact: EncodedContact, how: Ending, signal: AbortSignal | undefined): Promise<void> | undefined {
+  #end(contact: EncodedContact, how: Ending, caller: Caller): boolean {
     const { contacts, self } = this.#parts;
     const { id } = contact;
     const registered = contacts.registrations.own(id);
     const withdrawal = registered && self.withdrawalOf(registered);
     const observed = contacts[how](contact, withdrawal);
     if (observed instanceof Refusal) throw DisgoverError.from(observed);
-    if (observed.standing !== undefined) return undefined;
+    if (observed.standing !== undefined) return false;
     const isHeld = this.#announcer.isHeld(id);
     this.#announcer.forget(id);
     this.#relayed.forget(id);
-    return this.#withdraw(isHeld ? withdrawal : undefined, signal);
-  }
-
-  async #withdraw(withdrawal: EncodedContact | undefined, signal: AbortSignal | undefined): Promise<void> {
-    if (withdrawal !== undefined) await this.#withdrawals.withdraw(withdrawal, signal);
-    if (this.#parts.contacts.registrations.size === 0) this.#relays.rest();
+    if (isHeld && withdrawal !== undefined) this.#withdrawals.withdraw(withdrawal, caller);
+    else caller.onDone();
+    return true;
   }
 
   #onTurnover(what: 'added' | 'removed'): void {

@@ -38,6 +38,8 @@ export class Renewals {
   readonly #lists: (DueList<ContactId> | undefined)[];
   // Registrations of which no holder has heard. Bounded by the registrations.
   readonly #unheard: DueList<ContactId>;
+  // All of the lists above.
+  readonly #all: DueList<ContactId>[];
 
   // Registrations that too few holders have heard of, with the halvings of their present period. Bounded by the registrations.
   readonly #repairs = new LazyMap<ContactId, number>();
@@ -51,8 +53,10 @@ export class Renewals {
     const { runtime } = deps;
     this.#deps = deps;
     this.#runtime = runtime;
-    this.#lists = [new DueList(runtime.now())];
+    const usual = new DueList<ContactId>(runtime.now());
+    this.#lists = [usual];
     this.#unheard = new DueList(runtime.now());
+    this.#all = [this.#unheard, usual];
   }
 
   get size(): number {
@@ -147,13 +151,12 @@ export class Renewals {
     return taken;
   }
 
-  get #all(): readonly DueList<ContactId>[] {
-    return [this.#unheard, ...this.#lists].filter((list) => list !== undefined);
-  }
-
   #listOf(halvings: number): DueList<ContactId> {
-    const list = this.#lists[halvings] ?? new DueList(this.#runtime.now());
+    const known = this.#lists[halvings];
+    if (known !== undefined) return known;
+    const list = new DueList<ContactId>(this.#runtime.now());
     this.#lists[halvings] = list;
+    this.#all.push(list);
     return list;
   }
 }

@@ -5,8 +5,7 @@ import type { Runtime } from '../contracts/runtime.js';
 import { DisgoverError } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
-import type { Abortable } from '../runtime/abort.js';
-import { AbortScope, abortable } from '../runtime/abort.js';
+import { type Abortable, AbortScope, type Waiter } from '../runtime/abort.js';
 import type { Alarm, Alarms } from '../runtime/alarms.js';
 import { LazyMap } from '../runtime/lazy-map.js';
 import type { Hearing } from './hearing.js';
@@ -31,18 +30,19 @@ export interface TurnsDependencies {
 
 export type OnSwept = (ids: readonly ContactId[], hearing: Hearing) => void;
 
-interface Turn {
-  readonly done: Promise<void>;
-  readonly settle: () => void;
-  readonly fail: (reason: DisgoverError) => void;
+/** Waits until the holders of an id were told. It is aborted with `ERR_CLOSED`. Its methods only take note, and call nothing back. */
+export interface Caller extends Waiter {
+  onDone(): void;
 }
 
-/** Ids with the callers that wait for them. Most have none: a million may be due without a promise each. */
-type Waiting = LazyMap<ContactId, Turn | undefined>;
+/** Most ids have none: a million may be due without a list each. */
+type Callers = Caller[] | undefined;
+
+type Waiting = LazyMap<ContactId, Callers>;
 
 /** An id whose holders are being told. */
 interface Telling {
-  readonly turn: Turn | undefined;
+  readonly callers: Callers;
   readonly stop: AbortScope;
 }
 
@@ -60,19 +60,19 @@ export class Turns {
   // Being swept. Bounded by KeyOrder.mostItems.
   #swept: Waiting = new LazyMap();
   #gathering: Alarm | undefined;
+  #isJoining = false;
 
   constructor(deps: TurnsDependencies) {
     this.#deps = deps;
   }
 
-  /** Resolves when the holders were told. @throws DisgoverError `ERR_CLOSED`; the signal's reason, and they are told all the same. */
-  join(id: ContactId, signal: AbortSignal | undefined): Promise<void> {
-    // Not `async`, as is all that leads here: hundreds of thousands of calls may wait, each with what its functions keep (bench: `memory --loop`).
-    if (this.#closed.aborted) return Promise.reject(this.#closed.reason);
-    const turn = this.#waiting.get(id) ?? newTurn();
-    this.#waiting.set(id, turn);
-    void this.#joinSoon();
-    return abortable(turn.done, signal);
+  /** The caller is done when the holders were told, or when the last other node has left. */
+  join(id: ContactId, caller: Caller): void {
+    if (this.#closed.aborted) return caller.onAbort(this.#closed.reason);
+    const callers = this.#waiting.get(id);
+    if (callers === undefined) this.#waiting.set(id, [caller]);
+    else callers.push(caller);
+    if (!this.#isJoining) void this.#joinSoon();
   }
 
   /** As `join`, without a caller that waits. */
@@ -92,11 +92,11 @@ export class Turns {
 
   /** What was to be told of the id is outdated. Ends what is under way for it, and settles the callers that wait. */
   forget(id: ContactId): void {
-    this.#waiting.get(id)?.settle();
+    settle(this.#waiting.get(id));
     this.#waiting.delete(id);
     this.#running.get(id)?.stop.abort(OUTDATED);
     if (!this.#swept.has(id)) return;
-    this.#swept.get(id)?.settle();
+    settle(this.#swept.get(id));
     this.#swept.set(id, undefined);
   }
 
@@ -104,11 +104,11 @@ export class Turns {
   run(): void {
     if (this.#closed.aborted || !this.#deps.hasNodes()) return;
     if (this.#deps.isWorthSweeping(this.#waiting.size)) return this.#gather();
-    for (const [id, turn] of this.#waiting) {
+    for (const [id, callers] of this.#waiting) {
       if (this.#running.size >= limits.announcesAtOnce) return;
       if (this.#running.has(id) || this.#swept.has(id)) continue;
       this.#waiting.delete(id);
-      void this.#tell(id, turn);
+      void this.#tell(id, callers);
     }
   }
 
@@ -120,7 +120,10 @@ export class Turns {
 
   /** Where there is nobody to tell, callers do not wait. */
   async #joinSoon(): Promise<void> {
-    await this.#runSoon();
+    this.#isJoining = true;
+    await undefined;
+    this.#isJoining = false;
+    this.run();
     if (!this.#closed.aborted && !this.#deps.hasNodes()) this.#release();
   }
 
@@ -128,13 +131,15 @@ export class Turns {
     this.#gathering?.cancel();
     const closed = new DisgoverError('CLOSED', 'the node is closed');
     this.#closed.abort(closed);
-    for (const { turn, stop } of this.#running.values()) {
-      turn?.fail(closed);
+    const abort = (callers: Callers) => {
+      for (const caller of callers ?? []) caller.onAbort(closed);
+    };
+    for (const { callers, stop } of this.#running.values()) {
+      abort(callers);
       stop.abort(closed);
     }
     this.#running.clear();
-    const called = [...this.#waiting.values(), ...this.#swept.values()].filter((turn) => turn !== undefined);
-    void forEachInSlices(called, this.#deps.runtime, ({ fail }) => fail(closed));
+    void forEachInSlices(callersIn(this.#waiting, this.#swept), this.#deps.runtime, abort);
     this.#waiting = new LazyMap();
     this.#swept = new LazyMap();
   }
@@ -167,9 +172,9 @@ export class Turns {
   }
 
   #sweptOne(id: ContactId, hearing: Hearing): void {
-    const turn = this.#swept.get(id);
+    const callers = this.#swept.get(id);
     if (!this.#swept.delete(id)) return;
-    turn?.settle();
+    settle(callers);
     this.#deps.onDone(id, hearing);
   }
 
@@ -188,13 +193,13 @@ export class Turns {
     taken.delete(id);
   }
 
-  async #tell(id: ContactId, turn: Turn | undefined): Promise<void> {
+  async #tell(id: ContactId, callers: Callers): Promise<void> {
     const stop = new AbortScope();
-    this.#running.set(id, { turn, stop });
+    this.#running.set(id, { callers, stop });
     const hearing = await this.#deps.tell(id, stop).catch((): Hearing => 'none');
     if (this.#closed.aborted) return;
     this.#running.delete(id);
-    turn?.settle();
+    settle(callers);
     this.#deps.onDone(id, hearing);
     this.#goOn();
   }
@@ -207,12 +212,8 @@ export class Turns {
 
   /** The last node has left: callers are not kept until there is another. The ids are told then. */
   #release(): void {
-    const waiting = this.#waiting;
-    const called = [...waiting].filter(([, turn]) => turn !== undefined);
-    void forEachInSlices(called, this.#deps.runtime, ([id, turn]) => {
-      if (this.#deps.hasNodes() || this.#waiting !== waiting || waiting.get(id) !== turn) return;
-      turn?.settle();
-      waiting.set(id, undefined);
+    void forEachInSlices(callersIn(this.#waiting), this.#deps.runtime, (callers) => {
+      if (!this.#deps.hasNodes()) settle(callers.splice(0));
     });
     this.#deps.onDeserted?.();
   }
@@ -235,13 +236,10 @@ async function forEachInSlices<Item>(
 /** Never shown, so that one object serves all. */
 const OUTDATED = new DisgoverError('CLOSED', 'what was to be told is outdated');
 
-function newTurn(): Turn {
-  let settle = () => {};
-  let fail: Turn['fail'] = () => {};
-  const done = new Promise<void>((resolve, reject) => {
-    settle = resolve;
-    fail = reject;
-  });
-  done.catch(() => {}); // the callers may have left
-  return { done, settle, fail };
+function settle(callers: Callers): void {
+  for (const caller of callers ?? []) caller.onDone();
+}
+
+function* callersIn(...all: readonly Waiting[]): Iterable<Caller[]> {
+  for (const waiting of all) for (const callers of waiting.values()) if (callers?.length) yield callers;
 }

@@ -7,7 +7,7 @@ import { LazyMap } from '../runtime/lazy-map.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Hearing } from './hearing.js';
 import { AT_ONCE, Renewals } from './renewals.js';
-import { Turns, type TurnsDependencies } from './turns.js';
+import { type Caller, Turns, type TurnsDependencies } from './turns.js';
 
 export interface WithdrawalsDependencies
   extends Omit<TurnsDependencies, 'onDone' | 'onDeserted' | 'tell' | 'sweep'> {
@@ -54,16 +54,13 @@ export class Withdrawals {
     return this.#contacts.size;
   }
 
-  /**
-   * Tells the holders. Resolves when they were told, or at once when no other node is known: then they are told as soon as one is.
-   * @throws DisgoverError `ERR_CLOSED`; the signal's reason, and they are told all the same.
-   */
-  async withdraw(contact: EncodedContact, signal?: AbortSignal): Promise<void> {
-    signal?.throwIfAborted();
+  /** Tells the holders. The caller is done when they were told, or at once when no other node is known: then they are told as soon as one is. */
+  withdraw(contact: EncodedContact, caller: Caller): void {
     this.#contacts.set(contact.id, contact);
     this.#renewals.delete(contact.id);
-    if (this.#deps.hasNodes()) await this.#turns.join(contact.id, signal);
-    else this.#turns.add([contact.id]);
+    if (this.#deps.hasNodes()) return this.#turns.join(contact.id, caller);
+    this.#turns.add([contact.id]);
+    caller.onDone();
   }
 
   /**

@@ -1,92 +1,99 @@
-// Many calls in one turn of the event loop: the first ones begin at once, the others in slices. Timers and sockets have their turn between
-// two slices.
+// Works through many items without holding up the event loop: timers and sockets have their turn between two slices.
 
-import type { Runtime, Timer } from '../contracts/runtime.js';
+import type { Runtime } from '../contracts/runtime.js';
 
-/** How long calls may keep the event loop. */
+/** How long a slice may keep the event loop. */
 const SLICE_MS = 10;
-/** Calls with so much time between them were made in different turns. */
+/** Items with so much time between them came in different turns. */
 const APART_MS = 1;
-/** Calls that begin together: they share a promise, so that a call that waits costs one `await`. */
+/** After so many items, the promises that they have settled run their handlers. That time belongs to the slice. */
 const GROUP = 64;
 
-/** Calls that wait for the same promise. */
-interface Group {
-  size: number;
-  readonly turn: Promise<void>;
-  readonly begin: () => void;
-  readonly fail: (reason: unknown) => void;
-}
-
-export class Slices {
+export class Slices<Item> {
   readonly #runtime: Runtime;
-  // First come, first served. Bounded by the application's calls.
-  readonly #waiting: Group[] = [];
-  #timer: Timer | undefined;
-  #closed: { readonly reason: unknown } | undefined;
-  /** When the last call had begun, and how long the calls have taken that were made right after each other. */
-  #begunAt = Number.NEGATIVE_INFINITY;
+  readonly #work: (item: Item) => void;
+  // Groups of items; first come, first served. Bounded by the application's calls.
+  readonly #waiting: Item[][] = [];
+  #isWorking = false;
+  /** How long the present slice has taken, and when that was last counted. */
   #busyMs = 0;
+  #countedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(runtime: Runtime) {
+  /** `work` must not throw. */
+  constructor(runtime: Runtime, work: (item: Item) => void) {
     this.#runtime = runtime;
+    this.#work = work;
   }
 
-  /** Resolves when the call may begin; absent where that is now. Calls begin in the order in which they were made. Rejects on `close`. */
-  next(): Promise<void> | undefined {
-    if (this.#timer === undefined && !this.#isSpent()) return undefined;
-    let group = this.#waiting.at(-1);
-    if (group === undefined || group.size === GROUP) {
-      group = newGroup();
-      this.#waiting.push(group);
+  /** Works on the item at once, unless others wait or the slice is spent. Returns whether it did. */
+  tryNow(item: Item): boolean {
+    if (this.#isWorking) return false;
+    this.#startCounting();
+    if (this.#busyMs >= SLICE_MS) return false;
+    this.#work(item);
+    this.#count();
+    return true;
+  }
+
+  /** Works on the item after those that wait, and never within this call. */
+  add(item: Item): void {
+    const group = this.#waiting.at(-1);
+    if (group === undefined || group.length === GROUP) this.#waiting.push([item]);
+    else group.push(item);
+    if (!this.#isWorking) void this.#workOnAll();
+  }
+
+  async #workOnAll(): Promise<void> {
+    this.#isWorking = true;
+    this.#startCounting();
+    await undefined;
+    this.#countedAt = this.#runtime.now(); // the rest of the caller's turn is no work of ours
+    while (this.#waiting.length > 0) {
+      for (const item of this.#waiting.shift() as Item[]) {
+        this.#count();
+        if (this.#busyMs >= SLICE_MS) await this.#nextSlice();
+        this.#work(item);
+      }
+      if (this.#waiting.length > 0) await undefined;
     }
-    group.size++;
-    this.#timer ??= this.#runtime.setTimer(0, this.#run);
-    return group.turn;
+    this.#count();
+    this.#isWorking = false;
   }
 
-  /** Runs what a call does at once, and counts its time. */
-  begin<Result>(call: () => Result): Result {
-    const startedAt = this.#runtime.now();
-    try {
-      return call();
-    } finally {
-      this.#begunAt = this.#runtime.now();
-      this.#busyMs += this.#begunAt - startedAt;
-    }
-  }
-
-  /** Rejects the calls that wait, in slices too. */
-  close(reason: unknown): void {
-    this.#closed = { reason };
-  }
-
-  /** Whether the calls of this turn have had their time. Between calls that are further apart, all else has had a turn. */
-  #isSpent(): boolean {
-    if (this.#runtime.now() - this.#begunAt > APART_MS) this.#busyMs = 0;
-    return this.#busyMs >= SLICE_MS;
-  }
-
-  readonly #run = async (): Promise<void> => {
-    const startedAt = this.#runtime.now();
-    do {
-      const group = this.#waiting.shift();
-      if (this.#closed === undefined) group?.begin();
-      else group?.fail(this.#closed.reason);
-      await undefined; // what the calls do at once belongs to this slice
-    } while (this.#waiting.length > 0 && this.#runtime.now() - startedAt < SLICE_MS);
+  async #nextSlice(): Promise<void> {
+    await new Promise<void>((resolve) => void this.#runtime.setTimer(0, resolve));
     this.#busyMs = 0;
-    this.#timer = this.#waiting.length > 0 ? this.#runtime.setTimer(0, this.#run) : undefined;
-  };
+    this.#startCounting();
+  }
+
+  #startCounting(): void {
+    const now = this.#runtime.now();
+    if (now - this.#countedAt > APART_MS) this.#busyMs = 0;
+    this.#countedAt = now;
+  }
+
+  #count(): void {
+    const now = this.#runtime.now();
+    this.#busyMs += now - this.#countedAt;
+    this.#countedAt = now;
+  }
 }
 
-function newGroup(): Group {
-  let begin = () => {};
-  let fail: Group['fail'] = () => {};
-  const turn = new Promise<void>((resolve, reject) => {
-    begin = resolve;
-    fail = reject;
-  });
-  turn.catch(() => {}); // its calls may have failed before it
-  return { size: 0, turn, begin, fail };
+/** Runs a piece of work, at once or in a later slice, and settles as that work does. */
+export type InSlice = <Result>(work: () => Result | Promise<Result>) => Promise<Result>;
+
+/** Slices for pieces of work that are awaited. */
+export function awaitedSlices(runtime: Runtime): InSlice {
+  const slices = new Slices<() => void>(runtime, (run) => run());
+  return (work) =>
+    new Promise((resolve, reject) => {
+      const run = () => {
+        try {
+          resolve(work());
+        } catch (fault) {
+          reject(fault);
+        }
+      };
+      if (!slices.tryNow(run)) slices.add(run);
+    });
 }

@@ -1,13 +1,18 @@
 import { expect } from 'chai';
+import type { ContactId } from '../../src/id/contact-id.js';
 import { limits } from '../../src/limits.js';
 import { Announcer } from '../../src/registrar/announcer.js';
 import type { Hearing } from '../../src/registrar/hearing.js';
 import { Alarms } from '../../src/runtime/alarms.js';
 import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { whenDone } from '../support/callers.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 
 const SECOND = 1_000;
+
+const announceAt = (announcer: Announcer, id: ContactId) =>
+  whenDone((caller) => announcer.announce(id, caller));
 
 class Announcing {
   readonly runtime = new VirtualRuntime();
@@ -48,7 +53,7 @@ class Announcing {
   });
 
   announce(name: string): Promise<void> {
-    return this.runtime.run(this.announcer.announce(idOf(name)));
+    return this.runtime.run(announceAt(this.announcer, idOf(name)));
   }
 
   timesOf(name: string): number[] {
@@ -95,7 +100,9 @@ describe('Announcer', () => {
   it('announces sixteen at a time, and all of them', async () => {
     const announcing = new Announcing();
     const names = Array.from({ length: 50 }, (_, i) => `n${i}`);
-    await announcing.runtime.run(Promise.all(names.map((name) => announcing.announcer.announce(idOf(name)))));
+    await announcing.runtime.run(
+      Promise.all(names.map((name) => announceAt(announcing.announcer, idOf(name)))),
+    );
     expect(announcing.mostAtOnce).to.equal(limits.announcesAtOnce);
     expect(announcing.announced).to.have.length(50);
   });
@@ -103,7 +110,7 @@ describe('Announcer', () => {
   it('announces once for all callers that want it while it waits', async () => {
     const announcing = new Announcing();
     const { announcer } = announcing;
-    const announce = () => Promise.all([1, 2, 3].map(() => announcer.announce(idOf('a'))));
+    const announce = () => Promise.all([1, 2, 3].map(() => announceAt(announcer, idOf('a'))));
     const first = announce();
     await announcing.runtime.advance(5);
     await announcing.runtime.run(Promise.all([first, announce()]));
@@ -115,7 +122,7 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       announcing.sweptFrom = 100;
       const names = Array.from({ length: 150 }, (_, i) => `n${i}`);
-      const all = names.map((name) => announcing.announcer.announce(idOf(name)));
+      const all = names.map((name) => announceAt(announcing.announcer, idOf(name)));
       await announcing.runtime.run(Promise.all(all));
       await announcing.runtime.advance(5 * limits.republishMs);
       expect(announcing.sweeps.filter((count) => count === names.length)).to.have.length.at.least(4);
@@ -130,7 +137,7 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       announcing.sweptFrom = 100;
       const ids = Array.from({ length: 20_000 }, (_, i) => idOf(`n${i}`));
-      await announcing.runtime.run(Promise.all(ids.map((id) => announcing.announcer.announce(id))));
+      await announcing.runtime.run(Promise.all(ids.map((id) => announceAt(announcing.announcer, id))));
       await announcing.runtime.advance(1.2 * limits.republishMs);
       announcing.announcer.allAgain();
       await announcing.runtime.advance(12 * SECOND);
@@ -142,7 +149,7 @@ describe('Announcer', () => {
       announcing.sweptFrom = 100;
       const names = Array.from({ length: 50 }, (_, i) => `n${i}`);
       await announcing.runtime.run(
-        Promise.all(names.map((name) => announcing.announcer.announce(idOf(name)))),
+        Promise.all(names.map((name) => announceAt(announcing.announcer, idOf(name)))),
       );
       await announcing.runtime.advance(2 * limits.republishMs);
       expect(announcing.sweeps).to.deep.equal([]);
@@ -176,9 +183,9 @@ describe('Announcer', () => {
   context('when the last node leaves while it waits for its turn', () => {
     it('resolves, and announces as soon as there is somebody again', async () => {
       const announcing = new Announcing();
-      announcing.announcer.announce(idOf('a'));
+      announceAt(announcing.announcer, idOf('a'));
       await announcing.runtime.advance(5);
-      const waiting = announcing.announcer.announce(idOf('a'));
+      const waiting = announceAt(announcing.announcer, idOf('a'));
       announcing.hasNodes = false;
       await announcing.runtime.run(waiting);
       expect(announcing.timesOf('a')).to.have.length(1);
@@ -278,7 +285,7 @@ describe('Announcer', () => {
 
     it('does not announce it again when that happens while it is announced', async () => {
       const announcing = new Announcing();
-      const done = announcing.announcer.announce(idOf('a'));
+      const done = announceAt(announcing.announcer, idOf('a'));
       announcing.unregistered.add(idOf('a'));
       announcing.announcer.forget(idOf('a'));
       await announcing.runtime.run(done);
@@ -287,32 +294,11 @@ describe('Announcer', () => {
 
     it('settles callers that wait for it', async () => {
       const announcing = new Announcing();
-      for (let i = 0; i < limits.announcesAtOnce; i++) announcing.announcer.announce(idOf(`n${i}`));
-      const waiting = announcing.announcer.announce(idOf('a'));
+      for (let i = 0; i < limits.announcesAtOnce; i++) announceAt(announcing.announcer, idOf(`n${i}`));
+      const waiting = announceAt(announcing.announcer, idOf('a'));
       announcing.announcer.forget(idOf('a'));
       await waiting;
       expect(announcing.timesOf('a')).to.deep.equal([]);
-    });
-  });
-
-  context('when the signal aborts', () => {
-    it('rejects with its reason, and announces all the same', async () => {
-      const announcing = new Announcing();
-      const controller = new AbortController();
-      const left = announcing.announcer.announce(idOf('a'), controller.signal).catch((reason) => reason);
-      controller.abort('gone');
-      expect(await left).to.equal('gone');
-      await announcing.runtime.advance(100);
-      expect(announcing.announcer.size).to.equal(1);
-    });
-
-    it('announces nothing when it has aborted before', async () => {
-      const announcing = new Announcing();
-      const left = announcing.announcer
-        .announce(idOf('a'), AbortSignal.abort('gone'))
-        .catch((reason) => reason);
-      expect(await left).to.equal('gone');
-      expect(announcing.announced).to.deep.equal([]);
     });
   });
 
@@ -321,7 +307,7 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       await announcing.announce('before');
       const count = limits.announcesAtOnce + 2;
-      const asked = Array.from({ length: count }, (_, i) => announcing.announcer.announce(idOf(`n${i}`)));
+      const asked = Array.from({ length: count }, (_, i) => announceAt(announcing.announcer, idOf(`n${i}`)));
       const codes = asked.map((each) => each.catch(({ code }) => code));
       announcing.announcer.close();
       const outcomes = await announcing.runtime.run(Promise.all(codes));
@@ -334,7 +320,7 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       await announcing.announce('a');
       announcing.announcer.close();
-      await expectCode(announcing.announcer.announce(idOf('a')), 'ERR_CLOSED');
+      await expectCode(announceAt(announcing.announcer, idOf('a')), 'ERR_CLOSED');
       announcing.announcer.repeat(idOf('a'));
       announcing.announcer.onNodes();
       await announcing.runtime.advance(2 * limits.republishMs);

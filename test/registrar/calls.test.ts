@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { expect } from 'chai';
 import { Disgover } from '../../src/disgover.js';
 import { SimulatedNetwork } from '../../src/simulation/testing.js';
@@ -93,6 +94,34 @@ describe('Disgover.register, many times in one turn', () => {
       expect(runtime.now()).to.equal(startMs);
       await Promise.allSettled(calls);
       expect(registrationsOf(node)).to.equal(COUNT / 2);
+    }));
+
+  it('leaves the turn to others while the application handles the calls that one signal has aborted', () =>
+    atBusyNode(async (node, runtime) => {
+      const controller = new AbortController();
+      const inTurn = new Map<number, number>();
+      const handle = () => {
+        runtime.work(1);
+        inTurn.set(runtime.events, (inTurn.get(runtime.events) ?? 0) + 1);
+      };
+      const calls = ids.map((id) => node.register({ id }, { signal: controller.signal }).catch(handle));
+      controller.abort();
+      await Promise.all(calls);
+      expect(Math.max(...inTurn.values())).to.be.within(1, 64);
+    }));
+
+  it('leaves no listener at a signal, however the calls end', () =>
+    atBusyNode(async (node) => {
+      const { signal } = new AbortController();
+      const calls = ids.flatMap((id) => [
+        node.register({ id }, { signal }),
+        node.register({ id, data: new Map() }, { signal }),
+        node.unregister({ id }, { signal }),
+        node.unregister('no id', { signal }),
+      ]);
+      expect(getEventListeners(signal, 'abort')).to.have.length(1);
+      await Promise.allSettled(calls);
+      expect(getEventListeners(signal, 'abort')).to.deep.equal([]);
     }));
 
   it('rejects when the node closes', () =>

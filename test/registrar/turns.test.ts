@@ -6,10 +6,13 @@ import { Turns } from '../../src/registrar/turns.js';
 import { abortable } from '../../src/runtime/abort.js';
 import { Alarms } from '../../src/runtime/alarms.js';
 import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { whenDone } from '../support/callers.js';
 import { idOf } from '../support/ids.js';
 
 const MANY = 100;
 const SWEEP_MS = 1_000;
+
+const join = (turns: Turns, id: ContactId) => whenDone((caller) => turns.join(id, caller));
 
 class Telling {
   readonly runtime = new VirtualRuntime();
@@ -48,7 +51,7 @@ class Telling {
   readonly ids = Array.from({ length: MANY }, (_, i) => idOf(`entity-${i}`));
 
   joinAll(): Promise<unknown> {
-    return Promise.all(this.ids.map((id) => this.turns.join(id, undefined)));
+    return Promise.all(this.ids.map((id) => join(this.turns, id)));
   }
 }
 
@@ -90,7 +93,7 @@ describe('Turns', () => {
     void telling.joinAll();
     await telling.runtime.advance(SWEEP_MS / 2);
     const startMs = telling.runtime.now();
-    await telling.runtime.run(telling.turns.join(idOf('one'), undefined));
+    await telling.runtime.run(join(telling.turns, idOf('one')));
     expect(telling.runtime.now() - startMs).to.equal(10);
     telling.turns.add(Array.from({ length: MANY }, (_, i) => idOf(`more-${i}`)));
     await telling.runtime.advance(3 * SWEEP_MS);
@@ -113,11 +116,11 @@ describe('Turns', () => {
         hasNodes: () => true,
         onDone: () => {},
       });
-      const outdated = turns.join(idOf('a'), undefined);
+      const outdated = join(turns, idOf('a'));
       await runtime.advance(1);
       turns.forget(idOf('a'));
       await outdated;
-      void turns.join(idOf('a'), undefined).catch(() => {});
+      void join(turns, idOf('a')).catch(() => {});
       await runtime.advance(1);
       expect(told).to.equal(2);
       turns.close();
@@ -149,7 +152,7 @@ describe('Turns', () => {
     it('rejects waiting callers, swept or not, and keeps no timer', async () => {
       for (const ms of [0, 20, SWEEP_MS / 2]) {
         const telling = new Telling();
-        const codes = telling.ids.map((id) => telling.turns.join(id, undefined).catch(({ code }) => code));
+        const codes = telling.ids.map((id) => join(telling.turns, id).catch(({ code }) => code));
         await telling.runtime.advance(ms);
         telling.turns.close();
         const outcomes = await telling.runtime.run(Promise.all(codes));

@@ -5,8 +5,12 @@ import { Withdrawals } from '../../src/registrar/withdrawals.js';
 import { Alarms } from '../../src/runtime/alarms.js';
 import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
 import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import { whenDone } from '../support/callers.js';
 import { encodedOf } from '../support/contacts.js';
 import { idOf } from '../support/ids.js';
+
+const withdrawAt = (withdrawals: Withdrawals, contact: EncodedContact) =>
+  whenDone((caller) => withdrawals.withdraw(contact, caller));
 
 class Withdrawing {
   readonly runtime = new VirtualRuntime();
@@ -42,7 +46,7 @@ const many = Array.from({ length: 50 }, (_, i) => encodedOf(`entity-${i}`));
 describe('Withdrawals', () => {
   it('tells at once of one, and forgets it', async () => {
     const { withdrawals, told, runtime } = new Withdrawing();
-    await runtime.run(withdrawals.withdraw(encodedOf('a')));
+    await runtime.run(withdrawAt(withdrawals, encodedOf('a')));
     expect(told).to.have.length(1);
     expect(withdrawals.size).to.equal(0);
   });
@@ -50,7 +54,7 @@ describe('Withdrawals', () => {
   it('sweeps many', async () => {
     const withdrawing = new Withdrawing();
     const { withdrawals, told, runtime } = withdrawing;
-    await runtime.run(Promise.all(many.map((contact) => withdrawals.withdraw(contact))));
+    await runtime.run(Promise.all(many.map((contact) => withdrawAt(withdrawals, contact))));
     expect(told).to.have.members(many);
     expect([withdrawing.sweeps, withdrawals.size]).to.deep.equal([1, 0]);
   });
@@ -58,7 +62,7 @@ describe('Withdrawals', () => {
   it('tells nobody of what is registered again before its turn', async () => {
     const { withdrawals, told, runtime } = new Withdrawing();
     const [again] = many.slice(-1) as [EncodedContact];
-    const all = Promise.all(many.map((contact) => withdrawals.withdraw(contact)));
+    const all = Promise.all(many.map((contact) => withdrawAt(withdrawals, contact)));
     withdrawals.forget(again.id);
     await runtime.run(all);
     expect(told).to.have.members(many.slice(0, -1));
@@ -68,7 +72,7 @@ describe('Withdrawals', () => {
     const withdrawing = new Withdrawing();
     const { withdrawals, told, runtime } = withdrawing;
     withdrawing.hasNodes = false;
-    await runtime.run(withdrawals.withdraw(encodedOf('a')));
+    await runtime.run(withdrawAt(withdrawals, encodedOf('a')));
     expect(told).to.deep.equal([]);
     withdrawing.hasNodes = true;
     withdrawals.onNodes();
@@ -79,7 +83,7 @@ describe('Withdrawals', () => {
     it(`ends a farewell to ${count} when the last node leaves meanwhile`, async () => {
       const withdrawing = new Withdrawing();
       const { withdrawals, runtime } = withdrawing;
-      withdrawals.withdraw(encodedOf('earlier'));
+      withdrawAt(withdrawals, encodedOf('earlier'));
       const registered = new Map(many.slice(0, count).map((contact) => [contact.id, contact]));
       const farewell = withdrawals.withdrawAll(registered, (contact) => contact);
       withdrawing.hasNodes = false;
@@ -101,7 +105,7 @@ describe('Withdrawals', () => {
   it('tells of the later one when an id ends twice', async () => {
     const { withdrawals, told, runtime } = new Withdrawing();
     const [first, second] = [encodedOf('a', { data: 1 }), encodedOf('a', { data: 2 })];
-    await runtime.run(Promise.all([withdrawals.withdraw(first), withdrawals.withdraw(second)]));
+    await runtime.run(Promise.all([withdrawAt(withdrawals, first), withdrawAt(withdrawals, second)]));
     expect(told.at(-1)).to.equal(second);
     expect(withdrawals.size).to.equal(0);
   });
@@ -111,7 +115,7 @@ describe('Withdrawals', () => {
       const withdrawing = new Withdrawing();
       const { withdrawals, told, runtime } = withdrawing;
       withdrawing.hearing = hearing;
-      await runtime.run(withdrawals.withdraw(encodedOf('a')));
+      await runtime.run(withdrawAt(withdrawals, encodedOf('a')));
       await runtime.advance(12_000);
       expect(told).to.have.length(2);
       await runtime.advance(limits.registrationMs);
@@ -123,7 +127,7 @@ describe('Withdrawals', () => {
     const withdrawing = new Withdrawing();
     const { withdrawals, told, runtime } = withdrawing;
     withdrawing.hearing = 'few';
-    await runtime.run(withdrawals.withdraw(encodedOf('a')));
+    await runtime.run(withdrawAt(withdrawals, encodedOf('a')));
     expect(withdrawals.forget(encodedOf('a').id)).to.equal(true);
     await runtime.advance(60_000);
     expect(told).to.have.length(1);
@@ -131,7 +135,7 @@ describe('Withdrawals', () => {
 
   it('rejects when it is closed', async () => {
     const { withdrawals, runtime } = new Withdrawing();
-    const codes = many.map((contact) => withdrawals.withdraw(contact).catch(({ code }) => code));
+    const codes = many.map((contact) => withdrawAt(withdrawals, contact).catch(({ code }) => code));
     withdrawals.close();
     expect(await runtime.run(Promise.all(codes))).to.deep.equal(many.map(() => 'ERR_CLOSED'));
     expect(withdrawals.size).to.equal(0);

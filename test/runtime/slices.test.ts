@@ -6,16 +6,16 @@ const CALLS = 1_000;
 
 class Calling {
   readonly runtime = new BusyRuntime();
-  readonly slices = new Slices(this.runtime);
+  readonly slices = new Slices<() => void>(this.runtime, (work) => work());
   /** The numbers of the calls, in the order in which they have begun. */
   readonly begun: number[] = [];
 
   /** A call that works for a millisecond. */
-  async call(number: number): Promise<void> {
-    const turn = this.slices.next();
-    if (turn === undefined) return this.slices.begin(() => this.#work(number));
-    await turn;
-    this.#work(number);
+  call(number: number): Promise<void> {
+    return new Promise((resolve) => {
+      const work = () => resolve(this.#work(number));
+      if (!this.slices.tryNow(work)) this.slices.add(work);
+    });
   }
 
   callAll(): Promise<unknown> {
@@ -48,7 +48,7 @@ describe('Slices', () => {
     look();
     await calling.runtime.run(done);
     const atOnce = begunAt.slice(1).map((count, i) => count - (begunAt[i] as number));
-    expect(Math.max(...atOnce)).to.be.below(100);
+    expect(Math.max(...atOnce)).to.equal(10);
   });
 
   it('lets calls begin at once that are apart', async () => {
@@ -60,13 +60,25 @@ describe('Slices', () => {
     }
   });
 
-  it('rejects those that wait when it is closed, and keeps no timer', async () => {
+  it('lets timers run between calls that each await the one before', async () => {
     const calling = new Calling();
-    const done = calling.callAll().catch((reason) => reason);
-    const { length } = calling.begun;
-    calling.slices.close('closed');
-    expect(await calling.runtime.run(done)).to.equal('closed');
-    await calling.runtime.advance(1);
-    expect([calling.begun.length, calling.runtime.pendingTimers]).to.deep.equal([length, 0]);
+    let begunAtTimer = CALLS;
+    calling.runtime.setTimer(0, () => {
+      begunAtTimer = calling.begun.length;
+    });
+    const callEach = async () => {
+      for (let i = 0; i < CALLS; i++) await calling.call(i);
+    };
+    await calling.runtime.run(callEach());
+    expect(begunAtTimer).to.equal(10);
+  });
+
+  it('works on a single added item after the code that added it, without a timer', async () => {
+    const { slices, runtime, begun } = new Calling();
+    slices.add(() => begun.push(1));
+    runtime.work(1_000);
+    expect(begun).to.deep.equal([]);
+    await undefined;
+    expect([begun, runtime.pendingTimers]).to.deep.equal([[1], 0]);
   });
 });

@@ -10,9 +10,9 @@ import type { SweepDependencies } from '../../src/registrar/sweep/sweep.js';
 import type { NodesQuery } from '../../src/rpc/client.js';
 import { type Abortable, abortable } from '../../src/runtime/abort.js';
 import { Alarms } from '../../src/runtime/alarms.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
 import type { EncodedContact } from '../../src/wire/contact-codec.js';
 import type { Nodes } from '../../src/wire/messages.js';
+import { BusyRuntime } from './busy-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { keyOfName } from './ids.js';
 
@@ -25,7 +25,7 @@ const ANSWER_MS = 10;
 
 export class IdealNetwork {
   readonly k: number;
-  readonly runtime = new VirtualRuntime();
+  readonly runtime = new BusyRuntime();
   readonly alarms = new Alarms(this.runtime);
   readonly nodes: readonly EncodedContact[];
   readonly tables: IdealTables<EncodedContact>;
@@ -56,6 +56,7 @@ export class IdealNetwork {
 
   get sweepDependencies(): SweepDependencies {
     return {
+      runtime: this.runtime,
       walker: this.walker,
       alarms: this.alarms,
       findNode: (to, query, signal) => this.findNode(to, query, signal),

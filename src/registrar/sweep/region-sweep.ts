@@ -20,8 +20,10 @@ export class RegionSweep {
   readonly #region: Region;
   readonly #known: KnownNodes;
   readonly #k: number;
-  // Of which keys each node was told. Bounded by the nodes of the region times its keys.
-  readonly #told = new Map<ContactId, Set<number>>();
+  // For each node, 1 at the index of each key that it was told of. Bounded by the nodes of the region times its keys.
+  readonly #told = new Map<ContactId, Uint8Array>();
+  /** The nodes of the round before. With the same nodes, nothing is left to tell. */
+  #nodes: readonly EncodedContact[] = [];
 
   constructor(keys: readonly Key[], region: Region, known: KnownNodes, k: number) {
     this.#keys = keys;
@@ -33,19 +35,21 @@ export class RegionSweep {
   /** Which nodes to tell of which keys now. Each node is told of each key once. */
   next(): readonly Errand[] {
     const nodes = this.#known.in(this.#region);
-    const due = new Map<EncodedContact, number[]>(nodes.map((node) => [node, []]));
-    for (const [index, key] of this.#keys.entries()) {
-      for (const holder of closestOf(key, nodes, this.#k)) {
-        if (this.#take(holder.id, index)) due.get(holder)?.push(index);
-      }
-    }
-    return Array.from(due, ([node, due]) => ({ node, due })).filter(({ due }) => due.length > 0);
+    if (nodes.length === this.#nodes.length && nodes.every((node, i) => node === this.#nodes[i])) return [];
+    this.#nodes = nodes;
+    const held = new Map<EncodedContact, number[]>(nodes.map((node) => [node, []]));
+    for (const [index, key] of this.#keys.entries())
+      for (const holder of closestOf(key, nodes, this.#k)) held.get(holder)?.push(index);
+    const errands = Array.from(held, ([node, indexes]) => ({ node, due: this.#take(node.id, indexes) }));
+    return errands.filter(({ due }) => due.length > 0);
   }
 
-  #take(id: ContactId, index: number): boolean {
-    const told = this.#told.get(id) ?? new Set();
-    if (told.has(index)) return false;
-    this.#told.set(id, told.add(index));
-    return true;
+  /** The indexes that the node was not told of yet. They count as told from now on. */
+  #take(id: ContactId, indexes: readonly number[]): readonly number[] {
+    const told = this.#told.get(id) ?? new Uint8Array(this.#keys.length);
+    this.#told.set(id, told);
+    const due = indexes.filter((index) => told[index] === 0);
+    for (const index of due) told[index] = 1;
+    return due;
   }
 }

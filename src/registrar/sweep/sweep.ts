@@ -4,6 +4,7 @@
 // named nobody closer before the region is left; the other half for those of the next, where a walk is needed only if they do not know
 // enough of them. What is sent is little more than a request for each node that holds anything (bench: `announce`).
 
+import type { Runtime } from '../../contracts/runtime.js';
 import { type DisgoverError, isContactRefused } from '../../errors.js';
 import { bytesOfContactId, type ContactId } from '../../id/contact-id.js';
 import { type Key, keyOf } from '../../id/key.js';
@@ -13,6 +14,7 @@ import type { Walker } from '../../lookup/walker.js';
 import type { NodesQuery } from '../../rpc/client.js';
 import { type Abortable, abortable } from '../../runtime/abort.js';
 import type { Alarms } from '../../runtime/alarms.js';
+import { awaitedSlices, type InSlice } from '../../runtime/slices.js';
 import { Slots } from '../../runtime/slots.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
 import { framesOf } from '../../wire/frames.js';
@@ -24,9 +26,10 @@ import { Density } from './density.js';
 import { KeyOrder } from './key-order.js';
 import { KnownNodes } from './known-nodes.js';
 import type { Region } from './region.js';
-import { type Errand, RegionSweep } from './region-sweep.js';
+import { RegionSweep } from './region-sweep.js';
 
 export interface SweepDependencies {
+  readonly runtime: Runtime;
   readonly walker: Walker;
   readonly alarms: Alarms;
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
@@ -70,7 +73,6 @@ const FAILED_WALKS = 3;
 /** What one node was told of, and what has come of it. */
 interface Told {
   readonly known: KnownNodes;
-  readonly ids: readonly ContactId[];
   readonly heard: Set<ContactId>;
   readonly refused: Set<ContactId>;
 }
@@ -82,11 +84,14 @@ export class Sweep {
   /** How many nodes are told of each id. */
   readonly #told: number;
   readonly #slots = new Slots(limits.sweepFrames, limits.requestsInFlight, 'announces');
+  /** A region has a thousand ids for each of k nodes: too much for one turn of the event loop. */
+  readonly #inSlice: InSlice;
 
   constructor(task: SweepTask, deps: SweepDependencies, signal: Abortable) {
     this.#task = task;
     this.#deps = deps;
     this.#signal = signal;
+    this.#inSlice = awaitedSlices(deps.runtime);
     const { k } = deps.walker;
     this.#told = task.how === 'withdrawn' ? toldOfWithdrawal(k) : k;
   }
@@ -167,17 +172,19 @@ export class Sweep {
     next: Key | undefined,
   ): Promise<void> {
     this.#deps.count('sweepRegion');
-    const keys = ids.map(keyOfId);
+    const keys = await this.#inSlice(() => ids.map(keyOfId));
     const sweep = new RegionSweep(keys, region, known, this.#told);
-    const told: Told = { known, ids, heard: new Set(), refused: new Set() };
+    const told: Told = { known, heard: new Set(), refused: new Set() };
     for (let round = 0; round < ROUNDS; round++) {
-      const errands = sweep.next();
+      const errands = await this.#inSlice(() => sweep.next());
       if (errands.length === 0) break;
+      const contacts = await this.#contactsOf(ids);
       await Promise.all(
-        errands.map((errand, i) => {
+        errands.map(({ node, due }, i) => {
           const isForNext = next !== undefined && round === 0 && i % 2 === 1;
           const own = keys[Math.floor(((i + 0.5) / errands.length) * keys.length)] as Key;
-          return this.#tell(errand, isForNext ? next : own, told);
+          const toTell = due.map((index) => contacts[index]).filter((contact) => contact !== undefined);
+          return this.#tell(node, toTell, isForNext ? next : own, told);
         }),
       );
     }
@@ -196,11 +203,17 @@ export class Sweep {
     for (const node of nodes) if (!walker.isEligible(node) && !this.#task.isOwn(node.id)) known.miss(node);
   }
 
-  async #tell({ node, due }: Errand, target: Key, told: Told): Promise<void> {
-    const { contactOf } = this.#task;
-    const contacts = due
-      .map((index) => contactOf(told.ids[index] as ContactId))
-      .filter((contact) => contact !== undefined);
+  /** Each by itself, since a withdrawal may have to be signed first. */
+  #contactsOf(ids: readonly ContactId[]): Promise<(EncodedContact | undefined)[]> {
+    return Promise.all(ids.map((id) => this.#inSlice(() => this.#task.contactOf(id))));
+  }
+
+  async #tell(
+    node: EncodedContact,
+    contacts: readonly EncodedContact[],
+    target: Key,
+    told: Told,
+  ): Promise<void> {
     for (const frame of framesOf(contacts)) {
       if (await this.#send(node, { key: target }, frame, told)) continue;
       told.known.fail(node);
@@ -208,10 +221,11 @@ export class Sweep {
     }
   }
 
-  async #findNode(node: EncodedContact, query: NodesQuery): Promise<Nodes> {
+  /** Sends a request again while the node has no time for it. */
+  async #insist<Answer>(send: () => Answer | Promise<Answer>): Promise<Answer> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#deps.findNode(node, query, this.#signal);
+        return await this.#inSlice(send);
       } catch (fault) {
         if (attempt === ATTEMPTS || (fault as DisgoverError).code !== 'ERR_RATE_LIMITED') throw fault;
       }
@@ -227,15 +241,21 @@ export class Sweep {
     told: Told,
   ): Promise<boolean> {
     const leave = await this.#slots.enter(this.#signal);
-    // A contact that was replaced since the frame was put together is outdated: its next version may have been told already.
-    const { contactOf } = this.#task;
-    const contacts = frame.filter((one) => !told.refused.has(one.id) && contactOf(one.id) === one);
+    const { contactOf, how, onAnswer } = this.#task;
+    let contacts = frame;
     try {
-      if (contacts.length === 0) return true;
-      const nodes = await this.#findNode(node, { target, [this.#task.how]: contacts });
-      this.#hear(nodes.contacts, told.known);
-      for (const { id } of contacts) told.heard.add(id);
-      this.#task.onAnswer(nodes, node, contacts);
+      const nodes = await this.#insist(() => {
+        // A contact that was replaced since the frame was put together is outdated: its next version may have been told already.
+        contacts = contacts.filter((one) => !told.refused.has(one.id) && contactOf(one.id) === one);
+        if (contacts.length === 0) return undefined;
+        return this.#deps.findNode(node, { target, [how]: contacts }, this.#signal);
+      });
+      if (nodes === undefined) return true;
+      await this.#inSlice(() => {
+        this.#hear(nodes.contacts, told.known);
+        for (const { id } of contacts) told.heard.add(id);
+        onAnswer(nodes, node, contacts);
+      });
       return true;
     } catch (fault) {
       this.#signal.throwIfAborted();

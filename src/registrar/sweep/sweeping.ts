@@ -25,6 +25,7 @@ export class Sweeping {
     this.#settling = new Shifts(options.runtime, 1);
     this.#deps = {
       ...deps,
+      runtime: options.runtime,
       alarms,
       findNode: (contact, query, signal) => parts.findNode(contact, query, { signal }),
       decide: (incumbent, candidate) => arbitration.decide(incumbent, candidate),

@@ -104,6 +104,23 @@ describe('Sweep', () => {
     expect(most).to.be.within(2, limits.sweepFrames);
   });
 
+  it('leaves the event loop to others between requests that take time to write', async () => {
+    const sweeping = new Sweeping(12, 200);
+    const { network } = sweeping;
+    const { findNode, runtime } = network;
+    const inTurn = new Map<number, number>();
+    network.findNode = (to, query, signal) => {
+      if (query.announced !== undefined) {
+        runtime.work(5);
+        inTurn.set(runtime.events, (inTurn.get(runtime.events) ?? 0) + 1);
+      }
+      return findNode.call(network, to, query, signal);
+    };
+    await sweeping.sweep();
+    expect(Math.max(...inTurn.values())).to.equal(2);
+    expect(sweeping.recall()).to.equal(1);
+  });
+
   it('tells nobody of what is gone meanwhile', async () => {
     const sweeping = new Sweeping(30, 100);
     const ids = [...sweeping.contacts.keys()];
@@ -161,6 +178,21 @@ describe('Sweep', () => {
   });
 
   context('when a node has taken its share for the moment', () => {
+    it('does not tell it later of what is gone meanwhile', async () => {
+      const sweeping = new Sweeping(3, 50);
+      const { network, contacts } = sweeping;
+      const { findNode, runtime } = network;
+      const [gone] = [...contacts.keys()] as [ContactId];
+      runtime.setTimer(1_000, () => contacts.delete(gone));
+      network.findNode = async (to, query, signal) => {
+        if (query.announced && contacts.has(gone)) throw new DisgoverError('RATE_LIMITED', 'enough');
+        return findNode.call(network, to, query, signal);
+      };
+      await sweeping.sweep();
+      expect(network.told(gone)).to.deep.equal([]);
+      expect(sweeping.recall()).to.equal(1);
+    });
+
     it('tells it a little later, and nobody in its place', async () => {
       const sweeping = new Sweeping(30, 200);
       const { network } = sweeping;

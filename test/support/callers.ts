@@ -1,0 +1,6 @@
+import type { Caller } from '../../src/registrar/turns.js';
+
+/** Settles as the caller that `wait` is given. */
+export function whenDone(wait: (caller: Caller) => void): Promise<void> {
+  return new Promise((onDone, onAbort) => wait({ onDone, onAbort }));
+}
