@@ -3,18 +3,31 @@
 import { Child } from './lib/child.js';
 import type { Contact } from './lib/disgover.js';
 import { digits, printTable } from './lib/report.js';
-import type { Measured } from './memory-loop-host.js';
+import type { LoopRun, Measured } from './memory-loop-host.js';
 
-const HOLDERS = 2;
+const RUNS: readonly LoopRun[] = ['promises', 'register', 'unregister', 'abort', 'close'];
 
-export async function runLoop(entities: number): Promise<void> {
-  const [holders, host] = ['./memory-holders.ts', './memory-loop-host.ts'].map(
-    (file) => new Child(new URL(file, import.meta.url)),
-  ) as [Child, Child];
-  const seed = await holders.ask<Contact>({ nodes: HOLDERS }, 60_000);
-  const rows = await host.ask<readonly Measured[]>({ entities, seed }, 600_000);
-  for (const child of [holders, host]) child.end();
-  console.log(`memory / ${digits(entities, 0)} calls of register in one loop, ${HOLDERS} other nodes`);
-  const cells = rows.map(({ what, ms, longestStallMs }) => [what, digits(ms, 0), digits(longestStallMs, 0)]);
+export async function runLoop(entities: number, nodes: number): Promise<void> {
+  const rows: Measured[] = [];
+  for (const run of RUNS) rows.push(...(await measure(run, entities, nodes)));
+  console.log(`memory / ${digits(entities, 0)} calls in one loop, ${nodes} other nodes`);
+  const cells = rows.map(({ what, ms, longestStallMs = ms }) => [
+    what,
+    digits(ms, 0),
+    digits(longestStallMs, 0),
+  ]);
   printTable([['', 'ms', 'longest stall, ms'], ...cells]);
+}
+
+/** Each run has new processes: it meets no garbage of the run before. */
+async function measure(run: LoopRun, entities: number, nodes: number): Promise<readonly Measured[]> {
+  const holders = new Child(new URL('./memory-holders.ts', import.meta.url));
+  const host = new Child(new URL('./memory-loop-host.ts', import.meta.url));
+  try {
+    const seed = await holders.ask<Contact>({ nodes }, 60_000);
+    return await host.ask({ run, entities, seed }, 600_000);
+  } finally {
+    holders.end();
+    host.end();
+  }
 }

@@ -20,6 +20,7 @@ export const flags = {
   // Fewer are lost in what the heap does by itself, as are fewer nodes.
   entities: integer(10_000, 10_000_000, 'entities of one node (100,000)'),
   loop: flag('for how long the event loop stands still when all are registered in one loop (300,000)'),
+  holders: integer(1, 100, 'of the loop: other nodes (2)'),
   nodes: integer(16, 10_000, 'or nodes that have joined one another (128)'),
   peers: choices(libraryNames, 'of these libraries (disgover-tcp)'),
   idle: integer(0, 3_600, 'of nodes: seconds that idle connections are waited for (90)'),
@@ -28,17 +29,19 @@ export const flags = {
 };
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
+  if (parameters.loop) {
+    refuseGiven(parameters, ['nodes', 'peers', 'idle', 'timeout', 'json'], 'not together with --loop');
+    const { runLoop } = await import('./memory-loop.js');
+    return runLoop(parameters.entities ?? 300_000, parameters.holders ?? 2);
+  }
+  refuseGiven(parameters, ['holders'], 'with --loop only');
   if (parameters.nodes !== undefined || parameters.peers !== undefined) {
-    refuseGiven(parameters, ['entities', 'loop'], 'not together with --nodes or --peers');
+    refuseGiven(parameters, ['entities'], 'not together with --nodes or --peers');
     const { nodes = 128, idle = 90, peers = ['disgover-tcp'], timeout = 300, json } = parameters;
     const { runNodes } = await import('./memory-nodes.js');
     return runNodes({ nodes, idle, peers, timeout }, json);
   }
   refuseGiven(parameters, ['idle', 'timeout', 'json'], 'with --nodes or --peers only');
-  if (parameters.loop) {
-    const { runLoop } = await import('./memory-loop.js');
-    return runLoop(parameters.entities ?? 300_000);
-  }
   const { entities = 100_000 } = parameters;
   const runtime = new VirtualRuntime({ seed: 1 });
   const network = new SimulatedNetwork(runtime);

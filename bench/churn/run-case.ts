@@ -50,7 +50,7 @@ export async function runCase(name: CaseName, given: Partial<Sizes>, seed: numbe
     check: ({ elapsedMs, isFormed, up }) =>
       tell(
         () =>
-          `${name}: ${digits(elapsedMs / MINUTE_MS, 1)} min${isFormed ? '' : ' of joining'}, ${up.length} nodes`,
+          `${name}: ${digits(elapsedMs / MINUTE_MS, 1)} min${isFormed ? '' : ' of joining'}, ${up.length} nodes${findsSoFar(book)}`,
       ),
   }).finally(end);
   const { user, system } = process.cpuUsage(before);
@@ -70,6 +70,12 @@ export async function runCase(name: CaseName, given: Partial<Sizes>, seed: numbe
     minutes: book.minutes.map((minute, at) => ({ ...minute, finds: countVerdicts(findsIn(book, at)) })),
     speed: { processorMs: (user + system) / 1_000, events: result.events },
   };
+}
+
+/** A run of hours shows a fault when it happens. */
+function findsSoFar({ finds }: Book): string {
+  const counts = Object.entries(countVerdicts(finds)).filter(([, count]) => count > 0);
+  return counts.map(([verdict, count]) => `, ${digits(count, 0)} ${verdict}`).join('');
 }
 
 function findsIn({ finds }: Book, minute: number) {
