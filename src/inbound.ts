@@ -153,6 +153,10 @@ export class Inbound implements SessionHost, ReceiveDependencies {
     return exact !== undefined && contacts.isOfDeadHost(exact.contact) ? undefined : exact;
   }
 
+  isInDoubt(contact: EncodedContact): boolean {
+    return this.#parts.handOver.isInDoubt(contact);
+  }
+
   closest(target: Key, count: number, asker: Session): readonly EncodedContact[] {
     return this.#parts.routing.closest(target, count, reachOf(asker));
   }

@@ -110,9 +110,14 @@ export class Contacts implements ContactStores {
   believed(id: ContactId): EncodedContact | undefined {
     if (this.#shared.has(id) && this.cache.get(id) === undefined) return undefined;
     const known = this.known(id);
-    if (known === undefined || this.hosted(id) !== undefined) return known;
-    // A former holder hears of no later changes.
-    return this.#parts.routing.isTooFarToHold(known.key, undefined) ? this.cache.get(id) : known;
+    return known !== undefined && this.isOthersToHold(known) ? this.cache.get(id) : known;
+  }
+
+  /** Whether this node is neither the host of the contact nor one of its k holders. A former holder hears of no later changes. */
+  isOthersToHold(contact: EncodedContact): boolean {
+    return (
+      this.hosted(contact.id) === undefined && this.#parts.routing.isTooFarToHold(contact.key, undefined)
+    );
   }
 
   /** The contact that displaces our own registration: the current one, or one that was withdrawn, whichever is newer. */

@@ -20,7 +20,7 @@ export interface PartsForHandOver {
   readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'canDial'>;
   readonly routing: Pick<Routing, 'closest' | 'isTooFarToHold' | 'known' | 'size'>;
-  readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'handedOver'>;
+  readonly contacts: Pick<Contacts, 'held' | 'hosted' | 'registrations' | 'handedOver'>;
   readonly client: Pick<RpcClient, 'ping' | 'findNode' | 'confirm'>;
   readonly pool: Pick<SessionPool, 'get'>;
 }
@@ -83,6 +83,13 @@ export class HandOver {
   /** The node has left the table. */
   left(node: EncodedContact): void {
     this.#handingOver.left(node);
+  }
+
+  /** Whether the contact is held from an earlier time as its holder, and its host is yet to be asked whether it still stands. */
+  isInDoubt(contact: EncodedContact): boolean {
+    const { contacts } = this.#parts;
+    if (!this.#handingOver.isReturning(contact)) return false;
+    return contacts.hosted(contact.id) === undefined && contacts.held.get(contact.id) !== undefined;
   }
 
   /** Another node says that this one is to hold these. */

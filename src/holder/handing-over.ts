@@ -55,6 +55,8 @@ export class HandingOver {
   readonly #unserved = new LazyMap<ContactId, EncodedContact>();
   // Bounded by limits.changesRemembered.
   readonly #gone = new LazyMap<ContactId, EncodedContact>();
+  /** The changes that are being dealt with. */
+  #changes: Changes | undefined;
   #alarm: Alarm | undefined;
   #isRunning = false;
   #isClosed = false;
@@ -80,6 +82,15 @@ export class HandingOver {
     this.#runSoon();
   }
 
+  /** Whether this node was none of the k closest to the contact until nodes left, and has not dealt with their leaving yet. */
+  isReturning(contact: EncodedContact): boolean {
+    if (this.#gone.size === 0 && this.#changes === undefined) return false;
+    const { own, k } = this.#deps;
+    const gone = [...this.#goneKeys(), ...(this.#changes?.gone ?? [])];
+    const closer = gone.filter((key) => compareDistance(contact.key, key, own().key) < 0).length;
+    return closer > 0 && (closer >= k || !this.#isAmongClosest(own().key, contact.key, k - closer));
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#alarm?.cancel();
@@ -93,8 +104,9 @@ export class HandingOver {
   async #run(): Promise<void> {
     this.#alarm = undefined;
     this.#isRunning = true;
-    const changes = this.#takeChanges();
-    if (changes !== undefined) await this.#handOver(changes);
+    this.#changes = this.#takeChanges();
+    if (this.#changes !== undefined) await this.#handOver(this.#changes);
+    this.#changes = undefined;
     this.#isRunning = false;
     if (this.#unserved.size + this.#gone.size > 0) this.#runSoon();
   }
@@ -111,13 +123,18 @@ export class HandingOver {
     // The others have not answered at their address yet.
     const joined = [...this.#unserved.values()].filter(isKnown);
     for (const { id } of joined) this.#unserved.delete(id);
-    const gone = [...this.#gone.values()].filter((node) => !isKnown(node)).map(({ key }) => key);
+    const gone = this.#goneKeys();
     this.#gone.clear();
     // The newcomer itself is known, too.
     const isServing = joined.some(({ key }) => this.#isAmongClosest(own().key, key, SERVING + 1));
     return isServing || gone.length > 0
       ? { joined: new Set(joined.map(({ id }) => id)), settling, gone }
       : undefined;
+  }
+
+  /** Of the nodes that have left, and are not back. */
+  #goneKeys(): readonly Key[] {
+    return [...this.#gone.values()].filter((node) => !this.#deps.isKnown(node)).map(({ key }) => key);
   }
 
   /** Whether fewer than `count` known nodes are closer to the target than `key`. */

@@ -55,6 +55,7 @@ export interface PartsForFinder extends HostAsker {
   /** What extensions know of an id: the list of a cluster. */
   readonly extensions: Pick<Extensions, 'isEmpty' | 'find'>;
   readonly walker: Walker;
+  readonly handOver: { isInDoubt(contact: EncodedContact): boolean };
   /** Contacts that the application found not to work. */
   readonly unreachable: Quarantine;
   readonly reports: Pick<Reports, 'refused'>;
@@ -120,13 +121,13 @@ export class Finder {
 
   async #find(id: ContactId, options: Finding): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
-    const { contacts } = this.#parts;
+    const { contacts, handOver } = this.#parts;
     const { fresh = false, agree = 1, paths = 1, timeoutMs, onBehalf } = options;
     const isRegistered = contacts.registrations.has(id);
     if (agree === 1) {
       // Of the node itself nobody else knows better; an entity that is registered here may have moved.
       const known = this.#usable(fresh && !isRegistered ? contacts.hosted(id) : contacts.believed(id));
-      if (known !== undefined && !(fresh && isRegistered)) return known;
+      if (known !== undefined && !(fresh && isRegistered) && !handOver.isInDoubt(known)) return known;
       if (!fresh && contacts.cache.isMissing(id)) return undefined;
     }
     const isThorough = fresh || agree > 1 || paths > 1;
@@ -179,10 +180,11 @@ export class Finder {
     const { contacts, walker } = this.#parts;
     const own = contacts.registrations.own(id);
     const exact = this.#usable(contacts.exact(id)?.contact);
-    const stored = exact ?? own;
+    const vouched = exact === undefined || this.#mayBeOutdated(exact) ? undefined : exact;
+    const stored = vouched ?? own;
     let isSet = stored !== undefined && contacts.isShared(stored);
     let standing = agree > 1 || own !== undefined || isSet ? stored : undefined;
-    let agreed = exact !== undefined && (agree > 1 || isSet) ? 1 : 0;
+    let agreed = vouched !== undefined && (agree > 1 || isSet) ? 1 : 0;
     let echoes = 0;
     let isSure = true;
     // The word of nodes that may have missed later changes.
@@ -230,6 +232,12 @@ export class Finder {
     if (!(observed instanceof Refusal)) return this.#usable(observed.standing);
     reports.refused(step.peer.contact.id, observed);
     return undefined;
+  }
+
+  /** Whether the contact is left from an earlier time as its holder. No host can be asked for a whole set. */
+  #mayBeOutdated(contact: EncodedContact): boolean {
+    const { contacts, handOver } = this.#parts;
+    return !contacts.isShared(contact) && (contacts.isOthersToHold(contact) || handOver.isInDoubt(contact));
   }
 
   #usable(contact: EncodedContact | undefined): EncodedContact | undefined {

@@ -1,5 +1,6 @@
 // A node that held a contact once, and knows k closer nodes by now, does not hear when the entity moves or ends. A find goes on after its
-// answer; where no holder has the contact, its host is asked.
+// answer; where no holder has the contact, its host is asked. When the closer nodes leave, such a node answers with a time of 0 until it has
+// asked the host itself.
 
 import type { Contacts } from '../contacts/contacts.js';
 import { Refusal } from '../errors.js';
@@ -21,7 +22,8 @@ export function heardOfFormerHolder(
   id: ContactId,
   contacts: Pick<Contacts, 'isShared'>,
 ): EncodedContact | undefined {
-  if (step.type === 'failed' || step.peer.isHolder) return undefined;
+  if (step.type === 'failed' || step.isOnBehalf) return undefined;
+  if (step.peer.isHolder && step.nodes.exact?.ttlSeconds !== 0) return undefined;
   const contact = step.nodes.exact?.contact;
   if (contact?.id !== id || contact.parse() instanceof Refusal) return undefined;
   return haveSameAddresses(contact, step.peer.contact) || contacts.isShared(contact) ? undefined : contact;

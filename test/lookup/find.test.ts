@@ -86,12 +86,14 @@ describe('Finder', () => {
         expect(await finding.find({ fresh: true })).to.include({ clock: 5 });
       });
 
-      it('returns it though the holder will forget it within the second', async () => {
+      it('asks its host where the holder vouches for no time', async () => {
         const finding = new Finding({ start: [1] });
         finding.holds.set(1, finding.thing());
         finding.ttlSeconds = 0;
-        expect(await finding.find()).to.deep.equal(finding.thing());
-        expect(finding.contacts.cache.size).to.equal(0);
+        finding.host = 'none';
+        expect(await finding.find()).to.equal(undefined);
+        finding.host = finding.thing();
+        expect(await finding.find({ fresh: true })).to.deep.equal(finding.thing());
       });
     });
 

@@ -35,6 +35,7 @@ function answer(
       exact: () => undefined,
       ready: () => undefined,
       closest: () => [],
+      isInDoubt: () => false,
       isUnreached: () => false,
       isBeyond: () => false,
       findFor: () => expect.fail('nobody is to be looked for'),

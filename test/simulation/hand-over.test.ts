@@ -42,6 +42,11 @@ function nameNear({ byName }: SimulatedNodes, place = 1): string {
   }
 }
 
+/** Each node looks for the entity in each way. */
+function findsAtAll({ all }: SimulatedNodes) {
+  return all.flatMap((node) => [{}, { fresh: true }, { agree: 3 }].map((how) => node.find(id, how)));
+}
+
 describe('a contact whose holders change', () => {
   /** 20 nodes; the host of the entity is none of those closest to it. */
   const world = async (scenario: (nodes: SimulatedNodes) => Promise<void>) => {
@@ -126,7 +131,7 @@ describe('a contact whose holders change', () => {
       }
       await nodes.get('host').unregister(id);
       expect(former.filter((name) => isHolding(nodes.get(name)))).not.to.deep.equal([]);
-      const found = await Promise.all(nodes.all.map((node) => node.find(id)));
+      const found = await Promise.all(findsAtAll(nodes));
       expect(found.filter((contact) => contact !== undefined)).to.deep.equal([]);
     }));
 
@@ -143,9 +148,34 @@ describe('a contact whose holders change', () => {
       for (const name of closer) await stop(nodes, name);
       // Nodes without a session to them notice it later.
       await nodes.runtime.sleep(20 * MINUTE);
-      const found = await Promise.all(nodes.all.map((node) => node.find(id)));
+      const found = await Promise.all(findsAtAll(nodes));
       expect(found.filter((contact) => contact !== undefined)).to.deep.equal([]);
     }));
+
+  context('in the moment after closer nodes have left, before the former holders have asked its host', () => {
+    const changes = [
+      ['is not found if it was unregistered', (host: Disgover) => host.unregister(id), undefined],
+      ['is found as it was changed', (host: Disgover) => host.register({ id, data: 'changed' }), 'changed'],
+      ['is found if nothing has changed', () => {}, 'here'],
+    ] as const;
+    for (const [fact, change, data] of changes)
+      it(fact, () =>
+        world(async (nodes) => {
+          const closer: string[] = [];
+          for (let i = 0; i < 2 * K; i++) {
+            const name = nameNear(nodes, K);
+            closer.push(name);
+            await nodes.start(name, ['node-0']);
+            await nodes.runtime.sleep(SOON_MS);
+          }
+          await change(nodes.get('host'));
+          await Promise.all(closer.map((name) => stop(nodes, name)));
+          await nodes.runtime.sleep(100);
+          const found = await Promise.all(findsAtAll(nodes));
+          expect(found.map((contact) => contact?.data)).to.deep.equal(found.map(() => data));
+        }),
+      );
+  });
 
   it('is found when all other nodes have been started anew within a minute, while its host stood still', () =>
     world(async (nodes) => {

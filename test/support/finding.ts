@@ -37,6 +37,7 @@ export class Finding extends WalkNetwork {
       contacts: this.contacts,
       arbitration,
       extensions: new Extensions(() => {}),
+      handOver: { isInDoubt: () => false },
       walker: this.walker,
       unreachable: this.unreachable,
       options: { runtime: this.runtime },

@@ -101,6 +101,7 @@ export class SessionPeer {
       passOn: () => undefined,
       closest: () => [],
       isBeyond: () => false,
+      isInDoubt: () => false,
       isUnreached: () => false,
       findFor: async () => undefined,
       ready: () => undefined,

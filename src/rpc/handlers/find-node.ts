@@ -24,6 +24,8 @@ export interface FindNodeDependencies extends TakeDependencies {
   readonly k: number;
   /** What the node knows exactly of an id, and for how long it will: hosted here, or held for others. */
   exact(id: ContactId): Exact | undefined;
+  /** Whether the node may have missed a change of a contact that it holds. */
+  isInDoubt(contact: EncodedContact): boolean;
   /** The verified nodes closest to a key, of those that the asker can dial, closest first. */
   closest(target: Key, count: number, asker: Session): readonly EncodedContact[];
   /** Whether nodes are known that the asker cannot dial. */
@@ -62,7 +64,10 @@ function answerWith(
   if ('key' in target) return answer(undefined);
   const id = contactIdOfBytes(target.id);
   const exact = deps.exact(id);
-  if (exact !== undefined || !request.onBehalf) return answer(exact);
+  // A host that announces is told what stands here in any case.
+  const isInDoubt = exact !== undefined && request.announced.length === 0 && deps.isInDoubt(exact.contact);
+  if (exact !== undefined && !isInDoubt) return answer(exact);
+  if (!request.onBehalf) return answer(exact && { contact: exact.contact, ttlMs: 0 });
   const found = deps.findFor(id, session);
   if (found instanceof Refusal) return found;
   return found.then((outcome) => (outcome instanceof Refusal ? outcome : answer(outcome)));
@@ -81,7 +86,8 @@ function nodesOf(
   // A node that was a holder once says by its closer neighbours that it is none any more. The asker may be one of them.
   const furthest = nearest[deps.k - 1];
   const isHolder = furthest === undefined || compareDistance(key, deps.own().key, furthest.key) < 0;
-  const closest = exactWillDo && exact !== undefined && isHolder ? [] : others;
+  const ttlSeconds = Math.floor((exact?.ttlMs ?? 0) / 1_000);
+  const closest = exactWillDo && ttlSeconds > 0 && isHolder ? [] : others;
   const room = { bytes: limits.frameBytes - limits.envelopeBytes - (exact?.contact.bytes.length ?? 0) };
   const beyond = exact === undefined && 'id' in target && deps.isBeyond(session);
   return {
@@ -89,7 +95,7 @@ function nodesOf(
     requestId,
     contacts: fitting(closest.slice(0, deps.k), room),
     conflicts: fitting(before, room),
-    ...(exact && { exact: { contact: exact.contact, ttlSeconds: Math.floor(exact.ttlMs / 1_000) } }),
+    ...(exact && { exact: { contact: exact.contact, ttlSeconds } }),
     ...(beyond && { beyond }),
     ...(deps.isUnreached(session) && { unreached: true }),
   };
