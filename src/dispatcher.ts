@@ -48,16 +48,18 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   }
 
   onTick(): void {
-    const { contacts, registrar } = this.#parts;
+    const { contacts, registrar, handOver } = this.#parts;
     contacts.held.dropExpired();
+    handOver.onNodesChanged();
     registrar.onTick();
   }
 
   onAdded(node: EncodedContact): void {
-    const { reports, bootstrap, registrar } = this.#parts;
+    const { reports, bootstrap, registrar, handOver } = this.#parts;
     reports.table('nodeAdded', node);
     bootstrap.onNode();
     registrar.onNode(node);
+    handOver.onNodesChanged();
   }
 
   onRemoved(node: EncodedContact): void {

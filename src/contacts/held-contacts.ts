@@ -7,10 +7,10 @@ import { prefixOf } from '../id/prefix.js';
 import { limits } from '../limits.js';
 import { EncodedContact } from '../wire/contact-codec.js';
 import { keptCopyOf } from '../wire/slab.js';
-import { type HeldPart, HeldParts, type Merge } from './held-parts.js';
+import { type Copy, type HeldPart, HeldParts, type Merge } from './held-parts.js';
 import { Tombstones } from './tombstones.js';
 
-interface Held {
+interface Held extends Copy {
   /** The encoded contact. Its object is made on demand: it takes twice the memory, and a dozen times when parsed. */
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
@@ -94,6 +94,29 @@ export class HeldContacts {
         if (until > now) yield { contact, ttlMs: until - now, announcer };
   }
 
+  /** Whether this node was none of the k closest at some time since it was told the contact, or one of its parts. */
+  hasLapsed(id: ContactId): boolean {
+    for (const { lapse } of this.#parts.get(id)?.values() ?? []) if (lapse !== undefined) return true;
+    return this.#held.get(id)?.lapse !== undefined;
+  }
+
+  /** Marks what is too far as lapsed. Returns what has lapsed and is near enough again: each once, and `most` at a time. */
+  review(isTooFar: (distance: number) => boolean, most: number): readonly Known[] {
+    const now = this.#now();
+    const returned: Known[] = [];
+    this.#forEach((_, distance, copy) => {
+      if (isTooFar(distance)) copy.lapse = 'away';
+      else if (copy.lapse === 'away' && copy.until > now && returned.length < most) {
+        copy.lapse = 'returned';
+        returned.push({
+          contact: 'contact' in copy ? copy.contact : contactOf(copy),
+          ttlMs: copy.until - now,
+        });
+      }
+    });
+    return returned;
+  }
+
   /** The node that has announced the contact which is held of the id. */
   announcerOf(id: ContactId): ContactId | undefined {
     return this.#held.get(id)?.announcer;
@@ -143,7 +166,7 @@ export class HeldContacts {
     const bytes = keptCopyOf(contact.bytes);
     const { lifetimeSeconds } = contact;
     const distance = this.#distanceOf(contact);
-    const held: Held = { bytes, lifetimeSeconds, distance, until, hosts, announcer };
+    const held: Held = { bytes, lifetimeSeconds, distance, until, hosts, announcer, lapse: undefined };
     contact.forgetParsed();
     this.#held.set(contact.id, held);
     this.#bytes += cost(held);
@@ -270,12 +293,12 @@ export class HeldContacts {
   }
 
   /** By callback, since an iterator makes an object for each step. */
-  #forEach(look: (id: ContactId, distance: number) => void): void {
-    this.#held.forEach(({ distance }, id) => {
-      look(id, distance);
+  #forEach(look: (id: ContactId, distance: number, copy: Held | HeldPart) => void): void {
+    this.#held.forEach((held, id) => {
+      look(id, held.distance, held);
     });
     for (const [id, parts] of this.#parts)
-      for (const { contact } of parts.values()) look(id, this.#distanceOf(contact));
+      for (const part of parts.values()) look(id, this.#distanceOf(part.contact), part);
   }
 
   /** The first 31 bits of the distance. They tell the contacts apart, and V8 stores larger numbers as objects of their own. */

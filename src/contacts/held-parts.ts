@@ -4,7 +4,13 @@ import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 
-export interface HeldPart {
+/** A contact or a part, as one holder has it. */
+export interface Copy {
+  /** Set once this node was none of the k closest, until the host announces or confirms the contact. `returned`: it is one of them again. */
+  lapse?: 'away' | 'returned' | undefined;
+}
+
+export interface HeldPart extends Copy {
   readonly contact: EncodedContact;
   readonly until: number;
   /** The node that has announced it. */

@@ -1,6 +1,7 @@
 // What holders hand to each other, so that contacts outlive the nodes that hold them. The hosts have the last word on it.
 
 import type { Contacts } from '../contacts/contacts.js';
+import type { Known } from '../contacts/held-contacts.js';
 import { contactIdOfBytes } from '../id/contact-id.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
@@ -12,6 +13,7 @@ import { isClaimOf } from '../wire/claims.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Claim, HandedOver } from '../wire/messages.js';
 import { HandingOver } from './handing-over.js';
+import { Lapses } from './lapses.js';
 import { TakingOver } from './taking-over.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
@@ -20,7 +22,7 @@ export interface PartsForHandOver {
   readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'canDial'>;
   readonly routing: Pick<Routing, 'closest' | 'isTooFarToHold' | 'known' | 'size'>;
-  readonly contacts: Pick<Contacts, 'held' | 'hosted' | 'registrations' | 'handedOver'>;
+  readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'handedOver'>;
   readonly client: Pick<RpcClient, 'ping' | 'findNode' | 'confirm'>;
   readonly pool: Pick<SessionPool, 'get'>;
 }
@@ -36,6 +38,7 @@ export class HandOver {
   readonly #parts: PartsForHandOver;
   readonly #handingOver: HandingOver;
   readonly #takingOver: TakingOver;
+  readonly #lapses: Lapses;
   readonly #startedAt: number;
 
   constructor(parts: PartsForHandOver) {
@@ -54,7 +57,14 @@ export class HandOver {
       // Asked for itself, a node names no others.
       tell: (node, handedOver) =>
         parts.client.findNode(node, { target: { id: node.idBytes }, exactWillDo: true, handedOver }),
-      onReturned: (handedOver) => this.#takeAgain(handedOver),
+    });
+    this.#lapses = new Lapses({
+      alarms,
+      k: options.k,
+      own: self.contact.key,
+      held: parts.contacts.held,
+      nodes: () => parts.routing.closest(self.contact.key, parts.routing.size),
+      onReturned: (lapsed) => this.#takeAgain(lapsed),
     });
     this.#takingOver = new TakingOver({
       now,
@@ -83,13 +93,20 @@ export class HandOver {
   /** The node has left the table. */
   left(node: EncodedContact): void {
     this.#handingOver.left(node);
+    this.#lapses.reviewSoon();
   }
 
-  /** Whether the contact is held from an earlier time as its holder, and its host is yet to be asked whether it still stands. */
+  /** A node has entered the table, or nodes in it may have stopped or begun to answer. */
+  onNodesChanged(): void {
+    this.#lapses.reviewSoon();
+  }
+
+  /** Whether this node looks like a holder of the contact, and has only a lapsed copy. Then the host is asked soon. */
   isInDoubt(contact: EncodedContact): boolean {
-    const { contacts } = this.#parts;
-    if (!this.#handingOver.isReturning(contact)) return false;
-    return contacts.hosted(contact.id) === undefined && contacts.held.get(contact.id) !== undefined;
+    const { contacts, routing } = this.#parts;
+    if (!contacts.held.hasLapsed(contact.id) || routing.isTooFarToHold(contact.key)) return false;
+    this.#lapses.reviewSoon();
+    return true;
   }
 
   /** Another node says that this one is to hold these. */
@@ -123,16 +140,16 @@ export class HandOver {
 
   close(): void {
     this.#handingOver.close();
+    this.#lapses.close();
     this.#takingOver.close();
   }
 
-  /** Holds the contact again once its host has confirmed it. A contact whose host this node cannot dial stays. */
-  #takeAgain(handedOver: HandedOver): void {
+  /** Holds the contact again once its host has confirmed it. A contact whose host this node cannot dial stays in doubt. */
+  #takeAgain({ contact, ttlMs }: Known): void {
     const { self, contacts } = this.#parts;
-    const { contact } = handedOver;
     if (!self.canDial(contact)) return;
     contacts.held.drop(contact);
-    this.#takingOver.take([handedOver]);
+    this.#takingOver.take([{ contact, ttlSeconds: Math.floor(ttlMs / 1_000) }]);
   }
 
   /** Whether this node is one of the k closest, as far as it knows, and does not hold the contact yet. */

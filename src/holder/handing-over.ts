@@ -26,8 +26,6 @@ export interface HandingOverDependencies {
   readonly held: () => Iterable<{ readonly contact: EncodedContact; readonly ttlMs: number }>;
   /** @throws as a request. */
   readonly tell: (node: EncodedContact, handedOver: readonly HandedOver[]) => Promise<unknown>;
-  /** This node was no holder of the contact for a while, and is one again: it may have missed a change. */
-  readonly onReturned: (handedOver: HandedOver) => void;
 }
 
 /** Changes within this time are dealt with together: nodes come in crowds, and are verified meanwhile. */
@@ -55,8 +53,6 @@ export class HandingOver {
   readonly #unserved = new LazyMap<ContactId, EncodedContact>();
   // Bounded by limits.changesRemembered.
   readonly #gone = new LazyMap<ContactId, EncodedContact>();
-  /** The changes that are being dealt with. */
-  #changes: Changes | undefined;
   #alarm: Alarm | undefined;
   #isRunning = false;
   #isClosed = false;
@@ -82,15 +78,6 @@ export class HandingOver {
     this.#runSoon();
   }
 
-  /** Whether this node was none of the k closest to the contact until nodes left, and has not dealt with their leaving yet. */
-  isReturning(contact: EncodedContact): boolean {
-    if (this.#gone.size === 0 && this.#changes === undefined) return false;
-    const { own, k } = this.#deps;
-    const gone = [...this.#goneKeys(), ...(this.#changes?.gone ?? [])];
-    const closer = gone.filter((key) => compareDistance(contact.key, key, own().key) < 0).length;
-    return closer > 0 && (closer >= k || !this.#isAmongClosest(own().key, contact.key, k - closer));
-  }
-
   close(): void {
     this.#isClosed = true;
     this.#alarm?.cancel();
@@ -104,9 +91,8 @@ export class HandingOver {
   async #run(): Promise<void> {
     this.#alarm = undefined;
     this.#isRunning = true;
-    this.#changes = this.#takeChanges();
-    if (this.#changes !== undefined) await this.#handOver(this.#changes);
-    this.#changes = undefined;
+    const changes = this.#takeChanges();
+    if (changes !== undefined) await this.#handOver(changes);
     this.#isRunning = false;
     if (this.#unserved.size + this.#gone.size > 0) this.#runSoon();
   }
@@ -123,18 +109,13 @@ export class HandingOver {
     // The others have not answered at their address yet.
     const joined = [...this.#unserved.values()].filter(isKnown);
     for (const { id } of joined) this.#unserved.delete(id);
-    const gone = this.#goneKeys();
+    const gone = [...this.#gone.values()].filter((node) => !isKnown(node)).map(({ key }) => key);
     this.#gone.clear();
     // The newcomer itself is known, too.
     const isServing = joined.some(({ key }) => this.#isAmongClosest(own().key, key, SERVING + 1));
     return isServing || gone.length > 0
       ? { joined: new Set(joined.map(({ id }) => id)), settling, gone }
       : undefined;
-  }
-
-  /** Of the nodes that have left, and are not back. */
-  #goneKeys(): readonly Key[] {
-    return [...this.#gone.values()].filter((node) => !this.#deps.isKnown(node)).map(({ key }) => key);
   }
 
   /** Whether fewer than `count` known nodes are closer to the target than `key`. */
@@ -144,17 +125,15 @@ export class HandingOver {
   }
 
   async #handOver(changes: Changes): Promise<void> {
-    const { own, k, closest, held, alarms, onReturned } = this.#deps;
+    const { own, k, closest, held, alarms } = this.#deps;
     // Bounded by k nodes and SLICE contacts for each.
     const lists = new Map<EncodedContact, HandedOver[]>();
     let looked = 0;
     for (const { contact, ttlMs } of held()) {
       const isRenewed = ttlMs >= LEAST_LEFT * lifetimeMsOf(contact);
       const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000) };
-      for (const node of newHoldersOf(contact, own(), closest(contact.key, k), k, changes)) {
-        if (node === own()) onReturned(handedOver);
-        else if (isRenewed) lists.set(node, [...(lists.get(node) ?? []), handedOver]);
-      }
+      const holders = isRenewed ? newHoldersOf(contact, own(), closest(contact.key, k), k, changes) : [];
+      for (const node of holders) lists.set(node, [...(lists.get(node) ?? []), handedOver]);
       contact.forgetParsed();
       if (++looked % SLICE > 0) continue;
       await this.#tell(lists);

@@ -12,7 +12,8 @@ import type { Reports } from '../reports.js';
 import type { Quarantine } from '../routing/quarantine.js';
 import type { Abortable } from '../runtime/abort.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
-import { confirm, type HostAsker, heardOfFormerHolder } from './former-holders.js';
+import { type PartsForDispute, settleDispute, Votes } from './dispute.js';
+import { confirm, heardOfFormerHolder } from './former-holders.js';
 import type { WalkStep } from './run-lookup.js';
 import { SharedWalks } from './shared-walks.js';
 import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
@@ -48,7 +49,7 @@ export interface FindOptions {
 }
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForFinder extends HostAsker {
+export interface PartsForFinder extends PartsForDispute {
   readonly options: { readonly runtime: Pick<Runtime, 'now'>; readonly arbiterAdmission?: unknown };
   readonly contacts: Contacts;
   readonly arbitration: Arbitration;
@@ -177,7 +178,7 @@ export class Finder {
     agree: number,
     options: WalkOptions & { readonly signal: Abortable },
   ): Promise<EncodedContact | undefined> {
-    const { contacts, walker } = this.#parts;
+    const { arbitration, contacts, walker } = this.#parts;
     const own = contacts.registrations.own(id);
     const exact = this.#usable(contacts.exact(id)?.contact);
     const vouched = exact === undefined || this.#mayBeOutdated(exact) ? undefined : exact;
@@ -189,9 +190,13 @@ export class Finder {
     let isSure = true;
     // The word of nodes that may have missed later changes.
     let doubtful = standing === undefined ? exact : undefined;
+    const votes = new Votes();
+    const { runtime } = this.#parts.options;
+    const deadline = runtime.now() + (options.timeoutMs ?? limits.lookupMs);
     const visit = (step: WalkStep): boolean => {
       if (isUnsure(step, options)) isSure = false;
       const found = this.#foundIn(step, id, standing);
+      votes.add(step, found !== undefined);
       if (found === undefined) {
         doubtful ??= this.#usable(heardOfFormerHolder(step, id, contacts));
         return false;
@@ -203,6 +208,17 @@ export class Finder {
     };
     try {
       const end = await walker.run({ target: { id: bytesOfContactId(id) } }, options, visit);
+      // No single host speaks for a set.
+      if (
+        standing &&
+        own === undefined &&
+        !isSet &&
+        votes.dispute(standing) &&
+        !arbitration.isOfSeveral(standing)
+      )
+        return this.#usable(
+          await settleDispute(standing, this.#parts, deadline - runtime.now(), options.signal),
+        );
       if (standing === undefined && doubtful !== undefined)
         standing = this.#usable(await confirm(doubtful, contacts, this.#parts, options.signal));
       if (standing === undefined && isSure && end === 'closest') contacts.cache.missed(id);
@@ -234,10 +250,10 @@ export class Finder {
     return undefined;
   }
 
-  /** Whether the contact is left from an earlier time as its holder. No host can be asked for a whole set. */
+  /** Whether the contact is left from an earlier time as its holder. */
   #mayBeOutdated(contact: EncodedContact): boolean {
     const { contacts, handOver } = this.#parts;
-    return !contacts.isShared(contact) && (contacts.isOthersToHold(contact) || handOver.isInDoubt(contact));
+    return contacts.isOthersToHold(contact) || handOver.isInDoubt(contact);
   }
 
   #usable(contact: EncodedContact | undefined): EncodedContact | undefined {

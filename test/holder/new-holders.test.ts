@@ -60,10 +60,6 @@ describe('newHoldersOf', () => {
     expect(handedBy({ live: [1, 6, 7], gone: [2, 3] })).to.include.members(['1>6', '1>7']);
   });
 
-  it('names the node itself where it takes such a place: what it holds is from an earlier time', () => {
-    expect(handedBy({ live: [1, 3, 4, 5], gone: [2] })).to.have.members(['1>4', '4>4']);
-  });
-
   it('serves a newcomer alone where it takes the place of a node that is gone', () => {
     expect(handedBy({ live: [1, 2, 3, 6], joined: [3], gone: [5] })).to.deep.equal(['2>3']);
   });

@@ -134,6 +134,42 @@ describe('Finder', () => {
       });
     });
 
+    context('when two closer nodes deny what a holder has', () => {
+      const disputed = (holder = 3) => {
+        const finding = new Finding({ start: [1, 2, 3] });
+        finding.holds.set(holder, finding.thing({ data: 'old' }));
+        return finding;
+      };
+
+      it('finds nothing, and caches nothing, where the host has it no more', async () => {
+        const finding = disputed();
+        finding.host = 'none';
+        expect([await finding.find(), await finding.find()]).to.deep.equal([undefined, undefined]);
+      });
+
+      it('returns what the host says', async () => {
+        const finding = disputed();
+        finding.host = finding.thing({ data: 'now', clock: 5 });
+        expect(await finding.find()).to.include({ data: 'now' });
+      });
+
+      it('believes the holder where the host is silent: after a second, or at the deadline', async () => {
+        for (const timeoutMs of [300, 10_000]) {
+          const finding = disputed();
+          finding.isHostFrozen = true;
+          const startMs = finding.runtime.now();
+          expect(await finding.find({ timeoutMs })).to.include({ data: 'old' });
+          expect(finding.runtime.now() - startMs).to.be.closeTo(Math.min(timeoutMs, 1_000), 60);
+        }
+      });
+
+      it('does not ask the host where only one of them is closer', async () => {
+        const finding = disputed(2);
+        expect(await finding.find({ agree: 3 })).to.include({ data: 'old' });
+        expect(finding.hostsAsked).to.equal(0);
+      });
+    });
+
     context('when holders have a set', () => {
       const isPart: ArbiterParts = ({ data }) => Array.isArray(data);
 

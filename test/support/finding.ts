@@ -9,6 +9,7 @@ import { DisgoverError, type Refusal } from '../../src/errors.js';
 import { Extensions } from '../../src/extensions/extensions.js';
 import { Finder, type FindOptions } from '../../src/lookup/find.js';
 import { Quarantine } from '../../src/routing/quarantine.js';
+import { abortable } from '../../src/runtime/abort.js';
 import { EncodedContact } from '../../src/wire/contact-codec.js';
 import { encodedNodeOf } from './contacts.js';
 import { WalkNetwork, type WalkNetworkOptions } from './walks.js';
@@ -23,6 +24,7 @@ export class Finding extends WalkNetwork {
   /** What the host of the entity says; `undefined`: it does not answer, `none`: it has none. */
   host: Contact | 'none' | undefined;
   hostsAsked = 0;
+  isHostFrozen = false;
   readonly unreachable = new Quarantine();
   readonly contacts: Contacts;
   readonly finder: Finder;
@@ -37,12 +39,14 @@ export class Finding extends WalkNetwork {
       contacts: this.contacts,
       arbitration,
       extensions: new Extensions(() => {}),
+      alarms: this.alarms,
       handOver: { isInDoubt: () => false },
       walker: this.walker,
       unreachable: this.unreachable,
       options: { runtime: this.runtime },
-      askHost: async () => {
+      askHost: async (_contact, signal) => {
         this.hostsAsked++;
+        if (this.isHostFrozen) await abortable(new Promise(() => {}), signal);
         if (this.host === undefined) throw new DisgoverError('TIMEOUT', 'the host is silent');
         return this.host === 'none' ? undefined : EncodedContact.from(this.host);
       },
