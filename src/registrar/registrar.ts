@@ -126,7 +126,7 @@ export class Registrar {
       announce: (contact, call) => this.#announce(contact, call),
       end: (contact, how, caller) => this.#end(contact, how, caller),
       onWithdrawn: () => {
-        if (contacts.registrations.size === 0) this.#relays.rest();
+        if (contacts.registrations.size + this.#overlaps.size === 0) this.#relays.rest();
       },
       onFault: (fault) => reports.fault(fault),
     });

@@ -6,6 +6,7 @@ import { memory } from '../../transports/memory/index.js';
 import { BusyRuntime } from '../support/busy-runtime.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
+import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 const COUNT = 300;
 const ids = Array.from({ length: COUNT }, (_, i) => idOf(`entity-${i}`));
@@ -132,5 +133,48 @@ describe('Disgover.register, many times in one turn', () => {
       await node.close();
       await last;
       await all;
+    }));
+});
+
+describe('Disgover.register, beside other calls', () => {
+  const id = idOf('lamp');
+
+  function amongNodes(listen: boolean, scenario: (host: Disgover, changes: unknown[]) => Promise<void>) {
+    const nodes = new SimulatedNodes(1);
+    return nodes.run(async () => {
+      await nodes.startMany(5);
+      const host = await nodes.start('host', ['node-0'], { listen });
+      await host.register({ id: idOf('first') });
+      // The number of addresses in each version that is registered from now on.
+      const changes: unknown[] = [];
+      const { registrations } = host.extend({ tag: 64, outgoing: () => undefined, incoming: () => {} });
+      registrations.onChange(({ contact }) => contact && changes.push(contact.addresses.length));
+      await scenario(host, changes);
+    });
+  }
+
+  it('leaves nothing registered when a call and its retry are both aborted', () =>
+    amongNodes(true, async (host) => {
+      const calls = [1, 2].map((data) => {
+        const controller = new AbortController();
+        const call = host.register({ id, data }, { signal: controller.signal });
+        controller.abort('enough');
+        return call.catch((reason) => reason);
+      });
+      expect(await Promise.all(calls)).to.deep.equal(['enough', 'enough']);
+      expect(await host.find(id)).to.equal(undefined);
+    }));
+
+  it('registers nothing after `close`, at a node that waited for its relays', () =>
+    amongNodes(false, async (host, changes) => {
+      await Promise.all([expectCode(host.register({ id }), 'ERR_CLOSED'), host.close()]);
+      expect(changes).to.deep.equal([]);
+    }));
+
+  it('keeps its relays while the last other registration ends', () =>
+    amongNodes(false, async (host, changes) => {
+      const other = { id: idOf('other') };
+      await Promise.all([host.unregister(idOf('first')), host.unregister(other), host.register({ id })]);
+      expect(changes).to.deep.equal([3]);
     }));
 });

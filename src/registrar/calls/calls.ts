@@ -22,7 +22,13 @@ export class Calls {
   constructor(runtime: Runtime, deps: Omit<Dependencies, 'wake' | 'takeBack'>) {
     // A queue of its own: a call that is aborted does not wait until all others have begun.
     const resuming = new Slices<Queued>(runtime, (call) => call.resume());
-    this.#deps = { ...deps, wake: (call) => resuming.add(call), takeBack: (id) => this.#takeBack(id) };
+    this.#deps = {
+      ...deps,
+      wake: (call) => resuming.add(call),
+      takeBack: (id) => this.#takeBack(id),
+      announce: (contact, call) =>
+        this.#closed === undefined ? deps.announce(contact, call) : call.onAbort(this.#closed),
+    };
     this.#beginning = new Slices(runtime, (call) =>
       this.#closed === undefined ? call.begin() : call.onAbort(this.#closed),
     );
@@ -41,7 +47,7 @@ export class Calls {
     return this.#begin(new UnregisterCall(this.#deps, contact, signal));
   }
 
-  /** Rejects the calls that have not begun. */
+  /** Rejects the calls that have not begun, or have yet to register their contact. */
   close(reason: DisgoverError): void {
     this.#closed = reason;
   }

@@ -15,6 +15,8 @@ export interface Overlap {
   last: number;
   /** The number of the last call that has changed what is registered. */
   decidedBy: number;
+  /** One of the calls has registered the id anew, and none has succeeded since. */
+  isTentative: boolean;
   /** The standing contact of the last displacement during the calls. */
   displacedBy: EncodedContact | undefined;
 }
@@ -30,9 +32,21 @@ export class Overlaps {
     this.#onDisplaced = onDisplaced;
   }
 
+  /** How many ids have a call of `register` under way. */
+  get size(): number {
+    return this.#open.size;
+  }
+
   /** A call of `register` begins. Its number is `last` of the result. */
   enter(id: ContactId): Overlap {
-    const overlap = this.#open.get(id) ?? { id, calls: 0, last: 0, decidedBy: 0, displacedBy: undefined };
+    const overlap = this.#open.get(id) ?? {
+      id,
+      calls: 0,
+      last: 0,
+      decidedBy: 0,
+      isTentative: false,
+      displacedBy: undefined,
+    };
     if (overlap.calls++ === 0) this.#open.set(id, overlap);
     overlap.last++;
     return overlap;

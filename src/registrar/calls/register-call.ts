@@ -92,9 +92,12 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected override cleanUp(hasFailed: boolean): void {
-    if (this.#overlap === undefined) return;
-    if (hasFailed && this.#isNew && this.#decides) this.#deps.takeBack(this.#overlap.id);
-    this.#deps.overlaps.leave(this.#overlap);
+    const overlap = this.#overlap;
+    if (overlap === undefined) return;
+    overlap.isTentative &&= hasFailed;
+    const haveAllFailed = overlap.isTentative && overlap.calls === 1;
+    if (haveAllFailed || (hasFailed && this.#isNew && this.#decides)) this.#deps.takeBack(overlap.id);
+    this.#deps.overlaps.leave(overlap);
   }
 
   /** Whether no later call has changed what is registered. */
@@ -110,6 +113,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const first = entities.nextOf(known, this.given);
     if (overlap.decidedBy > this.#number) return this.#standing(first);
     this.#isNew = !contacts.registrations.has(id);
+    overlap.isTentative ||= this.#isNew;
     overlap.decidedBy = this.#number;
     return this.#announce(first);
   }
