@@ -148,7 +148,9 @@ describe('Disgover.register, beside other calls', () => {
       // The number of addresses in each version that is registered from now on.
       const changes: unknown[] = [];
       const { registrations } = host.extend({ tag: 64, outgoing: () => undefined, incoming: () => {} });
-      registrations.onChange(({ contact }) => contact && changes.push(contact.addresses.length));
+      registrations.onChange(
+        ({ contact }) => contact && changes.push([contact.contact.transport ?? []].flat().length),
+      );
       await scenario(host, changes);
     });
   }
