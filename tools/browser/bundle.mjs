@@ -1,6 +1,7 @@
 // Bundles the entries that a browser can load into plain ES modules that need no bundler: `bundle.mjs DIRECTORY`.
 // What entries share stands once, in chunks: a class that stood in two of them would be two classes.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -39,6 +40,17 @@ const forBuckets = {
   },
 };
 
+/** `@stablelib/x25519` imports a source of randomness that the engine never asks for. Marked so, it is left out. */
+const unusedRandom = {
+  name: 'unused random',
+  setup({ onResolve }) {
+    onResolve({ filter: /^@stablelib\/random$/ }, ({ path, importer }) => ({
+      path: createRequire(importer).resolve(path),
+      sideEffects: false,
+    }));
+  },
+};
+
 /** Pages that ask an agent load nothing else: one file, so that the chunks of nodes are not cut smaller for it. */
 const alone = { client: 'src/client/index.ts' };
 
@@ -58,7 +70,7 @@ const settings = {
   legalComments: 'none', // in the file of notices
   metafile: true,
   logLevel: 'warning',
-  plugins: [forBuckets, await inlineLimits(join(root, 'src/limits.ts'))],
+  plugins: [forBuckets, unusedRandom, await inlineLimits(join(root, 'src/limits.ts'))],
 };
 const pointsOf = (given) => Object.entries(given).map(([out, source]) => ({ in: source, out }));
 const built = [
