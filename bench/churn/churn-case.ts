@@ -1,7 +1,7 @@
 // What a scenario of `npm run bench -- churn` is made of.
 
 import type { Scenario } from '../lib/disgover.js';
-import type { Book } from './book.js';
+import type { Book, Minute } from './book.js';
 
 export interface Sizes {
   readonly nodes: number;
@@ -28,8 +28,10 @@ export interface ChurnCase {
   readonly about: string;
   /** Those that can be set, and what they are otherwise. */
   readonly sizes: Partial<Sizes>;
+  /** Sizes of a second run with the same seed. The figures compare the first with it. */
+  readonly control?: Partial<Sizes>;
   readonly setting?: (sizes: Sizes) => Pick<Scenario, 'join' | 'options'>;
   /** What happens once the network has formed. */
   readonly play?: (book: Book, sizes: Sizes) => Promise<void>;
-  readonly figures: (book: Book) => readonly Figure[];
+  readonly figures: (book: Book, controlMinutes: readonly Minute[]) => readonly Figure[];
 }

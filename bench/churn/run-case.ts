@@ -34,13 +34,16 @@ export interface OutcomeMinute extends Minute {
   readonly finds: Verdicts;
 }
 
-export async function runCase(name: CaseName, given: Partial<Sizes>, seed: number): Promise<Outcome> {
+interface Played {
+  readonly book: Book;
+  readonly result: ScenarioResult;
+}
+
+async function play(name: CaseName, sizes: Sizes, seed: number): Promise<Played> {
   const one: ChurnCase = cases[name];
-  const sizes = { ...one.sizes, ...given } as Sizes;
   const { nodes, minutes } = sizes;
   const book = new Book();
   const { tell, end } = progress();
-  const before = process.cpuUsage();
   const result = await runScenario({
     ...{ name, seed, nodes, durationMs: minutes * MINUTE_MS, ...one.setting?.(sizes) },
     actions: [
@@ -53,10 +56,22 @@ export async function runCase(name: CaseName, given: Partial<Sizes>, seed: numbe
           `${name}: ${digits(elapsedMs / MINUTE_MS, 1)} min${isFormed ? '' : ' of joining'}, ${up.length} nodes${findsSoFar(book)}`,
       ),
   }).finally(end);
+  return { book, result };
+}
+
+export async function runCase(name: CaseName, given: Partial<Sizes>, seed: number): Promise<Outcome> {
+  const one: ChurnCase = cases[name];
+  const sizes = { ...one.sizes, ...given } as Sizes;
+  const controlMinutes = one.control
+    ? (await play(name, { ...sizes, ...one.control }, seed)).book.minutes
+    : [];
+  const before = process.cpuUsage();
+  const { book, result } = await play(name, sizes, seed);
   const { user, system } = process.cpuUsage(before);
   const wrong = book.finds.filter(({ judged }) => judged.verdict !== 'right');
   return {
-    ...{ name, sizes, seed, traceHash: result.traceHash, figures: one.figures(book), left: result.left },
+    ...{ name, sizes, seed, traceHash: result.traceHash, left: result.left },
+    figures: one.figures(book, controlMinutes),
     finds: countVerdicts(book.finds),
     wrong: wrong.slice(0, WRONG_SHOWN),
     wrongForMs: summarize(wrong.map(({ judged }) => judged.wrongForMs)),
