@@ -11,7 +11,7 @@ const are =
     seeds.toSorted().join() === ports.map((port) => `tcp://127.0.0.1:${port}`).join();
 
 describe('real Serf agents', function () {
-  this.timeout(60_000);
+  this.timeout(120_000);
 
   let agents: SerfAgent[] = [];
   let readings: Reading[] = [];
@@ -45,14 +45,16 @@ describe('real Serf agents', function () {
     await reading.until(are(7001));
     const second = await start('s2', { join: first, tags: { disgover: '7002', role: 'web' } });
     // An agent collects events for a second, and three at most, before it tells of them.
-    await reading.until(are(7001, 7002), 5_000);
+    // What its gossip has missed comes with the next exchange of whole lists, within 30 s.
+    const withinMs = 40_000;
+    await reading.until(are(7001, 7002), withinMs);
     const third = await start('s3', { join: first, tags: { disgover: '7003' } });
     await start('s4', { join: first });
-    await reading.until(are(7001, 7002, 7003), 5_000);
+    await reading.until(are(7001, 7002, 7003), withinMs);
     await third.leave();
-    await reading.until(are(7001, 7002), 5_000);
+    await reading.until(are(7001, 7002), withinMs);
     await second.kill();
-    await reading.until(are(7001), 30_000);
+    await reading.until(are(7001), withinMs);
   });
 
   it('end the connection over a tag that is no regular expression, and the source says so', async () => {
