@@ -8,6 +8,7 @@ export default {
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',
   ],
+  file: ['test/support/seed.ts'],
   reporter: './tools/reporter.mjs',
   // Only ends what hangs: under coverage, on a busy machine, a network of nodes takes its time.
   timeout: 20_000,

@@ -1,5 +1,4 @@
 // A whole node fed with frames that were golden once. Everything is of one seed: a failure prints what runs it again.
-// FUZZ_SEED=<seed> npx mocha test/hostile/fuzz.test.ts
 
 import { expect } from 'chai';
 import { Disgover, type Link, type Transport, type TransportInfo } from '../../src/index.js';
@@ -8,12 +7,12 @@ import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
 import { Hub, memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { type RawContact, type RawFrame, frames as raw, readFrame } from '../support/raw-peer.js';
+import { seed } from '../support/seed.js';
 import { bytesOfHex, readVectors } from '../support/vectors.js';
 
 const ROUNDS = 500;
 const FRAMES_A_ROUND = 24;
 const ASKS = 200;
-const FIXED_SEED = 20_260_101;
 
 /** What parsers stumble over. */
 const DICTIONARY = [
@@ -229,7 +228,7 @@ class Arena {
       await arena.check();
     } catch (fault) {
       const input = arena.sent.map((frame) => Buffer.from(frame).toString('hex')).join('\n');
-      console.error(`FUZZ_SEED=${seed} npx mocha test/hostile/fuzz.test.ts\n${input}`);
+      console.error(`DISGOVER_TEST_SEED=${seed} npx mocha test/hostile/fuzz.test.ts\n${input}`);
       throw faults[0] ?? fault;
     } finally {
       await node.close();
@@ -339,9 +338,7 @@ async function listenAsNode(arena: Arena): Promise<TransportInfo> {
 describe('a node fed with mutated frames', function () {
   this.timeout(30_000);
 
-  const seeds = process.env.FUZZ_SEED
-    ? [Number(process.env.FUZZ_SEED)]
-    : [FIXED_SEED, Math.floor(Math.random() * 2 ** 31)];
+  const seeds = [seed, seed + 1];
 
   for (const seed of seeds) {
     it(`by strangers: it lives and answers (seed ${seed})`, () =>

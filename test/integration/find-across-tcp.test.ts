@@ -3,6 +3,7 @@ import { Disgover } from '../../src/index.js';
 import { SeededRandom } from '../../src/simulation/seeded-random.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from '../support/ids.js';
+import { seed } from '../support/seed.js';
 
 const NODES = 32;
 const ENTITIES = 200;
@@ -22,7 +23,6 @@ async function forEach(count: number, task: (i: number) => Promise<unknown>): Pr
 describe(`${NODES} nodes over TCP`, function () {
   this.timeout(60_000);
 
-  const seed = Number(process.env.SEED ?? Date.now() % 1_000_000);
   const random = new SeededRandom(seed);
   const integer = (below: number) => Math.floor(random.fraction() * below);
   const nodes: Disgover[] = [];
@@ -39,7 +39,7 @@ describe(`${NODES} nodes over TCP`, function () {
 
   after(() => Promise.all(nodes.map((node) => node.close())));
 
-  it(`find each of ${ENTITIES} entities, ${FINDS} times from random nodes (SEED=${seed})`, async () => {
+  it(`find each of ${ENTITIES} entities, ${FINDS} times from random nodes (seed ${seed})`, async () => {
     const wrong: string[] = [];
     await forEach(FINDS, async () => {
       const i = integer(ENTITIES);

@@ -11,6 +11,7 @@ import {
   registerAll,
   startMixed,
 } from '../support/mixed-nodes.js';
+import { seed } from '../support/seed.js';
 
 const TCP: Kind = ['tcp'];
 const WS: Kind = ['ws'];
@@ -21,7 +22,6 @@ const transports = { tcp, ws };
 describe('nodes of TCP, of WebSocket and of both', function () {
   this.timeout(60_000);
 
-  const seed = Number(process.env.SEED ?? Date.now() % 1_000_000);
   const random = new SeededRandom(seed);
   const integer = (below: number) => Math.floor(random.fraction() * below);
 
@@ -47,7 +47,7 @@ describe('nodes of TCP, of WebSocket and of both', function () {
 
       after(() => Promise.all(nodes.map(({ node }) => node.close())));
 
-      it(`find every entity, ${FINDS} times, and ping the hosts that they can dial (SEED=${seed})`, async () => {
+      it(`find every entity, ${FINDS} times, and ping the hosts that they can dial (seed ${seed})`, async () => {
         const ids = await registerAll(nodes, 4);
         const { wrong, ...counted } = await findAll(randomPairs(ids, FINDS, integer));
         expect([wrong, counted.found]).to.deep.equal([[], FINDS]);

@@ -7,6 +7,7 @@ import { decode } from '../../src/wire/decode.js';
 import { encode } from '../../src/wire/encode.js';
 import { type BadFrame, Kind, type Message } from '../../src/wire/messages.js';
 import { message } from '../support/arbitraries.js';
+import { seed } from '../support/seed.js';
 import { bytesOfHex, readVectors } from '../support/vectors.js';
 
 const golden = Object.values(readVectors<Record<string, { hex: string }[]>>('frames')).flatMap((group) =>
@@ -94,11 +95,9 @@ describe('decode', () => {
   });
 });
 
-// Every source of chance is this seed. To run one again: DISGOVER_FUZZ_SEED=<seed>, and DISGOVER_FUZZ_FRAMES for more.
-const seed = Number(process.env.DISGOVER_FUZZ_SEED ?? Math.floor(Math.random() * 2 ** 32));
 const frames = Number(process.env.DISGOVER_FUZZ_FRAMES ?? 20_000);
 
-describe(`decode, fuzzed with DISGOVER_FUZZ_SEED=${seed}`, () => {
+describe(`decode, fuzzed with seed ${seed}`, () => {
   /** mulberry32: small, and the same everywhere. */
   let state = seed;
   const random = (below: number): number => {
