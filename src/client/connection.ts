@@ -11,7 +11,7 @@ export type Fetch = (
     readonly method: string;
     readonly headers: Readonly<Record<string, string>>;
     readonly body?: string;
-    readonly redirect: 'error';
+    readonly redirect: 'manual';
     readonly signal: AbortSignal;
   },
 ) => Promise<FetchAnswer>;
@@ -129,14 +129,16 @@ export class Connection {
         headers: { ...this.#headers, ...headers, ...(hasBody && { 'content-type': 'application/json' }) },
         ...(hasBody && { body: JSON.stringify(body) }),
         // An agent never redirects, and following a redirect would turn a POST into a GET.
-        redirect: 'error',
+        // With 'error', Node.js 20 forgets the signal at the next garbage collection.
+        redirect: 'manual',
       });
     } catch (cause) {
       signal.throwIfAborted();
       const detail = `start with "disgover agent" (${this.address}: ${reasonOf(cause)})`;
       throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause });
     }
-    if (response.status < 300) return response;
+    // In a browser, a redirect has status 0.
+    if (response.status > 0 && response.status < 300) return response;
     throw refusal(response, await jsonOf(response)) ?? this.refuse(response);
   }
 

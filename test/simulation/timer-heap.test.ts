@@ -1,11 +1,7 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { TimerHeap } from '../../src/simulation/timer-heap.js';
-
-setFlagsFromString('--expose-gc');
-const collectGarbage: () => void = runInNewContext('gc');
+import { collectGarbage } from '../support/garbage.js';
 
 describe('TimerHeap', () => {
   it('runs what a sorted list would run, whatever is cancelled between', () => {

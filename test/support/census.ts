@@ -1,7 +1,6 @@
 // Counts what the engine keeps: the entries of each Map and Set that it has made, by the line that made them.
 
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { collectGarbage } from './garbage.js';
 
 type Collection = Map<unknown, unknown> | Set<unknown>;
 type CollectionClass = new (...args: never[]) => Collection;
@@ -15,8 +14,6 @@ const MAP_CLASSES = /src\/runtime\/(lazy|latest)-map\.ts/;
 export async function withCensus(
   scenario: (count: () => ReadonlyMap<string, number>) => Promise<void>,
 ): Promise<void> {
-  setFlagsFromString('--expose-gc');
-  const collectGarbage: () => void = runInNewContext('gc');
   const { Map: PlainMap, Set: PlainSet } = globalThis;
   const { stackTraceLimit } = Error;
   const made: { readonly line: string; readonly collection: WeakRef<Collection> }[] = [];

@@ -185,7 +185,8 @@ export class EtcdGateway {
   }
 
   #post(endpoint: string, path: string, body: object, signal: AbortSignal): Promise<Response> {
-    const options = { method: 'POST', body: JSON.stringify(body), redirect: 'error', signal } as const;
+    // With `redirect: 'error'`, Node.js 20 forgets the signal at the next garbage collection.
+    const options = { method: 'POST', body: JSON.stringify(body), redirect: 'manual', signal } as const;
     return fetch(`${endpoint}/v3/${path}`, options);
   }
 

@@ -1,5 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import {
   type LookupOutcome,
@@ -9,9 +7,7 @@ import {
   type ScenarioNetwork,
 } from '../../../src/simulation/testing.js';
 import { expectCode } from '../../support/expect-code.js';
-
-setFlagsFromString('--expose-gc');
-const collectGarbage: () => void = runInNewContext('gc');
+import { collectGarbage } from '../../support/garbage.js';
 
 const rough: Scenario = {
   nodes: 12,

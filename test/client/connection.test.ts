@@ -1,0 +1,60 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setTimeout } from 'node:timers/promises';
+import { expect } from 'chai';
+import { AgentClient } from '../../src/client/index.js';
+import { expectCode } from '../support/expect-code.js';
+import { collectGarbage } from '../support/garbage.js';
+
+describe('AgentClient, at a server that misbehaves', () => {
+  let server: Server;
+  let client: AgentClient;
+  let controller: AbortController;
+
+  beforeEach(async () => {
+    server = createServer();
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    client = new AgentClient({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` });
+    controller = new AbortController();
+  });
+
+  afterEach(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+
+  /** Begins an answer, collects garbage, and aborts. Resolves when the client has closed the connection. */
+  async function stallAndAbort(type: string): Promise<void> {
+    const [, response] = await once(server, 'request');
+    response.writeHead(200, { 'content-type': type }).write('\n');
+    for (let i = 0; i < 3; i++) {
+      await setTimeout(20);
+      collectGarbage();
+    }
+    controller.abort('enough');
+    await once(response, 'close');
+  }
+
+  it('ends a silent watch at its signal, also after a garbage collection', async () => {
+    const next = client.watch({ signal: controller.signal }).next();
+    await stallAndAbort('text/event-stream');
+    expect(await next).to.include({ done: true });
+  });
+
+  it('ends a half answered call at its signal, also after a garbage collection', async () => {
+    const call = client.members({ signal: controller.signal }).catch((reason) => reason);
+    await stallAndAbort('application/json');
+    expect(await call).to.equal('enough');
+  });
+
+  it('follows no redirect', async () => {
+    const paths: unknown[] = [];
+    server.on('request', ({ url }, response) => {
+      paths.push(url);
+      response.writeHead(302, { location: '/elsewhere' }).end();
+    });
+    await expectCode(client.members(), 'ERR_VERSION_MISMATCH');
+    expect(paths).to.deep.equal(['/v1/members']);
+  });
+});
