@@ -8,6 +8,7 @@ import type { HandOver } from './holder/hand-over.js';
 import type { Holder } from './holder/holder.js';
 import type { ContactId } from './id/contact-id.js';
 import type { Key } from './id/key.js';
+import { limits } from './limits.js';
 import type { ResolvedOptions } from './options.js';
 import type { OwnNode } from './own-node.js';
 import type { Peers } from './peers.js';
@@ -148,13 +149,17 @@ export class Inbound implements SessionHost, ReceiveDependencies {
   }
 
   exact(id: ContactId): ReturnType<Contacts['exact']> {
-    const { contacts } = this.#parts;
+    const { contacts, extensions } = this.#parts;
     const exact = contacts.exact(id);
-    return exact !== undefined && contacts.isOfDeadHost(exact.contact) ? undefined : exact;
+    if (exact === undefined || contacts.staleness(exact.contact) !== 'ended') return exact;
+    // Another registration may count in its place, which had lost to it when it was announced.
+    const listed = extensions.find(id);
+    return listed && { contact: listed, ttlMs: Math.min(exact.ttlMs, limits.cacheMs) };
   }
 
   isInDoubt(contact: EncodedContact): boolean {
-    return this.#parts.handOver.isInDoubt(contact);
+    const { handOver, contacts } = this.#parts;
+    return handOver.isInDoubt(contact) || contacts.staleness(contact) === 'doubtful';
   }
 
   closest(target: Key, count: number, asker: Session): readonly EncodedContact[] {

@@ -102,8 +102,6 @@ export const limits = /* @__PURE__ */ Object.freeze({
   /** Contacts on a page of a list: at most, and where nothing is asked for. */
   pageContacts: 1_000,
   pageContactsDefault: 100,
-  /** Services that are remembered as Consul's API has registered them, to be listed again when they pass. */
-  consulServices: 10_000,
   /** How long a request may wait for a change. */
   waitMs: 600_000,
   /** Comments in a stream of changes: more often than proxies end a silent one, which is 60 s for most. */
@@ -268,6 +266,13 @@ export const limits = /* @__PURE__ */ Object.freeze({
   /** Rows that have ended are remembered, so that a member that was away hears of them alone. */
   endedRows: 100_000,
   endedMs: 24 * 3_600_000,
+  /** Tombstones of agents' rows. Beyond the number, the oldest is dropped. */
+  rowTombstones: 50_000,
+  rowTombstoneMs: 30 * 24 * 3_600_000,
+  /** Forgotten agents whose rows are kept, so that a delete or a move still ends them. */
+  retiredOrigins: 256,
+  /** The reason of a row's health, in UTF-16 units: at most 240 B. */
+  reasonLength: 80,
   /** Changes that are kept for readers, and lists of one service: beyond it, a slow reader goes on with the whole list. */
   feedChanges: 10_000,
   serviceLists: 64,

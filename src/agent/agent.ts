@@ -3,7 +3,7 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '../cluster/index.js';
-import { joinCluster } from '../cluster/index.js';
+import { joinAs } from '../cluster/join-cluster.js';
 import {
   backendOfUrl,
   type Controller,
@@ -13,6 +13,7 @@ import {
 } from '../control/index.js';
 import type { ContactId } from '../id/contact-id.js';
 import { openIdentity } from '../identity/key-file.js';
+import type { DisgoverError } from '../index.js';
 import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } from '../index.js';
 import { SystemRuntime } from '../runtime/system-runtime.js';
 import { startBeacon } from './beacon.js';
@@ -20,7 +21,10 @@ import { type HttpOptions, type HttpServer, serveHttp } from './http/server.js';
 import { formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
 import { addNodeFigures } from './metrics/node-figures.js';
+import { readiness } from './readiness.js';
 import { Instances } from './registry/instances.js';
+import type { Probe } from './registry/probe.js';
+import { probe } from './registry/probe.js';
 import { Registry } from './registry/registry.js';
 import { FileStore } from './store/file-store.js';
 import { noStore, type Store } from './store/store.js';
@@ -74,6 +78,8 @@ export interface AgentParts {
   readonly metrics: AgentMetrics;
   readonly name: string;
   readonly state: AgentState;
+  /** Why the agent does not know the list of its cluster; `undefined` if it does. */
+  readonly whyNotReady: () => DisgoverError | undefined;
   readonly runtime: Runtime;
   /** In the time of `runtime.now()`. */
   readonly startedAt: number;
@@ -99,9 +105,24 @@ const silent: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error()
  * @throws what `Disgover.start` and `joinCluster` throw; DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`,
  * `ERR_DATA_DIR_NOT_WRITABLE`, `ERR_DATA_DIR_LOCKED`, `ERR_SCHEMA_TOO_NEW`.
  */
-export async function startAgent(
+export function startAgent(
   options: AgentOptions,
   { signal }: { readonly signal?: AbortSignal } = {},
+): Promise<Agent> {
+  return startAgentOn({ openStore: FileStore.open, probe, serveHttp }, options, signal);
+}
+
+/** The agent's use of files and sockets. Simulations replace it. */
+export interface AgentPlatform {
+  readonly openStore: typeof FileStore.open;
+  readonly probe: Probe;
+  readonly serveHttp: typeof serveHttp;
+}
+
+export async function startAgentOn(
+  { openStore, probe, serveHttp }: AgentPlatform,
+  options: AgentOptions,
+  signal?: AbortSignal,
 ): Promise<Agent> {
   const call = signal === undefined ? {} : { signal };
   const { roles = [], requires = [], needs = [], automatic = true, dataDir } = options;
@@ -116,12 +137,12 @@ export async function startAgent(
   let server: HttpServer | undefined;
   let endBeacon = () => {};
   let endPeers = () => {};
-  const store = dataDir === undefined ? noStore : await FileStore.open(dataDir, runtime, log);
+  const store = dataDir === undefined ? noStore : await openStore(dataDir, runtime, log);
   const close = async () => {
     state = 'closing';
     endBeacon();
     endPeers();
-    registry?.close();
+    await registry?.close();
     // The HTTP server still answers reads while the node closes. Requests that wait for changes end with the node.
     await node?.close();
     await server?.close();
@@ -129,25 +150,35 @@ export async function startAgent(
   };
   try {
     node = await Disgover.start({ ...(await withStore(options, store)), runtime, metrics }, call);
-    const rows = store.directory(node.id);
+    const directory = store.directory(node.id);
     const host = node;
+    let hasCompared = () => false;
+    const hadPeers = store.peers().length > 0;
     const control = controllerOf(options, runtime, log);
-    const cluster = await joinCluster(node, {
-      performs: roles,
-      requires,
-      needs,
-      tags,
-      automatic,
-      ...(rows && { store: rows }),
-      ...(control && { control }),
-      ...(probeMs !== undefined && { probeMs }),
-      ...(compareMs !== undefined && { compareMs }),
-      restore: (cluster) => {
-        registry = new Registry({ node: host, cluster, store, runtime, log });
-        return registry.restore();
+    const cluster = await joinAs(
+      node,
+      {
+        performs: roles,
+        requires,
+        needs,
+        tags,
+        automatic,
+        ...(directory && { store: directory }),
+        ...(control && { control }),
+        ...(probeMs !== undefined && { probeMs }),
+        ...(compareMs !== undefined && { compareMs }),
+        restore: async () => registry?.restore(),
+        ...call,
       },
-      ...call,
-    });
+      (rows) => {
+        hasCompared = rows.hasCompared;
+        registry = new Registry({ node: host, rows, store, runtime, log, probe });
+        return registry;
+      },
+    );
+    // A node that is `alone` has no seed but itself. One that has joined without meeting a member is the first.
+    const isFirst = node.state === 'alone' || (node.state === 'joined' && cluster.members().length === 1);
+    const mayBeAlone = options.node.expect === 1 || !automatic || (isFirst && !hadPeers);
     const restored = registry as Registry;
     if (beaconMs !== undefined) endBeacon = startBeacon(node, runtime, beaconMs);
     endPeers = keepPeers({ node, cluster, store, runtime });
@@ -164,6 +195,7 @@ export async function startAgent(
       name: tags.name,
       runtime,
       startedAt,
+      whyNotReady: readiness({ cluster, runtime, hasCompared, mayBeAlone }),
       get state() {
         return state;
       },

@@ -108,6 +108,8 @@ const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = 
     'SCHEMA_TOO_NEW',
   ],
   refused: [
+    'SUPERSEDED',
+    'HOSTED_ELSEWHERE',
     'BAD_SECRET',
     'NOT_ADMITTED',
     'GUEST',
@@ -128,6 +130,8 @@ const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = 
     'CLOSED',
     'SHUTTING_DOWN',
     'STORAGE_UNAVAILABLE',
+    'OUTCOME_UNKNOWN',
+    'NOT_READY',
     'CONTROL_UNAVAILABLE',
     'NOT_CONTROLLER',
     'NO_ORDERS',

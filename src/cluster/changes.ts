@@ -4,6 +4,8 @@ import type { Contact } from '../contracts/contact.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { ControlView } from './control/admissions.js';
 import type { Office, Order } from './control/orders.js';
+import type { Health } from './directory/row-state.js';
+import type { Unhealthy } from './health-list.js';
 import type { Member } from './member.js';
 
 export type ClusterNews =
@@ -15,6 +17,8 @@ export type ClusterNews =
   | { readonly type: 'registered'; readonly contact: Contact }
   /** An entity was withdrawn, or its host has ended. `contact` is its last contact. */
   | { readonly type: 'ended'; readonly contact: Contact }
+  /** Only on request: an entry warns, fails or is in maintenance. Without `health`, it passes again or has ended. */
+  | { readonly type: 'health'; readonly contact: Contact; readonly health?: Health }
   /** An order is new, or its members, shards or herald have changed. */
   | { readonly type: 'order'; readonly order: Order }
   /** An order has ended. Other orders have taken over its members and shards. */
@@ -31,6 +35,8 @@ export type ClusterChange = { readonly number: number } & (
       readonly type: 'all';
       readonly members: readonly Member[];
       readonly contacts: readonly Contact[];
+      /** Only on request. */
+      readonly unhealthy?: readonly Unhealthy[];
       /** Absent if there are no orders. */
       readonly orders?: readonly Order[];
       /** Present if this member is the herald of an order. */

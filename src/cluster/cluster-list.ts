@@ -1,7 +1,7 @@
 // The list of a cluster for its readers: the current members and contacts, and each change.
 
 import type { Contact } from '../contracts/contact.js';
-import type { ExtensionHost } from '../contracts/extension.js';
+import type { ExtensionHost, Staleness } from '../contracts/extension.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { checkOptionNames } from '../option-names.js';
@@ -14,12 +14,14 @@ import { Decisions } from './control/decisions.js';
 import { type Office, Orders } from './control/orders.js';
 import type { Row } from './directory/batch.js';
 import { Directory } from './directory/directory.js';
-import type { Change as RowChange } from './directory/merged-contacts.js';
+import type { Listing, Change as RowChange } from './directory/merged-contacts.js';
 import type { DirectoryStore } from './directory/store.js';
 import { Feed, Reader, type ReadOptions } from './feed.js';
+import { HealthList } from './health-list.js';
 import { type Member, memberOf } from './member.js';
-import { isOver } from './members/claim.js';
 import type { Member as KnownMember, MemberList } from './members/member-list.js';
+import { RowRules } from './row-rules.js';
+import { Runs } from './runs.js';
 
 export interface PageOptions {
   /** The page begins with the first id after this one. By default it begins with the first of all. */
@@ -35,6 +37,11 @@ export interface Page {
   readonly next?: ContactId | undefined;
 }
 
+export interface WatchOptions extends ReadOptions {
+  /** Also report entries that warn, fail or are in maintenance. Default false. */
+  readonly health?: boolean;
+}
+
 /** The kept changes, for callers that serve many readers. */
 export type ChangeFeed = Pick<Feed<ClusterChange>, 'last' | 'isEnded' | 'after' | 'onNext'>;
 
@@ -47,10 +54,16 @@ export interface ClusterListParts {
   readonly onDecided?: (ended: readonly ContactId[]) => void;
   /** Contacts have changed, and the changes are in the feed. `last`: the number of the last one. */
   readonly onRows?: (changes: readonly RowChange[], last: number) => void;
+  /** A row of the id has changed, whether or not readers see it. */
+  readonly onListings?: (id: ContactId, listings: readonly Listing[]) => void;
+  readonly onTombstone?: (id: ContactId) => void;
 }
 
 export class ClusterList {
   readonly directory: Directory;
+  readonly rules: RowRules;
+  readonly runs: Runs;
+  readonly health = new HealthList();
   readonly decisions = new Decisions(() => this.#parts.host().runtime.now());
   readonly orders = new Orders({
     nodeOf: (member) => this.decisions.nodeOf(member),
@@ -66,14 +79,21 @@ export class ClusterList {
     this.directory = new Directory({
       now: () => parts.host().runtime.now(),
       arbitrate: (a, b) => EncodedContact.from(parts.host().arbitrate(a.contact, b.contact)),
-      isHidden: (origin) => {
-        const member = parts.known().get(origin);
-        return member === undefined || isOver(member.state);
+      isHidden: (origin) => this.runs.isHidden(origin),
+      isDeleted: (origin, contact, stamp) => this.rules.isDeleted(origin, contact, stamp),
+      isAdmitted: (origin, contact, known) => this.rules.isAdmitted(origin, contact, known),
+      onApplied: (origin) => this.runs.onRows(origin),
+      onRows: (rows) => {
+        for (const { id } of rows) this.#onListings(id);
       },
       onChange: (changes) => this.#onRows(changes),
       onDecided: (rows) => this.#onDecided(rows),
       ...(parts.store && { store: parts.store }),
     });
+    const { directory } = this;
+    const { host, known, onTombstone = () => {} } = parts;
+    this.runs = new Runs({ host, known, directory });
+    this.rules = new RowRules({ host, refresh: (id) => directory.refresh(id), onTombstone });
   }
 
   /** Call it before the first change. Change numbers start above those of earlier processes. Returns the number before the first one. */
@@ -85,6 +105,8 @@ export class ClusterList {
   /** Ends all readers. */
   end(): void {
     this.#feed.end();
+    this.runs.stop();
+    this.rules.stop();
   }
 
   members(): readonly Member[] {
@@ -114,6 +136,39 @@ export class ClusterList {
     return this.directory.find(id)?.contact;
   }
 
+  /** The living members whose rows make up the listed contact. Rows that have lost to it are left out. */
+  hosts(id: ContactId): readonly ContactId[] {
+    const listed = this.directory.find(id);
+    if (listed === undefined) return [];
+    const counting = this.directory.listings(id).filter(({ status }) => status === 'counts');
+    const isMerge = !counting.some(({ contact }) => contact.equals(listed));
+    const hasPart = ({ contact }: Listing) =>
+      isMerge || contact.equals(listed) || this.#parts.host().isShared(contact.contact, listed.contact);
+    return counting.filter(hasPart).map(({ origin }) => origin);
+  }
+
+  /** The arbiter's choice among all rows of an id, also those that do not count. */
+  latest(id: ContactId): Contact | undefined {
+    let latest = this.get(id);
+    for (const { status, contact } of this.directory.listings(id))
+      if (status !== 'counts' && status !== 'refused')
+        latest = latest ? this.#parts.host().arbitrate(latest, contact.contact) : contact.contact;
+    return latest;
+  }
+
+  /** Judges a copy from the DHT. `isCurrent`: this list should have all that members have registered. */
+  vet(copy: EncodedContact, isCurrent: boolean): Staleness | undefined {
+    const { directory, runs } = this;
+    if (directory.find(copy.id)?.equals(copy) || this.#parts.known().get(copy.id)) return undefined;
+    const listings = directory.listings(copy.id).filter(({ contact }) => contact.equals(copy));
+    if (listings.some(({ status }) => status === 'counts')) return undefined;
+    // A node outside the cluster may host the same contact at the address of an ended run.
+    if (listings.some(({ status }) => status !== 'hidden' && status !== 'refused')) return 'ended';
+    return listings.length > 0 || (isCurrent && directory.isComplete && runs.isOfMember(copy))
+      ? 'doubtful'
+      : undefined;
+  }
+
   page({ after = '', most = 100, where = () => true }: PageOptions): Page {
     const contacts: Contact[] = [];
     let read = 0;
@@ -132,8 +187,9 @@ export class ClusterList {
     return this.#feed;
   }
 
-  watch(options: ReadOptions): AsyncIterableIterator<ClusterChange, undefined> {
-    checkOptionNames('watch', options, ['after', 'signal']);
+  watch(options: WatchOptions): AsyncIterableIterator<ClusterChange, undefined> {
+    checkOptionNames('watch', options, ['after', 'signal', 'health']);
+    const { health = false } = options;
     const all = (): ClusterChange => {
       const orders = this.orders.all;
       return {
@@ -141,11 +197,12 @@ export class ClusterList {
         number: this.#feed.last,
         members: this.members(),
         contacts: this.contacts(),
+        ...(health && { unhealthy: this.health.all() }),
         ...(orders.length > 0 && { orders }),
         ...(this.#office && { office: this.#office }),
       };
     };
-    return new Reader(this.#feed, all, options);
+    return new Reader(this.#feed, all, { ...options, isWanted: ({ type }) => health || type !== 'health' });
   }
 
   /** The contact of this member has changed. */
@@ -160,14 +217,15 @@ export class ClusterList {
     if (member === undefined) this.#tell({ type: 'forgotten', member: this.#shown(before as KnownMember) });
     else if (before?.state !== member.state || !before.contact.equals(member.contact))
       this.#tell({ type: 'member', member: this.#shown(member) });
-    if (member === undefined) return this.directory.forget(contact.id);
-    const isGone = isOver(member.state);
-    const wasGone = before === undefined || isOver(before.state);
-    if (isGone === wasGone) return;
-    const host = this.#parts.host();
-    if (isGone) host.gone(contact.contact);
-    else host.answered(contact.contact);
-    this.directory.turned(contact.id);
+    if (member === undefined) this.directory.retire(contact.id);
+    else this.runs.onMember(member, before);
+  }
+
+  #onListings(id: ContactId): void {
+    const listings = this.directory.listings(id);
+    const changed = this.health.refresh(id, listings);
+    if (changed !== undefined) this.#tell({ type: 'health', ...changed });
+    this.#parts.onListings?.(id, listings);
   }
 
   #onDecided(rows: readonly Row[]): void {

@@ -6,11 +6,19 @@ import { Refusal } from '../errors.js';
 import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { ByteReader } from '../wire/byte-reader.js';
-import { ByteWriter } from '../wire/byte-writer.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
-import { contactIn } from '../wire/met-contacts.js';
-import type { Batch, Row } from './directory/batch.js';
+import type { Batch } from './directory/batch.js';
+import { type Cursor, GROUPS, type Tombstone } from './directory/tombstones.js';
+import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
 import { type Claim, isOver, type MemberState, stateNumbers } from './members/claim.js';
+import {
+  readBatch,
+  readStates,
+  readTombstone,
+  writeBatch,
+  writeStates,
+  writeTombstone,
+} from './row-codec.js';
 
 /** The number of the last known row of an origin. */
 export interface Position {
@@ -44,9 +52,15 @@ export type Item =
   /** The node of the contact asks for admission. */
   | { readonly type: 'ask'; readonly contact: EncodedContact }
   /** The answer to `ask`. */
-  | { readonly type: 'answer'; readonly contact: EncodedContact };
+  | { readonly type: 'answer'; readonly contact: EncodedContact }
+  | { readonly type: 'tombstone'; readonly tombstone: Tombstone }
+  /** The digest of the sender's tombstones. A receiver with another digest asks with `tombstoneGroups`. */
+  | { readonly type: 'tombstoneDigest'; readonly digest: number }
+  /** Asks for the tombstones in groups whose hashes differ, as in `Tombstones.differing`. */
+  | { readonly type: 'tombstoneGroups'; readonly hashes: Uint32Array; readonly before?: Cursor };
 
-const kinds: Readonly<Record<Item['type'], number>> = {
+/** `states` follows a batch that has states, and `evicted` replaces an evicted one. Both are read as batches. */
+const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   claim: 1,
   batch: 2,
   digest: 3,
@@ -58,6 +72,11 @@ const kinds: Readonly<Record<Item['type'], number>> = {
   probed: 9,
   ask: 10,
   answer: 11,
+  states: 12,
+  evicted: 13,
+  tombstone: 14,
+  tombstoneDigest: 15,
+  tombstoneGroups: 16,
 };
 
 const questions: ReadonlySet<Item['type']> = new Set([
@@ -67,6 +86,7 @@ const questions: ReadonlySet<Item['type']> = new Set([
   'want',
   'probe',
   'ask',
+  'tombstoneGroups',
 ]);
 
 export function isQuestion({ type }: Item): boolean {
@@ -78,13 +98,28 @@ export const DIGEST_BYTES = 32;
 const HEAD_BYTES = 3;
 const states = Object.keys(stateNumbers) as MemberState[];
 const stateOfNumber = new Map(states.map((state) => [stateNumbers[state], state]));
-/** The wire format has the index in this list. */
-const parts: readonly Batch['part'][] = [undefined, 'more', 'last'];
-const writer = new ByteWriter();
 
 export function itemBytes(item: Item): Uint8Array {
-  writer.start(kinds[item.type]).u16(0);
-  writeFields(item);
+  const batch = item.type === 'batch' ? item.batch : undefined;
+  if (batch?.isEvicted)
+    return framed(kinds.evicted, () => writePosition({ origin: batch.origin, number: batch.upTo }));
+  const bytes = framed(kinds[item.type], () => writeFields(item));
+  return batch?.hasStates ? joined([bytes, framed(kinds.states, () => writeStates(batch))]) : bytes;
+}
+
+function joined(items: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(items.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const item of items) {
+    bytes.set(item, at);
+    at += item.length;
+  }
+  return bytes;
+}
+
+function framed(kind: number, write: () => void): Uint8Array {
+  writer.start(kind).u16(0);
+  write();
   const bytes = writer.frame().slice();
   new DataView(bytes.buffer).setUint16(1, bytes.length - HEAD_BYTES);
   return bytes;
@@ -118,20 +153,14 @@ export class Parcel {
   /** `undefined` if nothing was added. */
   get bytes(): Uint8Array | undefined {
     const items = this.#last === undefined ? this.#items : [...this.#items, this.#last];
-    if (items.length === 0) return undefined;
-    const bytes = new Uint8Array(items.reduce((sum, { length }) => sum + length, 0));
-    let at = 0;
-    for (const item of items) {
-      bytes.set(item, at);
-      at += item.length;
-    }
-    return bytes;
+    return items.length === 0 ? undefined : joined(items);
   }
 }
 
 export function readItems(bytes: Uint8Array): Item[] {
   const items: Item[] = [];
   const reader = new ByteReader(bytes);
+  let previous: Item | undefined;
   while (reader.at < bytes.length) {
     const item = refusalOf(() => {
       const kind = reader.u8('kind');
@@ -140,8 +169,13 @@ export function readItems(bytes: Uint8Array): Item[] {
     // The start of the next item is unknown.
     if (item instanceof Refusal) break;
     const fields = new ByteReader(item[1]);
-    const read = refusalOf(() => readFields(item[0], fields));
-    if (read !== undefined && !(read instanceof Refusal)) items.push(read);
+    const batch = item[0] === kinds.states && previous?.type === 'batch' ? previous.batch : undefined;
+    if (batch !== undefined) items.pop();
+    const read = refusalOf((): Item | undefined =>
+      batch ? { type: 'batch', batch: readStates(fields, batch) } : readFields(item[0], fields),
+    );
+    previous = read instanceof Refusal ? undefined : read;
+    if (previous !== undefined) items.push(previous);
   }
   return items;
 }
@@ -169,21 +203,19 @@ function writeFields(item: Item): void {
       if (isOver(state)) writer.u32(endedAt);
       return;
     }
-    case 'batch': {
-      const { origin, after, upTo, rows } = item.batch;
-      writeId(origin);
-      writer.u8(parts.indexOf(item.batch.part));
-      writeNumber(after, 7);
-      writeNumber(upTo, 7);
-      let last = after;
-      for (const { number, id, contact } of rows) {
-        writeDistance(number - last);
-        last = number;
-        if (contact === undefined) writer.u16(0).short(bytesOfContactId(id));
-        else writer.long(contact.bytes);
-      }
+    case 'batch':
+      writeBatch(item.batch);
       return;
-    }
+    case 'tombstone':
+      writeTombstone(item.tombstone);
+      return;
+    case 'tombstoneDigest':
+      writer.u32(item.digest);
+      return;
+    case 'tombstoneGroups':
+      for (const hash of item.hashes) writer.u32(hash);
+      if (item.before !== undefined) writer.u32(item.before.at).u32(item.before.hash);
+      return;
     case 'digest':
       writer.raw(item.digest);
       return;
@@ -219,6 +251,19 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'claim', claim: readClaim(reader) };
     case kinds.batch:
       return { type: 'batch', batch: readBatch(reader) };
+    case kinds.evicted: {
+      const { origin, number } = readPosition(reader);
+      return { type: 'batch', batch: { origin, after: 0, upTo: number, rows: [], isEvicted: true } };
+    }
+    case kinds.tombstone:
+      return { type: 'tombstone', tombstone: readTombstone(reader) };
+    case kinds.tombstoneDigest:
+      return { type: 'tombstoneDigest', digest: reader.u32('digest') };
+    case kinds.tombstoneGroups: {
+      const hashes = Uint32Array.from({ length: GROUPS }, () => reader.u32('hash'));
+      const before = reader.at < length && { at: reader.u32('at'), hash: reader.u32('hash') };
+      return { type: 'tombstoneGroups', hashes, ...(before && { before }) };
+    }
     case kinds.digest:
       return { type: 'digest', digest: reader.raw(DIGEST_BYTES, 'digest') };
     case kinds.groups: {
@@ -269,53 +314,7 @@ function readClaim(reader: ByteReader): Claim {
   return { contact, state, incarnation, suspectedBy, endedAt: isOver(state) ? reader.u32('ended') : 0 };
 }
 
-function readBatch(reader: ByteReader): Batch {
-  const origin = readId(reader);
-  const partNumber = reader.u8('part');
-  if (partNumber >= parts.length) throw new Refusal('BAD_FRAME', `part ${partNumber}`);
-  const part = parts[partNumber];
-  const after = readNumber(reader, 7);
-  const upTo = readNumber(reader, 7);
-  const rows: Row[] = [];
-  let number = after;
-  while (reader.at < reader.bytes.length) {
-    const distance = readDistance(reader);
-    number += distance;
-    if (distance === 0 || number > upTo) throw new Refusal('BAD_FRAME', `row ${number} of ${after}..${upTo}`);
-    const length = reader.u16('row');
-    if (length === 0) rows.push({ number, id: readId(reader) });
-    else {
-      const contact = readContact(reader, length);
-      rows.push({ number, id: contact.id, contact });
-    }
-  }
-  if (upTo < after) throw new Refusal('BAD_FRAME', `a batch of ${after}..${upTo}`);
-  return { origin, after, upTo, rows, ...(part && { part }) };
-}
-
-function readContact(reader: ByteReader, length: number): EncodedContact {
-  if (length > limits.contactBytes) throw new Refusal('CONTACT_TOO_LARGE', `${length} B`);
-  const start = reader.at;
-  reader.skip(length, 'contact');
-  const idLength = reader.bytes[start] ?? 0;
-  if (idLength === 0 || 1 + idLength > length) throw new Refusal('BAD_CONTACT', `an id of ${idLength} B`);
-  const contact = contactIn(reader.bytes, start, start + length);
-  const parsed = contact.parse();
-  if (parsed instanceof Refusal) throw parsed;
-  return contact;
-}
-
 const EMPTY = new Uint8Array(0);
-
-function writeId(id: ContactId): void {
-  writer.short(bytesOfContactId(id));
-}
-
-function readId(reader: ByteReader): ContactId {
-  const bytes = reader.short('id');
-  if (bytes.length === 0) throw new Refusal('BAD_ID', 'an id of 0 B');
-  return contactIdOfBytes(bytes);
-}
 
 function writePosition({ origin, number }: Position): void {
   writeId(origin);
@@ -324,32 +323,4 @@ function writePosition({ origin, number }: Position): void {
 
 function readPosition(reader: ByteReader): Position {
   return { origin: readId(reader), number: readNumber(reader, 7) };
-}
-
-function writeNumber(value: number, bytes: number): void {
-  for (let i = bytes - 1; i >= 0; i--) writer.u8(Math.floor(value / 2 ** (8 * i)) % 256);
-}
-
-function readNumber(reader: ByteReader, bytes: number): number {
-  let value = 0;
-  for (let i = 0; i < bytes; i++) value = value * 256 + reader.u8('number');
-  if (!Number.isSafeInteger(value)) throw new Refusal('BAD_FRAME', `a number of ${value}`);
-  return value;
-}
-
-/** Seven bits per byte, the lowest first. The highest bit marks that more bytes follow. */
-function writeDistance(value: number): void {
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) writer.u8(128 + (rest % 128));
-  writer.u8(rest);
-}
-
-function readDistance(reader: ByteReader): number {
-  let value = 0;
-  for (let factor = 1; ; factor *= 128) {
-    const byte = reader.u8('distance');
-    value += (byte % 128) * factor;
-    if (!Number.isSafeInteger(value)) throw new Refusal('BAD_FRAME', `a distance of ${value}`);
-    if (byte < 128) return value;
-  }
 }

@@ -9,7 +9,7 @@ import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { abortable } from '../runtime/abort.js';
 import type { Alarm, Alarms } from '../runtime/alarms.js';
-import { jittered } from '../runtime/random.js';
+import { jittered, picked } from '../runtime/random.js';
 import { EncodedContact } from '../wire/contact-codec.js';
 import { DIGEST_BYTES, type Item, Parcel, type Position, readItems } from './codec.js';
 import { Deliveries } from './deliveries.js';
@@ -18,7 +18,10 @@ import type { Directory } from './directory/directory.js';
 import { isOver } from './members/claim.js';
 import type { Member, MemberList } from './members/member-list.js';
 import { ProbeOrder } from './members/probe-order.js';
+import type { RowRules } from './row-rules.js';
 import { RowSources } from './row-sources.js';
+import { runOf } from './runs.js';
+import { TombstoneSync } from './tombstone-sync.js';
 
 /** Time limit for one question of a comparison. */
 const ANSWER_MS = 2_000;
@@ -46,6 +49,9 @@ export interface ComparisonParts {
   readonly host: ExtensionHost;
   readonly members: KnownMembers;
   readonly directory: Directory;
+  readonly rules: RowRules;
+  /** This node has all that another member had. */
+  onCompared(): void;
   /** Applies claims and rows. Returns how many of them were new. */
   hear(peer: ContactId, items: readonly Item[]): number;
   /** Others have rows of this node with higher numbers than its own: they come from an earlier process. */
@@ -53,6 +59,9 @@ export interface ComparisonParts {
 }
 
 export class Comparison {
+  readonly tombstones: TombstoneSync;
+  /** Whether a comparison has succeeded. */
+  hasCompared = false;
   readonly #parts: ComparisonParts;
   readonly #deliveries: Deliveries;
   readonly #sources: RowSources;
@@ -70,6 +79,7 @@ export class Comparison {
     const ids = () => Array.from(parts.members.list, ({ contact }) => contact.id);
     this.#partners = new ProbeOrder(parts.host.runtime, () => ids().filter((id) => this.#isPartner(id)));
     const { alarms, host, members, directory } = parts;
+    this.tombstones = new TombstoneSync(host, parts.rules);
     this.#sources = new RowSources(host.runtime, members);
     const onSent = (peer: ContactId, rows: number) => this.#count(peer, 'sent', rows);
     this.#deliveries = new Deliveries({ alarms, host, members, directory, onSent });
@@ -162,6 +172,16 @@ export class Comparison {
       this.#deliveries.want(peer, other.origin);
   }
 
+  /** Asks a member that keeps the states of rows for those of an agent, if possible the agent itself. */
+  wantStates(origin: ContactId): void {
+    const { members, host } = this.#parts;
+    const others = [...members.list].filter(
+      (one) => this.#isPartner(one.contact.id) && runOf(one) !== undefined,
+    );
+    const source = this.#isPartner(origin) ? origin : picked(host.runtime, others, 1)[0]?.contact.id;
+    if (source !== undefined) this.#deliveries.request(source, origin);
+  }
+
   /** Rows of an origin have arrived. */
   onRows(origin: ContactId): void {
     this.#deliveries.onRows(origin);
@@ -172,7 +192,9 @@ export class Comparison {
     const { members } = this.#parts;
     switch (item.type) {
       case 'digest':
-        return [{ type: 'digest', digest: this.#digest() }];
+        return [{ type: 'digest', digest: this.#digest() }, ...this.tombstones.digest()];
+      case 'tombstoneGroups':
+        return this.tombstones.answer(item);
       case 'groups': {
         const { length } = members.list.hashes();
         const hashes = members.list.hashes(Math.max(length, item.hashes.length));
@@ -192,19 +214,27 @@ export class Comparison {
   async #compare(contact: EncodedContact): Promise<Compared | undefined> {
     const count = { sent: 0, received: 0 };
     try {
-      const answer = await this.#ask(contact, { type: 'digest', digest: this.#digest() }, count);
+      const answer = await this.#ask(
+        contact,
+        { type: 'digest', digest: this.#digest() },
+        count,
+        this.tombstones.digest(),
+      );
       const theirs = answer?.find((item) => item.type === 'digest');
       if (theirs === undefined) return undefined;
       const isEqual = equalBytes(theirs.digest, this.#digest());
       if (!isEqual) await this.#compareMembers(contact, count);
       this.#settle();
-      if (isEqual) {
-        this.#sources.hasAll();
-        return count;
+      if (isEqual) this.#sources.hasAll();
+      else {
+        const compared = this.#rowsCompared.then(() => this.#takeRows(contact, count));
+        this.#rowsCompared = compared.catch(() => {});
+        await compared;
       }
-      const compared = this.#rowsCompared.then(() => this.#takeRows(contact, count));
-      this.#rowsCompared = compared.catch(() => {});
-      await compared;
+      const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
+      if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
+      this.hasCompared = true;
+      this.#parts.onCompared();
       return count;
     } catch {
       // The prober will detect whether the member has ended.

@@ -43,14 +43,18 @@ export class Deliveries {
     this.#parts = parts;
   }
 
-  /** Asks the member for the missing rows of an origin. */
+  /** Asks the member for the missing rows of an origin, unless they are on their way. */
   want(peer: ContactId, origin: ContactId): void {
-    const { alarms, directory } = this.#parts;
     if (this.#wanted.has(origin) || this.#isAwaited(origin)) return;
     this.#wanted.set(
       origin,
-      alarms.after(PATIENCE_MS, () => this.#wanted.delete(origin)),
+      this.#patience(() => this.#wanted.delete(origin)),
     );
+    this.request(peer, origin);
+  }
+
+  request(peer: ContactId, origin: ContactId): void {
+    const { directory } = this.#parts;
     const position = { origin, number: directory.upTo(origin) };
     void this.#send(peer, itemBytes({ type: 'want', position }));
   }

@@ -1,12 +1,14 @@
 // The extension through which a member exchanges data: adds claims and rows to the node's messages, and distributes received ones.
 
 import type { Contact } from '../contracts/contact.js';
-import type { Extension, ExtensionHost, SessionEnd } from '../contracts/extension.js';
+import type { Extension, ExtensionHost, SessionEnd, Staleness } from '../contracts/extension.js';
 import type { ErrorCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { Alarms } from '../runtime/alarms.js';
+import { wallClock } from '../runtime/wall-clock.js';
 import { EncodedContact } from '../wire/contact-codec.js';
+import type { ClusterList } from './cluster-list.js';
 import { type Item, isQuestion, itemBytes, Parcel, readItems } from './codec.js';
 import { Comparison } from './comparison.js';
 import { clusterIn, type Gate, VERSION } from './control/gate.js';
@@ -20,11 +22,14 @@ import type { Member } from './members/member-list.js';
 import { Members } from './members/members.js';
 import { Pulse } from './pulse.js';
 import { RowNews } from './row-news.js';
+import { hasStates, runOf } from './runs.js';
 
 /** Tag of the cluster's data in messages. */
 export const TAG = 32;
 /** Share of a message that is reserved for rows if there is much news about members. */
 const ROWS_SHARE = 0.5;
+/** How long a leaving member tries to hand its last rows to another one. */
+const LAST_ROWS_MS = 500;
 
 export interface ExchangeParts {
   /** The contact of this node, with its roles and tags. */
@@ -33,7 +38,9 @@ export interface ExchangeParts {
   readonly isQuiet: boolean;
   readonly probeMs: number;
   readonly compareMs: number;
-  readonly directory: Directory;
+  readonly list: ClusterList;
+  /** Whether this member is an agent. */
+  readonly hasStates: boolean;
   readonly gate: Gate;
   /** The answer to a node that asks for admission. `undefined`: there is no control plane. */
   readonly answer: (ask: EncodedContact) => Promise<EncodedContact> | undefined;
@@ -52,6 +59,7 @@ export class Exchange implements Extension {
   readonly host: ExtensionHost;
   readonly members: Members;
   readonly comparison: Comparison;
+  readonly #list: ClusterList;
   readonly #directory: Directory;
   readonly #gate: Gate;
   readonly #answerAsk: ExchangeParts['answer'];
@@ -65,7 +73,9 @@ export class Exchange implements Extension {
   readonly #compareMs: number;
 
   constructor(parts: ExchangeParts) {
-    const { contact, isQuiet, directory, extend, onMember, onRemembered, onEnd } = parts;
+    const { contact, isQuiet, list, extend, onMember, onRemembered, onEnd } = parts;
+    const { directory } = list;
+    this.#list = list;
     this.#isQuiet = isQuiet;
     this.#compareMs = parts.compareMs;
     this.#directory = directory;
@@ -93,7 +103,7 @@ export class Exchange implements Extension {
     this.#pulse = new Pulse({
       alarms: this.#alarms,
       runtime,
-      hasNews: () => this.members.hasNews || this.#rows.size > 0,
+      hasNews: () => this.#hasNews,
       members: () => this.members.list.living,
       peers: () => network.peers(),
       send: (peer) => this.#tell(peer) !== undefined,
@@ -101,13 +111,31 @@ export class Exchange implements Extension {
     const onChange = (member: Member | undefined, before: Member | undefined) => {
       if (member !== undefined && isOver(member.state)) this.#rows.ended(member.contact.id);
       onMember(member, before);
+      // The new process learns from the comparison that it has rows to replace.
+      const hasOldRows =
+        member && before && runOf(member) !== runOf(before) && directory.upTo(member.contact.id) > 0;
+      // A member that was alone may be found by others first.
+      const isFirstMet =
+        before === undefined && this.comparison?.hasCompared === false && this.members.list.living === 2;
+      if (
+        member &&
+        (hasOldRows || isFirstMet) &&
+        !isQuiet &&
+        member.contact.id !== contact.id &&
+        !isOver(member.state)
+      )
+        void this.comparison.with(member.contact);
     };
-    this.members = new Members({ contact, runtime, network, probeMs: parts.probeMs, onChange });
+    const run = Math.floor(wallClock(runtime)) * 1_000;
+    const claimed = EncodedContact.from({ ...contact.contact, run, states: parts.hasStates || undefined });
+    this.members = new Members({ contact: claimed, runtime, network, probeMs: parts.probeMs, onChange });
     this.comparison = new Comparison({
       alarms: this.#alarms,
       host,
       members: this.members,
       directory,
+      rules: list.rules,
+      onCompared: () => list.runs.onCompared(),
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered,
     });
@@ -140,6 +168,15 @@ export class Exchange implements Extension {
       this.onRows(batch.origin, batch.part === undefined ? before : 0);
   }
 
+  onTombstone(): void {
+    this.comparison.tombstones.onChange();
+    this.#wake();
+  }
+
+  get #hasNews(): boolean {
+    return this.members.hasNews || this.#rows.size > 0 || this.comparison.tombstones.hasNews;
+  }
+
   #wake(): void {
     if (!this.#isQuiet) this.#pulse.wake();
   }
@@ -164,9 +201,16 @@ export class Exchange implements Extension {
     return this.#directory.find(id)?.contact;
   }
 
+  latest(id: ContactId): Contact | undefined {
+    return this.#list.latest(id);
+  }
+
+  vet(copy: Contact): Staleness | undefined {
+    return this.#list.vet(EncodedContact.from(copy), !this.#isQuiet);
+  }
+
   outgoing({ id }: Contact, budget: number): Uint8Array | undefined {
-    const { members } = this;
-    const hasNews = members.hasNews || this.#rows.size > 0 || members.list.get(id)?.state !== 'alive';
+    const hasNews = this.#hasNews || this.members.list.get(id)?.state !== 'alive';
     if (this.#isQuiet || !hasNews) return undefined;
     return this.#news(id, budget).bytes;
   }
@@ -218,10 +262,19 @@ export class Exchange implements Extension {
 
   /** Tells the members with an open session, which tell the others. */
   async leave(): Promise<void> {
+    if (hasStates(this.members.me) && !this.#isQuiet) await this.#sendLastRows();
     this.members.leave();
     const told = this.host.peers().filter(({ id }) => this.#isLiving(id));
     await Promise.all(told.map((peer) => this.#tell(peer.id)));
     await this.stop();
+  }
+
+  /** The others need an agent's last rows and tombstones while it is away. They may not fit into its last message. */
+  async #sendLastRows(): Promise<void> {
+    const partner = this.comparison.partner();
+    if (partner === undefined) return;
+    const late = new Promise<void>((resolve) => void this.#alarms.after(LAST_ROWS_MS, resolve));
+    await Promise.race([this.comparison.wholly(partner), late]);
   }
 
   #isLiving(id: ContactId): boolean {
@@ -237,6 +290,7 @@ export class Exchange implements Extension {
     const ofMembers = this.#rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
     for (const claim of this.members.claimsFor(peer, ofMembers)) parcel.add({ type: 'claim', claim });
     this.#rows.put(parcel, peer);
+    if (state !== 'dead') this.comparison.tombstones.put(parcel, peer, this.members.list.living);
     return parcel;
   }
 
@@ -261,6 +315,10 @@ export class Exchange implements Extension {
       if (item.type === 'claim') news += this.#hear(peer, item.claim);
       if (item.type === 'batch') news += this.#apply(peer, item.batch);
       if (item.type === 'has') this.comparison.has(peer, item.position);
+      if (item.type === 'tombstoneDigest') {
+        const member = this.members.list.get(peer);
+        if (member !== undefined) void this.comparison.tombstones.fetch(member.contact, item.digest);
+      }
     }
     return news;
   }
@@ -279,6 +337,10 @@ export class Exchange implements Extension {
     // Otherwise rows of a forgotten member would circulate forever.
     if (origin !== CONTROL && list.get(origin) === undefined) return 0;
     const before = this.#directory.upTo(origin);
+    if (this.#lacksStates(batch)) {
+      if (upTo > before) this.comparison.wantStates(origin);
+      return 0;
+    }
     const outcome = origin === me.contact.id ? 'missing' : this.#directory.apply(batch);
     if (outcome === 'missing') this.comparison.has(peer, { origin, number: upTo });
     if (outcome === 'known') this.#rows.knows(peer, origin, upTo);
@@ -287,6 +349,18 @@ export class Exchange implements Extension {
     // A whole table also removes rows, so it is forwarded as a whole table.
     if (outcome === 'applied') this.onRows(origin, part === undefined ? before : 0, peer);
     return rows.length;
+  }
+
+  /** Whether a member of an earlier release has forwarded the rows of another agent without their states. */
+  #lacksStates({ origin, upTo, hasStates: isWhole, isEvicted }: Batch): boolean {
+    const member = this.members.list.get(origin);
+    return (
+      !isWhole &&
+      !isEvicted &&
+      member !== this.members.me &&
+      hasStates(member) &&
+      upTo >= (runOf(member) ?? 0)
+    );
   }
 
   #answer(peer: ContactId, item: Item): readonly (Item | Promise<Item>)[] {

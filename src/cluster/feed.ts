@@ -76,6 +76,7 @@ export class Feed<Item> {
 export class Reader<Item> implements AsyncIterableIterator<Item, undefined> {
   readonly #feed: Feed<Item>;
   readonly #list: () => Item;
+  readonly #isWanted: (item: Item) => boolean;
   readonly #onEnd: () => void;
   readonly #signal: AbortSignal | undefined;
   /** The number of the last change that was read, or that is in #ahead. */
@@ -88,9 +89,15 @@ export class Reader<Item> implements AsyncIterableIterator<Item, undefined> {
   readonly #waiting = new Set<() => void>();
 
   /** `list` returns the whole current list as an item. */
-  constructor(feed: Feed<Item>, list: () => Item, { after, signal }: ReadOptions, onEnd = () => {}) {
+  constructor(
+    feed: Feed<Item>,
+    list: () => Item,
+    { after, signal, isWanted = () => true }: ReadOptions & { readonly isWanted?: (item: Item) => boolean },
+    onEnd = () => {},
+  ) {
     this.#feed = feed;
     this.#list = list;
+    this.#isWanted = isWanted;
     this.#onEnd = onEnd;
     this.#read = after;
     this.#signal = signal;
@@ -122,7 +129,7 @@ export class Reader<Item> implements AsyncIterableIterator<Item, undefined> {
       const news = this.#read === undefined ? undefined : this.#feed.after(this.#read);
       this.#read = this.#feed.last;
       if (news === undefined) return this.#list();
-      this.#ahead = news;
+      this.#ahead = news.filter(this.#isWanted);
       this.#taken = 0;
     }
     return this.#taken < this.#ahead.length ? this.#ahead[this.#taken++] : undefined;

@@ -1,13 +1,15 @@
 // The package path `disgover/cluster`.
 
 export type { ClusterChange } from './changes.js';
-export type { Page, PageOptions } from './cluster-list.js';
+export type { Page, PageOptions, WatchOptions } from './cluster-list.js';
 export type { Compared } from './comparison.js';
 export type { ControlView } from './control/admissions.js';
 export type { Authority, AuthorityHost, ControlHealth, JoinRequest, Standing } from './control/authority.js';
 export type { Guest } from './control/guests.js';
 export type { Office, Order } from './control/orders.js';
+export type { Health } from './directory/row-state.js';
 export type { DirectoryStore, StoredRow, StoredRows } from './directory/store.js';
+export type { Unhealthy } from './health-list.js';
 export { type Cluster, joinCluster } from './join-cluster.js';
 export type { ClusterOptions } from './join-options.js';
 export type { Member } from './member.js';

@@ -7,8 +7,10 @@ import { type ContactId, contactIdOf, type IdInput } from '../id/contact-id.js';
 import { checkOptionNames } from '../option-names.js';
 import { abortable } from '../runtime/abort.js';
 import { EncodedContact } from '../wire/contact-codec.js';
+import type { AgentRows, RowListener } from './agent-rows.js';
 import { attach } from './attach.js';
 import type { ClusterChange } from './changes.js';
+import type { WatchOptions } from './cluster-list.js';
 import { type ChangeFeed, ClusterList, type Page, type PageOptions } from './cluster-list.js';
 import type { Compared } from './comparison.js';
 import { Admissions, type ControlView } from './control/admissions.js';
@@ -16,11 +18,13 @@ import { FOUNDING } from './control/founding.js';
 import type { Guest } from './control/guests.js';
 import type { Office, Order } from './control/orders.js';
 import { CONTROL } from './directory/control-origin.js';
+import { Displacements } from './displacements.js';
 import { Exchange } from './exchange.js';
-import type { ReadOptions } from './feed.js';
+import type { Unhealthy } from './health-list.js';
 import { type ClusterOptions, checkJoin } from './join-options.js';
 import { type Member, memberOf } from './member.js';
 import { OwnRows } from './own-rows.js';
+import { runOf } from './runs.js';
 import { ServiceList } from './service-list.js';
 import { Services } from './services.js';
 import { WantedRoles } from './wanted-roles.js';
@@ -33,13 +37,15 @@ export class Cluster {
   readonly #exchange: Exchange;
   readonly #list: ClusterList;
   readonly #ownRows: OwnRows;
+  readonly #displacements: Displacements;
+  readonly #agent: RowListener | undefined;
   readonly #admissions: Admissions;
   readonly #wantedRoles: WantedRoles;
   readonly #serviceList = new ServiceList();
   readonly #removeListeners: readonly (() => void)[];
 
   /** Not for applications: `joinCluster` makes one. */
-  constructor(node: Disgover, options: ClusterOptions) {
+  constructor(node: Disgover, options: ClusterOptions, agent?: (rows: AgentRows) => RowListener) {
     const { performs = [], requires = [], needs = [], tags = {}, automatic = true, store } = options;
     const { probeMs = 1_000, compareMs = 30_000 } = options;
     const control = options.control && FOUNDING;
@@ -60,7 +66,15 @@ export class Cluster {
       },
       onRows: (changes, last) => {
         this.#serviceList.change(changes, last);
+      },
+      onListings: (id, listings) => {
         this.#ownRows?.listWaiting();
+        this.#displacements?.onChange(id);
+        this.#agent?.onListings(id, listings);
+      },
+      onTombstone: (id) => {
+        this.#exchange.onTombstone();
+        this.#agent?.onTombstone(id);
       },
     });
     const { directory, decisions } = this.#list;
@@ -93,7 +107,8 @@ export class Cluster {
       isQuiet: !automatic,
       probeMs,
       compareMs,
-      directory,
+      list: this.#list,
+      hasStates: agent !== undefined,
       extend: (extension) => attach(node, extension),
       onMember: (member, before) => {
         if ((member ?? before)?.contact.id !== contact.id) this.#list.onMember(member, before);
@@ -107,7 +122,8 @@ export class Cluster {
       onRemembered: (number) => this.#ownRows.listAll(number),
       onEnd: () => this.#onEnd(),
     });
-    const { runtime, registrations } = this.#exchange.host;
+    const { host, members, comparison } = this.#exchange;
+    const { runtime, registrations } = host;
     this.#serviceList.continueAfter(this.#list.start());
     this.services = new Services({
       register: (contact, options) => node.register(contact, options),
@@ -121,11 +137,30 @@ export class Cluster {
       origin: contact.id,
       directory,
       registrations,
+      run: runOf(members.me) as number,
+      hasStates: agent !== undefined,
+      isAdmitted: (own) => {
+        const listed = host.refusalOf && this.#list.get(own.id);
+        return listed === undefined || host.refusalOf?.(own.contact, listed) !== 'ID_KEY_MISMATCH';
+      },
+      onRun: (run) => this.#describe({ run }),
       isHeld: options.restore !== undefined,
       onRows: (after) => this.#exchange.onRows(contact.id, after),
     });
+    const vet = (copy: EncodedContact) => this.#list.vet(copy, automatic);
+    this.#displacements = new Displacements({ host, directory, ownRows: this.#ownRows, vet });
+    this.#agent = agent?.({
+      host,
+      directory,
+      members: members.list,
+      own: this.#ownRows,
+      rules: this.#list.rules,
+      vet,
+      page: (options) => this.page(options),
+      hasCompared: () => comparison.hasCompared,
+    });
     this.#removeListeners = [
-      node.on('displaced', ({ own }) => this.#ownRows.moved(own.id)),
+      node.on('displaced', ({ own }) => this.#displacements.onChange(own.id)),
       node.on('nodeAdded', (met) => this.#exchange.met(met.contact)),
     ];
   }
@@ -217,9 +252,19 @@ export class Cluster {
     return this.#list.page(options);
   }
 
-  /** The living members that have registered an id. */
+  /** The entries of agents that warn, fail or are in maintenance, sorted by id. `list` has only those that warn. */
+  unhealthy(): readonly Unhealthy[] {
+    return this.#list.health.all();
+  }
+
+  /** The entry of an id in `unhealthy`. */
+  healthOf(id: IdInput): Unhealthy | undefined {
+    return this.#list.health.get(contactIdOf(id));
+  }
+
+  /** The living members whose registrations make up the listed contact of an id. */
   hosts(id: IdInput): readonly string[] {
-    return this.#list.directory.hosts(contactIdOf(id));
+    return this.#list.hosts(contactIdOf(id));
   }
 
   /** False if the members have more than 100,000 registrations together. Some are then missing in `list` and `watch`; `node.find` still finds them. */
@@ -231,7 +276,7 @@ export class Cluster {
    * Yields the whole list, then each change. With `after`, the number of the last known change, it continues from there if the later changes
    * are still kept. A reader that is too slow gets the whole list again. The loop ends without an error when the signal aborts or this member leaves.
    */
-  watch(options: ReadOptions = {}): AsyncIterableIterator<ClusterChange, undefined> {
+  watch(options: WatchOptions = {}): AsyncIterableIterator<ClusterChange, undefined> {
     return this.#list.watch(options);
   }
 
@@ -261,6 +306,7 @@ export class Cluster {
   #onEnd(): Promise<void> | void {
     for (const remove of this.#removeListeners) remove();
     this.#list.end();
+    this.#displacements.stop();
     this.#wantedRoles.end();
     this.#serviceList.end();
     return this.#admissions.end();
@@ -271,16 +317,26 @@ export class Cluster {
  * Makes the node a member of the cluster of its group, and resolves when it has the list. `node.close()` and `cluster.leave()` end the
  * membership. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`; the signal's reason.
  */
-export async function joinCluster(node: Disgover, options: ClusterOptions = {}): Promise<Cluster> {
+export function joinCluster(node: Disgover, options: ClusterOptions = {}): Promise<Cluster> {
+  return joinAs(node, options);
+}
+
+/** As `joinCluster`. `agent` makes the member an agent, and is called before it joins. */
+export async function joinAs(
+  node: Disgover,
+  options: ClusterOptions,
+  agent?: (rows: AgentRows) => RowListener,
+): Promise<Cluster> {
   checkJoin(options);
   const { signal } = options;
   signal?.throwIfAborted();
-  const cluster = new Cluster(node, options);
+  const cluster = new Cluster(node, options, agent);
   try {
     await cluster.join(node.snapshot().nodes, options);
     return cluster;
   } catch (fault) {
-    await cluster.leave();
+    // Members that do not answer must not hold up an aborted call.
+    await abortable(cluster.leave(), signal).catch(() => {});
     throw fault;
   }
 }

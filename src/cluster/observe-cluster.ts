@@ -8,12 +8,13 @@ import { Alarms } from '../runtime/alarms.js';
 import { EncodedContact } from '../wire/contact-codec.js';
 import { attach } from './attach.js';
 import type { ClusterChange } from './changes.js';
+import type { WatchOptions } from './cluster-list.js';
 import { ClusterList } from './cluster-list.js';
 import { type Item, readItems } from './codec.js';
 import { Comparison } from './comparison.js';
 import { CONTROL } from './directory/control-origin.js';
 import { TAG } from './exchange.js';
-import type { ReadOptions } from './feed.js';
+import type { Unhealthy } from './health-list.js';
 import type { Member } from './member.js';
 import { MemberList } from './members/member-list.js';
 
@@ -47,6 +48,8 @@ export class ClusterObserver implements Extension {
       host: this.#host,
       members: { me: { contact: EncodedContact.from(node.contact) }, list: this.#members },
       directory: this.#list.directory,
+      rules: this.#list.rules,
+      onCompared: () => this.#list.runs.onCompared(),
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered: () => {},
     });
@@ -70,8 +73,13 @@ export class ClusterObserver implements Extension {
     return this.#list.contacts();
   }
 
+  /** Like `cluster.unhealthy()`. */
+  unhealthy(): readonly Unhealthy[] {
+    return this.#list.health.all();
+  }
+
   /** Like `cluster.watch()`. The loop also ends when no member has answered for 10 seconds. */
-  watch(options: ReadOptions = {}): AsyncIterableIterator<ClusterChange, undefined> {
+  watch(options: WatchOptions = {}): AsyncIterableIterator<ClusterChange, undefined> {
     return this.#list.watch(options);
   }
 

@@ -1,9 +1,10 @@
 // Writes this node's registrations as rows of the directory. If the directory is full, new registrations wait. `node.find` still finds them in the network.
 
-import type { PackedContact, RegistrationChange, Registrations } from '../contracts/extension.js';
+import type { RegistrationChange, Registrations } from '../contracts/extension.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
-import type { Row } from './directory/batch.js';
+import type { EncodedContact } from '../wire/contact-codec.js';
+import type { Batch, Row } from './directory/batch.js';
 import type { Directory } from './directory/directory.js';
 
 export interface OwnRowsParts {
@@ -11,96 +12,139 @@ export interface OwnRowsParts {
   readonly origin: ContactId;
   readonly directory: Directory;
   readonly registrations: Registrations;
+  /** The number from which this process counts its rows. */
+  readonly run: number;
+  /** Whether this node is an agent. */
+  readonly hasStates?: boolean;
   /** No rows are written until `release`. The others keep the rows of an earlier run meanwhile. */
   readonly isHeld?: boolean;
+  /** Whether a registration of the node may become a row. Default: all may. */
+  readonly isAdmitted?: (contact: EncodedContact) => boolean;
   /** The directory has new rows of this node after a number. */
   readonly onRows: (after: number) => void;
+  /** This process counts from a higher number now, because an earlier one had used its numbers. */
+  readonly onRun?: (run: number) => void;
 }
+
+type Entry = Omit<Row, 'number'>;
 
 export class OwnRows {
   readonly #parts: OwnRowsParts;
   // Registrations without a row. Bounded by the registrations of the application.
-  readonly #waiting = new Map<ContactId, PackedContact>();
+  readonly #waiting = new Map<ContactId, Entry>();
+  /** Registrations of names that belong to another key. They stay out, also while the owner restarts. */
+  readonly #refused = new WeakSet<EncodedContact>();
   #isListing = false;
-  /** Set until `release`: the highest number that others remember of this node. */
-  #heldAbove: number | undefined;
+  #isHeld = true;
+  /** Whether the rows in the directory are those of this run. A store may have others. */
+  #hasTable = false;
+  /** Whether other members may have rows of an earlier run, which even an empty table has to replace. */
+  #hasPast: boolean;
+  #number: number;
 
   constructor(parts: OwnRowsParts) {
+    const { registrations, directory, origin, run, isHeld = false } = parts;
     this.#parts = parts;
-    if (parts.isHeld) this.#heldAbove = 0;
-    parts.registrations.onChange((change) => this.#change(change));
-    // A store may have rows of an earlier process.
-    this.listAll(parts.directory.upTo(parts.origin));
+    this.#number = run;
+    this.#hasPast = isHeld;
+    for (const change of registrations.changesAfter(0, Number.POSITIVE_INFINITY) ?? []) this.onChange(change);
+    registrations.onChange((change) => this.onChange(change));
+    if (directory.upTo(origin) > 0) this.listAll(directory.upTo(origin));
+    if (!isHeld) this.release();
   }
 
-  /** Writes all registrations as a new whole table. `above`: the highest number that others know from an earlier run. */
-  listAll(above = 0): void {
-    if (this.#heldAbove !== undefined) {
-      this.#heldAbove = Math.max(this.#heldAbove, above);
-      return;
+  /** Writes all rows as a new whole table. `above`: the highest number that others know from an earlier run. */
+  listAll(above: number): void {
+    if (above > limits.rememberedNumber) return;
+    this.#hasPast = true;
+    if (above >= this.#number) {
+      this.#number = above + 1;
+      this.#parts.onRun?.(this.#number);
     }
-    const { registrations, directory, origin, onRows } = this.#parts;
-    if (above > 0) registrations.continueAfter(above);
-    const all = registrations.changesAfter(0, Number.POSITIVE_INFINITY) ?? [];
-    const living = all.filter(({ contact }) => contact !== undefined);
-    if (living.length === 0 && above === 0) return;
-    const room = Math.max(0, limits.rows - directory.size);
-    const rows = living.slice(0, room) as Row[];
-    this.#waiting.clear();
-    for (const { id, contact } of living.slice(room)) this.#waiting.set(id, contact as PackedContact);
-    directory.apply({ origin, after: 0, upTo: registrations.number, rows, part: 'last' });
-    onRows(0);
+    if (!this.#isHeld) this.#writeTable();
   }
 
   /** Starts to write rows, with all current registrations at once. */
   release(): void {
-    const above = this.#heldAbove;
-    this.#heldAbove = undefined;
-    this.listAll(above);
+    this.#isHeld = false;
+    if (this.#hasPast || this.#waiting.size > 0) this.#writeTable();
   }
 
-  /** Removes the row of an entity that has moved to another host. */
-  moved(id: ContactId): void {
-    const { directory, origin } = this.#parts;
-    this.#waiting.delete(id);
-    if (directory.has(origin, id)) this.#add({ number: this.#nextNumber(), id });
+  /** The row of an id, written or waiting. */
+  get(id: ContactId): Entry | undefined {
+    return this.#waiting.get(id) ?? this.#written(id);
+  }
+
+  /** Writes a row. Without a contact, it ends the row. */
+  set(entry: Entry): void {
+    const { id, contact } = entry;
+    if (this.#written(id) !== undefined) return this.#write(entry);
+    if (contact === undefined) this.#waiting.delete(id);
+    else this.#waiting.set(id, entry);
+    this.listWaiting();
+  }
+
+  /** A registration of the node has changed. The rows of an agent's records are written with `set` alone. */
+  onChange({ id, contact: packed }: Omit<RegistrationChange, 'number'>): void {
+    const contact = packed as EncodedContact | undefined;
+    const row = this.get(id);
+    if (row?.state !== undefined || (contact !== undefined && row?.contact === contact)) return;
+    if (contact !== undefined && this.#parts.isAdmitted?.(contact) === false) this.#refused.add(contact);
+    this.set(contact === undefined || this.#refused.has(contact) ? { id } : { id, contact });
   }
 
   /** Writes waiting registrations while there is room. */
   listWaiting(): void {
-    const { directory } = this.#parts;
-    if (this.#isListing || this.#waiting.size === 0) return;
+    if (this.#isHeld || this.#isListing || this.#waiting.size === 0) return;
     this.#isListing = true;
-    for (const [id, contact] of this.#waiting) {
-      if (!directory.isComplete) break;
-      this.#waiting.delete(id);
-      this.#add({ number: this.#nextNumber(), id, contact });
+    try {
+      if (!this.#hasTable) this.#writeTable();
+      for (const [id, entry] of this.#waiting) {
+        if (!this.#parts.directory.isComplete) break;
+        this.#waiting.delete(id);
+        this.#write(entry);
+      }
+    } finally {
+      this.#isListing = false;
     }
-    this.#isListing = false;
   }
 
-  #change(change: RegistrationChange): void {
-    if (this.#heldAbove !== undefined) return;
-    const { id, contact } = change;
-    if (contact === undefined && this.#waiting.delete(id)) return;
+  #written(id: ContactId): Row | undefined {
     const { directory, origin } = this.#parts;
-    const isNew = contact !== undefined && !directory.has(origin, id);
-    if (isNew && !directory.isComplete) this.#waiting.set(id, contact);
-    else this.#add(change);
+    const row = this.#hasTable ? directory.origin(origin)?.get(id) : undefined;
+    return row?.contact && row;
   }
 
-  /** The number for a row that is not caused by a change of the registrations. Later changes get higher numbers. */
-  #nextNumber(): number {
-    const { registrations, directory, origin } = this.#parts;
-    const number = directory.upTo(origin) + 1;
-    registrations.continueAfter(number);
-    return number;
+  /** The first batch of a run is a whole table, which ends the rows of the run before. */
+  #writeTable(): void {
+    const { directory, origin } = this.#parts;
+    const present = directory.origin(origin)?.living() ?? [];
+    const kept = this.#hasTable ? present : [];
+    const added = [...this.#waiting.values()].slice(
+      0,
+      Math.max(0, directory.room + present.length - kept.length),
+    );
+    for (const { id } of added) this.#waiting.delete(id);
+    this.#hasTable = true;
+    const rows = [...kept, ...added].map((entry) => this.#numbered(entry));
+    this.#apply({ origin, after: 0, upTo: ++this.#number, rows, part: 'last' });
   }
 
-  #add(row: RegistrationChange): void {
-    const { directory, origin, onRows } = this.#parts;
-    const after = directory.upTo(origin);
-    directory.apply({ origin, after, upTo: row.number, rows: [row as Row] });
-    onRows(after);
+  #write(entry: Entry): void {
+    const { directory, origin } = this.#parts;
+    const row = this.#numbered(entry);
+    this.#apply({ origin, after: directory.upTo(origin), upTo: row.number, rows: [row] });
+  }
+
+  #numbered({ id, contact, state }: Entry): Row {
+    const number = ++this.#number;
+    if (contact === undefined) return { number, id };
+    return state === undefined ? { number, id, contact } : { number, id, contact, state };
+  }
+
+  #apply(batch: Batch): void {
+    const { directory, hasStates, onRows } = this.#parts;
+    directory.apply(hasStates ? { ...batch, hasStates } : batch);
+    onRows(batch.after);
   }
 }

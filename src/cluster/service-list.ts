@@ -5,6 +5,7 @@ import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { LatestMap } from '../runtime/latest-map.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
+import { firstIndex } from './directory/first-index.js';
 import type { Change } from './directory/merged-contacts.js';
 import { Feed } from './feed.js';
 
@@ -133,20 +134,8 @@ function replaced(
   }
   const copy = instances.slice();
   for (const [id, instance] of changed) {
-    const at = placeOf(id, instances);
+    const at = firstIndex(instances, (other) => other.id >= id);
     copy.splice(at, Number(instances[at]?.id === id), ...(instance === undefined ? [] : [instance]));
   }
   return copy;
-}
-
-/** Index of the first instance that does not sort before the id. */
-function placeOf(id: ContactId, instances: readonly Contact[]): number {
-  let low = 0;
-  let high = instances.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((instances[middle] as Contact).id < id) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -2,12 +2,14 @@
 // for the id write the result. (Nodes that have proved themselves go to the routing table, by the same arbiter.)
 
 import type { Verdict } from '../contracts/arbiter.js';
+import type { Staleness } from '../contracts/extension.js';
 import type { Runtime } from '../contracts/runtime.js';
 import { Refusal } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { Key } from '../id/key.js';
 import type { Reach } from '../routing/reach.js';
 import { wallClock } from '../runtime/wall-clock.js';
+import { haveSameAddresses } from '../wire/addresses.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Admission, Circumstances } from './admission.js';
 import type { Arbitration } from './arbitrate.js';
@@ -28,6 +30,13 @@ export interface PartsForContacts {
   readonly arbitration: Arbitration;
   /** Asked before the arbiter about each contact from another node. Absent: all are admitted. */
   readonly admission?: Admission | undefined;
+  /** The list of a cluster, or another extension that knows contacts. */
+  readonly extensions?: {
+    readonly isEmpty: boolean;
+    find(id: ContactId): EncodedContact | undefined;
+    latest(id: ContactId): EncodedContact | undefined;
+    vet(copy: EncodedContact): Staleness | undefined;
+  };
   readonly routing: { isTooFarToHold(key: Key, reach: Reach | undefined): boolean };
   readonly reports: {
     happened(name: 'conflict', conflict: Conflict): void;
@@ -78,7 +87,9 @@ export class Contacts implements ContactStores {
   /** The contact of an id that this node hosts: its own, or the current one of a registration. */
   hosted(id: ContactId): EncodedContact | undefined {
     const own = this.#parts.self.contact;
-    return id === own.id ? own : this.registrations.current(id);
+    if (id === own.id) return own;
+    const current = this.registrations.current(id);
+    return current && this.staleness(current) === 'ended' ? this.registrations.own(id) : current;
   }
 
   /** The current contact of an id that is registered here. For a set, the union of the parts of all hosts. */
@@ -94,6 +105,30 @@ export class Contacts implements ContactStores {
   /** The contact that this node knows: hosted, held or cached. */
   known(id: ContactId): EncodedContact | undefined {
     return this.#rulesOf(id).known(id);
+  }
+
+  /** The version that a new registration has to follow. */
+  latest(id: ContactId): EncodedContact | undefined {
+    const known = this.known(id) ?? this.held.tombstones.of(id);
+    const listed = this.#parts.extensions?.latest(id);
+    return known && listed ? this.#parts.arbitration.decide(listed, known) : (known ?? listed);
+  }
+
+  /** Whether extensions know better than a copy. No single host speaks for a set, so sets are not judged. */
+  staleness(copy: EncodedContact): Staleness | undefined {
+    const { extensions, arbitration, self } = this.#parts;
+    if (this.isOfDeadHost(copy)) return 'ended';
+    if (extensions?.isEmpty !== false) return undefined;
+    const staleness = extensions.vet(copy);
+    if (staleness === undefined || this.isShared(copy) || arbitration.isOfSeveral(copy)) return undefined;
+    if (staleness === 'ended' || !haveSameAddresses(copy, self.contact)) return staleness;
+    return this.registrations.own(copy.id)?.equals(copy) ? undefined : 'ended';
+  }
+
+  /** The copy is outdated. */
+  drop(copy: EncodedContact): void {
+    this.held.drop(copy);
+    if (this.cache.get(copy.id)?.equals(copy)) this.cache.delete(copy.id);
   }
 
   /** Whether a dead node has hosted the contact, alone: what several hosts share outlives one of them. */
@@ -132,6 +167,12 @@ export class Contacts implements ContactStores {
   // Calls of the application. Each returns a Refusal when the contact cannot be read.
 
   register(contact: EncodedContact): Observed | Refusal {
+    const { admission, extensions } = this.#parts;
+    // The name may belong to another key, which only the list knows here.
+    const listed =
+      admission && !this.registrations.has(contact.id) ? extensions?.find(contact.id) : undefined;
+    if (listed !== undefined) this.pinged(listed);
+    this.#dropStale(contact);
     return this.#refused(contact) ?? this.#rulesFor(contact).register(contact);
   }
 
@@ -149,6 +190,7 @@ export class Contacts implements ContactStores {
 
   /** A lookup has found the contact. */
   found(contact: EncodedContact, how: Found): Observed | Refusal {
+    this.#dropStale(contact);
     return this.#stopped(contact, how) ?? this.#rulesFor(contact).found(contact, how);
   }
 
@@ -178,6 +220,7 @@ export class Contacts implements ContactStores {
     if (!isVerdict(verdict)) return verdict;
     if (verdict.isEcho) return this.#echoed(contact);
     const refusal = verdict.isVouched ? undefined : refusalOfAnnounce(contact, sender);
+    if (refusal === undefined) this.#dropStale(contact);
     return refusal ?? this.#rulesFor(contact).announced(contact, sender);
   }
 
@@ -194,6 +237,15 @@ export class Contacts implements ContactStores {
   /** Another node answers at the address of `node`: the parts of sets that `node` hosted have ended. */
   replaced(node: EncodedContact): void {
     this.held.endHost(hostOf(node, node.id), node.id);
+  }
+
+  /** Drops a copy that must not win against the arriving contact. A signed copy stays: it proves the owner. */
+  #dropStale(arriving: EncodedContact): void {
+    const { extensions, admission } = this.#parts;
+    if (extensions?.isEmpty !== false || admission !== undefined) return;
+    const copy = this.held.get(arriving.id)?.contact ?? this.cache.get(arriving.id);
+    if (copy === undefined || copy.equals(arriving) || this.isShared(copy)) return;
+    if (this.staleness(copy) === 'ended') this.drop(copy);
   }
 
   #rulesOf(id: ContactId): ContactRules {

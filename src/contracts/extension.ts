@@ -3,7 +3,7 @@
 
 import type { FaultCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
-import type { Contact } from './contact.js';
+import type { Contact, ContactInput } from './contact.js';
 import type { Runtime } from './runtime.js';
 
 /** How a session has ended: the peer's node closes, the link broke or fell silent, or nobody needed the session any more. */
@@ -14,6 +14,9 @@ export type SessionEnd = 'goodbye' | 'lost' | 'idle';
  * the session ends with it.
  */
 export type Admission = 'member' | 'guest' | FaultCode;
+
+/** `ended`: finds leave the copy out. `doubtful`: they return it only if its host confirms it. */
+export type Staleness = 'ended' | 'doubtful';
 
 /**
  * Attached by `node.extend`. Peers are nodes that have proved themselves, as far as the group asks for it. What a function throws is
@@ -48,6 +51,13 @@ export interface Extension {
    * and the arbiter decides.
    */
   find?(id: ContactId): Contact | undefined;
+  /** The newest known version of an id, even if `find` leaves it out. `node.register` follows it. */
+  latest?(id: ContactId): Contact | undefined;
+  /**
+   * Checks a copy from a holder or from the cache. An extension with this function checks the contacts of its
+   * own `find` with `host.refusalOf`; the node takes them as they are.
+   */
+  vet?(copy: Contact): Staleness | undefined;
 
   /**
    * Decides about each peer that has proved itself, after the node's option `admit`, and again whenever `host.judge` is called. Of several extensions all
@@ -101,7 +111,12 @@ export interface ExtensionHost {
   arbitrate(incumbent: Contact, candidate: Contact): Contact;
   /** Whether both have their part in what stands of the id, as hosts of a set have, and `other` does not stand in the place of `own`. */
   isShared(own: Contact, other: Contact): boolean;
+  /** The answer of `arbiterParts`: such a contact replaces its host's former one without the arbiter. */
+  isPart(contact: Contact): boolean;
+  /** Why `arbiterAdmission` refuses a contact from another node. Absent if the node has no such option. */
+  readonly refusalOf: ((contact: Contact, known: Contact | undefined) => FaultCode | undefined) | undefined;
   readonly registrations: Registrations;
+  readonly versions: Versions;
   /** Takes the extension off the node. Idempotent. */
   detach(): void;
 }
@@ -119,6 +134,24 @@ export interface Registrations {
   continueAfter(number: number): void;
   /** Calls `listener` at each change, within the call that makes it. Returns what removes it. */
   onChange(listener: (change: RegistrationChange) => void): () => void;
+}
+
+/** The steps of `node.register`, for an extension that stores each version before it is announced. */
+export interface Versions {
+  /** The version that this node hosts, holds or has seen withdrawn, or that an extension knows. */
+  latest(id: ContactId): Contact | undefined;
+  /** Adds the address, and the arbiter's fields of the version after `known`. @throws as `node.register`. */
+  next(contact: ContactInput, known: Contact | undefined): PackedContact;
+  /** The version that is registered here. */
+  own(id: ContactId): PackedContact | undefined;
+  /** The contact or the withdrawal that holders prefer to the registered version. */
+  rival(id: ContactId): Contact | undefined;
+  /** Registers exactly this version. `onAnnounced` runs when the holders have answered. */
+  publish(contact: PackedContact, onAnnounced?: () => void): void;
+  /** The registered version counts again at this node, since its rival has ended. Sends nothing. */
+  reinstate(id: ContactId): void;
+  /** Ends the registration at once, and tells the holders in the background. */
+  withdraw(id: ContactId): void;
 }
 
 export interface RegistrationChange {

@@ -1,5 +1,6 @@
 // What an attached extension can ask of its node.
 
+import type { Admission } from '../contacts/admission.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Contact } from '../contracts/contact.js';
@@ -9,9 +10,10 @@ import type {
   ExtensionHost,
   RegistrationChange,
   Registrations,
+  Versions,
 } from '../contracts/extension.js';
 import type { Runtime } from '../contracts/runtime.js';
-import { DisgoverError } from '../errors.js';
+import { DisgoverError, Refusal } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import type { ResolvedOptions } from '../options.js';
@@ -32,7 +34,9 @@ export interface PartsForExtensions {
   readonly alarms: Alarms;
   readonly extensions: Extensions;
   readonly arbitration: Arbitration;
+  readonly admission: Admission | undefined;
   readonly contacts: Contacts;
+  readonly registrar: { readonly versions: Versions };
   readonly routing: Routing;
   readonly client: RpcClient;
   readonly pool: SessionPool;
@@ -60,6 +64,24 @@ export class HostOfExtension implements ExtensionHost, Registrations {
 
   get registrations(): Registrations {
     return this;
+  }
+
+  get versions(): Versions {
+    return this.#parts.registrar.versions;
+  }
+
+  get refusalOf(): ExtensionHost['refusalOf'] {
+    const { admission } = this.#parts;
+    if (admission === undefined) return undefined;
+    return (contact, known) => {
+      const verdict = admission.ask(EncodedContact.from(contact), {
+        known: known && EncodedContact.from(known),
+        isWithdrawal: false,
+        isAnnounced: false,
+        isFromHost: false,
+      });
+      return verdict instanceof Refusal ? verdict.code : undefined;
+    };
   }
 
   async ask(
@@ -121,10 +143,18 @@ export class HostOfExtension implements ExtensionHost, Registrations {
     return arbitration.decide(EncodedContact.from(incumbent), EncodedContact.from(candidate)).contact;
   }
 
+  isPart(contact: Contact): boolean {
+    return this.#parts.arbitration.isPart(EncodedContact.from(contact));
+  }
+
   isShared(own: Contact, other: Contact): boolean {
     const { arbitration } = this.#parts;
     const standing = EncodedContact.from(other);
-    return arbitration.isMerged(EncodedContact.from(own), standing) || arbitration.isOfSeveral(standing);
+    return (
+      arbitration.isPart(standing) ||
+      arbitration.isMerged(EncodedContact.from(own), standing) ||
+      arbitration.isOfSeveral(standing)
+    );
   }
 
   get number(): number {

@@ -1,7 +1,7 @@
 // The extensions of a node: puts what they say into messages, and gives them what comes. None of their faults reaches the caller.
 
-import type { Admission, Extension, SessionEnd } from '../contracts/extension.js';
-import { DisgoverError, quoteThrown } from '../errors.js';
+import type { Admission, Extension, SessionEnd, Staleness } from '../contracts/extension.js';
+import { DisgoverError, quoteThrown, Refusal } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import type { Alarms } from '../runtime/alarms.js';
@@ -70,8 +70,30 @@ export class Extensions {
 
   /** The first contact that an extension knows of the id. */
   find(id: ContactId): EncodedContact | undefined {
+    return this.#ask('find', id);
+  }
+
+  latest(id: ContactId): EncodedContact | undefined {
+    return this.#ask('latest', id) ?? this.find(id);
+  }
+
+  /** Whether the contacts of `find` have passed the arbiter's admission already. */
+  get areVetted(): boolean {
+    return [...this.#attached].every(({ find, vet }) => find === undefined || vet !== undefined);
+  }
+
+  vet(copy: EncodedContact): Staleness | undefined {
     for (const extension of this.#attached) {
-      const contact = this.#guard(extension.tag, () => extension.find?.(id));
+      if (extension.vet === undefined || copy.parse() instanceof Refusal) continue;
+      const staleness = this.#guard(extension.tag, () => extension.vet?.(copy.contact));
+      if (staleness !== undefined) return staleness;
+    }
+    return undefined;
+  }
+
+  #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
+    for (const extension of this.#attached) {
+      const contact = this.#guard(extension.tag, () => extension[method]?.(id));
       const encoded = contact === undefined ? undefined : EncodedContact.encode(contact);
       if (encoded instanceof EncodedContact && encoded.id === id) return encoded;
     }

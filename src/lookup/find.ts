@@ -12,11 +12,12 @@ import type { Reports } from '../reports.js';
 import type { Quarantine } from '../routing/quarantine.js';
 import type { Abortable } from '../runtime/abort.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
-import { type PartsForDispute, settleDispute, Votes } from './dispute.js';
-import { confirm, heardOfFormerHolder } from './former-holders.js';
+import { Votes } from './dispute.js';
+import { heardOfFormerHolder } from './former-holders.js';
 import type { WalkStep } from './run-lookup.js';
 import { SharedWalks } from './shared-walks.js';
 import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
+import { type VerifyParts, verifyWithHost } from './verify-with-host.js';
 import type { Walker, WalkOptions } from './walker.js';
 
 /** So many holders have to repeat what is registered here before a find believes that nothing has changed. */
@@ -30,6 +31,9 @@ const HOLDERS_OF_SET = 3;
  * not heard, which is 5 of 20.
  */
 const DENIALS = 8;
+
+/** How long a find waits for the host of a contact that holders vouch for. */
+const HOST_MS = 1_000;
 
 const ENDS_SHORT: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
 
@@ -49,12 +53,12 @@ export interface FindOptions {
 }
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForFinder extends PartsForDispute {
+export interface PartsForFinder extends VerifyParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'>; readonly arbiterAdmission?: unknown };
   readonly contacts: Contacts;
   readonly arbitration: Arbitration;
   /** What extensions know of an id: the list of a cluster. */
-  readonly extensions: Pick<Extensions, 'isEmpty' | 'find'>;
+  readonly extensions: Pick<Extensions, 'isEmpty' | 'find' | 'areVetted'>;
   readonly walker: Walker;
   readonly handOver: { isInDoubt(contact: EncodedContact): boolean };
   /** Contacts that the application found not to work. */
@@ -90,22 +94,25 @@ export class Finder {
   async #findListed(id: ContactId, options: Finding): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
     const { fresh = false, agree = 1 } = options;
-    const listed = this.#listed(id, fresh);
-    if (listed !== undefined && !fresh && agree === 1) return listed;
-    const found = await this.#find(id, options);
-    if (listed === undefined || found === undefined) return found ?? listed;
-    return this.#parts.arbitration.decide(listed, found);
+    const { contacts, arbitration } = this.#parts;
+    const known = fresh || agree > 1 ? undefined : this.#listed(id);
+    // The host of a contact may know of nodes outside the list that have displaced it or added to it.
+    const current = known && contacts.registrations.current(id);
+    const rival = current !== contacts.registrations.own(id) ? this.#sound(current) : undefined;
+    const found = known === undefined ? await this.#find(id, options) : rival;
+    const listed = known ?? this.#listed(id);
+    return listed && found ? arbitration.decide(listed, found) : (found ?? listed);
   }
 
   /** What an extension knows of the id. */
-  #listed(id: ContactId, isFresh: boolean): EncodedContact | undefined {
-    const { contacts, extensions, options } = this.#parts;
-    // Of what is registered here nobody else knows better, unless others share it.
-    const isOwn = contacts.hosted(id) !== undefined && !contacts.registrations.isPart(id);
-    const listed = isOwn && !isFresh ? undefined : this.#usable(extensions.find(id));
-    if (listed === undefined || options.arbiterAdmission === undefined) return listed;
+  #listed(id: ContactId): EncodedContact | undefined {
+    const { contacts, extensions, options, unreachable } = this.#parts;
+    const listed = extensions.find(id);
+    if (listed === undefined || unreachable.holdsContact(listed, options.runtime.now())) return undefined;
+    if (extensions.areVetted) return listed;
+    if (options.arbiterAdmission === undefined) return this.#usable(listed);
     const observed = contacts.pinged(listed);
-    return observed instanceof Refusal ? undefined : observed.standing;
+    return observed instanceof Refusal ? undefined : this.#usable(observed.standing);
   }
 
   /** On behalf of a node that reaches less: what this node finds itself, and for how long it is vouched for. */
@@ -127,7 +134,7 @@ export class Finder {
     const isRegistered = contacts.registrations.has(id);
     if (agree === 1) {
       // Of the node itself nobody else knows better; an entity that is registered here may have moved.
-      const known = this.#usable(fresh && !isRegistered ? contacts.hosted(id) : contacts.believed(id));
+      const known = this.#sound(fresh && !isRegistered ? contacts.hosted(id) : contacts.believed(id));
       if (known !== undefined && !(fresh && isRegistered) && !handOver.isInDoubt(known)) return known;
       if (!fresh && contacts.cache.isMissing(id)) return undefined;
     }
@@ -208,6 +215,12 @@ export class Finder {
     };
     try {
       const end = await walker.run({ target: { id: bytesOfContactId(id) } }, options, visit);
+      const verify = async (contact: EncodedContact, ifSilent: 'keep' | 'drop', until: number) =>
+        this.#usable(
+          await verifyWithHost(contact, this.#parts, { deadline: until, signal: options.signal, ifSilent }),
+        );
+      if (standing !== undefined && this.#sound(standing) === undefined)
+        [doubtful, standing] = [standing, undefined];
       // No single host speaks for a set.
       if (
         standing &&
@@ -216,11 +229,9 @@ export class Finder {
         votes.dispute(standing) &&
         !arbitration.isOfSeveral(standing)
       )
-        return this.#usable(
-          await settleDispute(standing, this.#parts, deadline - runtime.now(), options.signal),
-        );
+        return await verify(standing, 'keep', Math.min(deadline, runtime.now() + HOST_MS));
       if (standing === undefined && doubtful !== undefined)
-        standing = this.#usable(await confirm(doubtful, contacts, this.#parts, options.signal));
+        standing = await verify(doubtful, 'drop', deadline);
       if (standing === undefined && isSure && end === 'closest') contacts.cache.missed(id);
       return standing;
     } catch (fault) {
@@ -253,12 +264,21 @@ export class Finder {
   /** Whether the contact is left from an earlier time as its holder. */
   #mayBeOutdated(contact: EncodedContact): boolean {
     const { contacts, handOver } = this.#parts;
-    return contacts.isOthersToHold(contact) || handOver.isInDoubt(contact);
+    return (
+      contacts.isOthersToHold(contact) || handOver.isInDoubt(contact) || this.#sound(contact) === undefined
+    );
+  }
+
+  /** The contact, if it is usable without a word from its host. */
+  #sound(contact: EncodedContact | undefined): EncodedContact | undefined {
+    return contact && this.#parts.contacts.staleness(contact) === undefined
+      ? this.#usable(contact)
+      : undefined;
   }
 
   #usable(contact: EncodedContact | undefined): EncodedContact | undefined {
     const { contacts, unreachable, options } = this.#parts;
-    if (contact === undefined || contacts.isOfDeadHost(contact)) return undefined;
+    if (contact === undefined || contacts.staleness(contact) === 'ended') return undefined;
     return unreachable.holdsContact(contact, options.runtime.now()) ? undefined : contact;
   }
 }

@@ -5,16 +5,9 @@
 import type { Contacts } from '../contacts/contacts.js';
 import { Refusal } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
-import type { Abortable } from '../runtime/abort.js';
-import { wasNotDialled } from '../session/dial-policy.js';
 import { haveSameAddresses } from '../wire/addresses.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { WalkStep } from './run-lookup.js';
-
-export interface HostAsker {
-  /** The contact as its host has it now; `undefined` where that does not host the id. @throws as a ping. */
-  askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined>;
-}
 
 /** The contact of the id that such a node has answered. The host itself knows what is true now; of a set, only holders have anything. */
 export function heardOfFormerHolder(
@@ -27,19 +20,4 @@ export function heardOfFormerHolder(
   const contact = step.nodes.exact?.contact;
   if (contact?.id !== id || contact.parse() instanceof Refusal) return undefined;
   return haveSameAddresses(contact, step.peer.contact) || contacts.isShared(contact) ? undefined : contact;
-}
-
-/** Asks the contact's host and returns the current contact; the given one where this node may not dial the host. @throws the signal's reason. */
-export async function confirm(
-  contact: EncodedContact,
-  contacts: Pick<Contacts, 'pinged'>,
-  asker: HostAsker,
-  signal: Abortable,
-): Promise<EncodedContact | undefined> {
-  const current = await asker.askHost(contact, signal).catch((fault) => {
-    signal.throwIfAborted();
-    return wasNotDialled(fault) ? contact : undefined;
-  });
-  const observed = current && contacts.pinged(current);
-  return observed instanceof Refusal ? undefined : observed?.standing;
 }

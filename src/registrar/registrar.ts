@@ -6,7 +6,6 @@ import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Contact } from '../contracts/contact.js';
 import { DisgoverError, Refusal } from '../errors.js';
-import type { Extensions } from '../extensions/extensions.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { Walker } from '../lookup/walker.js';
 import type { ResolvedOptions } from '../options.js';
@@ -34,6 +33,7 @@ import { SelfCheck } from './self-check.js';
 import { Teller } from './teller.js';
 import { Turnover } from './turnover.js';
 import type { Caller } from './turns.js';
+import { ExactVersions } from './versions.js';
 import { Withdrawals } from './withdrawals.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
@@ -45,7 +45,6 @@ export interface PartsForRegistrar {
   readonly arbitration: Arbitration;
   readonly admission: Admission | undefined;
   readonly contacts: Contacts;
-  readonly extensions: Extensions;
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly client: RpcClient;
@@ -58,6 +57,7 @@ export interface PartsForRegistrar {
 const WITHDRAW_MS = 1_500;
 
 export class Registrar {
+  readonly versions: ExactVersions;
   readonly #parts: PartsForRegistrar;
   readonly #calls: Calls;
   readonly #overlaps: Overlaps;
@@ -117,10 +117,15 @@ export class Registrar {
       sweep: (...sweep) => this.#teller.sweeping.withdraw(...sweep),
     });
     this.#overlaps = new Overlaps(contacts.registrations, (event) => reports.happened('displaced', event));
+    this.versions = new ExactVersions({
+      contacts,
+      entities: this.#entities,
+      announce: (contact, call) => this.#announce(contact, call),
+      release: (contact, caller) => this.#end(contact, 'release', caller),
+    });
     this.#calls = new Calls(runtime, {
       contacts,
       entities: this.#entities,
-      listed: (id) => parts.extensions.find(id),
       overlaps: this.#overlaps,
       ready: () => (self.isDialOnly ? this.#relays.ready() : undefined),
       announce: (contact, call) => this.#announce(contact, call),

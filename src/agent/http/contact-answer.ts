@@ -1,11 +1,16 @@
 // Answers with a contact. The serialized text is cached as long as the contact object lives, because the same contacts are requested often.
 
+import { isFailing } from '../../cluster/directory/row-state.js';
+import type { Cluster, Health } from '../../cluster/index.js';
 import { DisgoverError, quote } from '../../errors.js';
+import { nameOf } from '../../id/name.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/etag.js';
-import { JSON_HEADERS, textOfJson } from './answer.js';
+import { describeHealth } from '../registry/record.js';
+import { JSON_HEADERS, json, textOfJson } from './answer.js';
 import type { Call } from './call.js';
 import { isKnown } from './conditions.js';
+import { type HealthQuery, shownContact } from './shown.js';
 
 interface Written {
   readonly text: string;
@@ -17,9 +22,17 @@ const written = new WeakMap<Contact, Written>();
 /** @throws DisgoverError `ERR_CONTACT_NOT_FOUND`. */
 export function contactAnswer(
   call: Pick<Call, 'header' | 'id' | 'name'>,
+  cluster: Cluster,
   contact: Contact | undefined,
+  query?: HealthQuery,
 ): Response {
-  if (contact === undefined) throw notFound(call);
+  const entry = query !== undefined || contact === undefined ? cluster.healthOf(call.id) : undefined;
+  const isAsked = isFailing(entry?.health) ? query === 'failing' || contact === undefined : query === 'any';
+  if (entry && query && isAsked)
+    return json(shownContact(entry.contact, entry.health), { ETag: etagOf(entry.contact) });
+  if (contact === undefined) throw notFound(call, entry?.health);
+  if (query === 'failing')
+    throw new DisgoverError('CONTACT_NOT_FOUND', `${quote(call.name || call.id)} does not fail`);
   const { text, headers } = textOf(contact);
   const { ETag = '' } = headers;
   if (isKnown(call, ETag)) return new Response(null, { status: 304, headers: { ETag } });
@@ -29,7 +42,7 @@ export function contactAnswer(
 function textOf(contact: Contact): Written {
   const known = written.get(contact);
   if (known !== undefined) return known;
-  const text = textOfJson(contact);
+  const text = textOfJson(shownContact(contact));
   const headers = {
     ...JSON_HEADERS,
     ETag: etagOf(contact),
@@ -39,7 +52,9 @@ function textOf(contact: Contact): Written {
   return { text, headers };
 }
 
-export function notFound({ id, name }: Pick<Call, 'id' | 'name'>): DisgoverError {
+export function notFound({ id, name }: Pick<Call, 'id' | 'name'>, health?: Health): DisgoverError {
+  if (health !== undefined)
+    return new DisgoverError('CONTACT_NOT_FOUND', `${quote(nameOf(id) ?? id)} ${describeHealth(health)}`);
   // A short name such as `mail` is also valid base64, so it was read as an id.
   const hint = /^\w{1,16}$/.test(id) ? `; for a name ask /v1/names/${id}` : '';
   return new DisgoverError('CONTACT_NOT_FOUND', `nobody has ${name === '' ? id + hint : quote(name)}`);

@@ -11,9 +11,10 @@ export interface Entity {
   /** Seconds. */
   readonly ttl?: number | undefined;
   readonly check?: Check | undefined;
+  readonly standby?: boolean | undefined;
 }
 
-const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check'];
+const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'standby'];
 
 /**
  * `id`: the id in the path. Other fields belong to the arbiter and are kept. `transport` is dropped, because the hosting node sets it.
@@ -21,8 +22,12 @@ const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check'];
  */
 export function readEntity(body: Readonly<Record<string, unknown>>, id?: ContactId): Entity {
   for (const name of Object.keys(body)) checkName(name);
-  const { id: givenId, name, ttl, check, transport: _, ...contact } = body;
-  if (givenId !== undefined && name !== undefined) throw new DisgoverError('BAD_FIELD', 'either id or name');
+  const { id: givenId, name, ttl, check, standby, transport: _, ...fields } = body;
+  const contact: Record<string, unknown> = fields;
+  if (standby !== undefined && typeof standby !== 'boolean')
+    throw new DisgoverError('BAD_FIELD', `standby must be true or false, got ${shown(standby)}`);
+  // A client may send back what it has read.
+  if (Object.keys(Object(contact.health)).join() === 'status,reason') delete contact.health;
   const given = name === undefined ? givenId : { name };
   if (name !== undefined && typeof name !== 'string')
     throw new DisgoverError('BAD_FIELD', `name must be a text, got ${shown(name)}`);
@@ -30,10 +35,13 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
   if (service !== undefined && (typeof service !== 'string' || service === ''))
     throw new DisgoverError('BAD_FIELD', `service must be a text, got ${shown(service)}`);
   const ownId = given === undefined ? id : contactIdOf(given);
+  if (givenId !== undefined && name !== undefined && givenId !== ownId)
+    throw new DisgoverError('BAD_FIELD', 'either id or name, or a name and its id');
   if (id !== undefined && ownId !== id)
     throw new DisgoverError('ID_MISMATCH', `the path has ${quote(id)}, the body ${quote(String(ownId))}`);
   return {
     contact: { ...contact, ...(ownId !== undefined && { id: ownId }) },
+    standby,
     // The registry checks these two.
     ttl: ttl as number | undefined,
     check: check as Check | undefined,

@@ -78,7 +78,8 @@ function isAwaited({ headers: { expect } }: IncomingMessage): boolean {
 function answerPreflight(outgoing: ServerResponse): void {
   outgoing.writeHead(204, {
     'Access-Control-Allow-Methods': 'GET, POST, PUT, DELETE',
-    'Access-Control-Allow-Headers': 'Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID',
+    'Access-Control-Allow-Headers':
+      'Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID, X-Disgover-Handle',
     'Access-Control-Max-Age': '600',
   });
   outgoing.end();

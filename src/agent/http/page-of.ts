@@ -1,15 +1,26 @@
 // Makes one page of the cluster's contacts.
 
-import { type Condition, meets } from '../../contact-where.js';
+import type { Condition } from '../../contact-where.js';
 import { DisgoverError } from '../../errors.js';
 import { type ContactId, checkContactId } from '../../id/contact-id.js';
 import type { Contact } from '../../index.js';
 import { limits } from '../../limits.js';
+import { sleep } from '../../runtime/sleep.js';
 import type { AgentParts } from '../agent.js';
+import {
+  byId,
+  failingContacts,
+  type HealthQuery,
+  instancesOf,
+  listedContact,
+  meetsShown,
+  shownContact,
+} from './shown.js';
 
 export interface PageQuery {
   readonly service?: string;
   readonly where?: readonly Condition[];
+  readonly health?: HealthQuery;
   readonly limit?: number;
   /** `next` of the previous page. */
   readonly cursor?: string;
@@ -21,28 +32,27 @@ export interface Page {
 }
 
 /** Only the last page may have fewer than `limit` contacts. The search gives the event loop turns. @throws DisgoverError `ERR_BAD_CURSOR`. */
-export async function pageOf({ cluster, registry, runtime }: AgentParts, query: PageQuery): Promise<Page> {
-  const { service, where = [], limit = limits.pageContactsDefault, cursor } = query;
-  let next = cursor === undefined ? undefined : idOfCursor(cursor);
+export async function pageOf({ cluster, runtime }: AgentParts, query: PageQuery): Promise<Page> {
+  const { service, health, where = [], limit = limits.pageContactsDefault, cursor } = query;
+  const after = cursor === undefined ? '' : idOfCursor(cursor);
+  const isWanted = (contact: Contact) => meetsShown(contact, where);
   const contacts: Contact[] = [];
-  if (service !== undefined) {
-    const after = next ?? '';
-    const wanted = cluster.services.find(service).filter((one) => one.id > after && meets(one, where));
-    contacts.push(...wanted.slice(0, limit));
-    return { contacts, next: wanted.length > limit ? cursorOf((contacts.at(-1) as Contact).id) : null };
-  }
-  for (;;) {
-    const page = registry.page({
-      ...(next !== undefined && { after: next }),
-      most: limit - contacts.length,
-      ...(where.length > 0 && { where: (contact) => meets(contact, where) }),
-    });
-    contacts.push(...page.contacts);
+  let next = service === undefined && health !== 'failing' ? after : undefined;
+  while (next !== undefined) {
+    const page = cluster.page({ after: next, most: limit - contacts.length, where: isWanted });
+    contacts.push(...page.contacts.map((contact) => listedContact(cluster, contact, health)));
     next = page.next;
     if (next === undefined || contacts.length === limit) break;
-    await new Promise<void>((resolve) => void runtime.setTimer(0, resolve));
+    await sleep(runtime, 0);
   }
-  return { contacts, next: next === undefined ? null : cursorOf(next) };
+  const others =
+    service === undefined ? failingContacts(cluster, health) : instancesOf(cluster, service, health);
+  const all = contacts.concat(others.filter((one) => one.id > after && isWanted(one))).sort(byId);
+  const page = all.slice(0, limit).map((contact) => shownContact(contact));
+  return {
+    contacts: page,
+    next: next !== undefined || all.length > limit ? cursorOf((page.at(-1) as Contact).id) : null,
+  };
 }
 
 const cursorOf = (id: ContactId) => Buffer.from(id, 'base64').toString('base64url');

@@ -6,6 +6,7 @@ import { DisgoverError, quote } from '../../errors.js';
 import { parseContactId } from '../../id/contact-id.js';
 import { unknownName } from '../../option-names.js';
 import type { Schema } from './route.js';
+import type { HealthQuery } from './shown.js';
 import { type ChangeType, changeTypes } from './watch/change-filter.js';
 
 export interface Parameter<Value> {
@@ -94,6 +95,13 @@ export function duration(description: string): Parameter<number> {
   const schema = { type: 'string', pattern: '^\\d+(ms|s|m|h)$', examples: ['30s'] };
   return { description, schema, read: once(parseDuration, 'a duration such as 30s') };
 }
+
+export const health: Parameter<HealthQuery> = {
+  description:
+    '`any`: also entries that fail or are in maintenance, each with its `health`. `failing`: only these.',
+  schema: { type: 'string', enum: ['any', 'failing'] },
+  read: once((given) => (given === 'any' || given === 'failing' ? given : undefined), 'any or failing'),
+};
 
 export const where: Parameter<readonly Condition[]> = {
   description:

@@ -31,10 +31,22 @@ export const transport: Schema = {
   anyOf: [address, listOf(address)],
 };
 
+export const healthSchema = object({
+  status: { enum: ['warning', 'critical', 'maintenance'] },
+  reason: text,
+});
+
 export const contact: Schema = {
   ...object(
-    { id, data: { description: 'Any JSON value.' }, service: text, transport },
-    { optional: ['data', 'service', 'transport'], isOpen: true },
+    {
+      id,
+      name: { description: 'The name that the id was made from.' },
+      data: { description: 'Any JSON value.' },
+      service: text,
+      transport,
+      health: { description: 'On request, if the entry does not pass: `{ status, reason }`.' },
+    },
+    { optional: ['name', 'data', 'service', 'transport', 'health'], isOpen: true },
   ),
   description: 'All other fields belong to the arbiter.',
 };

@@ -1,8 +1,9 @@
-// The definition of a health check, and its validation.
+// The definition of a health check, and the validation of checks and leases.
 
 import { isIP } from 'node:net';
 import { isLoopback, isPort, unmapped } from '../../address/host.js';
 import { DisgoverError, shown, typeName } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { unknownName } from '../../option-names.js';
 
 /** Exactly one of `tcp`, `http` and `ttl` is required. */
@@ -39,6 +40,13 @@ export function checkCheck(check: Check, from = '127.0.0.1'): void {
   const own = unmapped(from);
   if (unmapped(host) === own || (isLoopback(host) && isLoopback(own))) return;
   refuse(`${host} is another host than ${own}, which registers`);
+}
+
+/** Validates the length of a lease. @throws DisgoverError `ERR_BAD_TTL`. */
+export function checkTtl(ttl: unknown): void {
+  const [min, max] = limits.leaseSeconds;
+  if (Number.isInteger(ttl) && (ttl as number) >= min && (ttl as number) <= max) return;
+  throw new DisgoverError('BAD_TTL', `integer ${min}..${max} seconds, got ${shown(ttl)}`);
 }
 
 /** The target of a `tcp` or `http` check. @throws DisgoverError `ERR_BAD_CHECK`. */

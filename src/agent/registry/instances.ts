@@ -17,7 +17,7 @@ export interface Instance {
 export interface InstancesParts {
   readonly node: { readonly id: ContactId };
   readonly cluster: Cluster;
-  readonly registry: Pick<Registry, 'put' | 'delete'>;
+  readonly registry: Pick<Registry, 'put' | 'supersede'>;
 }
 
 export class Instances {
@@ -133,8 +133,7 @@ export class Instances {
     const newest = this.#newest(address) as Instance;
     for (const [id, word] of words) {
       const isOwn = id === this.#idOf(word);
-      // If this fails, the older entry stays registered, but readers never see it.
-      if (isOwn && isNewer(newest, word)) this.#parts.registry.delete(id).catch(() => {});
+      if (isOwn && isNewer(newest, word)) this.#parts.registry.supersede(id);
     }
   }
 }

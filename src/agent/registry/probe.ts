@@ -5,20 +5,29 @@ import { connect } from 'node:net';
 import type { Runtime } from '../../index.js';
 import { type Check, placeOf } from './check.js';
 
-/** Resolves to whether the check passes. Redirects count as failures, because they may lead to another host. */
-export function probe(check: Check, runtime: Pick<Runtime, 'setTimer'>, timeoutMs: number): Promise<boolean> {
+export type Probe = typeof probe;
+
+/** Resolves to why the check fails, if it does. A redirect fails, because it may lead to another host. */
+export function probe(
+  check: Check,
+  runtime: Pick<Runtime, 'setTimer'>,
+  timeoutMs: number,
+): Promise<string | undefined> {
   const { host, port, url } = placeOf(check);
   return new Promise((resolve) => {
-    const end = (passes: boolean) => {
+    const end = (reason?: string) => {
       timer.cancel();
       request.destroy();
-      resolve(passes);
+      // The path of a URL may hold a secret, and all members see the reason.
+      resolve(reason && `${url?.origin ?? check.tcp}: ${reason}`);
     };
     const request =
       url === undefined
-        ? connect({ host, port }, () => end(true))
-        : get(url, { agent: false }, ({ statusCode = 0 }) => end(statusCode >= 200 && statusCode <= 299));
-    request.on('error', () => end(false));
-    const timer = runtime.setTimer(timeoutMs, () => end(false));
+        ? connect({ host, port }, () => end())
+        : get(url, { agent: false }, ({ statusCode = 0 }) =>
+            end(statusCode >= 200 && statusCode <= 299 ? undefined : `status ${statusCode}`),
+          );
+    request.on('error', ({ code }: NodeJS.ErrnoException) => end(code ?? 'no connection'));
+    const timer = runtime.setTimer(timeoutMs, () => end(`no answer in ${timeoutMs / 1_000} s`));
   });
 }

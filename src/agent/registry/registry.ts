@@ -1,127 +1,138 @@
-// The entities that are registered through this agent, with their leases and checks. The agent's node hosts them.
+// The writes of clients. Each is checked against the record and the list, and becomes an event of the record.
 
-import { createHash } from 'node:crypto';
-import type { Cluster, Page, PageOptions } from '../../cluster/index.js';
+import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
+import type { Listing } from '../../cluster/directory/merged-contacts.js';
+import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
+import type { Page, PageOptions } from '../../cluster/index.js';
 import {
   type Contact,
   type ContactId,
   type ContactInput,
   contactIdOfBytes,
   type Disgover,
-  type DisgoverError,
+  DisgoverError,
   type Logger,
   parseContactId,
   type Runtime,
 } from '../../index.js';
-import { Alarms } from '../../runtime/alarms.js';
-import { wallClock } from '../../runtime/wall-clock.js';
-import { canonicalJson } from '../../wire/json.js';
-import type { KeptRegistration, Store } from '../store/store.js';
-import { type Check, checkCheck } from './check.js';
-import { Checks } from './checks.js';
-import { type Given, Hosted } from './hosted.js';
-import { checkTtl, type Lease, Leases } from './leases.js';
-import { Queues } from './queues.js';
-import { TakeOver } from './take-over.js';
+import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { Store } from '../store/store.js';
+import { type Check, checkCheck, checkTtl } from './check.js';
+import { contains, digestOf, filledFields, type Given, nextVersion } from './contact-versions.js';
+import { etagOf } from './etag.js';
+import { readHandle, writeHandle } from './handle.js';
+import type { Probe } from './probe.js';
+import { Reconciler } from './reconciler.js';
+import { healthOf, isSameCheck, type RecordEvent, type RegistrationRecord } from './record.js';
+import { Records } from './records.js';
+import { restore } from './restore.js';
+import { addressOf, HOST_MS, isLiving, Rivals } from './rivals.js';
+import { deleteByTakeOver } from './take-over.js';
 
-export interface PutOptions {
+/** If one of the functions throws, the call ends with this error and has changed nothing. */
+export interface WriteOptions {
+  /** Called with the current contact, failing or not. No other write of the id at this agent comes between. */
+  readonly expect?: ((current: Contact | undefined) => void) | undefined;
+  /** Called with each contact that the write could change or end, also those of stopped agents. */
+  readonly authorize?: ((contact: Contact) => void) | undefined;
+  /** From an earlier put: the call acts only on that registration. @throws DisgoverError `ERR_SUPERSEDED`. */
+  readonly handle?: string | undefined;
+}
+
+export interface PutOptions extends WriteOptions {
   /** Length of the lease in seconds, an integer from 5 to 86400. By default the registration stays until it is deleted. */
   readonly ttl?: number | undefined;
   readonly check?: Check | undefined;
+  /** The registration ends no other one, and counts only while no other one does. */
+  readonly standby?: boolean | undefined;
+  /** Whether the put passes a TTL check that fails. Default true. */
+  readonly isHeartbeat?: boolean;
   /** The address of the client. Checks may only connect to this host. Default: this machine. */
   readonly from?: string | undefined;
-  /** Called with the current contact, in the same turn of the event loop as the change. If it throws, the call ends with this error. */
-  readonly expect?: ((standing: Contact | undefined) => void) | undefined;
+}
+
+export interface Lease {
+  /** Seconds. */
+  readonly ttl: number;
+  /** End of the lease in seconds since the Unix epoch, rounded up. */
+  readonly expires: number;
 }
 
 export interface Registered extends Partial<Lease> {
+  /** Of a set, the merge of all parts. */
   readonly contact: Contact;
-  /** Whether no member had registered the id before. */
+  /** Whether no living member had registered the id before. */
   readonly isNew: boolean;
+  readonly handle: string;
+  readonly health: Health | undefined;
 }
 
 export interface RegistryParts {
   readonly node: Disgover;
-  readonly cluster: Cluster;
+  readonly rows: AgentRows;
   readonly store: Store;
   readonly runtime: Runtime;
   readonly log: Logger;
-}
-
-interface Entry {
-  /** Of what the client has said since this process began. */
-  readonly digest: number | undefined;
-  /** The contact to register again when its check passes. Absent without a check. */
-  readonly checked: Given | undefined;
-  isHidden: boolean;
+  readonly probe: Probe;
 }
 
 const ID_BYTES = 24;
+/** Longest wait for the first result of a check. Clients give up after 10 seconds. */
+const FIRST_PROBE_MS = 5_000;
+/** How long a delete of an unknown id waits for a row that may be on its way. */
+const IN_FLIGHT_MS = 300;
 
-export class Registry {
-  readonly #cluster: Cluster;
-  readonly #store: Store;
-  readonly #runtime: Runtime;
-  readonly #log: Logger;
-  readonly #hosted: Hosted;
-  readonly #takeOver: TakeOver;
-  readonly #alarms: Alarms;
-  readonly #leases: Leases;
-  readonly #checks: Checks;
-  readonly #queues = new Queues();
-  // Bounded by the registrations through this agent.
-  readonly #entries = new Map<ContactId, Entry>();
+export class Registry implements RowListener {
+  readonly #parts: RegistryParts;
+  readonly #records: Records;
+  readonly #rivals: Rivals;
+  readonly #reconciler: Reconciler;
 
-  constructor({ node, cluster, store, runtime, log }: RegistryParts) {
-    this.#cluster = cluster;
-    this.#store = store;
-    this.#runtime = runtime;
-    this.#log = log;
-    this.#hosted = new Hosted({
-      node,
-      // A program that embeds the agent may unregister entities directly.
-      onEnd: (id) => {
-        if (this.#entries.has(id)) this.#later(id, () => this.#end(id));
-      },
-      onMoved: (id) => {
-        if (this.#takeOver.moved(id)) this.#later(id, () => this.#end(id));
-      },
+  constructor(parts: RegistryParts) {
+    this.#parts = parts;
+    this.#rivals = new Rivals(parts.rows);
+    this.#records = new Records({
+      ...parts,
+      onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
     });
-    this.#takeOver = new TakeOver({ cluster, hosted: this.#hosted, runtime });
-    const alarms = new Alarms(runtime);
-    this.#alarms = alarms;
-    this.#leases = new Leases({ runtime, alarms, onEnd: (id) => this.#later(id, () => this.#end(id)) });
-    this.#checks = new Checks({
-      runtime,
-      alarms,
-      onTurn: (id, passes) => this.#later(id, () => this.#turn(id, passes)),
-    });
+    this.#reconciler = new Reconciler({ ...parts, records: this.#records, rivals: this.#rivals });
+    const { tombstones } = parts.rows.rules;
+    for (const tombstone of parts.store.tombstones()) {
+      tombstones.add(tombstone);
+      // It has expired while the agent was stopped.
+      if (tombstones.lacks(tombstone)) this.onTombstone(tombstone.id);
+    }
   }
 
-  /** Registers the stored entities again, except those that have moved to another member meanwhile. */
-  async restore(): Promise<void> {
-    for (const page of this.#store.registrations())
-      await Promise.all(page.map((registration) => this.#restore(registration)));
+  /** Lists the stored records again, except those that were deleted or have moved meanwhile. */
+  restore(): Promise<void> {
+    return restore({
+      ...this.#parts,
+      host: this.#parts.rows.host,
+      records: this.#records,
+      rivals: this.#rivals,
+    });
   }
 
   /** Number of entities that are registered through this agent. */
   get size(): number {
-    return this.#entries.size;
+    return this.#records.size;
   }
 
-  /** The contact of an id, whichever member hosts it. */
+  /** The listed contact of an id, whichever member hosts it. */
   get(id: ContactId): Contact | undefined {
-    return this.#cluster.get(id);
+    return this.#parts.rows.directory.find(id)?.contact;
   }
 
   /** Contacts of all members, sorted by id. */
   page(options: PageOptions): Page {
-    return this.#cluster.page(options);
+    return this.#parts.rows.page(options);
   }
 
   /**
-   * Registers or changes an entity. If another member hosts it, it moves to this agent. Resolves when the contact is stored and in the
-   * list. @throws as `node.register`; DisgoverError `ERR_BAD_TTL`, `ERR_BAD_CHECK`, `ERR_STORAGE_UNAVAILABLE`.
+   * Registers or changes an entity. If another member hosts it, it moves to this agent. Resolves when the record
+   * is stored and published. @throws as `node.register` and `Records.apply`; DisgoverError `ERR_BAD_TTL`,
+   * `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`.
    */
   async put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
     const { ttl, check, from } = options;
@@ -129,136 +140,243 @@ export class Registry {
     if (check !== undefined) checkCheck(check, from);
     const id =
       contact.id === undefined
-        ? contactIdOfBytes(this.#runtime.randomBytes(ID_BYTES))
+        ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
-    return this.#queues.run(id, () => this.#put({ ...contact, id }, options));
+    const { ended, ...registered } = await this.#records.run(id, () =>
+      this.#put({ ...contact, id }, options),
+    );
+    if (ended.length > 0) await this.#rivals.dropped(ended);
+    return registered;
   }
 
-  /**
-   * Renews the lease, and passes a check by `ttl`. Resolves to `undefined` if there is no lease.
-   * @throws DisgoverError `ERR_STORAGE_UNAVAILABLE`.
-   */
-  renew(id: ContactId): Promise<Lease | undefined> {
-    return this.#queues.run(id, async () => {
-      this.#checks.renewed(id);
-      const lease = this.#leases.of(id);
-      if (lease === undefined) return undefined;
-      await this.#store.renew(id, this.#leases.begin(id, lease.ttl));
-      return this.#leases.of(id);
-    });
+  /** Renews the lease, and passes a TTL check. Resolves to `undefined` if this agent has neither. */
+  async renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
+    const record = await this.#change(id, { type: 'renew' }, options);
+    return record && leaseOf(record);
   }
 
-  /** Resolves to false if no member has registered the id. @throws errors of `expect`; DisgoverError `ERR_STORAGE_UNAVAILABLE`. */
-  delete(id: ContactId, { expect }: Pick<PutOptions, 'expect'> = {}): Promise<boolean> {
-    return this.#queues.run(id, async () => {
-      const standing = this.get(id);
-      expect?.(standing);
-      if (standing === undefined && !this.#entries.has(id)) return false;
-      // The store comes first: if it fails, nothing has changed.
-      await this.#store.forget(id);
-      if (standing !== undefined && this.#takeOver.isElsewhere(id))
-        await this.#takeOver.register(id, () => this.get(id) ?? standing);
-      await this.#drop(id);
+  /** Sets the result of the check, and renews. Resolves to false if the entity is not registered here. */
+  async report(id: ContactId, result: Health | undefined, options: WriteOptions = {}): Promise<boolean> {
+    return (await this.#change(id, { type: 'report', result }, options)) !== undefined;
+  }
+
+  /** Begins maintenance, or ends it without a reason. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  async setMaintenance(
+    id: ContactId,
+    reason: string | undefined,
+    options: WriteOptions = {},
+  ): Promise<boolean> {
+    const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
+    if (await this.#change(id, { type: 'maintenance', maintenance }, options)) return true;
+    const other = this.#rivals.all(id).find(isLiving);
+    if (other === undefined) return false;
+    throw new DisgoverError('HOSTED_ELSEWHERE', `${this.#rivals.hostOf(other)} hosts it: ask there`);
+  }
+
+  /** Deletes the record of this agent, and no other. Resolves to false if there is none. */
+  release(id: ContactId, options: WriteOptions = {}): Promise<boolean> {
+    return this.#records.run(id, async () => {
+      if (this.#check(id, options) === undefined) return false;
+      await this.#records.apply(id, { type: 'delete' });
       return true;
     });
   }
 
-  /** Stops leases and checks. The next start registers the stored entities again. */
-  close(): void {
-    this.#alarms.clear();
-    this.#hosted.close();
-  }
-
-  #restore({ contact, ttl, expiresAt, check }: KeptRegistration): Promise<unknown> {
-    const { id } = contact;
-    const hasEnded = expiresAt !== undefined && expiresAt <= wallClock(this.#runtime);
-    const listed = this.get(id);
-    const hasMoved = listed !== undefined && !this.#hosted.host.isShared(contact, listed);
-    if (hasEnded || hasMoved) return this.#store.forget(id);
-    this.#begin(contact, { ttl, check, expiresAt });
-    return this.#hosted.register(contact).catch(({ code, message }: DisgoverError) => {
-      // For example, the arbiter was changed. The registration stays in the store for the next start.
-      this.#log.warn({ id, code }, `a registration that was kept is refused: ${message}`);
-      return this.#drop(id);
+  /** Deletes an entity at whichever agent. Resolves to false if there is none. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  async delete(id: ContactId, options: WriteOptions = {}): Promise<boolean> {
+    if (options.handle !== undefined) return this.release(id, options);
+    const attempt = () => this.#records.run(id, () => this.#delete(id, options));
+    const ended = (await attempt()) ?? ((await this.#appears(id, options)) ? await attempt() : undefined);
+    if (ended === undefined || ended.length === 0) return ended !== undefined;
+    await this.#rivals.dropped(ended);
+    // The host's answer shows changes and moves that were on their way when the delete began.
+    await this.#records.run(id, async () => {
+      const late = this.#rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
+      if (late && this.#records.get(id) === undefined) await this.#delete(id, options);
     });
+    return true;
   }
 
-  async #put(given: Given, { ttl, check, expect }: PutOptions): Promise<Registered> {
+  /** Ends a record because a newer entry has replaced it, even if the store fails. */
+  supersede(id: ContactId): void {
+    this.#records.later(id, () => this.#records.apply(id, { type: 'superseded' }));
+  }
+
+  onListings(id: ContactId, listings: readonly Listing[]): void {
+    const record = this.#records.get(id);
+    const isAlone =
+      listings.length === 1 && listings[0]?.contact === record?.contact && listings[0]?.status !== 'deleted';
+    if (record !== undefined && (record.isStandby || !isAlone)) this.#reconciler.review(id);
+  }
+
+  onTombstone(id: ContactId): void {
+    this.#records.saveTombstones(id);
+  }
+
+  /** Stops leases and checks, and refuses further writes. The next start restores the records. */
+  close(): Promise<void> {
+    this.#reconciler.stop();
+    return this.#records.close();
+  }
+
+  async #put(
+    given: Given,
+    options: PutOptions,
+  ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
-    const standing = this.get(id);
-    expect?.(standing);
-    const entry = this.#entries.get(id);
-    const before = entry && standing;
-    // A client may repeat the same registration every few seconds to renew its lease. A new version each time would cause traffic to all members.
-    const isSame = before && entry?.digest === digestOf(given) && !this.#takeOver.isElsewhere(id);
-    const contact = isSame ? before : await this.#takeOver.register(id, () => given);
-    const kept = withoutFilled(given, contact);
-    const expiresAt = ttl === undefined ? undefined : wallClock(this.#runtime) + 1_000 * ttl;
-    try {
-      await this.#store.keep({ contact: kept, ttl, expiresAt, check });
-    } catch (fault) {
-      if (before === undefined) await this.#hosted.unregister(id);
-      // Restores the previous contact as a new version, without the fields that the arbiter has filled in.
-      else if (!isSame)
-        await this.#hosted.register({
-          ...without(before, (name) => name in contact && !(name in given)),
-          id,
-        });
-      throw fault;
+    const { ttl, check, standby, isHeartbeat = true } = options;
+    let before = this.#check(id, options);
+    let result: Health | undefined;
+    if (check !== undefined && check.ttl === undefined && !isSameCheck(before?.check, check)) {
+      result = await this.#records.timers.probe(check, FIRST_PROBE_MS);
+      before = this.#check(id, options);
     }
-    this.#begin(kept, { ttl, check, expiresAt }, digestOf(kept));
-    return { contact: this.get(id) ?? contact, isNew: standing === undefined, ...this.#leases.of(id) };
+    const isStandby = standby || undefined;
+    const isNew = this.#rivals.current(id, before) === undefined;
+    const digest = digestOf(given);
+    // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
+    const isRepeated =
+      before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));
+    const contact = before && isRepeated ? before.contact : this.#versionOf(given, before, isStandby);
+    const ended = isStandby ? [] : this.#rivals.of(contact);
+    for (const rival of ended.filter(isLiving)) this.#checkWins(contact, rival);
+    const tombstones = this.#rivals.tombstonesFor(ended);
+    const next = this.#records.nextStamp(id);
+    const same = before?.contact === contact ? before : undefined;
+    const stamp = same && same.isStandby === isStandby && tombstones.length === 0 ? same.stamp : next;
+    const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
+    const filled = same?.filled ?? filledFields(given, contact);
+    const terms = { contact, stamp, handle, digest, filled, isStandby, ttl, check };
+    const answer = contact.contact;
+    const record = (await this.#records.apply(
+      id,
+      { type: 'put', terms, result, isHeartbeat },
+      tombstones,
+    )) as RegistrationRecord;
+    const listed = this.#parts.rows.directory.find(id);
+    const isMerged =
+      listed !== undefined && listed !== contact && !isStandby && this.#rivals.areParts(contact, listed);
+    return {
+      contact: isMerged ? listed.contact : answer,
+      isNew,
+      handle: writeHandle(record),
+      health: healthOf(record),
+      ended,
+      ...(ttl !== undefined && leaseOf(record)),
+    };
   }
 
-  #begin(given: Given, { ttl, check, expiresAt }: Omit<KeptRegistration, 'contact'>, digest?: number): void {
-    const { id } = given;
-    this.#entries.set(id, { digest, checked: check && given, isHidden: false });
-    if (ttl === undefined) this.#leases.end(id);
-    else this.#leases.begin(id, ttl, expiresAt);
-    if (check === undefined) this.#checks.end(id);
-    else this.#checks.begin(id, check);
+  /** The arbiter's result for the client's contact and the record's. */
+  #versionOf(
+    given: Given,
+    before: RegistrationRecord | undefined,
+    isStandby: boolean | undefined,
+  ): EncodedContact {
+    const { host } = this.#parts.rows;
+    const next = nextVersion(host, given);
+    if (before === undefined || isStandby || host.isPart(next.contact)) return next;
+    const kept = this.#rivals.decide(before.contact, next);
+    if (!kept.equals(before.contact)) return kept;
+    if (contains(kept.contact, { ...given, transport: kept.contact.transport }) || this.#rivals.isPart(kept))
+      return before.contact;
+    throw conflictWith(kept.contact);
   }
 
-  /** Applies the result of a check. A failing entity leaves the lists but stays registered here. */
-  async #turn(id: ContactId, passes: boolean): Promise<void> {
-    const entry = this.#entries.get(id);
-    if (entry?.checked === undefined || passes !== entry.isHidden) return;
-    entry.isHidden = !passes;
-    if (passes) await this.#hosted.register(entry.checked);
-    else await this.#hosted.unregister(id);
+  #checkWins(contact: EncodedContact, rival: Listing): void {
+    if (!this.#rivals.decide(rival.contact, contact).equals(rival.contact) || rival.contact.equals(contact))
+      return;
+    // An arbiter without versions may decide by the address alone, which must not stop a move.
+    if (rival.state === undefined || etagOf(contact.contact) !== etagOf(rival.contact.contact))
+      throw conflictWith(rival.contact.contact);
   }
 
-  async #end(id: ContactId): Promise<void> {
-    await this.#drop(id);
-    await this.#store.forget(id);
+  /** Resolves to the rows of other hosts that it has ended; `undefined` if the list has no such entity. */
+  async #delete(id: ContactId, options: WriteOptions): Promise<readonly Listing[] | undefined> {
+    const rivals = this.#rivals;
+    const record = this.#check(id, options);
+    const listed = this.#parts.rows.directory.find(id);
+    const others = record?.isStandby ? [] : rivals.all(id);
+    const isListed = ({ contact }: Listing) => listed?.equals(contact) === true;
+    const parts = others.filter(({ contact }) => rivals.isPart(contact));
+    const singles = others.filter((other) => !parts.includes(other));
+    const program = singles.find(
+      (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
+    );
+    const hasPrimary = record !== undefined || singles.some(({ state }) => !state?.isStandby);
+    const ended = singles.filter(
+      (other) => other.state && (!other.state.isStandby || isListed(other) || !hasPrimary),
+    );
+    const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
+    if (record === undefined) {
+      if (program) throw hostedByProgram(rivals.hostOf(program));
+      if (parts[0])
+        throw new DisgoverError(
+          'HOSTED_ELSEWHERE',
+          `it is a set: delete the part of ${rivals.hostOf(parts[0])} there`,
+        );
+      if (ended.length + earlier.length === 0) return undefined;
+    }
+    const tombstones = rivals.tombstonesFor(ended);
+    if (record === undefined && tombstones.length + earlier.length === 0) return undefined;
+    await this.#records.apply(id, { type: 'delete' }, tombstones);
+    for (const listing of earlier) await deleteByTakeOver(this.#parts.node, rivals, listing);
+    return ended;
   }
 
-  #drop(id: ContactId): Promise<void> {
-    this.#entries.delete(id);
-    this.#leases.end(id);
-    this.#checks.end(id);
-    return this.#hosted.unregister(id);
+  /** Whether a row arrives for an id that the list lacks. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
+    const { node, rows } = this.#parts;
+    const hasRow = () => this.#rivals.all(id).some(isLiving);
+    if (rows.members.living > 1 && (await this.#rivals.until(hasRow, IN_FLIGHT_MS))) return true;
+    const found = await node.find(id, { fresh: true, timeoutMs: HOST_MS }).catch((error) => {
+      if (error?.code !== 'ERR_NO_NODES' || node.state !== 'alone') throw error;
+    });
+    if (!found || hasRow() || this.#records.get(id)) return hasRow();
+    authorize?.(found);
+    throw hostedByProgram(`the node at ${addressOf(found)}`);
   }
 
-  /** Runs after the pending calls for this id. Errors of the store are ignored, because the next start finds that the registration has ended. */
-  #later(id: ContactId, run: () => Promise<void>): void {
-    this.#queues.run(id, run).catch(() => {});
+  #change(id: ContactId, event: RecordEvent, options: WriteOptions): Promise<RegistrationRecord | undefined> {
+    return this.#records.run(id, async () => this.#check(id, options) && this.#records.apply(id, event));
+  }
+
+  /** Checks rights, handle and conditions. Returns the record, unless a tombstone has just ended it. */
+  #check(id: ContactId, { expect, authorize, handle }: WriteOptions): RegistrationRecord | undefined {
+    const stored = this.#records.get(id);
+    const record = stored && !this.#rivals.isDeleted(stored) ? stored : undefined;
+    if (authorize !== undefined)
+      for (const { contact } of [record ?? [], this.#rivals.all(id)].flat()) authorize(contact.contact);
+    const held = handle === undefined ? undefined : readHandle(handle);
+    if (held !== undefined && held.handle !== record?.handle) {
+      const successor = this.#rivals.successorOf(id, held);
+      const place = record ? 'this agent' : successor && this.#rivals.hostOf(successor);
+      if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
+    }
+    expect?.(this.#rivals.current(id, record));
+    return record;
   }
 }
 
-/** The client's contact without the address and the fields that the arbiter has filled in. The next start fills them in again. */
-function withoutFilled(given: Given, contact: Contact): Given {
-  const isFilled = (name: string) => canonicalJson(given[name]) !== canonicalJson(contact[name]);
-  return { ...without(given, (name) => name === 'transport' || isFilled(name)), id: given.id };
+/** Without a lease, the time of the TTL check. */
+function leaseOf({
+  check,
+  dueAt,
+  ttl = check?.ttl,
+  expiresAt = dueAt,
+}: RegistrationRecord): Lease | undefined {
+  return ttl === undefined || expiresAt === undefined
+    ? undefined
+    : { ttl, expires: Math.ceil(expiresAt / 1_000) };
 }
 
-function digestOf(given: Given): number {
-  return createHash('sha256')
-    .update(String(canonicalJson(given)))
-    .digest()
-    .readUIntBE(0, 6);
+function conflictWith(kept: Contact): DisgoverError {
+  const advice = 'change that one, delete it, or register a standby';
+  return new DisgoverError('REVISION_CONFLICT', `have ${etagOf(kept)}, which the arbiter keeps: ${advice}`);
 }
 
-function without(contact: ContactInput, isLeftOut: (name: string) => boolean): ContactInput {
-  return Object.fromEntries(Object.entries(contact).filter(([name]) => !isLeftOut(name)));
+function hostedByProgram(host: string): DisgoverError {
+  return new DisgoverError(
+    'HOSTED_ELSEWHERE',
+    `${host} hosts it with the library: only that program can unregister it`,
+  );
 }

@@ -1,27 +1,38 @@
 // Stores the registrations of other members, so that a restarted agent needs only the changes.
 
 import type { Database } from 'libsql';
-import type { DirectoryStore, StoredRows } from '../../cluster/directory/store.js';
+import type { DirectoryStore, StoredRow, StoredRows } from '../../cluster/directory/store.js';
 import type { ContactId } from '../../index.js';
 import type { GroupCommit } from './group-commit.js';
 
-type SavedRow = [id: ContactId, number: number, contact: Uint8Array];
+type SavedRow = [id: ContactId, number: number, contact: Uint8Array, state: string | null];
+
+/** The changes of an origin that are not on the disk yet. */
+interface Pending {
+  /** Whether the stored rows are deleted first. */
+  isCleared: boolean;
+  /** Absent if the origin is deleted. */
+  upTo: number | undefined;
+  readonly rows: Map<ContactId, StoredRow>;
+}
 
 export class DirectoryRows implements DirectoryStore {
   readonly #commits: GroupCommit;
   readonly #statements;
   /** The id of this node. Its own registrations are stored in another table. */
   readonly #own: ContactId;
-  // Origins with a failed write. Their rows in the file are older but consistent, so later changes are not written. Bounded by the members.
-  readonly #outdated = new Set<ContactId>();
+  // Bounded by the directory, and by the ids that end while the disk fails.
+  #pending = new Map<ContactId, Pending>();
+  #isWriting = false;
 
   constructor(database: Database, commits: GroupCommit, own: ContactId) {
     this.#commits = commits;
     this.#own = own;
+    commits.onRecovered(() => this.#write());
     this.#statements = {
       origins: database.prepare('SELECT id, up_to FROM origins').raw(),
-      rows: database.prepare('SELECT id, number, contact FROM directory WHERE origin = ?').raw(),
-      put: database.prepare('INSERT OR REPLACE INTO directory VALUES (?, ?, ?, ?)'),
+      rows: database.prepare('SELECT id, number, contact, state FROM directory WHERE origin = ?').raw(),
+      put: database.prepare('INSERT OR REPLACE INTO directory VALUES (?, ?, ?, ?, ?)'),
       end: database.prepare('DELETE FROM directory WHERE origin = ? AND id = ?'),
       move: database.prepare('INSERT OR REPLACE INTO origins VALUES (?, ?)'),
       endAll: database.prepare('DELETE FROM directory WHERE origin = ?'),
@@ -33,32 +44,71 @@ export class DirectoryRows implements DirectoryStore {
     const { origins, rows } = this.#statements;
     for (const [origin, upTo] of origins.all() as [ContactId, number][]) {
       const saved = rows.all(origin) as SavedRow[];
-      yield { origin, upTo, rows: saved.map(([id, number, contact]) => ({ id, number, contact })) };
+      yield {
+        origin,
+        upTo,
+        rows: saved.map(([id, number, contact, state]) => ({
+          id,
+          number,
+          contact,
+          ...(state && { state: JSON.parse(state) }),
+        })),
+      };
     }
   }
 
   save({ origin, upTo, rows }: StoredRows): void {
-    const { put, end, move } = this.#statements;
-    this.#write(origin, () => {
-      for (const { id, number, contact } of rows) {
-        if (contact === undefined) end.run(origin, id);
-        else put.run(origin, id, number, contact);
-      }
-      move.run(origin, upTo);
-    });
+    if (origin === this.#own) return;
+    this.#add(origin, upTo, rows);
+    this.#write();
   }
 
   delete(origin: ContactId): void {
-    const { endAll, forget } = this.#statements;
-    this.#write(origin, () => {
-      endAll.run(origin);
-      forget.run(origin);
-    });
+    this.#pending.set(origin, { isCleared: true, upTo: undefined, rows: new Map() });
+    this.#write();
   }
 
-  /** Runs in the background. Lost rows can be read again from other members. */
-  #write(origin: ContactId, run: () => void): void {
-    if (origin === this.#own || this.#outdated.has(origin)) return;
-    this.#commits.write(run).catch(() => this.#outdated.add(origin));
+  #add(origin: ContactId, upTo: number | undefined, rows: Iterable<StoredRow>): void {
+    const pending = this.#pending.get(origin) ?? { isCleared: false, upTo, rows: new Map() };
+    pending.upTo = upTo;
+    for (const row of rows) pending.rows.set(row.id, row);
+    this.#pending.set(origin, pending);
+  }
+
+  /** Runs in the background, one write at a time. The changes of a failed one wait until the disk works again. */
+  #write(): void {
+    if (this.#isWriting || this.#pending.size === 0 || this.#commits.error !== undefined) return;
+    this.#isWriting = true;
+    let taken = new Map<ContactId, Pending>();
+    const run = () => {
+      [taken, this.#pending] = [this.#pending, taken];
+      for (const [origin, pending] of taken) this.#run(origin, pending);
+    };
+    const putBack = () => {
+      const later = this.#pending;
+      this.#pending = taken;
+      for (const [origin, pending] of later) {
+        if (pending.isCleared) taken.set(origin, pending);
+        else this.#add(origin, pending.upTo, pending.rows.values());
+      }
+    };
+    void this.#commits
+      .write(run)
+      .catch(putBack)
+      .then(() => {
+        this.#isWriting = false;
+        this.#write();
+      });
+  }
+
+  #run(origin: ContactId, { isCleared, upTo, rows }: Pending): void {
+    const { put, end, move, endAll, forget } = this.#statements;
+    if (isCleared) endAll.run(origin);
+    for (const { id, number, contact, state } of rows.values()) {
+      if (contact === undefined) end.run(origin, id);
+      else put.run(origin, id, number, contact, state === undefined ? null : JSON.stringify(state));
+    }
+    if (upTo === undefined) forget.run(origin);
+    else move.run(origin, upTo);
   }
 }

@@ -2,12 +2,17 @@
 
 import { join } from 'node:path';
 import type { Database } from 'libsql';
+import { jsonOf } from '../../cluster/contact-json.js';
+import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import type { Logger } from '../../contracts/logger.js';
-import type { Contact, ContactId, Runtime } from '../../index.js';
+import type { Contact, ContactId, DisgoverError, Runtime } from '../../index.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
+import { shared } from '../registry/contact-versions.js';
+import type { RegistrationRecord } from '../registry/record.js';
 import { DirectoryRows } from './directory-rows.js';
 import { GroupCommit } from './group-commit.js';
 import { closeDatabase, FILE, openDatabase } from './open-database.js';
-import type { KeptRegistration, Store } from './store.js';
+import type { LegacyRecord, Store } from './store.js';
 
 /** Registrations to read at once. Writes are committed between two pages. */
 const PAGE = 1_000;
@@ -17,23 +22,32 @@ type SavedRegistration = [
   contact: string,
   ttl: number | null,
   expiresAt: number | null,
-  health: string | null,
+  check: string | null,
+  state: string | null,
 ];
+type SavedTombstone = [id: ContactId, origin: ContactId, stamp: number, at: number, proof: Uint8Array | null];
 
 export class FileStore implements Store {
   readonly #database: Database;
   readonly #commits: GroupCommit;
   readonly #statements;
 
-  private constructor(database: Database, commits: GroupCommit) {
+  constructor(database: Database, commits: GroupCommit) {
     this.#database = database;
     this.#commits = commits;
     this.#statements = {
       registrations: database
         .prepare(`SELECT * FROM registrations WHERE id > ? ORDER BY id LIMIT ${PAGE}`)
         .raw(),
-      keep: database.prepare('INSERT OR REPLACE INTO registrations VALUES (?, ?, ?, ?, ?)'),
-      renew: database.prepare('UPDATE registrations SET expires_at = ? WHERE id = ?'),
+      keep: database.prepare('INSERT OR REPLACE INTO registrations VALUES (?, ?, ?, ?, ?, ?)'),
+      tombstones: database.prepare('SELECT * FROM tombstones ORDER BY at').raw(),
+      keepTombstone: database.prepare('INSERT INTO tombstones VALUES (?, ?, ?, ?, ?)'),
+      forgetTombstones: database.prepare('DELETE FROM tombstones WHERE id = ?'),
+      lastStamp: database.prepare('SELECT last FROM stamps').raw(),
+      // Stored records have their own stamps, so only that of a deleted one needs to be kept.
+      keepStamp: database.prepare(
+        "UPDATE stamps SET last = max(last, coalesce((SELECT state ->> 'stamp' FROM registrations WHERE id = ?), 0))",
+      ),
       forget: database.prepare('DELETE FROM registrations WHERE id = ?'),
       peers: database.prepare('SELECT contact FROM peers').raw(),
       keepPeer: database.prepare('INSERT INTO peers VALUES (?, ?)'),
@@ -47,28 +61,60 @@ export class FileStore implements Store {
     return new FileStore(database, await GroupCommit.on(database, join(folder, FILE), runtime, log));
   }
 
-  *registrations(): Generator<readonly KeptRegistration[]> {
+  *records(): Generator<readonly (RegistrationRecord | LegacyRecord)[]> {
     for (let after: string | undefined = ''; after !== undefined; ) {
       const page = this.#statements.registrations.all(after) as SavedRegistration[];
-      yield page.map(registrationOf);
+      yield page.map(recordOf);
       after = page.length === PAGE ? page.at(-1)?.[0] : undefined;
     }
   }
 
-  keep({ contact, ttl, expiresAt, check }: KeptRegistration): Promise<void> {
-    const health = check === undefined ? null : JSON.stringify(check);
-    const text = JSON.stringify(contact);
-    return this.#commits.write(() =>
-      this.#statements.keep.run(contact.id, text, ttl ?? null, expiresAt ?? null, health),
-    );
+  tombstones(): readonly Tombstone[] {
+    return (this.#statements.tombstones.all() as SavedTombstone[]).map(([id, origin, stamp, at, proof]) => ({
+      id,
+      origin,
+      stamp,
+      at,
+      ...(proof && { proof: EncodedContact.ofBytes(new Uint8Array(proof)) }),
+    }));
   }
 
-  renew(id: ContactId, expiresAt: number): Promise<void> {
-    return this.#commits.write(() => this.#statements.renew.run(expiresAt, id));
+  lastStamp(): number {
+    return (this.#statements.lastStamp.get() as [number])[0];
   }
 
-  forget(id: ContactId): Promise<void> {
-    return this.#commits.write(() => this.#statements.forget.run(id));
+  save(
+    id: ContactId,
+    record: RegistrationRecord | undefined,
+    tombstones?: readonly Tombstone[],
+  ): Promise<void> {
+    const { keep, keepStamp, forget } = this.#statements;
+    return this.#commits.write(() => {
+      if (record === undefined) {
+        keepStamp.run(id);
+        forget.run(id);
+      } else keep.run(columnsOf(record));
+      if (tombstones !== undefined) this.#replaceTombstones(id, tombstones);
+    });
+  }
+
+  saveTombstones(id: ContactId, tombstones: readonly Tombstone[]): Promise<void> {
+    return this.#commits.write(() => this.#replaceTombstones(id, tombstones));
+  }
+
+  #replaceTombstones(id: ContactId, tombstones: readonly Tombstone[]): void {
+    const { forgetTombstones, keepTombstone } = this.#statements;
+    forgetTombstones.run(id);
+    for (const { origin, stamp, at, proof } of tombstones)
+      keepTombstone.run(id, origin, stamp, at, proof?.bytes ?? null);
+  }
+
+  get error(): DisgoverError | undefined {
+    return this.#commits.error;
+  }
+
+  onRecovered(listener: () => void): void {
+    this.#commits.onRecovered(listener);
   }
 
   get commits(): number {
@@ -97,11 +143,29 @@ export class FileStore implements Store {
   }
 }
 
-function registrationOf([, contact, ttl, expiresAt, health]: SavedRegistration): KeptRegistration {
-  return {
-    contact: JSON.parse(contact),
+function columnsOf({ contact, ttl, expiresAt, check, ...state }: RegistrationRecord): SavedRegistration {
+  const checkText = check === undefined ? null : JSON.stringify(check);
+  return [contact.id, jsonOf(contact), ttl ?? null, expiresAt ?? null, checkText, JSON.stringify(state)];
+}
+
+function recordOf([, text, ttl, expiresAt, check, state]: SavedRegistration):
+  | RegistrationRecord
+  | LegacyRecord {
+  const contact = JSON.parse(text);
+  const terms = {
     ...(ttl !== null && { ttl }),
     ...(expiresAt !== null && { expiresAt }),
-    ...(health !== null && { check: JSON.parse(health) }),
+    ...(check !== null && { check: JSON.parse(check) }),
+  };
+  if (state === null) return { contact, ...terms };
+  const { stamp, handle, digest, filled, ...rest } = JSON.parse(state);
+  return {
+    contact: EncodedContact.from(contact),
+    stamp,
+    handle,
+    digest,
+    filled: shared(filled),
+    ...terms,
+    ...rest,
   };
 }

@@ -5,7 +5,8 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Database } from 'libsql';
 import type { Logger } from '../../contracts/logger.js';
-import type { Runtime } from '../../contracts/runtime.js';
+import type { Runtime, Timer } from '../../contracts/runtime.js';
+import type { FaultCode } from '../../errors.js';
 import { DisgoverError } from '../../errors.js';
 import { syncFolder } from '../../files/sync-folder.js';
 
@@ -17,18 +18,24 @@ interface Write {
 
 const reasons: Readonly<Record<string, string>> = {
   SQLITE_FULL: 'the disk is full',
+  ENOSPC: 'the disk is full',
+  EIO: 'the disk fails',
   SQLITE_IOERR: 'the disk fails',
   SQLITE_READONLY: 'the file is read-only',
 };
 
 /** Least time between two warnings in the log. */
 const TELL_MS = 60_000;
+/** Time between two tries of a disk that has failed. */
+const RETRY_MS = 1_000;
+
+type LogFile = Pick<FileHandle, 'datasync' | 'close'>;
 
 export class GroupCommit {
   readonly #database: Database;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
-  readonly #log: FileHandle | undefined;
+  readonly #log: LogFile | undefined;
   #toldAt = Number.NEGATIVE_INFINITY;
   // Writes of this turn. Bounded by the requests of one turn.
   #writes: Write[] = [];
@@ -36,9 +43,15 @@ export class GroupCommit {
   /** The next flush, which has not begun yet. */
   #next: Promise<void> | undefined;
   #count = 0;
+  #error: DisgoverError | undefined;
+  /** A flush has failed, so the log on the disk may have a gap that makes all later commits void. */
+  #hasGap = false;
+  #retry: Timer | undefined;
+  #isClosed = false;
+  readonly #listeners: (() => void)[] = [];
 
   /** `log`: the write-ahead log of the database; absent for a database in memory. */
-  constructor(database: Database, runtime: Runtime, logger: Logger, log?: FileHandle) {
+  constructor(database: Database, runtime: Runtime, logger: Logger, log?: LogFile) {
     this.#database = database;
     this.#runtime = runtime;
     this.#logger = logger;
@@ -57,9 +70,25 @@ export class GroupCommit {
     return this.#count;
   }
 
-  /** Resolves when the writes of `run` are on the disk. @throws DisgoverError `ERR_STORAGE_UNAVAILABLE`; then no write of this turn has taken effect. */
+  /** The error of the last transaction, until one succeeds. */
+  get error(): DisgoverError | undefined {
+    return this.#error;
+  }
+
+  onRecovered(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /**
+   * Resolves when the writes of `run` are on the disk. @throws DisgoverError `ERR_STORAGE_UNAVAILABLE` if no write
+   * of this turn has taken effect, `ERR_OUTCOME_UNKNOWN` if all of them may have.
+   */
   write(run: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
+      if (this.#isClosed) {
+        this.#error = new DisgoverError('SHUTTING_DOWN', 'the store is closed');
+        return reject(this.#error);
+      }
       this.#writes.push({ run, resolve, reject });
       if (this.#writes.length === 1) this.#runtime.setTimer(0, () => void this.#commit());
     });
@@ -67,7 +96,10 @@ export class GroupCommit {
 
   /** Commits the pending writes. Afterwards the database can be closed. */
   async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#retry?.cancel();
     await this.#commit();
+    await Promise.allSettled([this.#next, this.#flushing]);
     await this.#log?.close();
   }
 
@@ -75,16 +107,50 @@ export class GroupCommit {
     const writes = this.#writes;
     this.#writes = [];
     if (writes.length === 0) return;
+    let code: FaultCode = 'STORAGE_UNAVAILABLE';
     try {
+      if (this.#error !== undefined) this.#checkpoint();
       this.#transact(writes);
+      code = 'OUTCOME_UNKNOWN';
       await this.#flush();
-      this.#count++;
-      for (const { resolve } of writes) resolve();
     } catch (cause) {
       const reason = reasons[String((cause as { code?: unknown }).code)] ?? 'it cannot be written';
-      const fault = new DisgoverError('STORAGE_UNAVAILABLE', `the data folder: ${reason}`, { cause });
-      for (const { reject } of writes) reject(fault);
-      this.#tell(fault);
+      this.#error = new DisgoverError('STORAGE_UNAVAILABLE', `the data folder: ${reason}`, { cause });
+      const unknown = `the data folder: ${reason}, and the write may take effect at a restart: repeat it`;
+      const error = code === 'OUTCOME_UNKNOWN' ? new DisgoverError(code, unknown, { cause }) : this.#error;
+      for (const { reject } of writes) reject(error);
+      this.#tell(this.#error);
+      if (!this.#isClosed) this.#retry ??= this.#runtime.setTimer(RETRY_MS, () => this.#tryDisk());
+      return;
+    }
+    this.#count++;
+    for (const { resolve } of writes) resolve();
+    if (this.#error === undefined) return;
+    this.#error = undefined;
+    this.#logger.info({}, 'the data folder can be written again');
+  }
+
+  /** Writes a page without changing it. Listeners then write again what has failed. */
+  #tryDisk(): void {
+    this.#retry = undefined;
+    this.write(() => {
+      const [version] = this.#database.prepare('PRAGMA user_version').raw().get() as [number];
+      this.#database.exec(`PRAGMA user_version = ${version}`);
+    }).then(
+      () => {
+        if (!this.#isClosed) for (const listener of this.#listeners) listener();
+      },
+      () => {},
+    );
+  }
+
+  /** Moves the log into the database, which closes a gap in it and lets a full disk reuse its room. */
+  #checkpoint(): void {
+    try {
+      this.#database.exec('PRAGMA wal_checkpoint(RESTART)');
+      this.#hasGap = false;
+    } catch (cause) {
+      if (this.#hasGap) throw cause;
     }
   }
 
@@ -111,8 +177,12 @@ export class GroupCommit {
   #flush(): Promise<void> {
     this.#next ??= this.#flushing.then(() => {
       this.#next = undefined;
-      this.#flushing = this.#log?.datasync() ?? Promise.resolve();
-      return this.#flushing;
+      if (this.#hasGap) this.#checkpoint();
+      const flushed = this.#log?.datasync() ?? Promise.resolve();
+      this.#flushing = flushed.catch(() => {
+        this.#hasGap = true;
+      });
+      return flushed;
     });
     return this.#next;
   }

@@ -16,6 +16,13 @@ export const steps: readonly string[] = [
      origin TEXT NOT NULL, id TEXT NOT NULL, number INTEGER NOT NULL, contact BLOB NOT NULL, PRIMARY KEY (origin, id)
    ) WITHOUT ROWID;
    CREATE TABLE peers (id TEXT PRIMARY KEY, contact TEXT NOT NULL) WITHOUT ROWID;`,
+  // `state` is JSON. A registration without it comes from version 1, and its contact lacks the arbiter's fields.
+  `ALTER TABLE registrations ADD state TEXT;
+   ALTER TABLE directory ADD state TEXT;
+   CREATE TABLE tombstones (id TEXT NOT NULL, origin TEXT NOT NULL, stamp INTEGER NOT NULL, at INTEGER NOT NULL, proof BLOB);
+   CREATE INDEX tombstones_by_id ON tombstones (id);
+   CREATE TABLE stamps (last INTEGER NOT NULL);
+   INSERT INTO stamps VALUES (0);`,
 ];
 
 /** @throws DisgoverError `ERR_SCHEMA_TOO_NEW`. After any error the file is unchanged. */

@@ -1,11 +1,14 @@
 // The contract of an agent's store, which keeps data through restarts. An agent without a data folder uses `noStore`.
 
 import type { DirectoryStore } from '../../cluster/directory/store.js';
-import type { Contact, ContactId, ContactInput } from '../../index.js';
+import type { Tombstone } from '../../cluster/directory/tombstones.js';
+import type { Contact, ContactId, ContactInput, DisgoverError } from '../../index.js';
 import type { Check } from '../registry/check.js';
+import type { RegistrationRecord } from '../registry/record.js';
 
-export interface KeptRegistration {
-  /** The client's contact. The address of the host and the fields of the arbiter are filled in at each start. */
+/** A registration of schema 1. */
+export interface LegacyRecord {
+  /** The client's contact, without the address and the fields of the arbiter. */
   readonly contact: ContactInput & { readonly id: ContactId };
   /** Seconds. */
   readonly ttl?: number | undefined;
@@ -14,13 +17,26 @@ export interface KeptRegistration {
   readonly check?: Check | undefined;
 }
 
-/** Promises resolve when the change is on the disk. If they reject with `ERR_STORAGE_UNAVAILABLE`, nothing was written. */
+/**
+ * Promises resolve when the change is on the disk. After `ERR_STORAGE_UNAVAILABLE` nothing was written; after
+ * `ERR_OUTCOME_UNKNOWN` the whole change may have been.
+ */
 export interface Store {
-  /** All stored registrations, in pages. */
-  registrations(): Iterable<readonly KeptRegistration[]>;
-  keep(registration: KeptRegistration): Promise<void>;
-  renew(id: ContactId, expiresAt: number): Promise<void>;
-  forget(id: ContactId): Promise<void>;
+  /** All stored records, in pages. */
+  records(): Iterable<readonly (RegistrationRecord | LegacyRecord)[]>;
+  tombstones(): readonly Tombstone[];
+  /** The highest stamp of a deleted record. */
+  lastStamp(): number;
+  /** Replaces or deletes the record of an id. `tombstones` replace those of the id in the same transaction. */
+  save(
+    id: ContactId,
+    record: RegistrationRecord | undefined,
+    tombstones?: readonly Tombstone[],
+  ): Promise<void>;
+  saveTombstones(id: ContactId, tombstones: readonly Tombstone[]): Promise<void>;
+  /** The error of the last write, until the store works again. */
+  readonly error: DisgoverError | undefined;
+  onRecovered(listener: () => void): void;
   /** The store for the rows of other members. `own`: the id of this node. */
   directory(own: ContactId): DirectoryStore | undefined;
   /** The members of the last run, as additional seeds. */
@@ -33,10 +49,13 @@ export interface Store {
 }
 
 export const noStore: Store = Object.freeze({
-  registrations: () => [],
-  keep: async () => {},
-  renew: async () => {},
-  forget: async () => {},
+  records: () => [],
+  tombstones: () => [],
+  lastStamp: () => 0,
+  save: async () => {},
+  saveTombstones: async () => {},
+  error: undefined,
+  onRecovered() {},
   directory: () => undefined,
   peers: () => [],
   keepPeers: async () => {},

@@ -2,12 +2,15 @@
 
 import type { ContactId } from '../../id/contact-id.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
+import { isWithheld, type RowState } from './row-state.js';
 
 export interface Row {
   readonly number: number;
   readonly id: ContactId;
   /** Absent if the registration has ended. */
   readonly contact?: EncodedContact;
+  /** Only in the rows of an agent's records. Rows without it belong to a program. */
+  readonly state?: RowState;
 }
 
 /**
@@ -24,28 +27,33 @@ export interface Batch {
    * at 0: registrations that are in none of the parts have ended.
    */
   readonly part?: 'more' | 'last';
+  /** The origin is an agent, and no member on the way has dropped the states of its rows. */
+  readonly hasStates?: true;
+  /** The origin has ended, and the sender has kept only its position. */
+  readonly isEvicted?: true;
 }
 
 /** Splits a batch into batches of at most `budget` bytes. A larger row gets a batch of its own. */
 export function* split(batch: Batch, budget: number): Generator<Batch> {
-  const { origin, upTo, part } = batch;
+  const { origin, part, hasStates } = batch;
+  const capacity = budget - headBytes(origin) - (hasStates ? 3 : 0);
   let { after } = batch;
   let rows: Row[] = [];
   let last = after;
-  let room = budget - headBytes(origin);
+  let room = capacity;
   for (const row of batch.rows) {
-    const bytes = rowBytes(row, last);
+    const bytes = rowBytes(row, last) + (hasStates ? stateBytes(row) : 0);
     if (bytes > room && rows.length > 0) {
-      yield { origin, after, upTo: last, rows, ...(part && { part: 'more' }) };
+      yield { ...batch, after, upTo: last, rows, ...(part && { part: 'more' }) };
       after = last;
       rows = [];
-      room = budget - headBytes(origin);
+      room = capacity;
     }
     rows.push(row);
     room -= bytes;
     last = row.number;
   }
-  yield { origin, after, upTo, rows, ...(part && { part }) };
+  yield { ...batch, after, rows };
 }
 
 /** Size of a batch without rows: kind, length, origin, two numbers, part. */
@@ -58,6 +66,12 @@ function rowBytes({ number, id, contact }: Row, before: number): number {
   let bytes = 3;
   for (let rest = number - before; rest >= 128; rest = Math.floor(rest / 128)) bytes++;
   return bytes + (contact === undefined ? idBytes(id) : contact.bytes.length);
+}
+
+/** An upper bound for flags, stamp and reason. A withheld row has its id in addition to its contact. */
+function stateBytes({ id, state }: Row): number {
+  if (state === undefined) return 1;
+  return 9 + 3 * (state.health?.reason.length ?? 0) + (isWithheld(state) ? 2 + idBytes(id) : 0);
 }
 
 /** Size of an id with its length byte. An upper bound, since it counts the padding. */

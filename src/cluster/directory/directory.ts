@@ -7,6 +7,7 @@ import { limits } from '../../limits.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import { type Batch, type Row, split } from './batch.js';
 import { CONTROL } from './control-origin.js';
+import type { Listing, MergeRules } from './merged-contacts.js';
 import { type Change, MergedContacts } from './merged-contacts.js';
 import { OriginRows } from './origin-rows.js';
 import type { DirectoryStore, StoredRow } from './store.js';
@@ -14,17 +15,18 @@ import { WholeTables } from './whole-tables.js';
 
 const DIGEST_BYTES = 16;
 
-export interface DirectoryParts {
+export interface DirectoryParts extends MergeRules {
   /** Milliseconds of a monotonic clock. */
   readonly now: () => number;
-  /** Decides between two contacts of the same id. */
-  readonly arbitrate: (incumbent: EncodedContact, candidate: EncodedContact) => EncodedContact;
   /** Whether the rows of an origin are hidden, because it is dead, has left, or is not a member. */
   readonly isHidden: (origin: ContactId) => boolean;
   /** Readers see other contacts for these ids. In the order of the rows. */
   readonly onChange: (changes: readonly Change[]) => void;
+  /** Rows of these ids have changed, whether or not readers see it. Comes after `onChange`. */
+  readonly onRows?: (rows: readonly Pick<Row, 'id'>[]) => void;
   /** Decisions of the control plane have changed. Readers do not see them as contacts. */
   readonly onDecided?: (rows: readonly Row[]) => void;
+  readonly onApplied?: (origin: ContactId) => void;
   readonly store?: DirectoryStore;
 }
 
@@ -46,12 +48,15 @@ export class Directory {
   readonly #ended = new Map<Row, { readonly origin: OriginRows; readonly at: number }>();
   // Origins from the store, until it is known which of them are members. Bounded like #origins.
   readonly #loaded = new Set<ContactId>();
+  // Agents that are no longer members, and since when. Bounded by limits.retiredOrigins.
+  readonly #retired = new Map<ContactId, number>();
   readonly #digest = new Uint8Array(DIGEST_BYTES);
   #size = 0;
+  #hiddenSize = 0;
 
   constructor(parts: DirectoryParts) {
     this.#parts = parts;
-    this.#merged = new MergedContacts(parts.arbitrate);
+    this.#merged = new MergedContacts(parts);
   }
 
   /** Loads the rows from the store. Call it before anything else. */
@@ -60,13 +65,14 @@ export class Directory {
       const origin = this.#originOf(id);
       const inOrder = rows.map(rowOf).sort((a, b) => a.number - b.number);
       this.#tell(origin, this.#write(origin, { origin: id, after: 0, upTo, rows: inOrder, part: 'last' }));
+      origin.hasStates = rows.some(({ state }) => state !== undefined);
       this.#loaded.add(id);
     }
   }
 
-  /** Call it when all members are known. Removes stored origins that are not members. */
+  /** Call it when all members are known. Retires stored origins that are not members. */
   settle(isKnown: (origin: ContactId) => boolean): void {
-    for (const id of this.#loaded) if (id !== CONTROL && !isKnown(id)) this.forget(id);
+    for (const id of this.#loaded) if (id !== CONTROL && !isKnown(id)) this.retire(id);
     this.#loaded.clear();
   }
 
@@ -75,9 +81,14 @@ export class Directory {
     return this.#size;
   }
 
+  /** How many more rows the list takes. Rows of hidden origins do not count. */
+  get room(): number {
+    return limits.rows - this.#size + this.#hiddenSize;
+  }
+
   /** False if the directory is full, so that origins hold back new rows. */
   get isComplete(): boolean {
-    return this.#size < limits.rows;
+    return this.room > 0;
   }
 
   /** Digest of the positions of all origins. Equal digests mean equal tables. */
@@ -90,30 +101,41 @@ export class Directory {
     return this.#origins.get(origin)?.upTo ?? 0;
   }
 
-  /** Whether the origin has registered the id, as far as is known. */
-  has(origin: ContactId, id: ContactId): boolean {
-    return this.#origins.get(origin)?.get(id)?.contact !== undefined;
+  /** The rows of an origin. Only the directory changes them. */
+  origin(
+    id: ContactId,
+  ):
+    | Readonly<Pick<OriginRows, 'get' | 'living' | 'size' | 'isHidden' | 'hasStates' | 'isEvicted'>>
+    | undefined {
+    return this.#origins.get(id);
   }
 
   /** Origins with ids after `after` (as text), in order. */
   positions(after: string, most: number): { readonly origin: ContactId; readonly number: number }[] {
-    this.#inOrder ??= [...this.#origins.keys()].sort();
+    this.#inOrder ??= [...this.#origins.keys()].filter((id) => !this.#retired.has(id)).sort();
     const first = this.#inOrder.findIndex((id) => id > after);
     const page = first < 0 ? [] : this.#inOrder.slice(first, first + most);
     return page.map((origin) => ({ origin, number: this.upTo(origin) }));
   }
 
   apply(batch: Batch): Outcome {
-    if (this.#size + batch.rows.length > limits.rowsMost) return 'full';
     const whole = batch.part === undefined ? batch : this.#wholeTables.add(batch);
     if (typeof whole === 'string') return whole;
     const position = this.upTo(whole.origin);
     if (whole.upTo <= position) return 'known';
     if (whole.after > position) return 'missing';
+    if (!this.#makeRoom(whole)) return 'full';
     const origin = this.#originOf(whole.origin);
+    if (whole.isEvicted || (origin.isEvicted && whole.part === undefined)) {
+      if (!origin.isHidden || origin.id === CONTROL) return 'known';
+      this.#evict(origin);
+      this.#move(origin, whole.upTo);
+      return 'applied';
+    }
     const rows = this.#write(origin, whole);
     this.#parts.store?.save({ origin: origin.id, upTo: origin.upTo, rows: rows.map(storedOf) });
     this.#tell(origin, rows);
+    this.#parts.onApplied?.(origin.id);
     return 'applied';
   }
 
@@ -129,12 +151,41 @@ export class Directory {
     return undefined;
   }
 
-  /** Call it when `isHidden` may have changed for an origin. */
+  /** Call it when `isHidden` may have changed for a member. */
   turned(id: ContactId): void {
     const origin = this.#origins.get(id);
-    if (origin === undefined || origin.isHidden === this.#parts.isHidden(id)) return;
+    if (origin === undefined) return;
+    if (this.#retired.delete(id)) {
+      this.#toggle(origin);
+      this.#inOrder = undefined;
+    }
+    if (origin.isHidden === this.#parts.isHidden(id)) return;
+    // The next comparison fetches all of its rows.
+    if (origin.isEvicted) return this.forget(id);
     origin.isHidden = !origin.isHidden;
+    this.#hiddenSize += origin.isHidden ? origin.size : -origin.size;
     this.#tell(origin, origin.living());
+  }
+
+  /** Call it when `isDeleted` or `isAdmitted` may have changed for an id. */
+  refresh(id: ContactId): void {
+    this.#report(this.#merged.refresh(undefined, [{ id }]), [{ id }]);
+  }
+
+  /**
+   * The origin is no longer a member. An agent may still return with its records, so its rows stay for deletes
+   * and moves to end them. They are no longer compared with other members.
+   */
+  retire(id: ContactId): void {
+    const origin = this.#origins.get(id);
+    if (origin === undefined || !origin.hasStates || origin.size === 0) return this.forget(id);
+    const now = this.#parts.now();
+    this.#toggle(origin);
+    this.#retired.set(id, now);
+    this.#inOrder = undefined;
+    for (const [oldest, since] of this.#retired)
+      if (this.#retired.size > limits.retiredOrigins || now - since > limits.rowTombstoneMs)
+        this.forget(oldest);
   }
 
   /** Removes all origins except this node. */
@@ -146,15 +197,12 @@ export class Directory {
   forget(id: ContactId): void {
     const origin = this.#origins.get(id);
     if (origin === undefined) return;
-    const rows = origin.living();
     this.#toggle(origin);
-    this.#size -= rows.length;
+    this.#retired.delete(id);
     this.#origins.delete(id);
     this.#inOrder = undefined;
     this.#wholeTables.drop(id);
-    for (const row of rows) origin.forget(row);
-    this.#parts.store?.delete(id);
-    this.#tell(origin, rows);
+    this.#evict(origin);
   }
 
   find(id: ContactId): EncodedContact | undefined {
@@ -176,9 +224,44 @@ export class Directory {
     return this.#merged.inOrder(after);
   }
 
-  /** The visible origins that have registered an id. */
-  hosts(id: ContactId): readonly ContactId[] {
-    return this.#merged.hosts(id);
+  /** All rows of an id, also those that readers do not see. */
+  listings(id: ContactId): readonly Listing[] {
+    return this.#merged.listings(id);
+  }
+
+  /** Evicts hidden origins until the batch fits. Programs go first, since their rows never get tombstones. */
+  #makeRoom({ origin: id, rows, part }: Batch): boolean {
+    const replaced = part === undefined ? 0 : (this.#origins.get(id)?.size ?? 0);
+    const fits = () => this.#size - replaced + rows.length <= limits.rowsMost;
+    for (const hasStates of [false, true]) {
+      for (const origin of this.#origins.values()) {
+        if (fits()) return true;
+        const isSpare = origin.isHidden && origin.size > 0 && origin.id !== id && origin.id !== CONTROL;
+        if (isSpare && origin.hasStates === hasStates) this.#evict(origin);
+      }
+    }
+    return fits();
+  }
+
+  /** Drops the rows of an origin and keeps its position. */
+  #evict(origin: OriginRows): void {
+    const rows = origin.living();
+    this.#count(origin, -1);
+    origin.clear();
+    origin.isEvicted = true;
+    this.#parts.store?.delete(origin.id);
+    this.#tell(origin, rows);
+  }
+
+  #count({ size, isHidden }: OriginRows, sign: 1 | -1): void {
+    this.#size += sign * size;
+    if (isHidden) this.#hiddenSize += sign * size;
+  }
+
+  #move(origin: OriginRows, upTo: number): void {
+    this.#toggle(origin);
+    origin.upTo = upTo;
+    this.#toggle(origin);
   }
 
   #originOf(id: ContactId): OriginRows {
@@ -191,20 +274,20 @@ export class Directory {
   }
 
   /** Returns the changed rows. Ended ones have no contact. */
-  #write(origin: OriginRows, { upTo, rows, part }: Batch): readonly Row[] {
-    const news = rows.filter(({ number }) => number > origin.upTo);
+  #write(origin: OriginRows, { upTo, rows, part, hasStates }: Batch): readonly Row[] {
+    const news = rows.filter(({ number }) => origin.isEvicted || number > origin.upTo);
+    origin.isEvicted = false;
+    origin.hasStates = hasStates === true && (part !== undefined || origin.hasStates);
     const gone = part === undefined ? [] : origin.livingBeside(rows);
-    this.#size -= origin.size;
+    this.#count(origin, -1);
     for (const row of gone) origin.forget(row);
     for (const row of news) {
       const before = origin.add(row);
       if (before !== undefined) this.#ended.delete(before);
       if (row.contact === undefined) this.#ended.set(row, { origin, at: this.#parts.now() });
     }
-    this.#size += origin.size;
-    this.#toggle(origin);
-    origin.upTo = upTo;
-    this.#toggle(origin);
+    this.#count(origin, 1);
+    this.#move(origin, upTo);
     if (part !== undefined) origin.forgetUpTo(upTo);
     this.#forgetEnded();
     return [...gone.map(({ id, number }) => ({ id, number })), ...news];
@@ -223,26 +306,30 @@ export class Directory {
   #tell(origin: OriginRows, rows: readonly Row[]): void {
     if (origin.id === CONTROL)
       return this.#parts.onDecided?.(rows.map(({ id, number }) => origin.get(id) ?? { id, number }));
-    const changes = this.#merged.refresh(origin, rows);
+    this.#report(this.#merged.refresh(origin, rows), rows);
+  }
+
+  #report(changes: readonly Change[], rows: readonly Pick<Row, 'id'>[]): void {
     if (changes.length > 0) this.#parts.onChange(changes);
+    this.#parts.onRows?.(rows);
   }
 
   /** Adds the origin's position to the digest, or removes it. */
   #toggle({ id, upTo }: OriginRows): void {
-    if (upTo === 0) return;
+    if (upTo === 0 || this.#retired.has(id)) return;
     const hash = sha256(utf8(`${id} ${upTo}`));
     for (let i = 0; i < DIGEST_BYTES; i++)
       this.#digest[i] = (this.#digest[i] as number) ^ (hash[i] as number);
   }
 }
 
-function rowOf({ number, id, contact: bytes }: StoredRow): Row {
+function rowOf({ number, id, contact: bytes, state }: StoredRow): Row {
   if (bytes === undefined) return { number, id };
   const contact = EncodedContact.ofBytes(bytes);
   contact.keep();
-  return { number, id, contact };
+  return { number, id, contact, ...(state && { state }) };
 }
 
-function storedOf({ number, id, contact }: Row): StoredRow {
-  return { number, id, ...(contact && { contact: contact.bytes }) };
+function storedOf({ number, id, contact, state }: Row): StoredRow {
+  return { number, id, ...(contact && { contact: contact.bytes }), ...(state && { state }) };
 }

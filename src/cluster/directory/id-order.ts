@@ -1,6 +1,7 @@
 // Sorted ids, for reading in pages. Changes are merged at the next read, so that a change itself is cheap.
 
 import type { ContactId } from '../../id/contact-id.js';
+import { firstIndex } from './first-index.js';
 
 export class IdOrder {
   // Both bounded by the rows of the directory.
@@ -20,7 +21,8 @@ export class IdOrder {
   *after(after: string, has: (id: ContactId) => boolean): Generator<ContactId> {
     if (this.#changed.size > 0) this.#merge(has);
     const sorted = this.#sorted;
-    for (let at = firstAfter(sorted, after); at < sorted.length; at++) yield sorted[at] as ContactId;
+    for (let at = firstIndex(sorted, (id) => id > after); at < sorted.length; at++)
+      yield sorted[at] as ContactId;
   }
 
   #merge(has: (id: ContactId) => boolean): void {
@@ -35,15 +37,4 @@ export class IdOrder {
     this.#sorted = merged;
     this.#changed.clear();
   }
-}
-
-function firstAfter(sorted: readonly ContactId[], after: string): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as ContactId) > after) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

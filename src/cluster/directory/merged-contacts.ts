@@ -5,6 +5,7 @@ import type { EncodedContact } from '../../wire/contact-codec.js';
 import type { Row } from './batch.js';
 import { IdOrder } from './id-order.js';
 import type { OriginRows } from './origin-rows.js';
+import { isFailing, type RowState } from './row-state.js';
 
 /** The visible contact of an id has changed. `undefined` means none. */
 export interface Change {
@@ -13,8 +14,32 @@ export interface Change {
   readonly contact: EncodedContact | undefined;
 }
 
+/** A registration in the directory. */
+export interface Listing {
+  readonly origin: ContactId;
+  readonly contact: EncodedContact;
+  readonly state: RowState | undefined;
+  /**
+   * `counts`: it goes to the arbiter. `waiting`: it is a standby, and another row counts. `hidden`: its run
+   * has ended. `deleted`: it has a tombstone. `refused`: the arbiter's admission keeps it out.
+   */
+  readonly status: 'counts' | 'waiting' | 'failing' | 'hidden' | 'deleted' | 'refused';
+}
+
+export interface MergeRules {
+  /** Decides between two contacts of the same id. */
+  readonly arbitrate: (incumbent: EncodedContact, candidate: EncodedContact) => EncodedContact;
+  readonly isDeleted?: (origin: ContactId, contact: EncodedContact, stamp: number) => boolean;
+  /** `known`: the admitted row of the id that arrived first. */
+  readonly isAdmitted?: (
+    origin: ContactId,
+    contact: EncodedContact,
+    known: EncodedContact | undefined,
+  ) => boolean;
+}
+
 interface Entry {
-  /** The origins that have the id, sorted by their own ids, so that all members merge in the same order. */
+  /** The origins that have the id, in the order of arrival. */
   origins: readonly OriginRows[];
   contact: EncodedContact | undefined;
 }
@@ -22,15 +47,15 @@ interface Entry {
 const NOBODY: readonly OriginRows[] = Object.freeze([]);
 
 export class MergedContacts {
-  readonly #arbitrate: (incumbent: EncodedContact, candidate: EncodedContact) => EncodedContact;
+  readonly #rules: MergeRules;
   // Bounded by the rows.
   readonly #entries = new Map<ContactId, Entry>();
   /** Created at the first read in order. */
   #order: IdOrder | undefined;
   #size = 0;
 
-  constructor(arbitrate: (incumbent: EncodedContact, candidate: EncodedContact) => EncodedContact) {
-    this.#arbitrate = arbitrate;
+  constructor(rules: MergeRules) {
+    this.#rules = rules;
   }
 
   /** Number of visible contacts. */
@@ -55,25 +80,43 @@ export class MergedContacts {
     }
   }
 
-  /** The origins whose rows are merged into the visible contact. */
-  hosts(id: ContactId): readonly ContactId[] {
-    const origins = this.#entries.get(id)?.origins ?? [];
-    return origins.filter(({ isHidden }) => !isHidden).map((origin) => origin.id);
+  /** All rows of an id, sorted by origin, so that all members merge in the same order. */
+  listings(id: ContactId): readonly Listing[] {
+    const { isDeleted, isAdmitted } = this.#rules;
+    let first: EncodedContact | undefined;
+    const listings: Listing[] = [];
+    for (const rows of this.#entries.get(id)?.origins ?? NOBODY) {
+      const { id: origin, isHidden } = rows;
+      const { contact, state } = rows.get(id) ?? {};
+      if (contact === undefined) continue;
+      let status: Listing['status'] = isFailing(state?.health) ? 'failing' : 'counts';
+      if (state !== undefined && isDeleted?.(origin, contact, state.stamp)) status = 'deleted';
+      else if (isHidden) status = 'hidden';
+      else if (isAdmitted?.(origin, contact, first) === false) status = 'refused';
+      else first ??= contact;
+      listings.push({ origin, contact, state, status });
+    }
+    if (listings.length < 2) return listings;
+    const hasPrimary = listings.some(({ status, state }) => status === 'counts' && !state?.isStandby);
+    const waits = ({ status, state }: Listing) => hasPrimary && status === 'counts' && state?.isStandby;
+    return listings
+      .map((listing): Listing => (waits(listing) ? { ...listing, status: 'waiting' } : listing))
+      .sort((a, b) => (a.origin < b.origin ? -1 : 1));
   }
 
-  /** Call it when rows of the origin have changed, or the origin was shown or hidden. */
-  refresh(origin: OriginRows, rows: readonly Row[]): readonly Change[] {
+  /** Call it when rows of the origin have changed, or the origin was shown or hidden. Without an origin: the rules give another result. */
+  refresh(origin: OriginRows | undefined, rows: readonly Pick<Row, 'id'>[]): readonly Change[] {
     const changes: Change[] = [];
     for (const { id } of rows) {
       const known = this.#entries.get(id);
       const entry: Entry = known ?? { origins: NOBODY, contact: undefined };
-      entry.origins = placed(entry.origins, origin, origin.get(id)?.contact !== undefined);
-      const before = entry.contact;
-      const contact = this.#merge(id, entry.origins);
-      entry.contact = contact;
-      this.#size += Number(contact !== undefined) - Number(before !== undefined);
+      if (origin) entry.origins = placed(entry.origins, origin, origin.get(id)?.contact !== undefined);
       if (entry.origins.length === 0) this.#entries.delete(id);
       else this.#entries.set(id, entry);
+      const before = entry.contact;
+      const contact = this.#merge(id);
+      entry.contact = contact;
+      this.#size += Number(contact !== undefined) - Number(before !== undefined);
       if ((known !== undefined) !== entry.origins.length > 0) this.#order?.change(id);
       const isSame = before === contact || (contact !== undefined && before?.equals(contact));
       if (!isSame) changes.push({ id, before, contact });
@@ -81,12 +124,11 @@ export class MergedContacts {
     return changes;
   }
 
-  #merge(id: ContactId, origins: readonly OriginRows[]): EncodedContact | undefined {
+  #merge(id: ContactId): EncodedContact | undefined {
     let merged: EncodedContact | undefined;
-    for (const origin of origins) {
-      const contact = origin.isHidden ? undefined : origin.get(id)?.contact;
-      if (contact !== undefined) merged = merged === undefined ? contact : this.#arbitrate(merged, contact);
-    }
+    for (const { status, contact } of this.listings(id))
+      if (status === 'counts')
+        merged = merged === undefined ? contact : this.#rules.arbitrate(merged, contact);
     return merged;
   }
 }
@@ -99,6 +141,5 @@ function placed(
 ): readonly OriginRows[] {
   if (origins.includes(origin) === isHolder) return origins;
   if (!isHolder) return origins.filter((each) => each !== origin);
-  if (origins.length === 0) return [origin];
-  return [...origins, origin].sort((a, b) => (a.id < b.id ? -1 : 1));
+  return origins.concat(origin);
 }

@@ -2,6 +2,7 @@
 
 import type { ContactId } from '../../id/contact-id.js';
 import type { Batch, Row } from './batch.js';
+import { firstIndex } from './first-index.js';
 
 /** Least number of replaced rows before the log is cleaned. Above it, the log is cleaned when more than half of it is replaced rows. */
 const LEAST_REPLACED = 64;
@@ -12,6 +13,9 @@ export class OriginRows {
   upTo = 0;
   /** Whether the rows are hidden, because the origin is dead, has left, or is not a member yet. */
   isHidden: boolean;
+  /** As in `Batch`, for all rows. */
+  hasStates = false;
+  isEvicted = false;
   // Bounded by limits.rows and limits.endedRows, of all origins together.
   readonly #rows = new Map<ContactId, Row>();
   // The same rows by number, and some rows that were replaced.
@@ -62,6 +66,12 @@ export class OriginRows {
     if (row.contact !== undefined) this.#living--;
   }
 
+  clear(): void {
+    this.#rows.clear();
+    this.#log = [];
+    this.#living = 0;
+  }
+
   /** Ended rows up to this number are incomplete. */
   forgetUpTo(number: number): void {
     this.#forgottenUpTo = Math.max(this.#forgottenUpTo, number);
@@ -70,25 +80,22 @@ export class OriginRows {
   /** The rows for a node that knows this origin up to a number: the changes since, or the whole table. */
   after(number: number): Batch {
     const { id, upTo } = this;
+    if (this.isEvicted) return { origin: id, after: 0, upTo, rows: [], isEvicted: true };
     const isWhole = number === 0 || number < this.#forgottenUpTo;
     const rows: Row[] = [];
-    for (let at = isWhole ? 0 : this.#firstAfter(number); at < this.#log.length; at++) {
+    const first = isWhole ? 0 : firstIndex(this.#log, (row) => row.number > number);
+    for (let at = first; at < this.#log.length; at++) {
       const row = this.#log[at] as Row;
       if (this.#rows.get(row.id) !== row || (isWhole && row.contact === undefined)) continue;
       rows.push(row);
     }
-    return { origin: id, after: isWhole ? 0 : number, upTo, rows, ...(isWhole && { part: 'last' }) };
-  }
-
-  /** Index of the first row above a number in the log. */
-  #firstAfter(number: number): number {
-    let low = 0;
-    let high = this.#log.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#log[middle] as Row).number > number) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return {
+      origin: id,
+      after: isWhole ? 0 : number,
+      upTo,
+      rows,
+      ...(isWhole && { part: 'last' }),
+      ...(this.hasStates && { hasStates: true }),
+    };
   }
 }

@@ -1,6 +1,7 @@
 // The contract of stores that keep the rows of a directory through restarts. Without a store, the rows are only in memory.
 
 import type { ContactId } from '../../id/contact-id.js';
+import type { RowState } from './row-state.js';
 
 /** Rows of one current or former member. They include all its changes up to the number `upTo`. */
 export interface StoredRows {
@@ -14,6 +15,8 @@ export interface StoredRow {
   readonly id: ContactId;
   /** The contact in its wire format. Absent if the registration has ended: delete the row. */
   readonly contact?: Uint8Array;
+  /** A JSON value in the rows of agents. If a store does not keep it, these rows are fetched again. */
+  readonly state?: RowState;
 }
 
 /** Synchronous, like SQLite. Errors reach the caller that has changed the directory. */

@@ -30,7 +30,7 @@ export class WholeTables {
     this.#rows += rows.length;
     if (part === 'more') return 'collected';
     this.drop(origin);
-    return { origin, after: 0, upTo, rows: begun.rows, part: 'last' };
+    return { ...batch, after: 0, rows: begun.rows };
   }
 
   /** Drops the oldest unfinished tables. Their senders may have died. */

@@ -141,6 +141,12 @@ export class Members {
     if (id === this.#id) return this.#hearOfSelf(claim);
     const known = this.#list.get(id);
     if (known !== undefined && claim.incarnation < known.incarnation) return this.#news.correct(from, known);
+    if (this.#isHearsay(claim, known)) {
+      if (known?.state === 'suspect' && known.incarnation === claim.incarnation) return;
+      this.#take({ ...claim, state: 'suspect', suspectedBy: [from], endedAt: 0 }, from);
+      if (this.#isNeighbour(id)) this.#prober.probe(claim.contact);
+      return;
+    }
     if (this.#take(claim, from)) return;
     const isOutdated = known !== undefined && isOver(known.state) && !isOver(claim.state);
     if (isOutdated && !this.#news.has(id)) this.#news.correct(from, known);
@@ -170,6 +176,16 @@ export class Members {
     if (contact === undefined) return onEnd(false);
     const how = { timeoutMs: ERRAND_MS, isAnew: false };
     this.#parts.network.ping(contact, how, (end) => onEnd(end === 'answered'));
+  }
+
+  /**
+   * Whether the claim says `dead` of a member that has had no time to refute it. The sender may have been cut
+   * off from all others, so the claim counts as a suspicion.
+   */
+  #isHearsay(claim: Claim, known: Member | undefined): boolean {
+    const isProbing = this.#newUntil !== Number.POSITIVE_INFINITY;
+    if (claim.state !== 'dead' || known === undefined || isOver(known.state) || !isProbing) return false;
+    return this.#suspicions.ageMs(claim) < this.#parts.probeMs;
   }
 
   /** Applies a claim and spreads it. `from`: the member that has sent it. Returns whether it was new. */

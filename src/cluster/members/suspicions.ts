@@ -55,6 +55,12 @@ export class Suspicions {
     this.#needed = needed;
   }
 
+  /** How long this incarnation of the member has been suspected; 0 if it is not. */
+  ageMs({ contact, incarnation }: Pick<Member, 'contact' | 'incarnation'>): number {
+    const suspect = this.#suspects.get(contact.id);
+    return suspect?.incarnation === incarnation ? this.#parts.runtime.now() - suspect.since : 0;
+  }
+
   /** The address of the suspect refuses connections. */
   refuse(id: ContactId): void {
     const suspect = this.#suspects.get(id);

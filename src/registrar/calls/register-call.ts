@@ -17,8 +17,6 @@ export interface RegisterDependencies {
   readonly contacts: Contacts;
   readonly entities: Entities;
   readonly overlaps: Overlaps;
-  /** What an extension knows of an id, such as the list of a cluster. */
-  readonly listed: (id: ContactId) => EncodedContact | undefined;
   /** Resolves when it is known where entities can be asked for. Absent where that is known already. */
   readonly ready: () => Promise<void> | undefined;
   /** Registers the contact. The call is done when the holders were told. @throws what the call of `register` does. */
@@ -106,11 +104,10 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   #announceFirst(): Contact | undefined {
-    const { contacts, entities, listed } = this.#deps;
+    const { contacts, entities } = this.#deps;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
-    const known = contacts.known(id) ?? contacts.held.tombstones.of(id) ?? listed(id);
-    const first = entities.nextOf(known, this.given);
+    const first = entities.nextOf(contacts.latest(id), this.given);
     if (overlap.decidedBy > this.#number) return this.#standing(first);
     this.#isNew = !contacts.registrations.has(id);
     overlap.isTentative ||= this.#isNew;

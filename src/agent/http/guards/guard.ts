@@ -9,11 +9,11 @@ import type { HttpLimits, HttpOptions } from '../options.js';
 import { Hosts } from './hosts.js';
 import { anybody, type Caller, Callers } from './tokens.js';
 
-/** Paths of the web page's files. They need no token, because they contain no data. */
-const PUBLIC = /^\/(?:assets\/[^?]*|favicon\.[a-z]+)?(?:\?|$)/;
+/** Paths of the web page's files, and that for liveness. They need no token, because they contain no data. */
+const PUBLIC = /^\/(?:assets\/[^?]*|favicon\.[a-z]+|v1\/live)?(?:\?|$)/;
 /** Paths that accept tokens with `register:` scopes. Their routes check the entity itself. */
 const REGISTERS =
-  /^\/(?:v1\/contacts|v1\/agent|registry\/register_instance|register\/register_instance)(?:[/?]|$)/;
+  /^\/(?:v1\/contacts|v1\/names|v1\/agent|registry\/register_instance|register\/register_instance)(?:[/?]|$)/;
 const TOKEN_IN_URL = /[?&](?:access_token|api_?key|auth|authorization|bearer|token)=/i;
 
 const READS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
@@ -78,7 +78,8 @@ export class Guard {
     if (origin === undefined || !this.#hosts.isAllowedOrigin(origin)) return undefined;
     return {
       'Access-Control-Allow-Origin': origin,
-      'Access-Control-Expose-Headers': 'ETag, Location, Retry-After, X-Disgover-Index',
+      'Access-Control-Expose-Headers':
+        'ETag, Location, Retry-After, X-Disgover-Index, X-Disgover-Handle, X-Disgover-Health',
       Vary: 'Origin',
     };
   }

@@ -119,6 +119,7 @@ export class Callers {
 
   constructor(tokens: readonly Token[]) {
     for (const { token, scopes } of tokens) {
+      if (token.trim() === '') throw new DisgoverError('BAD_TOKEN', 'http.tokens: a token is empty');
       const key = keyOf(token);
       this.#callers.set(key, new Caller(key, scopes));
     }

@@ -1,11 +1,12 @@
 // The living instances of services, in a simple form for other tools: service, address, tags and details.
 
 import type { Cluster } from '../../../cluster/index.js';
-import { type Condition, meets } from '../../../contact-where.js';
+import type { Condition } from '../../../contact-where.js';
 import type { Contact, ContactId } from '../../../index.js';
 import type { AgentParts } from '../../agent.js';
 import { instanceOf } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
+import { meetsShown } from '../shown.js';
 import { type Endpoint, endpointOf } from './endpoint.js';
 
 export interface ServiceInstance {
@@ -23,27 +24,38 @@ export interface InstanceQuery {
   readonly where?: readonly Condition[];
 }
 
-/** Sorted by service and id. Instances without a valid address are left out. An instance of the list of servers may be registered at several agents and appears once. */
+/** Sorted by service and id. Instances without a valid address are left out. An instance of the list of servers may be registered at several agents and appears once.
+ * @throws DisgoverError `ERR_NOT_READY`. */
 export async function* serviceInstances(
-  { cluster: { services }, runtime }: Pick<AgentParts, 'cluster' | 'runtime'>,
+  { cluster: { services }, runtime, whyNotReady }: Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>,
   { service, where = [] }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
+  const error = whyNotReady();
+  if (error !== undefined) throw error;
   const names = service === undefined ? services.names : [service];
   // Bounded by the instances of one service.
   const servers = new Set<string>();
   let last: string | undefined;
   for await (const contact of inTurns(instancesOf(services, names), runtime)) {
-    const { id, service } = contact;
+    const { service } = contact;
     if (service !== last) servers.clear();
     last = service;
-    const endpoint = meets(contact, where) ? endpointOf(contact) : undefined;
-    if (endpoint === undefined) continue;
+    const instance = meetsShown(contact, where) ? serviceInstanceOf(contact) : undefined;
+    if (instance === undefined) continue;
     const server = instanceOf(contact)?.address;
     if (server !== undefined && servers.has(server)) continue;
     if (server !== undefined) servers.add(server);
-    yield { id, service, endpoint, tags: tagsOf(contact), details: detailsOf(contact) };
+    yield instance;
   }
   return undefined;
+}
+
+/** `undefined` for a contact without a service or a valid address. */
+export function serviceInstanceOf(contact: Contact): ServiceInstance | undefined {
+  const { id, service } = contact;
+  const endpoint = endpointOf(contact);
+  if (typeof service !== 'string' || endpoint === undefined) return undefined;
+  return { id, service, endpoint, tags: tagsOf(contact), details: detailsOf(contact) };
 }
 
 function* instancesOf(services: Cluster['services'], names: readonly string[]) {

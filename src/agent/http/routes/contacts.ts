@@ -4,6 +4,8 @@ import { DisgoverError } from '../../../errors.js';
 import type { Contact } from '../../../index.js';
 import { limits } from '../../../limits.js';
 import { etagOf } from '../../registry/etag.js';
+import { instanceOf } from '../../registry/instances.js';
+import type { WriteOptions } from '../../registry/registry.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
 import { checkConditions } from '../conditions.js';
@@ -11,9 +13,10 @@ import { contactAnswer, notFound } from '../contact-answer.js';
 import { type Entity, readEntity } from '../entity.js';
 import { pageOf } from '../page-of.js';
 import type { HttpParts } from '../parts.js';
-import { integer, text, where } from '../query.js';
+import { health, integer, text, where } from '../query.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, text as textSchema } from '../schemas.js';
+import { shownContact } from '../shown.js';
 
 const [leastTtl, mostTtl] = limits.leaseSeconds;
 const body = object(
@@ -29,53 +32,71 @@ const body = object(
       description:
         'Seconds after which the contact expires, unless it is renewed. Default: it stays until it is deleted.',
     },
+    standby: {
+      type: 'boolean',
+      description: 'The contact replaces no other, and is listed only while no other is.',
+    },
     check: object(
       { tcp: textSchema, http: textSchema, ttl: count, interval: count, timeout: count },
       { optional: ['tcp', 'http', 'ttl', 'interval', 'timeout'] },
     ),
   },
-  { optional: ['id', 'name', 'service', 'data', 'ttl', 'check'], isOpen: true },
+  { optional: ['id', 'name', 'service', 'data', 'ttl', 'check', 'standby'], isOpen: true },
 );
 const stands = {
   description: 'The current version of the contact.',
   schema: contact,
   headers: { ETag: 'Its version.' },
 };
-const isNew = {
+const registered = {
   ...stands,
+  headers: {
+    ...stands.headers,
+    'X-Disgover-Handle': 'Send it with later writes, so that they act only on this registration.',
+    'X-Disgover-Health': '`passing`, `warning`, `critical` or `maintenance`.',
+  },
+};
+const isNew = {
+  ...registered,
   description: 'The contact. It is new.',
-  headers: { ...stands.headers, Location: 'Its path.' },
+  headers: { ...registered.headers, Location: 'Its path.' },
 };
 
-/** Checks the caller's right to change the current version of the entity, and the conditions of the request. */
-const expectOf = (call: Call) => (standing: Contact | undefined) => {
-  if (standing !== undefined) call.checkMayRegister(standing);
-  checkConditions(call, standing);
-};
-
-async function put(call: Call, { registry }: HttpParts, { contact, ttl, check }: Entity): Promise<Response> {
-  call.checkMayRegister(contact);
-  let before: string | undefined;
-  const expect = (standing: Contact | undefined) => {
-    expectOf(call)(standing);
-    before = standing && etagOf(standing);
+function optionsOf(call: Call): WriteOptions {
+  return {
+    expect: (current) => checkConditions(call, current),
+    authorize: call.caller.mayWrite ? undefined : (contact) => call.checkMayRegister(contact),
+    handle: call.header('x-disgover-handle'),
   };
-  const { contact: stands, isNew } = await registry.put(contact, { ttl, check, from: call.client, expect });
-  const ETag = etagOf(stands);
-  // The arbiter has ignored the change: its fields, such as the vector clock, belong to an older version.
-  if (before === ETag && !holds(stands, contact))
-    throw new DisgoverError('REVISION_CONFLICT', `have ${ETag}, which the arbiter keeps: change that one`);
-  return isNew
-    ? json(stands, { ETag, Location: `/v1/contacts/${encodeURIComponent(stands.id)}` }, 201)
-    : json(stands, { ETag });
 }
 
-/** Whether `whole` contains all fields of `part`. */
-function holds(whole: unknown, part: unknown): boolean {
-  if (typeof part !== 'object' || part === null) return whole === part;
-  if (typeof whole !== 'object' || whole === null || Array.isArray(whole) !== Array.isArray(part))
-    return false;
-  return Object.entries(part).every(([key, value]) => holds((whole as Record<string, unknown>)[key], value));
+async function put(
+  call: Call,
+  { registry, instances }: HttpParts,
+  { contact: given, ...terms }: Entity,
+): Promise<Response> {
+  call.checkMayRegister(given);
+  // An entry of the list of servers ends the older one at its address.
+  const server = instanceOf(given as Contact);
+  const older = server && instances.get(server.address);
+  if (older !== undefined) call.checkMayRegister({ service: older.app_name });
+  const { contact, isNew, handle, health } = await registry.put(given, {
+    ...terms,
+    ...optionsOf(call),
+    from: call.client,
+  });
+  const headers = {
+    ETag: etagOf(contact),
+    'X-Disgover-Handle': handle,
+    'X-Disgover-Health': health?.status ?? 'passing',
+    ...(isNew && { Location: `/v1/contacts/${encodeURIComponent(contact.id)}` }),
+  };
+  return json(shownContact(contact), headers, isNew ? 201 : 200);
+}
+
+async function noContent(call: Call, isFound: Promise<boolean>): Promise<Response> {
+  if (await isFound) return new Response(null, { status: 204 });
+  throw notFound(call);
 }
 
 const changes: readonly Route[] = [
@@ -85,24 +106,41 @@ const changes: readonly Route[] = [
     summary:
       'Registers or changes an entity. `If-Match`: only if this is the current version; `If-None-Match: *`: only if the entity is new.',
     body,
-    answers: { 200: stands, 201: isNew },
+    answers: { 200: registered, 201: isNew },
     run: (call, parts) => put(call, parts, readEntity(call.body(), call.id)),
   }),
   route({
     method: 'DELETE',
     path: '/v1/contacts/:id',
-    summary: 'Withdraws an entity, also one that another agent hosts. Takes `If-Match`.',
+    summary:
+      'Withdraws an entity, also one that another agent hosts. Takes `If-Match` and `X-Disgover-Handle`.',
     answers: { 204: { description: 'The entity is withdrawn.' } },
-    run: async (call, { registry }) => {
-      if (await registry.delete(call.id, { expect: expectOf(call) }))
-        return new Response(null, { status: 204 });
-      throw notFound(call);
-    },
+    run: (call, { registry }) => noContent(call, registry.delete(call.id, optionsOf(call))),
+  }),
+  route({
+    method: 'PUT',
+    path: '/v1/contacts/:id/maintenance',
+    summary: 'Takes an entity of this agent out of the lists until its maintenance ends.',
+    query: { reason: text('Shown with its health.') },
+    answers: { 204: { description: 'The entity is in maintenance.' } },
+    run: (call, { registry }) =>
+      noContent(
+        call,
+        registry.setMaintenance(call.id, call.query.reason ?? 'no reason given', optionsOf(call)),
+      ),
+  }),
+  route({
+    method: 'DELETE',
+    path: '/v1/contacts/:id/maintenance',
+    summary: 'Ends the maintenance of an entity.',
+    answers: { 204: { description: 'The check of the entity decides again whether it is listed.' } },
+    run: (call, { registry }) =>
+      noContent(call, registry.setMaintenance(call.id, undefined, optionsOf(call))),
   }),
   route({
     method: 'POST',
     path: '/v1/contacts/:id/renew',
-    summary: 'Renews the lease of an entity.',
+    summary: 'Renews the lease of an entity, and passes its TTL check. Takes `X-Disgover-Handle`.',
     answers: {
       200: {
         description: 'Length of the lease in seconds, and its end as Unix time in seconds.',
@@ -110,10 +148,12 @@ const changes: readonly Route[] = [
       },
     },
     run: async (call, { registry }) => {
-      expectOf(call)(registry.get(call.id));
-      const lease = await registry.renew(call.id);
+      const lease = await registry.renew(call.id, optionsOf(call));
       if (lease !== undefined) return json(lease);
-      throw new DisgoverError('CONTACT_NOT_FOUND', `${call.id} has no lease here: register it again`);
+      throw new DisgoverError(
+        'CONTACT_NOT_FOUND',
+        `${call.name || call.id} has no lease or TTL check here: register it again`,
+      );
     },
   }),
 ];
@@ -126,6 +166,7 @@ export const contactRoutes: readonly Route[] = [
     query: {
       service: text('Only instances of this service.'),
       where,
+      health,
       limit: integer('Contacts on a page.', 1, limits.pageContacts, limits.pageContactsDefault),
       cursor: text('`next` of the previous page.'),
     },
@@ -142,15 +183,16 @@ export const contactRoutes: readonly Route[] = [
     path: '/v1/contacts',
     summary: 'Registers an entity, under a random id if the body has neither `id` nor `name`.',
     body,
-    answers: { 200: stands, 201: isNew },
+    answers: { 200: registered, 201: isNew },
     run: (call, parts) => put(call, parts, readEntity(call.body())),
   }),
   route({
     method: 'GET',
     path: '/v1/contacts/:id',
     summary: 'A contact from the list of the cluster.',
+    query: { health },
     answers: { 200: stands, 304: { description: 'The contact still has the version in `If-None-Match`.' } },
-    run: (call, { registry }) => contactAnswer(call, registry.get(call.id)),
+    run: (call, { cluster }) => contactAnswer(call, cluster, cluster.get(call.id), call.query.health),
   }),
   ...changes,
   ...changes.map((one) => ({

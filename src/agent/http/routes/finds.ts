@@ -5,11 +5,12 @@ import type { AgentParts } from '../../agent.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
 import { contactAnswer } from '../contact-answer.js';
-import { duration, yes } from '../query.js';
+import { duration, health, yes } from '../query.js';
 import { type Route, route } from '../route.js';
 import { contact, count, id, listOf, object, text } from '../schemas.js';
 
 const query = {
+  health,
   fresh: yes('Ask the network even if this agent knows the contact.'),
   timeout: duration('Longest time; default 10s.'),
 };
@@ -18,10 +19,14 @@ const answers = { 200: { description: 'The contact.', schema: contact } };
 
 function found(call: Call<Query>, parts: AgentParts): Response | Promise<Response> {
   const known = call.query.fresh ? undefined : parts.cluster.get(call.id);
-  return known === undefined ? foundOutside(call, parts) : contactAnswer(call, known);
+  const isUnlisted =
+    known === undefined && (call.query.fresh || parts.cluster.healthOf(call.id) === undefined);
+  return isUnlisted
+    ? foundOutside(call, parts)
+    : contactAnswer(call, parts.cluster, known, call.query.health);
 }
 
-async function foundOutside(call: Call<Query>, { node }: AgentParts): Promise<Response> {
+async function foundOutside(call: Call<Query>, { node, cluster }: AgentParts): Promise<Response> {
   const { fresh, timeout } = call.query;
   const options = { signal: call.signal, ...(fresh && { fresh }), ...(timeout && { timeoutMs: timeout }) };
   const contact = await node.find(call.id, options).catch((fault) => {
@@ -30,7 +35,7 @@ async function foundOutside(call: Call<Query>, { node }: AgentParts): Promise<Re
       return undefined;
     throw fault;
   });
-  return contactAnswer(call, contact);
+  return contactAnswer(call, cluster, contact, call.query.health);
 }
 
 const step = object(

@@ -2,24 +2,43 @@
 
 import { json } from '../answer.js';
 import { inTurns, longJson } from '../long-list.js';
-import { duration, integer } from '../query.js';
+import { duration, health, integer } from '../query.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, text } from '../schemas.js';
+import { failingContacts, instancesOf, shownContact } from '../shown.js';
 import { waited } from '../waited.js';
 
 export const serviceRoutes: readonly Route[] = [
   route({
     method: 'GET',
     path: '/v1/services',
-    summary: 'All services with living instances.',
+    summary: 'All services with living instances. With `health`, failing instances are counted, too.',
+    query: { health },
     answers: {
       200: {
         description: 'In the order of their names.',
-        schema: object({ services: listOf(object({ name: text, instances: count })) }),
+        schema: object({
+          services: listOf(
+            object({ name: text, instances: count, failing: count }, { optional: ['failing'] }),
+          ),
+        }),
       },
     },
-    run: (_call, { cluster: { services } }) =>
-      json({ services: services.names.map((name) => ({ name, instances: services.find(name).length })) }),
+    run: ({ query }, { cluster }) => {
+      const failing = new Map<string, number>();
+      for (const { service } of failingContacts(cluster, query.health && 'failing'))
+        if (typeof service === 'string') failing.set(service, (failing.get(service) ?? 0) + 1);
+      const names = new Set([
+        ...(query.health === 'failing' ? [] : cluster.services.names),
+        ...failing.keys(),
+      ]);
+      const services = [...names].sort().map((name) => ({
+        name,
+        instances: cluster.services.find(name).length,
+        ...(query.health && { failing: failing.get(name) ?? 0 }),
+      }));
+      return json({ services });
+    },
   }),
   route({
     method: 'GET',
@@ -27,6 +46,7 @@ export const serviceRoutes: readonly Route[] = [
     summary:
       'The living instances of a service. With `after` and `wait`, the answer comes as soon as they change.',
     query: {
+      health,
       after: integer('`X-Disgover-Index` of the previous answer.', 0, Number.MAX_SAFE_INTEGER),
       wait: duration('How long to wait for a change; default not at all.'),
     },
@@ -37,7 +57,8 @@ export const serviceRoutes: readonly Route[] = [
         headers: { 'X-Disgover-Index': 'The number of the last change of this service. It only rises.' },
       },
     },
-    run: async (call, { cluster: { services }, runtime, permits }) => {
+    run: async (call, { cluster, runtime, permits }) => {
+      const { services } = cluster;
       const { name, query } = call;
       const { after, wait } = query;
       if (after !== undefined && wait !== undefined && services.number(name) === after) {
@@ -46,10 +67,14 @@ export const serviceRoutes: readonly Route[] = [
           leave,
         );
       }
-      return longJson(inTurns(services.find(name), runtime), (instance) => JSON.stringify(instance), {
-        around: [`{"name":${JSON.stringify(name)},"instances":[`, ']}'],
-        headers: { 'X-Disgover-Index': String(services.number(name)) },
-      });
+      return longJson(
+        inTurns(instancesOf(cluster, name, query.health), runtime),
+        (instance) => JSON.stringify(shownContact(instance)),
+        {
+          around: [`{"name":${JSON.stringify(name)},"instances":[`, ']}'],
+          headers: { 'X-Disgover-Index': String(services.number(name)) },
+        },
+      );
     },
   }),
 ];

@@ -11,7 +11,9 @@ const anyObject = { type: 'object' };
 
 const health = object(
   {
-    status: { enum: ['ok', 'starting', 'closing'] },
+    status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only'] },
+    code: text,
+    message: { ...text, description: 'Why the agent is `waiting` or `read-only`.' },
     id,
     name: text,
     state: joinState,
@@ -25,7 +27,7 @@ const health = object(
       description: 'Bytes of the file system that holds the data folder.',
     },
   },
-  { optional: ['disk'] },
+  { optional: ['disk', 'code', 'message'] },
 );
 
 export const stateRoutes: readonly Route[] = [
@@ -75,12 +77,18 @@ export const stateRoutes: readonly Route[] = [
     summary: 'Whether this agent is ready.',
     answers: {
       200: { description: 'The agent is ready.', schema: health },
-      503: { description: 'The agent is starting or closing.', schema: health },
+      503: {
+        description: 'The agent starts or ends, does not know the list, or cannot store.',
+        schema: health,
+      },
     },
-    run: async (_call, { node, cluster, name, state, runtime, startedAt, dataDir }) => {
+    run: async (_call, { node, cluster, name, state, runtime, startedAt, dataDir, store, whyNotReady }) => {
       const disk = dataDir === undefined ? undefined : await diskOf(dataDir);
+      const error = whyNotReady() ?? store.error;
+      const trouble = error?.code === 'ERR_NOT_READY' ? 'waiting' : error && 'read-only';
       const body = {
-        status: state === 'ready' ? 'ok' : state,
+        status: state === 'ready' ? (trouble ?? 'ok') : state,
+        ...(error && { code: error.code, message: error.message }),
         id: node.id,
         name,
         state: node.state,
@@ -91,8 +99,15 @@ export const stateRoutes: readonly Route[] = [
         uptime: Math.round((runtime.now() - startedAt) / 1_000),
         ...(disk && { disk }),
       };
-      return json(body, { 'Cache-Control': 'no-store' }, state === 'ready' ? 200 : 503);
+      return json(body, { 'Cache-Control': 'no-store' }, body.status === 'ok' ? 200 : 503);
     },
+  }),
+  route({
+    method: 'GET',
+    path: '/v1/live',
+    summary: 'Whether the process answers, ready or not. Needs no token.',
+    answers: { 200: { description: 'It does.', schema: object({ status: { const: 'ok' } }) } },
+    run: () => json({ status: 'ok' }, { 'Cache-Control': 'no-store' }),
   }),
 ];
 

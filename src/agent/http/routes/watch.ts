@@ -3,12 +3,13 @@
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { DisgoverError, quote } from '../../../errors.js';
 import { jsonText } from '../answer.js';
-import { duration, integer, text, types, where } from '../query.js';
+import { duration, health, integer, text, types, where } from '../query.js';
 import { type Route, route } from '../route.js';
 import {
   contact,
   controlDetails,
   controlFields,
+  healthSchema,
   listOf,
   member,
   text as name,
@@ -30,10 +31,11 @@ const change = {
         type: { const: 'all' },
         members: listOf(member),
         contacts: listOf(contact),
+        unhealthy: listOf(object({ contact, health: healthSchema })),
         orders: listOf(order),
         office,
       },
-      { optional: ['orders', 'office'] },
+      { optional: ['unhealthy', 'orders', 'office'] },
     ),
     object({ number, type: { enum: ['member', 'forgotten'] }, member }),
     object({ number, type: { enum: ['registered', 'ended'] }, contact }),
@@ -42,6 +44,7 @@ const change = {
       type: { const: 'control' },
       control: object(controlFields, { optional: controlDetails }),
     }),
+    object({ number, type: { const: 'health' }, contact, health: healthSchema }, { optional: ['health'] }),
     object({ number, type: { const: 'order' }, order }),
     object({ number, type: { const: 'disbanded' }, name }),
     object({ number, type: { enum: ['appointed', 'dismissed'] }, office }),
@@ -58,6 +61,7 @@ export const watchRoutes: readonly Route[] = [
       service: text('Of contacts, only instances of this service.'),
       where,
       types,
+      health: { ...health, description: 'Adds events of the type `health`, and `unhealthy` to `all`.' },
       after: integer('The number of the last change that the client knows.', 0, Number.MAX_SAFE_INTEGER),
       wait: duration('Answer once, after at most this time. Default: a stream.'),
     },

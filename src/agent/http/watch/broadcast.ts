@@ -4,6 +4,7 @@ import type { Cluster, ClusterChange } from '../../../cluster/index.js';
 import type { Runtime, Timer } from '../../../contracts/runtime.js';
 import { DisgoverError } from '../../../errors.js';
 import { limits } from '../../../limits.js';
+import { shownChange } from '../shown.js';
 import type { ChangeFilter, ChangeType } from './change-filter.js';
 
 /** One stream of events. */
@@ -215,7 +216,7 @@ function eventsOf(changes: readonly ClusterChange[], filter: ChangeFilter): Buff
     if (change === undefined) continue;
     let text = texts.get(change);
     if (text === undefined) {
-      text = `${headOf(change.number, change.type)}${JSON.stringify(change)}${END}`;
+      text = `${headOf(change.number, change.type)}${JSON.stringify(shownChange(change))}${END}`;
       texts.set(change, text);
     }
     events += text;

@@ -2,10 +2,11 @@
 
 import { replaced } from '../../../cluster/changes.js';
 import type { Cluster, ClusterChange } from '../../../cluster/index.js';
-import { type Condition, meets } from '../../../contact-where.js';
+import type { Condition } from '../../../contact-where.js';
 import type { Runtime } from '../../../contracts/runtime.js';
 import type { Contact } from '../../../index.js';
 import { inTurns, longBytes } from '../long-list.js';
+import { type HealthQuery, meetsShown, shownChange, shownJson } from '../shown.js';
 
 export type ChangeType = ClusterChange['type'];
 
@@ -15,6 +16,7 @@ export const changeTypes = [
   'forgotten',
   'registered',
   'ended',
+  'health',
   'order',
   'disbanded',
   'appointed',
@@ -25,6 +27,7 @@ export const changeTypes = [
 export interface ChangeQuery {
   readonly types?: readonly ChangeType[];
   readonly service?: string;
+  readonly health?: HealthQuery;
   readonly where?: readonly Condition[];
 }
 
@@ -37,13 +40,15 @@ export class ChangeFilter {
   readonly #hasConditions: boolean;
   readonly #wantsContact: (contact: Contact) => boolean;
 
-  constructor({ types = changeTypes, service, where = [] }: ChangeQuery) {
+  constructor(query: ChangeQuery) {
+    const { service, health, where = [] } = query;
+    const types = query.types ?? changeTypes.filter((type) => health !== undefined || type !== 'health');
     this.key = JSON.stringify([types, service, where]);
     this.#types = new Set(types);
     this.hasAll = this.#types.has('all');
     const conditions: readonly Condition[] = service === undefined ? where : [['service', service], ...where];
     this.#hasConditions = conditions.length > 0;
-    this.#wantsContact = (contact) => meets(contact, conditions);
+    this.#wantsContact = (contact) => meetsShown(contact, conditions);
   }
 
   /** The change for the watcher, if any. A contact that no longer meets the conditions has ended for the watcher. */
@@ -69,10 +74,16 @@ export class ChangeFilter {
       type: 'all',
       number: cluster.changes.last,
       members: cluster.members(),
+      ...(this.#types.has('health') && {
+        unhealthy: cluster
+          .unhealthy()
+          .filter(({ contact }) => this.#wantsContact(contact))
+          .map(shownChange),
+      }),
       ...(orders.length > 0 && { orders, office: cluster.office }),
     });
     const contacts = cluster.eachAsJson(this.#hasConditions ? this.#wantsContact : undefined);
-    return longBytes(inTurns(contacts, runtime), (contact) => contact, {
+    return longBytes(inTurns(contacts, runtime), shownJson, {
       before: `${before}${head.slice(0, -1)},"contacts":[`,
       between: ',',
       after: `]}${after}`,

@@ -5,6 +5,7 @@ import { DisgoverError } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import type { AgentParts } from '../../agent.js';
 import { textOfJson } from '../answer.js';
+import { shownChange } from '../shown.js';
 import type { ChangeFilter } from './change-filter.js';
 
 /** Resolves to `{ changes, next }` in JSON. `next` is `after` of the next poll. `changes` is empty if the signal aborts first. @throws DisgoverError `ERR_REVISION_GONE`. */
@@ -25,7 +26,8 @@ export async function poll(
     const wanted = news.flatMap((change) => filter.seen(change) ?? []).slice(0, limits.pageContacts);
     const last = wanted.length === limits.pageContacts ? wanted.at(-1)?.number : undefined;
     next = last ?? changes.last;
-    if (wanted.length > 0 || signal.aborted || changes.isEnded) return textOfJson({ changes: wanted, next });
+    if (wanted.length > 0 || signal.aborted || changes.isEnded)
+      return textOfJson({ changes: wanted.map(shownChange), next });
     await nextChange(changes, signal);
   }
 }

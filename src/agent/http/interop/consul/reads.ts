@@ -18,6 +18,7 @@ import {
   checkOf,
   DATACENTER,
   healthOf,
+  inState,
   type Listed,
   listed,
   nodeOf,
@@ -41,6 +42,8 @@ export function consulReads(parts: HttpParts): Hono {
   /** `name`: the service that the query is about. Default: all services. */
   const read = async (asked: Asked, answer: Answer, name?: string): Promise<Response> => {
     const { req } = asked;
+    const error = req.path === '/v1/agent/self' ? undefined : parts.whyNotReady();
+    if (error !== undefined) throw error;
     for (const unknown of ['filter', 'node-meta'])
       if (req.query(unknown)) throw new DisgoverError('BAD_QUERY', `${unknown} is not known here`);
     const datacenter = req.query('dc') || DATACENTER;
@@ -53,8 +56,8 @@ export function consulReads(parts: HttpParts): Hono {
       'X-Consul-LastContact': '0',
     });
   };
-  const list = (asked: Asked, shape: (listed: Listed) => object, service?: string) => {
-    const tags = service === undefined ? [] : asked.req.queries('tag');
+  const list = (asked: Asked, shape: (listed: Listed) => object, service: string) => {
+    const tags = asked.req.queries('tag');
     const write = (one: Listed) => JSON.stringify(shape(one));
     return read(asked, (headers) => longJson(listed(parts, service, tags), write, { headers }), service);
   };
@@ -62,8 +65,8 @@ export function consulReads(parts: HttpParts): Hono {
   routes.get('/v1/health/service/:name', (asked) => list(asked, healthOf, asked.req.param('name')));
   routes.get('/v1/catalog/service/:name', (asked) => list(asked, catalogOf, asked.req.param('name')));
   routes.get('/v1/health/state/:state', (asked) => {
-    const isAsked = ['any', 'passing'].includes(asked.req.param('state'));
-    return isAsked ? list(asked, checkOf) : read(asked, (headers) => json([], headers));
+    const write = (one: Listed) => JSON.stringify(checkOf(one));
+    return read(asked, (headers) => longJson(inState(parts, asked.req.param('state')), write, { headers }));
   });
   routes.get('/v1/catalog/services', (asked) =>
     read(asked, async (headers) => json(await tagsOf(serviceInstances(parts)), headers)),

@@ -10,8 +10,6 @@ export interface ServiceDefinition {
   readonly name: string;
   /** `data` of the contact. */
   readonly data: { readonly id: string; readonly [field: string]: unknown };
-  /** Seconds until the service leaves the lists without a `pass`. */
-  readonly ttl?: number;
   readonly check?: Check;
 }
 
@@ -49,7 +47,7 @@ export function readDefinition(body: object): ServiceDefinition {
   return { id, name, data: withoutMissing(data), ...checkIn(fields) };
 }
 
-function checkIn(service: Fields): Pick<ServiceDefinition, 'ttl' | 'check'> {
+function checkIn(service: Fields): Pick<ServiceDefinition, 'check'> {
   const given = [service.get('check') ?? service.get('checks') ?? []].flat();
   if (given.length === 0) return {};
   if (given.length > 1) refuse(`Checks: one is possible, got ${given.length}`);
@@ -57,7 +55,7 @@ function checkIn(service: Fields): Pick<ServiceDefinition, 'ttl' | 'check'> {
   const ttl = secondsIn(fields, 'ttl');
   if (ttl !== undefined) {
     const [least, most] = limits.leaseSeconds;
-    return { ttl: Math.min(Math.max(ttl, least), most) };
+    return { check: { ttl: Math.min(Math.max(ttl, least), most) } };
   }
   const check = {
     http: textIn(fields, 'http'),

@@ -1,8 +1,10 @@
-// Converts instances and members to the objects of Consul's HTTP API. Each member is a Consul node. All listed instances count as passing.
+// Converts instances and members to the objects of Consul's HTTP API. Each member is a Consul node.
 
+import { type Health, isFailing } from '../../../../cluster/directory/row-state.js';
 import type { Cluster, Member } from '../../../../cluster/index.js';
+import { isOver } from '../../../../cluster/members/claim.js';
 import type { AgentParts } from '../../../agent.js';
-import { type ServiceInstance, serviceInstances } from '../service-instances.js';
+import { type ServiceInstance, serviceInstanceOf, serviceInstances } from '../service-instances.js';
 
 /** The only data centre. */
 export const DATACENTER = 'dc1';
@@ -11,24 +13,50 @@ export const DATACENTER = 'dc1';
 export interface Listed {
   readonly instance: ServiceInstance;
   readonly member: Member | undefined;
+  readonly health?: Health | undefined;
 }
 
 /** The instances of a service, by default of all services, that have all the tags. */
 export async function* listed(
-  parts: Pick<AgentParts, 'cluster' | 'runtime'>,
+  parts: Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>,
   service?: string,
   tags: readonly string[] = [],
 ): AsyncGenerator<Listed, undefined> {
   const { cluster } = parts;
   const members = new Map(cluster.members().map((member) => [member.id as string, member]));
-  for await (const instance of serviceInstances(parts, service === undefined ? {} : { service }))
-    if (tags.every((tag) => instance.tags.includes(tag)))
-      yield { instance, member: members.get(cluster.hosts(instance.id)[0] ?? '') };
+  for await (const instance of serviceInstances(parts, service === undefined ? {} : { service })) {
+    if (!tags.every((tag) => instance.tags.includes(tag))) continue;
+    const health = cluster.healthOf(instance.id)?.health;
+    const member = members.get(cluster.hosts(instance.id)[0] ?? '');
+    yield { instance, member, health: isFailing(health) ? undefined : health };
+  }
   return undefined;
 }
 
+/** The instances whose check has a status of Consul's, or `any`. */
+export async function* inState(
+  parts: Parameters<typeof listed>[0],
+  state: string,
+): AsyncGenerator<Listed, undefined> {
+  const { cluster } = parts;
+  if (state !== 'critical')
+    for await (const one of listed(parts)) if (state === 'any' || state === statusOf(one.health)) yield one;
+  if (state !== 'any' && state !== 'critical') return undefined;
+  const living = cluster.members().filter(({ state }) => !isOver(state));
+  const members = new Map(living.map((member) => [JSON.stringify(member.transport), member]));
+  for (const { contact, health } of cluster.unhealthy()) {
+    const instance = isFailing(health) ? serviceInstanceOf(contact) : undefined;
+    if (instance !== undefined)
+      yield { instance, member: members.get(JSON.stringify(contact.transport)), health };
+  }
+  return undefined;
+}
+
+const statusOf = (health: Health | undefined) =>
+  isFailing(health) ? 'critical' : (health?.status ?? 'passing');
+
 /** An entry of `GET /v1/health/service/:name`. */
-export function healthOf({ instance, member }: Listed): object {
+export function healthOf({ instance, member, health }: Listed): object {
   return {
     Node: nodeOf(member),
     Service: {
@@ -41,21 +69,21 @@ export function healthOf({ instance, member }: Listed): object {
       TaggedAddresses: {},
       Weights: { Passing: 1, Warning: 1 },
     },
-    Checks: [checkOf({ instance, member })],
+    Checks: [checkOf({ instance, member, health })],
   };
 }
 
 /** An entry of `GET /v1/health/state/any`. */
-export function checkOf({ instance, member }: Listed): object {
+export function checkOf({ instance, member, health }: Listed): object {
   const { service, tags } = instance;
   const id = idOf(instance);
   return {
     Node: nodeOf(member).Node,
     CheckID: `service:${id}`,
     Name: `Service '${service}' check`,
-    Status: 'passing',
+    Status: statusOf(health),
     Notes: '',
-    Output: '',
+    Output: health?.reason ?? '',
     ServiceID: id,
     ServiceName: service,
     ServiceTags: tags,

@@ -2,60 +2,60 @@
 
 import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
+import { unhealthy } from '../../../../cluster/directory/row-state.js';
 import { DisgoverError, quote } from '../../../../errors.js';
+import type { Contact } from '../../../../index.js';
 import type { AgentParts } from '../../../agent.js';
+import { consulId } from '../../../registry/consul-id.js';
 import { bytesOf, readObject } from '../../body.js';
 import { callerOf } from '../../guards/guard.js';
 import { readDefinition } from './service-definition.js';
-import { ConsulServices } from './services.js';
 
 type Asked = Context<{ Bindings: HttpBindings }>;
 
 /** Consul's name for the only check of a service. */
 const CHECK_OF_SERVICE = /^service:(.+)$/s;
 
-export function consulWrites(parts: AgentParts): Hono {
-  const services = new ConsulServices(parts);
+export function consulWrites({ node, registry }: AgentParts): Hono {
   const routes = new Hono<{ Bindings: HttpBindings }>();
-
   routes.put('/v1/agent/service/register', async (asked) => {
-    const definition = readDefinition(readObject(bytesOf(asked.env.incoming)));
-    // The id may belong to another service, which the caller must be allowed to replace.
-    for (const name of [definition.name, services.nameOf(definition.id)])
-      if (name !== undefined) checkCaller(asked, name);
-    await services.register(definition, hostOf(asked));
+    const { incoming } = asked.env;
+    const { id, name, data, check } = readDefinition(readObject(bytesOf(incoming)));
+    const contact = { id: consulId(node.id, id), service: name, data };
+    const { authorize } = rightsOf(asked);
+    authorize(contact);
+    await registry.put(contact, {
+      check,
+      authorize,
+      isHeartbeat: false,
+      from: incoming.socket.remoteAddress,
+    });
     return new Response(null);
   });
-  routes.put('/v1/agent/service/deregister/:id', async (asked) => {
-    const id = known(asked, asked.req.param('id'));
-    await services.deregister(id);
-    return new Response(null);
-  });
-  routes.put('/v1/agent/check/:state{pass|warn|fail}/:check', async (asked) => {
-    const check = asked.req.param('check');
-    const id = known(asked, CHECK_OF_SERVICE.exec(check)?.[1] ?? '');
-    if (asked.req.param('state') === 'fail') await services.fail(id);
-    else await services.pass(id, hostOf(asked));
-    return new Response(null);
+  routes.put('/v1/agent/service/deregister/:id', (asked) =>
+    answer(asked, registry.release(consulId(node.id, asked.req.param('id')), rightsOf(asked))),
+  );
+  routes.put('/v1/agent/check/:state{pass|warn|fail}/:check', (asked) => {
+    const { state, check } = asked.req.param();
+    const id = consulId(node.id, CHECK_OF_SERVICE.exec(check)?.[1] ?? '');
+    const reason = asked.req.query('note') || `the service has reported "${state}"`;
+    const result =
+      state === 'pass' ? undefined : unhealthy(state === 'warn' ? 'warning' : 'critical', reason);
+    return answer(asked, registry.report(id, result, rightsOf(asked)));
   });
   return routes as unknown as Hono;
-
-  /** Returns `id` if it is registered and the caller may change it. */
-  function known(asked: Asked, id: string): string {
-    const name = services.nameOf(id);
-    if (name === undefined)
-      throw new DisgoverError(
-        'CONTACT_NOT_FOUND',
-        `no such service is registered here: ${quote(asked.req.path)}`,
-      );
-    checkCaller(asked, name);
-    return id;
-  }
 }
 
-function checkCaller({ env }: Asked, service: string): void {
-  const refusal = callerOf(env.incoming).refusalOf({ service });
-  if (refusal !== undefined) throw DisgoverError.from(refusal);
+async function answer({ req }: Asked, isKnown: Promise<boolean>): Promise<Response> {
+  if (await isKnown) return new Response(null);
+  throw new DisgoverError('CONTACT_NOT_FOUND', `no such service is registered here: ${quote(req.path)}`);
 }
 
-const hostOf = ({ env }: Asked): string | undefined => env.incoming.socket.remoteAddress;
+function rightsOf({ env }: Asked): { readonly authorize: (contact: Contact) => void } {
+  return {
+    authorize({ service }) {
+      const refusal = callerOf(env.incoming).refusalOf({ service });
+      if (refusal !== undefined) throw DisgoverError.from(refusal);
+    },
+  };
+}

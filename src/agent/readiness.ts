@@ -1,0 +1,37 @@
+// Whether the agent knows the list of its cluster. An empty answer would make load balancers drop all servers.
+
+import type { Cluster } from '../cluster/index.js';
+import { DisgoverError, type Runtime } from '../index.js';
+
+/** After this time without another member, the agent takes its own list for the whole. */
+const ALONE_MS = 30_000;
+
+export interface ReadinessParts {
+  readonly cluster: Cluster;
+  readonly runtime: Runtime;
+  /** Whether the agent has once had the whole list of another member. */
+  readonly hasCompared: () => boolean;
+  /** Whether the agent has no reason to expect other members. */
+  readonly mayBeAlone: boolean;
+}
+
+/** Returns a function that says why the agent does not know the list, if it does not. */
+export function readiness({
+  cluster,
+  runtime,
+  hasCompared,
+  mayBeAlone,
+}: ReadinessParts): () => DisgoverError | undefined {
+  const aloneAt = runtime.now() + (mayBeAlone ? 0 : ALONE_MS);
+  return () => {
+    const { state } = cluster.control;
+    if (state === 'guest')
+      return new DisgoverError('NOT_READY', 'this agent waits for the control plane to admit it');
+    if (state === 'refused')
+      return new DisgoverError('NOT_READY', 'the control plane has refused this agent');
+    const leftMs = aloneAt - runtime.now();
+    if (hasCompared() || leftMs <= 0) return undefined;
+    const detail = `this agent has reached no other member yet, and goes on alone in ${Math.ceil(leftMs / 1_000)} s`;
+    return new DisgoverError('NOT_READY', detail);
+  };
+}

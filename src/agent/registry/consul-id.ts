@@ -1,0 +1,9 @@
+// The contact id of a service that was registered through Consul's API.
+
+import { createHash } from 'node:crypto';
+import { type ContactId, contactIdOfBytes } from '../../index.js';
+
+/** It includes the node's id, since several Consul agents can have services with the same id. */
+export function consulId(node: string, serviceId: string): ContactId {
+  return contactIdOfBytes(createHash('sha256').update(`consul ${node} ${serviceId}`).digest());
+}

@@ -1,0 +1,70 @@
+// Makes the versions of a record's contact.
+
+import { createHash } from 'node:crypto';
+import type { ExtensionHost } from '../../contracts/extension.js';
+import type { Contact, ContactId, ContactInput } from '../../index.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
+import { canonicalJson } from '../../wire/json.js';
+import type { Terms } from './record.js';
+
+/** A contact as the client gave it, with its id. */
+export type Given = ContactInput & { readonly id: ContactId };
+
+export function digestOf(given: Given): number {
+  return createHash('sha256')
+    .update(String(canonicalJson(given)))
+    .digest()
+    .readUIntBE(0, 6);
+}
+
+/** The version after all that are known, in the list or in the DHT. @throws as `node.register`. */
+export function nextVersion({ versions }: ExtensionHost, given: Given): EncodedContact {
+  return versions.next(given, versions.latest(given.id)) as EncodedContact;
+}
+
+/** The fields of the contact that the client did not give as they are. */
+export function filledFields(given: Given, { contact }: EncodedContact): readonly string[] {
+  const isFilled = (name: string) =>
+    !(name in given) || canonicalJson(given[name]) !== canonicalJson(contact[name]);
+  return shared(Object.keys(contact).filter((name) => !CONTENT.includes(name) && isFilled(name)));
+}
+
+const CONTENT = ['id', 'data', 'service', 'transport'];
+let lastFields: readonly string[] = [];
+
+/** Nearly all records have the same list of filled fields, so they share one array. */
+export function shared(fields: readonly string[]): readonly string[] {
+  if (JSON.stringify(fields) !== JSON.stringify(lastFields)) lastFields = fields;
+  return lastFields;
+}
+
+/** The client's contact as the version after `known`. @throws as `node.register`. */
+export function versionAfter(
+  { versions }: ExtensionHost,
+  { contact, filled }: Terms,
+  known: Contact | undefined,
+): EncodedContact {
+  const given = Object.entries(contact.contact).filter(([name]) => !filled.includes(name));
+  return versions.next(Object.fromEntries(given), known) as EncodedContact;
+}
+
+/** A stored version at the present address. Only a signed one changes beyond that. @throws as `node.register`. */
+export function restoredVersion(host: ExtensionHost, record: Terms): EncodedContact {
+  const stored = record.contact;
+  // The last process has signed a withdrawal, or may have.
+  if (host.refusalOf !== undefined)
+    return versionAfter(host, record, versionAfter(host, record, stored.contact).contact);
+  const next = host.versions.next(stored.contact, undefined) as EncodedContact;
+  if (next.equals(stored)) return stored;
+  return EncodedContact.from({ ...next.contact, ...stored.contact, transport: next.contact.transport });
+}
+
+/** Whether `whole` has all fields of `part`. */
+export function contains(whole: unknown, part: unknown): boolean {
+  if (typeof part !== 'object' || part === null) return whole === part;
+  if (typeof whole !== 'object' || whole === null || Array.isArray(whole) !== Array.isArray(part))
+    return false;
+  return Object.entries(part).every(([key, value]) =>
+    contains((whole as Record<string, unknown>)[key], value),
+  );
+}

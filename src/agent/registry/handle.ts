@@ -1,0 +1,22 @@
+// The handle of a registration, as clients get it. It says enough to judge it after its record has gone.
+
+import { DisgoverError, quote } from '../../errors.js';
+import type { Terms } from './record.js';
+
+export type Handle = Pick<Terms, 'handle' | 'stamp' | 'isStandby'>;
+
+export function writeHandle({ handle, stamp, isStandby }: Handle): string {
+  return `${handle.toString(36)}.${stamp.toString(36)}${isStandby ? '.s' : ''}`;
+}
+
+/** @throws DisgoverError `ERR_BAD_REQUEST`. */
+export function readHandle(text: string): Handle {
+  const [, handle, stamp, standby] = /^([0-9a-z]{1,11})\.([0-9a-z]{1,11})(\.s)?$/.exec(text) ?? [];
+  if (handle === undefined || stamp === undefined)
+    throw new DisgoverError('BAD_REQUEST', `X-Disgover-Handle must be that of an answer, got ${quote(text)}`);
+  return {
+    handle: Number.parseInt(handle, 36),
+    stamp: Number.parseInt(stamp, 36),
+    isStandby: standby !== undefined,
+  };
+}

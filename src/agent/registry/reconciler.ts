@@ -1,0 +1,200 @@
+// Brings a record in line with what other hosts have, and the DHT in line with the record.
+
+import type { AgentRows } from '../../cluster/agent-rows.js';
+import { isFailing } from '../../cluster/directory/row-state.js';
+import type { RegistrationChange } from '../../contracts/extension.js';
+import { nameOf } from '../../id/name.js';
+import type { Contact, ContactId, Disgover, Logger } from '../../index.js';
+import { sleep } from '../../runtime/sleep.js';
+import { wallClock } from '../../runtime/wall-clock.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
+import { versionAfter } from './contact-versions.js';
+import { healthOf, type RecordEvent, type RegistrationRecord } from './record.js';
+import type { Records } from './records.js';
+import { addressOf, HOST_MS, type Rivals } from './rivals.js';
+
+/** The time in which a new row normally reaches all members. */
+const GOSSIP_MS = 1_000;
+
+export interface ReconcilerParts {
+  readonly node: Disgover;
+  readonly rows: AgentRows;
+  readonly records: Records;
+  readonly rivals: Rivals;
+  readonly log: Logger;
+}
+
+export class Reconciler {
+  readonly #parts: ReconcilerParts;
+  // Puts whose holders have not answered yet. What these have is older than the put. Bounded by the records.
+  readonly #announcing = new Set<EncodedContact>();
+  // Versions that have a rival in the DHT which is being looked into. Bounded likewise.
+  readonly #contested = new Set<EncodedContact>();
+  readonly #stopped = new AbortController();
+  #isPublishing = false;
+
+  constructor(parts: ReconcilerParts) {
+    this.#parts = parts;
+    parts.rows.host.registrations.onChange((change) => this.#onRegistration(change));
+    parts.node.on('displaced', ({ own, standing }) => {
+      const record = parts.records.get(own.id);
+      if (record && !this.#announcing.has(record.contact))
+        void this.#contest(record.contact, standing, false);
+    });
+  }
+
+  /** The record has changed. */
+  onPublished(id: ContactId, cause: RecordEvent['type']): void {
+    const { records, rows } = this.#parts;
+    const { versions, refusalOf } = rows.host;
+    const record = records.get(id);
+    if (this.#stopped.signal.aborted) return;
+    if (record === undefined || !this.#counts(record)) return this.#alone(() => versions.withdraw(id));
+    const { contact } = record;
+    if (versions.own(id) === contact) return;
+    // A signed contact counts as a replay after its withdrawal.
+    if (refusalOf !== undefined && !['put', 'revised', 'restored'].includes(cause))
+      return this.#revise(contact, versions.latest(id));
+    if (cause === 'put') this.#announcing.add(contact);
+    this.#alone(() =>
+      versions.publish(contact, () => {
+        const isEarlier = this.#announcing.delete(contact);
+        const rival = versions.rival(id);
+        if (rival !== undefined) void this.#contest(contact, rival, isEarlier);
+        contact.forgetParsed();
+      }),
+    );
+    contact.forgetParsed();
+  }
+
+  /** The rows or tombstones of an id have changed. */
+  review(id: ContactId): void {
+    const { records, rivals, rows } = this.#parts;
+    records.later(id, async () => {
+      const record = records.get(id);
+      if (record === undefined) return;
+      if (rivals.isDeleted(record)) return this.#drop(id, 'was deleted or moved at another agent');
+      const winner = rivals.winnerOver(record);
+      if (winner === undefined) return this.onPublished(id, 'superseded');
+      // A put also moves a name that was registered just before it, whose row was still on its way.
+      const isRecent = Math.abs(wallClock(rows.host.runtime) - record.stamp / 1_000) < HOST_MS;
+      const isEarlier = winner.state
+        ? isRecent && winner.state.stamp < record.stamp
+        : this.#announcing.has(record.contact);
+      await this.#meet(record, winner.contact, isEarlier);
+    });
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+  }
+
+  #counts(record: RegistrationRecord): boolean {
+    if (isFailing(healthOf(record))) return false;
+    const { rows, rivals } = this.#parts;
+    const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
+    if (listed === undefined || listed.equals(record.contact)) return true;
+    return (
+      rivals.isPart(listed) &&
+      rivals.all(listed.id).every(({ status, state }) => status !== 'counts' || state?.isStandby)
+    );
+  }
+
+  /** A living host has a contact that the arbiter prefers. `isEarlier`: the record's put came after it. */
+  async #meet(record: RegistrationRecord, rival: EncodedContact, isEarlier: boolean): Promise<void> {
+    const { records, rivals, rows } = this.#parts;
+    const { id } = rival;
+    const drop = () => this.#drop(id, `has lost to the registration at ${addressOf(rival.contact)}`);
+    const contact = isEarlier ? versionAfter(rows.host, record, rival.contact) : undefined;
+    if (contact === undefined || !rivals.decide(rival, contact).equals(contact)) return drop();
+    await records.apply(id, { type: 'revised', contact }).catch(drop);
+  }
+
+  /** Holders prefer another contact, or a withdrawal. `isEarlier`: they had it before the put. */
+  async #contest(own: EncodedContact, other: Contact, isEarlier: boolean): Promise<void> {
+    const { rows, rivals, records } = this.#parts;
+    const { id } = own;
+    const rival = EncodedContact.from(other);
+    if (this.#contested.has(own) || (!rival.equals(own) && rivals.areParts(own, rival))) return;
+    this.#contested.add(own);
+    if (rows.vet(rival) !== undefined) await sleep(rows.host.runtime, GOSSIP_MS, this.#stopped.signal);
+    const listing = rivals.all(id).find(({ contact }) => contact.equals(rival));
+    // Two agents settle their conflict by the list.
+    const isOfAgent = listing?.state !== undefined && !listing.state.isStandby && !records.get(id)?.isStandby;
+    const isHosted = !isOfAgent && !rival.equals(own) && (await this.#isHosted(rival));
+    this.#contested.delete(own);
+    if (isOfAgent || rows.host.versions.own(id) !== own) return;
+    if (!isHosted) {
+      this.#alone(() => rows.host.versions.reinstate(id));
+      // Holders that are members know by now that the rival has ended. Others need a later version.
+      return this.#alone(() =>
+        rows.host.versions.publish(own, () => {
+          const still = rows.host.versions.rival(id);
+          if (still !== undefined && EncodedContact.from(still).equals(rival)) this.#revise(own, still);
+        }),
+      );
+    }
+    records.later(id, async () => {
+      const record = records.get(id);
+      const isAgents = rivals.all(id).some(({ contact, state }) => state && contact.equals(rival));
+      if (record?.contact === own && !record.isStandby && !isAgents && rows.vet(rival) === undefined)
+        await this.#meet(record, rival, isEarlier);
+    });
+  }
+
+  async #isHosted(rival: EncodedContact): Promise<boolean> {
+    const { signal } = this.#stopped;
+    const hosted = await this.#parts.node.ping(rival.contact, { signal }).catch(() => undefined);
+    return hosted !== undefined && EncodedContact.from(hosted).equals(rival);
+  }
+
+  /** Stores and publishes the version after `known`, if the arbiter has one. Tries again while the store fails. */
+  #revise(own: EncodedContact, known: Contact | undefined): void {
+    const { records, rows, rivals } = this.#parts;
+    const { id } = own;
+    records.later(id, async () => {
+      const record = records.get(id);
+      if (record?.contact !== own) return;
+      const contact = versionAfter(rows.host, record, known);
+      if (
+        contact.equals(own) ||
+        (known && !rivals.decide(EncodedContact.from(known), contact).equals(contact))
+      ) {
+        this.#alone(() => rows.host.versions.reinstate(id));
+        return this.onPublished(id, 'revised');
+      }
+      await records.apply(id, { type: 'revised', contact }).catch(() => {
+        void sleep(rows.host.runtime, GOSSIP_MS, this.#stopped.signal).then(() => this.#revise(own, known));
+      });
+    });
+  }
+
+  /** A program that embeds the agent may register or unregister a record's id at the node. */
+  #onRegistration({ id, contact }: RegistrationChange): void {
+    const { records, rows } = this.#parts;
+    const own = this.#isPublishing ? undefined : records.get(id)?.contact;
+    if (own === undefined || own === contact) return;
+    records.later(id, async () => {
+      const now = rows.host.versions.own(id) as EncodedContact | undefined;
+      const record = records.get(id);
+      if (now !== contact || record === undefined || record.contact === now) return;
+      await records.apply(id, now ? { type: 'revised', contact: now } : { type: 'superseded' });
+    });
+  }
+
+  /** Changes the node's registrations without `#onRegistration` taking it for the program's call. */
+  #alone(change: () => void): void {
+    this.#isPublishing = true;
+    try {
+      change();
+    } finally {
+      this.#isPublishing = false;
+    }
+  }
+
+  async #drop(id: ContactId, why: string): Promise<void> {
+    const { log, records } = this.#parts;
+    log.info({ id }, `${JSON.stringify(nameOf(id) ?? id)} ${why}`);
+    await records.apply(id, { type: 'superseded' });
+  }
+}

@@ -1,0 +1,209 @@
+// The records of this agent. Each event goes through `transition`; its result is stored, then published.
+
+import type { AgentRows } from '../../cluster/agent-rows.js';
+import type { Tombstone } from '../../cluster/directory/tombstones.js';
+import { nameOf } from '../../id/name.js';
+import { type ContactId, DisgoverError, type Logger, type Runtime } from '../../index.js';
+import { limits } from '../../limits.js';
+import { randomFraction } from '../../runtime/random.js';
+import { wallClock } from '../../runtime/wall-clock.js';
+import type { Store } from '../store/store.js';
+import type { Probe } from './probe.js';
+import { Queues } from './queues.js';
+import {
+  describeHealth,
+  healthOf,
+  type RecordEvent,
+  type RegistrationRecord,
+  rowStateOf,
+  type Transition,
+  transition,
+} from './record.js';
+import { Timers } from './timers.js';
+
+export interface RecordsParts {
+  readonly rows: AgentRows;
+  readonly store: Store;
+  readonly runtime: Runtime;
+  readonly log: Logger;
+  readonly probe: Probe;
+  /** The record of an id has another row now, or has ended. */
+  readonly onPublished: (id: ContactId, cause: RecordEvent['type']) => void;
+}
+
+export class Records {
+  readonly timers: Timers;
+  readonly #parts: RecordsParts;
+  readonly #queues = new Queues();
+  // Bounded by the registrations through this agent.
+  readonly #records = new Map<ContactId, RegistrationRecord>();
+  // Ids whose record or tombstones may differ on the disk. Bounded by these, and by the writes that failed.
+  readonly #unsaved = new Set<ContactId>();
+  readonly #unsavedTombstones = new Set<ContactId>();
+  /** Keeps the stamps of agents apart that write in the same millisecond. */
+  readonly #stampOffset: number;
+  #lastStamp: number;
+  #lastSave: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(parts: RecordsParts) {
+    const { runtime, probe, store } = parts;
+    this.#parts = parts;
+    this.#lastStamp = store.lastStamp();
+    this.#stampOffset = Math.floor(1_000 * randomFraction(runtime));
+    this.timers = new Timers({
+      runtime,
+      probe,
+      onEvent: (id, event) => this.later(id, () => this.apply(id, event)),
+    });
+    store.onRecovered(() => {
+      for (const id of this.#unsaved) this.saveLater(id);
+      for (const id of this.#unsavedTombstones) this.saveTombstones(id);
+    });
+  }
+
+  get size(): number {
+    return this.#records.size;
+  }
+
+  get(id: ContactId): RegistrationRecord | undefined {
+    return this.#records.get(id);
+  }
+
+  /** Microseconds since the Unix epoch, but above this agent's earlier stamps and all known stamps of the id. */
+  nextStamp(id: ContactId): number {
+    const { runtime, rows } = this.#parts;
+    let stamp = 1_000 * Math.floor(wallClock(runtime));
+    for (const known of [
+      ...rows.directory.listings(id).map(({ state }) => state),
+      ...rows.rules.tombstones.of(id),
+    ])
+      if (known !== undefined && known.stamp < limits.rememberedNumber)
+        stamp = Math.max(stamp, known.stamp + 1);
+    this.#lastStamp = Math.max(this.#lastStamp + 1, stamp + this.#stampOffset);
+    return this.#lastStamp;
+  }
+
+  /** Runs `task` after the earlier tasks of the id. Only a task may call `apply`. @throws DisgoverError `ERR_SHUTTING_DOWN`. */
+  run<Result>(id: ContactId, task: () => Promise<Result>): Promise<Result> {
+    return this.#queues.run(id, async () => {
+      this.#checkOpen();
+      return task();
+    });
+  }
+
+  /** As `run`, for a task that no client waits for. It begins after the current change of the list. */
+  later(id: ContactId, task: () => Promise<unknown>): void {
+    queueMicrotask(() =>
+      this.run(id, task).catch((err) => {
+        // The store has logged its errors.
+        if (!(err instanceof DisgoverError))
+          this.#parts.log.error({ id, err }, 'a registration cannot be updated');
+      }),
+    );
+  }
+
+  /**
+   * Resolves to the record after the event. `tombstones` are stored with it in one transaction.
+   * @throws DisgoverError `ERR_STORAGE_UNAVAILABLE`, `ERR_OUTCOME_UNKNOWN`; then readers see no change.
+   */
+  async apply(
+    id: ContactId,
+    event: RecordEvent,
+    tombstones: readonly Tombstone[] = [],
+  ): Promise<RegistrationRecord | undefined> {
+    const { runtime, rows } = this.#parts;
+    this.#checkOpen();
+    const next = transition(this.get(id), event, wallClock(runtime));
+    if (next.store === 'first') await this.#save(id, next.record, tombstones);
+    this.#publish(id, next, event.type);
+    for (const tombstone of tombstones) rows.rules.tombstones.add(tombstone);
+    if (next.store === 'later') await this.#save(id, next.record).catch(() => this.#unsaved.add(id));
+    return next.record;
+  }
+
+  /** Takes over a stored record at the start. `isChanged`: it differs from the one on the disk. */
+  async restore(record: RegistrationRecord, isChanged: boolean): Promise<void> {
+    const { id } = record.contact;
+    this.#lastStamp = Math.max(this.#lastStamp, record.stamp);
+    const next = transition(record, { type: 'restored' }, wallClock(this.#parts.runtime));
+    // The store still has the registration if this fails, so it is served anyway.
+    if (isChanged || next.store) await this.#save(id, next.record).catch(() => this.#unsaved.add(id));
+    this.#publish(id, next, 'restored');
+  }
+
+  /** Writes the record and the tombstones of an id as they are in memory, as soon as the store works. */
+  saveLater(id: ContactId): void {
+    this.#unsaved.add(id);
+    this.later(id, async () => this.#unsaved.has(id) && this.#save(id, this.get(id)));
+  }
+
+  /** Stores the tombstones of an id and leaves its stored record alone, which may not be restored yet. */
+  saveTombstones(id: ContactId): void {
+    const { store, rows } = this.#parts;
+    this.#unsavedTombstones.add(id);
+    this.later(id, async () => {
+      if (!this.#unsavedTombstones.delete(id) || this.#unsaved.has(id)) return;
+      await store
+        .saveTombstones(id, rows.rules.tombstones.of(id))
+        .catch(() => this.#unsavedTombstones.add(id));
+    });
+  }
+
+  /** Resolves when the writes under way have ended. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.timers.stop();
+    await Promise.allSettled([this.#lastSave]);
+    await Promise.allSettled(Array.from(this.#unsaved, (id) => this.#save(id, this.get(id))));
+  }
+
+  async #save(
+    id: ContactId,
+    record: RegistrationRecord | undefined,
+    added: readonly Tombstone[] = [],
+  ): Promise<void> {
+    const { store, rows } = this.#parts;
+    const wasUnsaved = this.#unsaved.delete(id);
+    const tombstones =
+      wasUnsaved || added.length > 0 ? [...rows.rules.tombstones.of(id), ...added] : undefined;
+    try {
+      this.#lastSave = store.save(id, record, tombstones);
+      await this.#lastSave;
+    } catch (error) {
+      // A write of unknown outcome is undone when the store works again.
+      if (wasUnsaved || (error as DisgoverError).code === 'ERR_OUTCOME_UNKNOWN') this.#unsaved.add(id);
+      throw error;
+    }
+  }
+
+  #publish(id: ContactId, next: Transition, cause: RecordEvent['type']): void {
+    const { rows, onPublished } = this.#parts;
+    const { record } = next;
+    const before = this.get(id);
+    if (record === undefined) this.#records.delete(id);
+    else this.#records.set(id, record);
+    if (!this.#isClosed) this.timers.apply(id, next);
+    const isSameHealth = JSON.stringify(healthOf(record)) === JSON.stringify(healthOf(before));
+    if (record?.contact === before?.contact && record?.stamp === before?.stamp && isSameHealth) return;
+    rows.own.set(record === undefined ? { id } : { id, contact: record.contact, state: rowStateOf(record) });
+    if (record !== undefined && !isSameHealth) this.#logHealth(record);
+    onPublished(id, cause);
+  }
+
+  #logHealth(record: RegistrationRecord): void {
+    const { id, service } = record.contact.contact;
+    const name = nameOf(id);
+    const { status = 'passing', reason } = healthOf(record) ?? {};
+    const subject = name ?? (typeof service === 'string' ? `${service} ${id}` : id);
+    const message = `${JSON.stringify(subject)} ${describeHealth(healthOf(record))}`;
+    this.#parts.log[status === 'critical' ? 'warn' : 'info'](
+      { id, entity: name, service, health: status, reason },
+      message,
+    );
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new DisgoverError('SHUTTING_DOWN', 'the agent ends');
+  }
+}

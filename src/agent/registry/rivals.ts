@@ -1,0 +1,143 @@
+// The other registrations of an id, as the list has them: which of them a write meets, ends or loses to.
+
+import { endpoint } from '../../address/host.js';
+import type { AgentRows } from '../../cluster/agent-rows.js';
+import type { Listing } from '../../cluster/directory/merged-contacts.js';
+import type { Tombstone } from '../../cluster/directory/tombstones.js';
+import { memberOf } from '../../cluster/member.js';
+import { isOver } from '../../cluster/members/claim.js';
+import { runOf } from '../../cluster/runs.js';
+
+import { quote } from '../../errors.js';
+import { type Contact, type ContactId, DisgoverError } from '../../index.js';
+import { sleep } from '../../runtime/sleep.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Handle } from './handle.js';
+import type { RegistrationRecord } from './record.js';
+
+/** Longest time that a write waits for other hosts. */
+export const HOST_MS = 2_000;
+const POLL_MS = 20;
+
+export const isLiving = ({ status }: Listing) => status !== 'hidden';
+
+export class Rivals {
+  readonly #rows: AgentRows;
+  readonly #self: ContactId;
+
+  constructor(rows: AgentRows) {
+    this.#rows = rows;
+    this.#self = rows.host.contact.id as ContactId;
+  }
+
+  /** The rows of living hosts and of agents that may return, without this agent's record. */
+  all(id: ContactId): readonly Listing[] {
+    return this.#rows.directory.listings(id).filter(({ origin, status, state }) => {
+      if (status === 'deleted' || status === 'refused') return false;
+      return state === undefined ? status !== 'hidden' : origin !== this.#self;
+    });
+  }
+
+  /** The rows that cannot stay beside the contact: all but standbys and other parts of a set. */
+  of(contact: EncodedContact): readonly Listing[] {
+    return this.all(contact.id).filter(
+      (other) => !other.state?.isStandby && !this.areParts(contact, other.contact),
+    );
+  }
+
+  /** The contact that conditions refer to: the listed one, or else one that fails. */
+  current(id: ContactId, record: RegistrationRecord | undefined): Contact | undefined {
+    return (this.#rows.directory.find(id) ?? record?.contact ?? this.all(id).find(isLiving)?.contact)
+      ?.contact;
+  }
+
+  isDeleted({ contact, stamp }: RegistrationRecord): boolean {
+    return this.#rows.rules.isDeleted(this.#self, contact, stamp);
+  }
+
+  /** The row of a living host that the arbiter prefers to the record. */
+  winnerOver({ contact, stamp, isStandby }: RegistrationRecord): Listing | undefined {
+    if (isStandby) return undefined;
+    return this.of(contact).find((other) => {
+      // The same stamp is this record under an earlier key of this agent.
+      if (!isLiving(other) || other.state?.stamp === stamp) return false;
+      const asIncumbent = this.decide(other.contact, contact).equals(other.contact);
+      const asCandidate = this.decide(contact, other.contact).equals(other.contact);
+      if (asIncumbent === asCandidate) return asIncumbent && !other.contact.equals(contact);
+      // The arbiter goes by the order of arrival. Both agents take the order of the stamps.
+      return other.state !== undefined && other.state.stamp > stamp === asCandidate;
+    });
+  }
+
+  /** The row that has taken the place of a registration whose record has gone. */
+  successorOf(id: ContactId, { stamp, isStandby }: Handle): Listing | undefined {
+    return this.all(id).find((other) => {
+      if (isStandby || other.state?.isStandby || other.state?.stamp === stamp || this.isPart(other.contact))
+        return false;
+      return isLiving(other) || (other.state?.stamp ?? 0) > stamp;
+    });
+  }
+
+  /** Tombstones for the rows of agents. @throws DisgoverError `ERR_HOSTED_ELSEWHERE` for a name of another key. */
+  tombstonesFor(listings: readonly Listing[]): readonly Tombstone[] {
+    return listings.flatMap((listing) => {
+      const { origin, contact, state } = listing;
+      const tombstone = state && this.#rows.rules.tombstoneFor(origin, contact, state.stamp);
+      if (tombstone !== undefined || state === undefined || !isLiving(listing)) return tombstone ?? [];
+      throw new DisgoverError('HOSTED_ELSEWHERE', `${this.hostOf(listing)} has signed it with another key`);
+    });
+  }
+
+  /** Whether the host runs an earlier release, which knows no tombstones. */
+  isOfEarlierRelease({ origin, state }: Listing): boolean {
+    return state === undefined && runOf(this.#rows.members.get(origin)) === undefined;
+  }
+
+  /** Waits for living hosts to drop or replace these rows. Programs keep theirs. Resolves to whether all have. */
+  dropped(listings: readonly Listing[]): Promise<boolean> {
+    const { directory, members } = this.#rows;
+    const awaited = listings.filter(
+      (listing) => listing.state !== undefined || this.isOfEarlierRelease(listing),
+    );
+    const isDropped = ({ origin, contact, state }: Listing) => {
+      const row = directory.origin(origin)?.get(contact.id);
+      return (
+        isOver(members.get(origin)?.state ?? 'dead') || !row?.contact || row.state?.stamp !== state?.stamp
+      );
+    };
+    return this.until(() => awaited.every(isDropped), HOST_MS);
+  }
+
+  /** Resolves to whether the condition holds within the time. */
+  async until(holds: () => boolean, maxMs: number): Promise<boolean> {
+    const { runtime } = this.#rows.host;
+    const deadline = runtime.now() + maxMs;
+    while (!holds() && runtime.now() < deadline) await sleep(runtime, POLL_MS);
+    return holds();
+  }
+
+  /** The host of a row, for messages. */
+  hostOf({ origin, contact }: Listing): string {
+    const member = this.#rows.members.get(origin);
+    return `${quote((member && memberOf(member).tags.name) ?? origin)} at ${addressOf(contact.contact)}`;
+  }
+
+  decide(incumbent: EncodedContact, candidate: EncodedContact): EncodedContact {
+    return EncodedContact.from(this.#rows.host.arbitrate(incumbent.contact, candidate.contact));
+  }
+
+  areParts({ contact: a }: EncodedContact, { contact: b }: EncodedContact): boolean {
+    return this.#rows.host.isShared(a, b) || this.#rows.host.isShared(b, a);
+  }
+
+  /** Whether the arbiter would merge the contact with those of other hosts. */
+  isPart(contact: EncodedContact): boolean {
+    const { transport: _, ...elsewhere } = contact.contact;
+    return this.areParts(contact, EncodedContact.from(elsewhere));
+  }
+}
+
+export function addressOf({ transport }: Contact): string {
+  const [{ type, host, port } = {}] = [transport ?? []].flat();
+  return host && port ? `${type}://${endpoint(host, port)}` : 'no address';
+}

@@ -1,0 +1,31 @@
+// The parts of a cluster through which an agent lists its records. Not for applications.
+
+import type { ExtensionHost, Staleness } from '../contracts/extension.js';
+import type { ContactId } from '../id/contact-id.js';
+import type { EncodedContact } from '../wire/contact-codec.js';
+import type { Page, PageOptions } from './cluster-list.js';
+import type { Directory } from './directory/directory.js';
+import type { Listing } from './directory/merged-contacts.js';
+import type { MemberList } from './members/member-list.js';
+import type { OwnRows } from './own-rows.js';
+import type { RowRules } from './row-rules.js';
+
+export interface AgentRows {
+  readonly host: ExtensionHost;
+  readonly directory: Pick<Directory, 'find' | 'listings' | 'origin'>;
+  readonly members: Pick<MemberList, 'get' | 'living'>;
+  readonly own: Pick<OwnRows, 'set'>;
+  readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted'>;
+  readonly page: (options: PageOptions) => Page;
+  /** Judges a copy from the DHT by the list. */
+  readonly vet: (copy: EncodedContact) => Staleness | undefined;
+  /** Whether this member has once had the whole list of another one. */
+  readonly hasCompared: () => boolean;
+}
+
+export interface RowListener {
+  /** A row of the id has changed, whether or not readers see it. */
+  onListings(id: ContactId, listings: readonly Listing[]): void;
+  /** The id has a new tombstone, or one has expired. */
+  onTombstone(id: ContactId): void;
+}

@@ -1,0 +1,13 @@
+// Binary search.
+
+/** The first index at which `isReached` holds; the length if there is none. It must hold for all later items. */
+export function firstIndex<Item>(sorted: readonly Item[], isReached: (item: Item) => boolean): number {
+  let low = 0;
+  let high = sorted.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isReached(sorted[middle] as Item)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}

@@ -1,0 +1,32 @@
+// What an agent says about a registration beside its contact. A change of it makes no new version.
+
+import { limits } from '../../limits.js';
+
+/** The health of an entry that does not simply pass. Lists leave out `critical` and `maintenance`. */
+export interface Health {
+  readonly status: 'warning' | 'critical' | 'maintenance';
+  readonly reason: string;
+}
+
+export interface RowState {
+  /** Rises with each put that creates, changes or moves the registration. Tombstones refer to it. */
+  readonly stamp: number;
+  /** Absent while the entry passes. */
+  readonly health?: Health | undefined;
+  /** The row counts only while no other row of its id does, apart from other standbys. */
+  readonly isStandby?: boolean | undefined;
+}
+
+/** Cuts the reason to the length that travels, and to one line. */
+export function unhealthy(status: Health['status'], reason: string): Health {
+  return { status, reason: reason.slice(0, limits.reasonLength).replace(/[\p{Cc}\p{Cs}]/gu, ' ') };
+}
+
+export function isFailing(health: Health | undefined): boolean {
+  return health !== undefined && health.status !== 'warning';
+}
+
+/** Whether members that know no states must take the row for ended. */
+export function isWithheld(state: RowState | undefined): boolean {
+  return state !== undefined && (state.isStandby === true || isFailing(state.health));
+}

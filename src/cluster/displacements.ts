@@ -1,0 +1,98 @@
+// Keeps list and node in agreement on a program's registrations that have lost to another contact.
+//
+// Such a row usually stays: the arbiter leaves it out at each member, and it counts again when its rival ends.
+// It is ended only if the list would show it, as when the rival's host is no member.
+
+import type { ExtensionHost, Staleness } from '../contracts/extension.js';
+import type { ContactId } from '../id/contact-id.js';
+import { type Alarm, Alarms } from '../runtime/alarms.js';
+import { EncodedContact } from '../wire/contact-codec.js';
+import type { Directory } from './directory/directory.js';
+import type { OwnRows } from './own-rows.js';
+
+/** How long the row of a rival may take to arrive, and how often a rival outside the list is looked at. */
+const REVIEW_MS = 5_000;
+
+export interface DisplacementsParts {
+  readonly host: ExtensionHost;
+  readonly directory: Directory;
+  readonly ownRows: OwnRows;
+  readonly vet: (copy: EncodedContact) => Staleness | undefined;
+}
+
+interface Displacement {
+  /** The last rival that was no outdated copy. */
+  rival?: EncodedContact;
+  alarm?: Alarm;
+}
+
+export class Displacements {
+  readonly #parts: DisplacementsParts;
+  readonly #alarms: Alarms;
+  // Bounded by the registrations of the application.
+  readonly #displaced = new Map<ContactId, Displacement>();
+
+  constructor(parts: DisplacementsParts) {
+    this.#parts = parts;
+    this.#alarms = new Alarms(parts.host.runtime);
+  }
+
+  /** The rows of an id have changed, or the node has met a rival. */
+  onChange(id: ContactId): void {
+    const { host, directory, ownRows } = this.#parts;
+    const own = host.versions.own(id);
+    if (!this.#displaced.has(id)) {
+      if (own === undefined || ownRows.get(id)?.state !== undefined) return;
+      if (directory.find(id) === own && host.versions.rival(id) === undefined) return;
+    }
+    this.#plan(id, 0);
+  }
+
+  stop(): void {
+    this.#alarms.clear();
+  }
+
+  #plan(id: ContactId, ms: number): void {
+    const entry = this.#displaced.get(id) ?? {};
+    entry.alarm?.cancel();
+    entry.alarm = this.#alarms.after(ms, () => this.#review(id, entry, ms > 0));
+    this.#displaced.set(id, entry);
+  }
+
+  #review(id: ContactId, entry: Displacement, hasWaited: boolean): void {
+    const { host, directory, ownRows, vet } = this.#parts;
+    const own = host.versions.own(id) as EncodedContact | undefined;
+    const row = ownRows.get(id);
+    if (own === undefined || row?.state !== undefined) return void this.#displaced.delete(id);
+    const listed = directory.find(id);
+    const met = host.versions.rival(id);
+    const isOutranked = row !== undefined && listed !== undefined && !listed.equals(own);
+    const rival = isOutranked ? listed : met && EncodedContact.from(met);
+    if (rival !== undefined && host.isShared(own.contact, rival.contact))
+      return void this.#displaced.delete(id);
+    if (rival !== undefined && !rival.equals(own) && vet(rival) === undefined) {
+      entry.rival = rival;
+      if (isOutranked) return;
+      ownRows.set({ id });
+      return this.#plan(id, REVIEW_MS);
+    }
+    if (rival !== undefined && !hasWaited && !entry.rival?.equals(rival)) return this.#plan(id, REVIEW_MS);
+    this.#displaced.delete(id);
+    host.versions.reinstate(id);
+    ownRows.onChange({ id, contact: own });
+    if (entry.rival !== undefined && ownRows.get(id) !== undefined) this.#announce(own, entry.rival);
+  }
+
+  #announce(own: EncodedContact, rival: EncodedContact): void {
+    const { versions, refusalOf } = this.#parts.host;
+    try {
+      // Holders and members take a signed contact for a replay once they have seen a later one.
+      const next =
+        refusalOf === undefined ? own : (versions.next(own.contact, rival.contact) as EncodedContact);
+      next.lifetimeSeconds = own.lifetimeSeconds;
+      versions.publish(next);
+    } catch {
+      // The user's `arbiterDefaults` has thrown. The registered version is announced when it is due.
+    }
+  }
+}

@@ -1,0 +1,125 @@
+// Shows and hides the rows of members. Rows belong to a run: one process of a member, from its start to its end.
+
+import type { ExtensionHost } from '../contracts/extension.js';
+import type { Timer } from '../contracts/runtime.js';
+import type { ContactId } from '../id/contact-id.js';
+import { limits } from '../limits.js';
+import { LatestMap } from '../runtime/latest-map.js';
+import { placeOf } from '../wire/addresses.js';
+import type { EncodedContact } from '../wire/contact-codec.js';
+import type { Directory } from './directory/directory.js';
+import { isOver } from './members/claim.js';
+import type { Member, MemberList } from './members/member-list.js';
+
+/** Longest time for which the rows of a returning member wait for a comparison. */
+const CATCH_UP_MS = 3_000;
+
+/** The number from which the member's process counts its rows. Members of earlier releases name none. */
+export function runOf(member: Pick<Member, 'contact'> | undefined): number | undefined {
+  const run = member?.contact.contact.run;
+  return typeof run === 'number' ? run : undefined;
+}
+
+/** Whether the member is an agent whose rows have states. */
+export function hasStates(member: Pick<Member, 'contact'> | undefined): boolean {
+  return member?.contact.contact.states === true;
+}
+
+export interface RunsParts {
+  readonly host: () => ExtensionHost;
+  readonly known: () => Pick<MemberList, 'get'>;
+  readonly directory: Directory;
+}
+
+export class Runs {
+  readonly #parts: RunsParts;
+  // Living members whose rows are those of an earlier run, with the position that ends this. Bounded by the members.
+  readonly #restarted = new Map<ContactId, number>();
+  // Members that are back in the same run. They may have deleted rows meanwhile. Bounded likewise.
+  readonly #returning = new Set<ContactId>();
+  #catchUp: Timer | undefined;
+  /** The addresses that members have had, each with its latest member. */
+  readonly #places = new LatestMap<string, ContactId>(limits.members);
+
+  constructor(parts: RunsParts) {
+    this.#parts = parts;
+  }
+
+  isHidden(origin: ContactId): boolean {
+    return this.#living(origin) === undefined || this.#restarted.has(origin) || this.#returning.has(origin);
+  }
+
+  /** Whether the contact has the address of a present or former member. */
+  isOfMember(contact: EncodedContact): boolean {
+    const place = placeOf(contact);
+    const own = this.#parts.known().get(this.#parts.host().contact.id as ContactId);
+    return place !== '' && (this.#places.has(place) || (own !== undefined && placeOf(own.contact) === place));
+  }
+
+  /** Another member has changed. */
+  onMember(member: Member, before: Member | undefined): void {
+    const { directory } = this.#parts;
+    const host = this.#parts.host();
+    const { id, contact } = member.contact;
+    const place = placeOf(member.contact);
+    const wasOver = before === undefined || isOver(before.state);
+    const run = runOf(member) ?? 0;
+    // An older member or a store has dropped the states, so failing rows would count.
+    if (hasStates(member) && !directory.origin(id)?.hasStates && directory.upTo(id) >= run)
+      directory.forget(id);
+    if (!isOver(member.state) || !this.#places.has(place)) this.#places.set(place, id);
+    if (isOver(member.state)) {
+      this.#restarted.delete(id);
+      if (!wasOver) host.gone(contact);
+      const successor = this.#living(this.#places.get(place) ?? id);
+      if (successor !== undefined) host.answered(successor.contact.contact);
+    } else {
+      if (wasOver) host.answered(contact);
+      if (wasOver || (run !== (runOf(before) ?? 0) && this.isHidden(id)))
+        this.#await(id, run, runOf(before) ?? 0);
+    }
+    directory.turned(id);
+  }
+
+  /** A batch of the origin was applied. */
+  onRows(origin: ContactId): void {
+    const { directory } = this.#parts;
+    if (directory.upTo(origin) < (this.#restarted.get(origin) ?? Number.POSITIVE_INFINITY)) return;
+    this.#restarted.delete(origin);
+    directory.turned(origin);
+  }
+
+  /** The lists were compared with another member. */
+  onCompared(): void {
+    this.stop();
+    for (const id of this.#returning) {
+      this.#returning.delete(id);
+      this.#parts.directory.turned(id);
+    }
+  }
+
+  stop(): void {
+    this.#catchUp?.cancel();
+    this.#catchUp = undefined;
+  }
+
+  /** Keeps the rows of a member hidden until they are current. */
+  #await(id: ContactId, run: number, formerRun: number): void {
+    const { directory, host } = this.#parts;
+    if (directory.origin(id)?.isEvicted) directory.forget(id);
+    const upTo = directory.upTo(id);
+    // With a clock that was set back, the run is lower until the process hears of its former rows.
+    const needed = run > 0 && run < formerRun && upTo > 0 ? upTo + 1 : run;
+    this.#restarted.delete(id);
+    if (upTo < needed) this.#restarted.set(id, needed);
+    else if (directory.origin(id)?.size) {
+      this.#returning.add(id);
+      this.#catchUp ??= host().runtime.setTimer(CATCH_UP_MS, () => this.onCompared());
+    }
+  }
+
+  #living(id: ContactId): Member | undefined {
+    const member = this.#parts.known().get(id);
+    return member === undefined || isOver(member.state) ? undefined : member;
+  }
+}

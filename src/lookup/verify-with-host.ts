@@ -1,0 +1,51 @@
+// Asks the host of a contact that may be outdated.
+
+import type { Contacts } from '../contacts/contacts.js';
+import { DisgoverError, Refusal } from '../errors.js';
+import { type Abortable, AbortScope, onAbort } from '../runtime/abort.js';
+import type { Alarms } from '../runtime/alarms.js';
+import { wasNotDialled } from '../session/dial-policy.js';
+import type { EncodedContact } from '../wire/contact-codec.js';
+
+export interface VerifyParts {
+  readonly alarms: Alarms;
+  readonly contacts: Pick<Contacts, 'cache' | 'pinged' | 'drop' | 'staleness'>;
+  /** The contact as its host has it now; `undefined` if it does not host the id. @throws as a ping. */
+  askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined>;
+}
+
+export interface VerifyOptions {
+  /** In the time of `runtime.now()`. */
+  readonly deadline: number;
+  readonly signal: Abortable;
+  /** What becomes of the contact if its host does not answer. It stays if this node may not dial the host. */
+  readonly ifSilent: 'keep' | 'drop';
+}
+
+/** The current contact; `undefined` if the host no longer has it. @throws the signal's reason. */
+export async function verifyWithHost(
+  contact: EncodedContact,
+  parts: VerifyParts,
+  { deadline, signal, ifSilent }: VerifyOptions,
+): Promise<EncodedContact | undefined> {
+  const { alarms, contacts } = parts;
+  const unverified = ifSilent === 'keep' ? contact : undefined;
+  contacts.cache.delete(contact.id);
+  const asking = new AbortScope();
+  const stop = () => asking.abort(new DisgoverError('TIMEOUT', 'the find waits no longer for the host'));
+  const alarm = alarms.at(deadline, stop);
+  const forget = onAbort(signal, stop);
+  let current: EncodedContact | undefined = contact;
+  try {
+    current = await parts.askHost(contact, asking);
+  } catch (fault) {
+    signal.throwIfAborted();
+    if (!(fault instanceof DisgoverError && wasNotDialled(fault))) return unverified;
+  } finally {
+    alarm.cancel();
+    forget();
+  }
+  if (!current?.equals(contact) && contacts.staleness(contact) !== undefined) contacts.drop(contact);
+  const observed = current && contacts.pinged(current);
+  return observed instanceof Refusal ? unverified : observed?.standing;
+}

@@ -1,0 +1,63 @@
+// The disk of a simulated agent: the real store on SQLite in memory. It can be full, fail to flush, and lose
+// what was not flushed.
+
+import Sqlite, { type Database } from 'libsql';
+import { FileStore } from '../../src/agent/store/file-store.js';
+import { GroupCommit } from '../../src/agent/store/group-commit.js';
+import { migrate } from '../../src/agent/store/schema.js';
+import type { Logger, Runtime } from '../../src/index.js';
+import { sleep } from '../../src/runtime/sleep.js';
+
+/** The rows of each table. */
+export type Image = readonly (readonly [table: string, rows: readonly unknown[][]])[];
+
+const FLUSH_MS = 3;
+
+export class Disk {
+  fault: 'full' | 'flush' | undefined;
+  /** What the next process reads after a power cut. */
+  flushed: Image = [];
+  #read = (): Image => this.flushed;
+
+  open(runtime: Runtime, log: Logger): FileStore {
+    const database = databaseOf(this.flushed);
+    const tables = database.prepare("SELECT name FROM sqlite_master WHERE type = 'table'").raw().all();
+    const reads = (tables.flat() as string[]).map(
+      (table) => [table, database.prepare(`SELECT * FROM ${table}`).raw()] as const,
+    );
+    this.#read = () => reads.map(([table, read]) => [table, read.all() as unknown[][]]);
+    const exec = database.exec.bind(database);
+    database.exec = (sql) => {
+      if (sql !== 'COMMIT' || this.fault !== 'full') return exec(sql);
+      throw Object.assign(new Error('database or disk is full'), { code: 'SQLITE_FULL' });
+    };
+    const file = {
+      close: async () => this.sync(),
+      datasync: async () => {
+        const image = this.#read();
+        await sleep(runtime, FLUSH_MS);
+        if (this.fault === 'flush') throw Object.assign(new Error('i/o error'), { code: 'EIO' });
+        this.flushed = image;
+      },
+    };
+    return new FileStore(database, new GroupCommit(database, runtime, log, file));
+  }
+
+  /** The system writes its cache to the disk, as it does after a process was killed. */
+  sync(): void {
+    this.flushed = this.#read();
+  }
+}
+
+function databaseOf(image: Image): Database {
+  const database = new Sqlite(':memory:');
+  migrate(database);
+  for (const [table, rows] of image) {
+    database.exec(`DELETE FROM ${table}`);
+    for (const row of rows) {
+      const values = row.map((value) => (value instanceof ArrayBuffer ? Buffer.from(value) : value));
+      database.prepare(`INSERT INTO ${table} VALUES (${row.map(() => '?')})`).run(values);
+    }
+  }
+  return database;
+}

@@ -1,0 +1,99 @@
+// Random histories as plain data. A step that does not apply does nothing, so any part of a history is a history.
+
+import { SeededRandom } from '../../src/simulation/seeded-random.js';
+
+/** How often each kind of step comes. */
+const weights = {
+  put: 16,
+  repeat: 4,
+  renew: 4,
+  release: 3,
+  delete: 6,
+  conditional: 3,
+  check: 5,
+  maintenance: 2,
+  consul: 6,
+  server: 2,
+  stop: 6,
+  start: 8,
+  restart: 4,
+  blackout: 1,
+  partition: 3,
+  pause: 1,
+  heal: 4,
+  disk: 2,
+  clock: 1,
+  backup: 2,
+  settle: 2,
+};
+const kinds = Object.entries(weights).flatMap(([kind, weight]) => Array<Kind>(weight).fill(kind as Kind));
+const waits = [0, 0, 5, 50, 300, 300, 1_000, 1_000, 4_000, 12_000];
+
+export const names = ['db', 'api', 'job'];
+export const arbiters = [
+  'vector-clock',
+  'last-write-wins',
+  'priority',
+  'vector-clock',
+  'signed',
+  'g-set',
+  'g-set with leases',
+] as const;
+
+export type Kind = keyof typeof weights;
+
+export interface Step {
+  /** The position in the whole history. */
+  readonly index: number;
+  readonly kind: Kind;
+  /** Seeds the choices of the step: machine, name, options. */
+  readonly seed: number;
+  readonly waitMs: number;
+}
+
+export interface History {
+  readonly seed: number;
+  readonly arbiter: (typeof arbiters)[number];
+  readonly members: number;
+  /** How many of the members are programs that use the library. */
+  readonly programs: number;
+  /** With a small k, most members are no holders of a name, as in a large network. */
+  readonly k: number;
+  readonly steps: readonly Step[];
+}
+
+export type Choose = <Item>(items: readonly Item[]) => Item;
+
+export function chooser(seed: number): Choose {
+  const random = new SeededRandom(seed);
+  return <Item>(items: readonly Item[]) => items[random.integer(Math.max(1, items.length))] as Item;
+}
+
+export function historyOf(seed: number, length = 40): History {
+  const choose = chooser(seed);
+  return {
+    seed,
+    arbiter: arbiters[seed % arbiters.length] as History['arbiter'],
+    members: choose([5, 6, 7]),
+    programs: choose([0, 1, 2]),
+    k: choose([3, 20]),
+    steps: Array.from({ length }, (_, index) => ({
+      index,
+      kind: choose(kinds),
+      seed: 1_000 * seed + index,
+      waitMs: choose(waits),
+    })),
+  };
+}
+
+/** Leaves out steps for as long as the history stays wrong. */
+export async function shrink(history: History, isWrong: (history: History) => Promise<boolean>) {
+  let { steps } = history;
+  for (const size of [8, 4, 2, 1, 1]) {
+    for (let end = steps.length; end > 0; end -= size) {
+      const fewer = steps.filter((_, at) => at < end - size || at >= end);
+      if (await isWrong({ ...history, steps: fewer })) steps = fewer;
+    }
+  }
+  return { ...history, steps };
+}

@@ -1,0 +1,163 @@
+// A simulated machine with one process: a real agent whose routes are called without sockets, or a program
+// that uses the library.
+
+import { createHash } from 'node:crypto';
+import { type Agent, type AgentOptions, type AgentPlatform, startAgentOn } from '../../src/agent/agent.js';
+import { makeApp } from '../../src/agent/http/app.js';
+import { Permits } from '../../src/agent/http/watch/permits.js';
+import { type Cluster, joinCluster } from '../../src/cluster/index.js';
+import { Identity } from '../../src/identity/identity.js';
+import { Disgover, type DisgoverOptions, type Runtime } from '../../src/index.js';
+import { limits } from '../../src/limits.js';
+import { SimulatedNetwork, VirtualRuntime } from '../../src/simulation/testing.js';
+import { memory } from '../../transports/memory/index.js';
+import { Disk } from './disk.js';
+
+export const identityOf = (text: string) => new Identity(createHash('sha256').update(text).digest());
+
+export class World {
+  readonly runtime: VirtualRuntime;
+  readonly network: SimulatedNetwork;
+  readonly machines: Machine[] = [];
+  /** Targets of TCP checks that refuse connections. */
+  readonly failing = new Set<string>();
+  readonly nodeOptions: (slot: number) => Partial<DisgoverOptions>;
+
+  constructor(seed: number, nodeOptions: World['nodeOptions'] = () => ({})) {
+    this.runtime = new VirtualRuntime({ seed });
+    this.network = new SimulatedNetwork(this.runtime, { latencyMs: (random) => 1 + 7 * random() });
+    this.nodeOptions = nodeOptions;
+  }
+
+  async add(kind: Machine['kind'] = 'agent', options: Partial<AgentOptions> = {}): Promise<Machine> {
+    const machine = new Machine(this, this.machines.length, kind);
+    this.machines.push(machine);
+    await machine.start(options);
+    return machine;
+  }
+
+  partition(...sides: readonly (readonly Machine[])[]): () => void {
+    return this.network.partition(...sides.map((side) => side.map(({ host }) => host)));
+  }
+}
+
+export class Machine {
+  readonly slot: number;
+  readonly kind: 'agent' | 'program';
+  readonly host: string;
+  readonly disk = new Disk();
+  readonly log: string[] = [];
+  /** The next process has this port, and the key with this number. */
+  port = 7_000;
+  key = 0;
+  clockMs = 0;
+  isUp = false;
+  node!: Disgover;
+  cluster!: Cluster;
+  agent!: Agent;
+  readonly #world: World;
+  #app!: ReturnType<typeof makeApp>;
+  /** `overdue`: the timers that wait for the end of a pause. */
+  #process: { hasEnded: boolean; overdue?: Set<() => void> | undefined } = { hasEnded: true };
+
+  constructor(world: World, slot: number, kind: Machine['kind']) {
+    this.#world = world;
+    this.slot = slot;
+    this.kind = kind;
+    this.host = `127.1.0.${slot + 1}`;
+  }
+
+  get isPaused(): boolean {
+    return this.#process.overdue !== undefined;
+  }
+
+  async start(options: Partial<AgentOptions> = {}): Promise<void> {
+    const { network, machines, runtime, nodeOptions } = this.#world;
+    const { host, port, slot } = this;
+    const write = (_fields: object, message: string) => void this.log.push(message);
+    network.restart(host);
+    const node = {
+      transport: memory({ network, host, port }),
+      seeds: machines.filter((other) => other !== this).map(({ host, port }) => `memory://${host}:${port}`),
+      identity: identityOf(`${runtime.seed} ${slot} ${this.key}`),
+      runtime: this.#newProcess(),
+      logger: { debug() {}, info: write, warn: write, error: write },
+      ...nodeOptions(slot),
+    };
+    if (this.kind === 'agent') {
+      const given = { node, name: `m${slot}`, dataDir: '.', http: { host, port: 0 }, ...options };
+      this.agent = await startAgentOn(this.#platform(), given);
+      this.node = this.agent.node;
+      this.cluster = this.agent.cluster;
+    } else {
+      this.node = await Disgover.start(node);
+      this.cluster = await joinCluster(this.node);
+    }
+    this.isUp = true;
+  }
+
+  async stop(how: 'close' | 'kill' | 'power cut' = 'kill'): Promise<void> {
+    this.isUp = false;
+    if (how === 'close') await (this.agent ?? this.node).close();
+    if (how === 'kill') this.disk.sync();
+    this.#process.hasEnded = true;
+    this.#world.network.crash(this.host);
+  }
+
+  /** Holds the timers of the process back. Returns the function that lets them run. */
+  pause(): () => void {
+    const process = this.#process;
+    const overdue = new Set<() => void>();
+    process.overdue = overdue;
+    return () => {
+      process.overdue = undefined;
+      for (const run of overdue) this.#world.runtime.setTimer(0, run);
+    };
+  }
+
+  async ask(method: string, url: string, body?: object, headers: Record<string, string> = {}) {
+    const rawBody = body && Buffer.from(JSON.stringify(body));
+    const incoming = { method, url, headers, rawBody, socket: { remoteAddress: '127.0.0.1' } };
+    const request = new Request(`http://127.0.0.1${url}`, { method });
+    const response = await this.#app.fetch(request, { incoming, outgoing: { once() {} } });
+    const text = await response.text();
+    const json = /^[[{]/.test(text) ? JSON.parse(text) : undefined;
+    return { status: response.status, headers: response.headers, json };
+  }
+
+  #platform(): AgentPlatform {
+    return {
+      openStore: async (_folder, runtime, log) => this.disk.open(runtime, log),
+      probe: async ({ tcp = '' }) => (this.#world.failing.has(tcp) ? 'ECONNREFUSED' : undefined),
+      serveHttp: async (parts) => {
+        this.#app = makeApp(Object.assign(Object.create(parts), { permits: new Permits(() => limits.http) }));
+        return { url: `http://${this.host}`, reload() {}, close: async () => {} };
+      },
+    };
+  }
+
+  #newProcess(): Runtime {
+    const { runtime } = this.#world;
+    this.#process = { hasEnded: false };
+    const process = this.#process;
+    return {
+      now: () => runtime.now(),
+      wallClock: () => runtime.wallClock() + this.clockMs,
+      randomBytes: (count) => runtime.randomBytes(count),
+      setTimer(ms, run) {
+        let isCancelled = false;
+        const fire = () => {
+          if (process.overdue !== undefined) process.overdue.add(fire);
+          else if (!process.hasEnded && !isCancelled) run();
+        };
+        const timer = runtime.setTimer(ms, fire);
+        return {
+          cancel() {
+            isCancelled = true;
+            timer.cancel();
+          },
+        };
+      },
+    };
+  }
+}

@@ -1,0 +1,212 @@
+// The reference model: what readers may see after the answers that writers got. It shares no code with src/.
+//
+// The model is exact where each write has seen the writes before it. It allows both outcomes where two writes
+// may not have seen each other, or an answer left the outcome open.
+
+export interface Write {
+  /** The name. In a set, each host's part has a key of its own. */
+  readonly key: string;
+  /** Identifies the contact in answers. A repeated registration has the same value. */
+  readonly value: number;
+  readonly slot: number;
+  /** `server`: an entry of `/registry`, which ends older entries only where their agents meet it. */
+  readonly kind: 'record' | 'standby' | 'program' | 'server';
+  readonly leaseMs?: number | undefined;
+  readonly heartbeatMs?: number | undefined;
+}
+
+export interface Entry extends Write {
+  renewedAt: number;
+  /** Set by a report of the client: maintenance, or `fail` of Consul's API. */
+  isOut: boolean;
+  /** The entry may have ended. */
+  mayBeGone: boolean;
+  /** Its lease or its health may differ from what the model has. */
+  isStateUnsure: boolean;
+  /** Its host no longer has it. */
+  isDropped: boolean;
+  /** All members know that its host no longer has it. */
+  isHistory: boolean;
+  readonly isRepeated: boolean;
+  readonly seenAt: Set<number>;
+  readonly tombstoneAt: Set<number>;
+  /** Entries to which it may lose. */
+  readonly rivals: Set<Entry>;
+}
+
+export interface Facts {
+  now(): number;
+  isUp(slot: number): boolean;
+  failsCheck(value: number): boolean;
+}
+
+/** An agent counts a lease from a moment between the request and its answer. */
+const MARGIN_MS = 5_000;
+
+export class Model {
+  readonly entries: Entry[] = [];
+  readonly #facts: Facts;
+
+  constructor(facts: Facts) {
+    this.#facts = facts;
+  }
+
+  /** The entries of a key that a host may have, the latest last. */
+  hosted(key: string, slot: number): Entry[] {
+    return this.#of(key).filter((entry) => entry.slot === slot && !entry.isDropped);
+  }
+
+  /** `isSure`: the write was acknowledged. Otherwise its outcome is unknown. */
+  put(write: Write, isSure: boolean): Entry {
+    const { key, slot, kind, value } = write;
+    const former = this.hosted(key, slot);
+    const same = former.filter((entry) => entry.value === value);
+    const entry: Entry = {
+      ...write,
+      renewedAt: this.#facts.now(),
+      isOut: former.some(({ isOut }) => isOut),
+      // A delete on its way to this agent also ends the repetition.
+      mayBeGone: !isSure || same.some((one) => !this.exists(one)),
+      isStateUnsure: former.some((one) => one.isStateUnsure || (one.isOut && !this.exists(one))),
+      isDropped: false,
+      isHistory: false,
+      isRepeated: this.entries.some((other) => other.value === value),
+      seenAt: new Set([slot]),
+      tombstoneAt: new Set(),
+      rivals: new Set(),
+    };
+    for (const other of this.#of(key)) {
+      const isSeen = other.seenAt.has(slot);
+      if (other.slot === slot && kind !== 'server') this.#end(other, slot, isSure);
+      else if (kind === 'standby' || other.kind === 'standby') continue;
+      else if (kind === 'record' && other.kind === 'record' && isSeen) this.#end(other, slot, isSure);
+      else {
+        other.rivals.add(entry);
+        if (kind !== 'server' && (!isSeen || other.kind !== kind)) entry.rivals.add(other);
+      }
+    }
+    this.entries.push(entry);
+    return entry;
+  }
+
+  /** A delete without a handle. An agent that has a standby of the name deletes only that. `listed`: the value that the agent lists. */
+  delete(key: string, slot: number, isSure: boolean, listed?: number): void {
+    const standbys = this.hosted(key, slot).filter(({ kind }) => kind === 'standby');
+    const isOnlyOwn = standbys.some((entry) => this.exists(entry));
+    for (const entry of this.#of(key)) {
+      if (entry.slot === slot) this.#end(entry, slot, isSure);
+      else if (isOnlyOwn || entry.kind === 'program') continue;
+      else if (entry.kind === 'standby') entry.mayBeGone ||= entry.value === listed || listed === undefined;
+      else this.#end(entry, slot, isSure && standbys.length === 0 && entry.seenAt.has(slot));
+    }
+  }
+
+  /** A member has listed a value. */
+  see(slot: number, value: number): void {
+    for (const entry of this.entries) if (entry.value === value && !entry.isRepeated) entry.seenAt.add(slot);
+  }
+
+  /** The process has ended before it could store what it has heard. */
+  forget(slot: number): void {
+    for (const entry of this.entries) entry.seenAt.delete(slot);
+  }
+
+  /** The machine has only these entries now: those of a backup, or none. */
+  restore(slot: number, kept: readonly Entry[]): void {
+    this.forget(slot);
+    for (const entry of this.entries) {
+      entry.tombstoneAt.delete(slot);
+      if (entry.slot === slot) entry.isDropped = !kept.includes(entry);
+    }
+    for (const entry of kept) {
+      Object.assign(entry, { mayBeGone: true, isStateUnsure: true, isHistory: false });
+      entry.seenAt.clear();
+      for (const other of this.#of(entry.key)) other.rivals.add(entry);
+    }
+  }
+
+  /** Whether the host certainly has the entry. */
+  exists(entry: Entry): boolean {
+    return this.#isKept(entry) && (entry.rivals.size === 0 || entry.kind === 'program');
+  }
+
+  /** Whether a member must not list the value at any moment, since it knows of its end or failure. */
+  isBarred(slot: number, value: number): boolean {
+    return this.entries
+      .filter((entry) => entry.value === value)
+      .every((entry) => entry.tombstoneAt.has(slot) || (entry.slot === slot && !this.#mayCount(entry)));
+  }
+
+  /** The running members have had time to exchange all that they know. `agents`: those that have a disk. */
+  converge(agents: readonly number[]): void {
+    const { isUp } = this.#facts;
+    for (const entry of this.entries) {
+      const hasTombstone = [...entry.tombstoneAt].some(isUp);
+      if (hasTombstone) for (const slot of agents) entry.tombstoneAt.add(slot);
+      if (!isUp(entry.slot)) continue;
+      entry.isDropped ||= hasTombstone || (!entry.isStateUnsure && this.#isOver(entry, 'leaseMs', MARGIN_MS));
+      entry.isHistory = entry.isDropped;
+      if (!entry.isDropped) for (const slot of agents) entry.seenAt.add(slot);
+    }
+  }
+
+  /** The values that readers may see after `converge`. `undefined` stands for none. */
+  allowed(key: string): ReadonlySet<number | undefined> {
+    const possible = this.#of(key).filter((one) => this.#mayCount(one) && !this.#facts.failsCheck(one.value));
+    const certain = possible.filter((entry) => this.#counts(entry));
+    const hasPrimary = certain.some(({ kind }) => kind !== 'standby');
+    const isOutdated = (one: Entry) =>
+      one.kind === 'server' && certain.some(({ value }) => value > one.value);
+    const shown = possible.filter((entry) => !(hasPrimary && entry.kind === 'standby') && !isOutdated(entry));
+    return new Set([...shown.map(({ value }) => value), ...(certain.length === 0 ? [undefined] : [])]);
+  }
+
+  /** All members agree on a value. If no stopped member can differ, that decides what was left open. */
+  decide(key: string, value: number | undefined): void {
+    const entries = this.#of(key);
+    const [winner, twin] = entries.filter((entry) => entry.value === value);
+    if (winner === undefined || twin !== undefined) return;
+    winner.mayBeGone = false;
+    winner.rivals.clear();
+    if (winner.kind === 'standby') return;
+    for (const entry of entries)
+      if (entry !== winner && entry.kind === 'record')
+        Object.assign(entry, { isDropped: true, isHistory: true });
+  }
+
+  #of(key: string): Entry[] {
+    return this.entries.filter((entry) => entry.key === key && !entry.isHistory);
+  }
+
+  #end(entry: Entry, slot: number, isSure: boolean): void {
+    entry.mayBeGone = true;
+    if (isSure && entry.slot === slot) entry.isDropped = true;
+    else if (isSure) entry.tombstoneAt.add(slot);
+  }
+
+  #isOver(entry: Entry, time: 'leaseMs' | 'heartbeatMs', marginMs: number): boolean {
+    return this.#facts.now() > entry.renewedAt + (entry[time] ?? Number.POSITIVE_INFINITY) + marginMs;
+  }
+
+  #isKept(entry: Entry): boolean {
+    const { isDropped, mayBeGone, isStateUnsure } = entry;
+    return !isDropped && !mayBeGone && !isStateUnsure && !this.#isOver(entry, 'leaseMs', -MARGIN_MS);
+  }
+
+  #mayCount(entry: Entry): boolean {
+    const isLate = this.#isOver(entry, 'leaseMs', MARGIN_MS) || this.#isOver(entry, 'heartbeatMs', MARGIN_MS);
+    return (
+      this.#facts.isUp(entry.slot) && !entry.isDropped && (entry.isStateUnsure || !(entry.isOut || isLate))
+    );
+  }
+
+  /** Whether the entry is certainly listed, unless a rival is. */
+  #counts(entry: Entry): boolean {
+    const contest = new Set([entry]);
+    for (const one of contest) if (one.kind !== 'program') for (const rival of one.rivals) contest.add(rival);
+    const { isUp, failsCheck } = this.#facts;
+    const isHealthy = (one: Entry) =>
+      !one.isOut && !failsCheck(one.value) && !this.#isOver(one, 'heartbeatMs', -MARGIN_MS);
+    return [...contest].every((one) => isUp(one.slot) && this.#isKept(one) && isHealthy(one));
+  }
+}

@@ -1,0 +1,149 @@
+// Compares what the members answer with the model, and each way of reading with the others.
+
+import assert from 'node:assert/strict';
+import type { Cluster } from '../../src/cluster/index.js';
+import { type Contact, idOf } from '../../src/index.js';
+import { linkOf } from './faults.js';
+import { names } from './history.js';
+import type { Machine } from './machine.js';
+import type { Data, Scene } from './scene.js';
+import { SERVER } from './writes.js';
+
+/** Longer than a suspicion lasts. */
+const LINKED_MS = 60_000;
+
+const portOf = (contact: Contact | undefined) => (contact?.data as Data | undefined)?.port;
+const hostsOf = (contact: Contact | undefined) => (contact?.data as Data | undefined)?.hosts ?? [];
+const valuesOf = (contacts: readonly Contact[]) =>
+  contacts.flatMap((contact) => portOf(contact) ?? []).sort();
+const textOf = (contacts: Iterable<Contact>) => Array.from(contacts, (one) => JSON.stringify(one)).sort();
+
+/** The list of each process as a watcher has it. */
+const watched = new WeakMap<Cluster, { readonly contacts: Map<string, Contact>; wrong?: string }>();
+
+async function watch(scene: Scene, machine: Machine): Promise<void> {
+  const { cluster } = machine;
+  const contacts = new Map<string, Contact>();
+  watched.set(cluster, { contacts });
+  for await (const change of cluster.watch()) {
+    if (change.type === 'all') for (const contact of change.contacts) contacts.set(contact.id, contact);
+    if (change.type === 'registered') contacts.set(change.contact.id, change.contact);
+    if (change.type === 'ended') contacts.delete(change.contact.id);
+    scene.heardAt.set(machine, Math.max(scene.now, scene.heardAt.get(machine) ?? 0));
+    if (change.type !== 'member' || change.member.state !== 'dead') continue;
+    const other = scene.running.find(({ node }) => node.id === change.member.id);
+    if (other !== undefined && scene.now > (scene.linkedSince.get(linkOf(machine, other)) ?? 0) + LINKED_MS)
+      watched.set(cluster, {
+        contacts,
+        wrong: `${machine.slot} takes ${other.slot} for dead, which it reaches`,
+      });
+  }
+}
+
+/** What holds after every step. */
+export async function checkStep(scene: Scene): Promise<void> {
+  const { model, running } = scene;
+  for (const machine of running) if (!watched.has(machine.cluster)) void watch(scene, machine);
+  await scene.world.runtime.sleep(0);
+  for (const { slot, cluster } of running) {
+    const { contacts, wrong } = watched.get(cluster) ?? assert.fail();
+    assert(wrong === undefined, wrong);
+    assert.deepEqual(textOf(contacts.values()), textOf(cluster.list()), `watch and list differ at ${slot}`);
+    for (const value of valuesOf(cluster.list())) {
+      assert(!model.isBarred(slot, value), `${slot} lists ${value}, which is refused, ended or failing`);
+      model.see(slot, value);
+    }
+  }
+}
+
+/** What holds some time after the last fault. */
+export async function checkSettled(scene: Scene): Promise<void> {
+  const { model, running, agents, world } = scene;
+  const list = running[0]?.cluster.list();
+  if (list === undefined) return;
+  model.converge(agents.map(({ slot }) => slot));
+  for (const { slot, cluster } of running)
+    assert.deepEqual(textOf(cluster.list()), textOf(list), `the list of ${slot} differs`);
+  for (const key of new Set(model.entries.map(({ key }) => key))) {
+    const allowed = model.allowed(key);
+    const value = listedValue(scene, key, list);
+    assert(allowed.has(value), `${key} is ${value}, and should be ${[...allowed].map(String).join(' or ')}`);
+    if (running.length === world.machines.length && !scene.isSet) model.decide(key, value);
+  }
+  await Promise.all(agents.map((agent) => checkRoutes(agent, list)));
+  await Promise.all(running.flatMap((machine) => names.map((name) => checkFinds(scene, machine, name))));
+}
+
+function listedValue({ model }: Scene, key: string, list: readonly Contact[]): number | undefined {
+  const [name = '', slot] = key.split('@');
+  if (key === 'server') return serverIn(list);
+  if (slot === undefined)
+    return valuesOf(list).find((value) =>
+      model.entries.some((one) => one.key === key && one.value === value),
+    );
+  const isListed = hostsOf(list.find(({ id }) => id === idOf(name))).includes(Number(slot));
+  // A set tells only whether the host has a part in it.
+  return isListed ? ([...model.allowed(key)][0] ?? 0) : undefined;
+}
+
+function serverIn(list: readonly Contact[]): number | undefined {
+  const [server, ...older] = list.filter(({ service }) => service === 'server');
+  assert.deepEqual(older, [], 'an address has several servers');
+  return (server?.data as { last_update: number } | undefined)?.last_update;
+}
+
+async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<void> {
+  const get = async (url: string) => {
+    const { status, json } = await agent.ask('GET', url);
+    assert.equal(status, 200, `${url} answers ${json?.message} at ${agent.slot}`);
+    return json;
+  };
+  const portsIn = async (url: string, pattern: RegExp) =>
+    Array.from(JSON.stringify(await get(url)).matchAll(pattern), ([, port]) => Number(port)).sort();
+  for (const service of ['web', 'shop']) {
+    const expected = valuesOf(list.filter((contact) => contact.service === service));
+    for (const [url, pattern] of [
+      [`/v1/contacts?where=service=${service}`, /"port":(1\d{3})\b/g],
+      [`/v1/services/${service}`, /"port":(1\d{3})\b/g],
+      [`/v1/watch?service=${service}&wait=1s`, /"port":(1\d{3})\b/g],
+      [`/v1/health/service/${service}`, /"Port":(\d+)/g],
+      [`/v1/export/prometheus?service=${service}`, /:(\d+)"\]/g],
+      [`/v1/export/traefik?service=${service}`, /:(\d+)"/g],
+    ] as const)
+      assert.deepEqual(await portsIn(url, pattern), expected, `${url} differs at ${agent.slot}`);
+  }
+  assert.equal((await get('/registry/list'))[SERVER]?.last_update, serverIn(list), '/registry/list differs');
+}
+
+async function checkFinds({ history, running }: Scene, machine: Machine, name: string): Promise<void> {
+  const { node, cluster, slot, kind } = machine;
+  const id = idOf(name);
+  const get = async (url: string) => {
+    const { status, json } = await machine.ask('GET', url);
+    assert([200, 404].includes(status), `${url} answers ${json?.message} at ${slot}`);
+    return status === 200 ? json : undefined;
+  };
+  const finds = {
+    find: () => node.find(id),
+    'a fresh find': () => node.find(id, { fresh: true }),
+    ...(kind === 'agent' && {
+      '/v1/contacts': () => get(`/v1/contacts/${id}`),
+      '/v1/names': () => get(`/v1/names/${name}`),
+    }),
+  };
+  // A node without peers cannot tell that a name is absent.
+  for (const [way, find] of running.length > 1 ? Object.entries(finds) : []) {
+    const listed = cluster.get(id);
+    const found = await find();
+    // A lease may end during the find.
+    if (JSON.stringify(cluster.get(id)) !== JSON.stringify(listed)) continue;
+    const message = `${way} of ${name} at ${slot} gives ${JSON.stringify(found)}, the list ${JSON.stringify(listed)}`;
+    // Holders keep the members of a set without leases after their hosts have gone.
+    if (history.arbiter === 'g-set')
+      assert(
+        hostsOf(listed).every((host) => hostsOf(found).includes(host)),
+        message,
+      );
+    else assert.deepEqual(found?.data, listed?.data, message);
+  }
+}

@@ -1,0 +1,66 @@
+// Runs a history on real agents in virtual time.
+
+import { faults, start } from './faults.js';
+import { chooser, type History, type Kind, shrink } from './history.js';
+import { checkSettled, checkStep } from './reads.js';
+import { Scene } from './scene.js';
+import { type Action, writes } from './writes.js';
+
+/** The time after the last fault within which all members must agree. */
+const SETTLE_MS = 60_000;
+
+async function settle(scene: Scene): Promise<void> {
+  const { world, model } = scene;
+  await faults.heal(scene);
+  await world.runtime.sleep(SETTLE_MS);
+  // A lease that ends just now has not reached all members.
+  const ends = model.entries.flatMap(({ renewedAt, leaseMs = 0, heartbeatMs = 0 }) => [
+    renewedAt + leaseMs,
+    renewedAt + heartbeatMs,
+  ]);
+  for (const end of ends.sort((a, b) => a - b))
+    if (Math.abs(end - scene.now) < 5_000) await world.runtime.sleep(end + 5_001 - scene.now);
+  scene.note(undefined, 'must agree');
+  await checkSettled(scene);
+}
+
+const actions: Record<Kind, Action> = { ...writes, ...faults, settle };
+
+/** Resolves to the story of the history if something is wrong in it. */
+export async function run(history: History): Promise<string | undefined> {
+  const scene = new Scene(history);
+  const { world } = scene;
+  const { members, programs, steps } = history;
+  try {
+    await world.runtime.run(
+      async () => {
+        for (let slot = 0; slot < members; slot++)
+          await world.add(slot < members - programs ? 'agent' : 'program');
+        await world.runtime.sleep(2_000);
+        for (const { index, kind, seed, waitMs } of steps) {
+          await actions[kind](scene, chooser(seed), 1_000 + index);
+          await checkStep(scene);
+          await world.runtime.sleep(waitMs);
+          await checkStep(scene);
+        }
+        for (const machine of world.machines) if (!machine.isUp) await start(scene, machine);
+        await settle(scene);
+        await checkStep(scene);
+      },
+      { maxMs: 120_000 * (steps.length + 2) },
+    );
+    return undefined;
+  } catch (error) {
+    const { code, message, stack } = error as NodeJS.ErrnoException;
+    return [...scene.story, `WRONG: ${code === 'ERR_ASSERTION' ? message : stack}`].join('\n');
+  }
+}
+
+/** The story of the shortest wrong part of a wrong history, and the command that replays it. */
+export async function explain(history: History): Promise<string> {
+  const short = await shrink(history, async (part) => (await run(part)) !== undefined);
+  const { seed, arbiter, k, steps } = history;
+  const only = short.steps.map(({ index }) => index).join();
+  const command = `npm run bench -- histories --seed ${seed} --seeds 1 --steps ${steps.length} --only ${only}`;
+  return `${arbiter}, k = ${k}\n${await run(short)}\n${command}`;
+}

@@ -1,0 +1,95 @@
+// The state of one history while it runs: the machines, the model, and what the clients remember.
+
+import { gSet } from '../../arbiters/g-set.js';
+import { lastWriteWins } from '../../arbiters/last-write-wins.js';
+import { signed } from '../../arbiters/signed.js';
+import type { Contact, DisgoverOptions } from '../../src/index.js';
+import type { Image } from './disk.js';
+import type { History } from './history.js';
+import { identityOf, type Machine, World } from './machine.js';
+import { type Entry, Model } from './model.js';
+
+export interface Data {
+  /** The value of the model. */
+  readonly port: number;
+  readonly priority?: number;
+  /** In a set: the slots of the hosts. */
+  readonly hosts?: readonly number[];
+}
+
+/** A request that has registered something. */
+export interface Sent {
+  readonly machine: Machine;
+  readonly name: string;
+  readonly body: object;
+  readonly handle: string;
+  readonly entry: Entry;
+}
+
+const rank = ({ data }: Contact) => `${(data as Data)?.priority ?? 0} ${(data as Data)?.port}`;
+const owner = identityOf('owner');
+
+const arbiters: Record<History['arbiter'], () => Partial<DisgoverOptions>> = {
+  'vector-clock': () => ({}),
+  'last-write-wins': lastWriteWins,
+  priority: () => ({
+    arbiter: (a, b) => (a && rank(a) + JSON.stringify(a) >= rank(b) + JSON.stringify(b) ? a : b),
+    arbiterDefaults: (contact) => contact,
+  }),
+  signed: () => signed({ identity: owner }),
+  'g-set': () => gSet({ path: 'hosts' }),
+  'g-set with leases': () => gSet({ path: 'hosts', leases: true }),
+};
+
+export class Scene {
+  readonly history: History;
+  readonly world: World;
+  readonly model: Model;
+  readonly isSet: boolean;
+  readonly sent: Sent[] = [];
+  readonly backups = new Map<Machine, { readonly image: Image; readonly entries: readonly Entry[] }>();
+  /** Functions that end the current partitions and pauses. */
+  readonly repairs: (() => void)[] = [];
+  /** Since when a link has worked, by the slots at its ends. */
+  readonly linkedSince = new Map<string, number>();
+  /** When a member has last written or listed something new. */
+  readonly heardAt = new Map<Machine, number>();
+  /** What has happened, for people. */
+  readonly story: string[] = [];
+  readonly #startedAt: number;
+
+  constructor(history: History) {
+    this.history = history;
+    this.isSet = history.arbiter.startsWith('g-set');
+    this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter]() }));
+    this.#startedAt = this.now;
+    this.model = new Model({
+      now: () => this.now,
+      isUp: (slot) => this.world.machines[slot]?.isUp === true,
+      failsCheck: (value) => this.world.failing.has(`127.0.0.1:${value}`),
+    });
+  }
+
+  get now(): number {
+    return this.world.runtime.now();
+  }
+
+  get running(): Machine[] {
+    return this.world.machines.filter(({ isUp, isPaused }) => isUp && !isPaused);
+  }
+
+  get agents(): Machine[] {
+    return this.running.filter(({ kind }) => kind === 'agent');
+  }
+
+  keyOf(name: string, { slot }: Machine): string {
+    return this.isSet ? `${name}@${slot}` : name;
+  }
+
+  note(machine: Machine | undefined, text: string): void {
+    const seconds = ((this.now - this.#startedAt) / 1_000).toFixed(3).padStart(8);
+    this.story.push(
+      `${seconds} ${machine === undefined ? 'all' : `${machine.kind} ${machine.slot}`}: ${text}`,
+    );
+  }
+}
