@@ -402,3 +402,12 @@ export function typeName(value: unknown): string {
   const name = Object.getPrototypeOf(value)?.constructor?.name;
   return typeof name === 'string' && name !== '' && name !== 'Object' ? name : 'object';
 }
+
+/**
+ * Refuses a blank secret, token or key. It usually comes from a variable that is not set, and must not mean
+ * "none". `name`: the setting as the user wrote it.
+ */
+export function checkNotEmpty<Value>(code: FaultCode, name: string, value: Value): Value {
+  if (typeof value !== 'string' || value.trim() !== '') return value;
+  throw new DisgoverError(code, `${name} is empty: give it a value, or remove it`);
+}

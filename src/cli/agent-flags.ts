@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { AgentClient } from '../client/index.js';
-import { DisgoverError, quote } from '../errors.js';
+import { checkNotEmpty, DisgoverError, quote } from '../errors.js';
 import { readFileBytes } from '../files/read-file.js';
 import { fetchByHttp } from './fetch-by-http.js';
 import { flag, tokenFlag } from './flags.js';
@@ -29,7 +29,8 @@ export function addAgentFlags(command: Command): Command {
 /** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`, `ERR_TOKEN_FILE_MISSING`, `ERR_TOKEN_FILE_EMPTY`, `ERR_TOKEN_FILE_TOO_LARGE`. */
 export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promise<AgentClient> {
   const url = agent ?? process.env.DISGOVER_AGENT;
-  const token = tokenFile === undefined ? process.env.DISGOVER_TOKEN : await readToken(tokenFile);
+  const variable = checkNotEmpty('BAD_OPTION', 'DISGOVER_TOKEN', process.env.DISGOVER_TOKEN);
+  const token = tokenFile === undefined ? variable : await readToken(tokenFile);
   return new AgentClient({
     fetch: fetchByHttp,
     ...(url && { url }),
@@ -40,6 +41,7 @@ export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promis
 
 /** Reads the first word of the file. So the token file of an agent works as well: its first token is used, and the scopes are ignored. */
 async function readToken(file: string): Promise<string> {
+  checkNotEmpty('BAD_OPTION', '--token-file', file);
   const bytes = await readFileBytes(file, 'TOKEN_FILE_MISSING', MOST_BYTES, 'TOKEN_FILE_TOO_LARGE');
   const [token] = new TextDecoder()
     .decode(bytes)

@@ -9,7 +9,7 @@ import type { Context } from './context.js';
 import { exitCodeOfSeeds } from './exit-codes.js';
 import { TurnedAway } from './failure.js';
 import type { GroupFlags } from './group-flags.js';
-import { groupOptions, tlsOptions } from './group-options.js';
+import { optionsOfFlags } from './group-options.js';
 import { bounded } from './interruption.js';
 import { seedFaultLogger } from './seed-faults.js';
 import { seedsOption, seedTexts } from './seeds.js';
@@ -48,7 +48,7 @@ export async function withClient<Answer>(
   ask: (node: Disgover, call: Call) => Promise<Answer>,
 ): Promise<Answer> {
   const startedAt = performance.now();
-  const tls = await tlsOptions(flags);
+  const { tls, ...options } = await optionsOfFlags(flags, output);
   const dialOnly = { listen: false, ...(tls && { tls }) };
   // Addresses of a seed → its last error. Bounded by the seeds.
   const seedFaults = new Map<string, FaultCode>();
@@ -64,7 +64,7 @@ export async function withClient<Answer>(
       transport: [tcp(dialOnly), ws(dialOnly)],
       seeds: seedsOption(seed),
       logger,
-      ...(await groupOptions(flags, output)),
+      ...options,
     },
     { signal: bounded(interruption, timeout, 'no seed has answered') },
   );

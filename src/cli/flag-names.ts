@@ -7,7 +7,6 @@ const flagOf: readonly (readonly [option: RegExp, flag: string])[] = [
   [/(?:\b(?:tcp|ws|transport): )?\btls\.ca\b/g, '--tls-ca'],
   [/(?:\b(?:tcp|ws|transport): )?\btls\.requestCert\b/g, '--tls-request-cert'],
   [/(?:\b(?:tcp|ws|transport): )?\btls\.servername\b/g, '--tls-name'],
-  [/^(BAD_KEY: )secret: /, '$1DISGOVER_SECRET: '],
   [/\bthe option `secret`/g, '--secret-file'],
   [/\bthe option `group`/g, '--group'],
   [/\bthe option `tls`/g, '--tls-ca'],

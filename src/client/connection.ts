@@ -1,6 +1,6 @@
 // HTTP requests to an agent: its URL, the token, and the errors that its answers stand for.
 
-import { DisgoverError, type FaultCode, quote, typeName } from '../errors.js';
+import { checkNotEmpty, DisgoverError, type FaultCode, quote, typeName } from '../errors.js';
 import { AgentError } from './agent-error.js';
 import { Deadline } from './timing.js';
 
@@ -212,6 +212,7 @@ function parseUrl(text: string): URL {
 
 /** The error message must not contain the token. */
 function checkToken(token: unknown): string {
+  checkNotEmpty('BAD_OPTION', 'token', token);
   if (typeof token === 'string' && /^[!-~]+$/.test(token)) return token;
   const got = typeof token === 'string' ? 'a text with other characters' : typeName(token);
   throw new DisgoverError('BAD_OPTION', `token: visible ASCII characters, got ${got}`);

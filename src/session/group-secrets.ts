@@ -1,7 +1,7 @@
 // The secrets of a group: the first is proved, each is accepted, so that one can follow another while the group runs.
 
 import { isSameSecret, keyedHash } from '#platform';
-import { DisgoverError, Refusal, typeName } from '../errors.js';
+import { checkNotEmpty, DisgoverError, Refusal, typeName } from '../errors.js';
 import { bytesOfContactId, checkContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 
@@ -66,20 +66,17 @@ function isOne(ring: SecretRing): ring is Secret {
   return typeof ring === 'string' || ring instanceof Uint8Array;
 }
 
-/** What is wrong with a secret is said without it. */
-function bytesOfSecret(secret: unknown): Uint8Array {
+/** Errors name the setting, and never show the secret. @throws DisgoverError `ERR_BAD_KEY`. */
+export function bytesOfSecret(secret: unknown, name = 'secret'): Uint8Array {
+  const badKey = (got: string) =>
+    new DisgoverError('BAD_KEY', `${name}: need ${SECRET_BYTES} bytes, as they are or in base64, ${got}`);
+  const ofLength = (bytes: Uint8Array) => {
+    if (bytes.length === SECRET_BYTES) return bytes;
+    throw badKey(`got ${bytes.length}`);
+  };
   if (secret instanceof Uint8Array) return ofLength(secret.slice());
   if (typeof secret !== 'string') throw badKey(`got ${typeName(secret)}`);
-  const text = checkContactId(secret.trim());
+  const text = checkContactId(checkNotEmpty('BAD_KEY', name, secret).trim());
   if (text instanceof Refusal) throw badKey('not canonical base64');
   return ofLength(bytesOfContactId(text));
-}
-
-function ofLength(bytes: Uint8Array): Uint8Array {
-  if (bytes.length === SECRET_BYTES) return bytes;
-  throw badKey(`got ${bytes.length}`);
-}
-
-function badKey(got: string): DisgoverError {
-  return new DisgoverError('BAD_KEY', `secret: need ${SECRET_BYTES} bytes, as they are or in base64, ${got}`);
 }

@@ -206,6 +206,11 @@ describe('disgover agent', function () {
       /^the configuration was not reloaded: .*toml:1: UNKNOWN_OPTION: .*; .*toml:2: BAD_OPTION: /,
     );
     expect((await members(new_)).members).to.have.lengthOf(1);
+
+    await writeFile(path, 'http.token_file = ""');
+    agent.signal('SIGHUP');
+    expect(await agent.errorLine(/was not reloaded/)).to.include('BAD_OPTION: http.token_file is empty');
+    expect(await members(old).catch((fault) => fault)).to.include({ code: 'ERR_UNAUTHENTICATED' });
   });
 
   it('ends when its terminal closes', async function () {

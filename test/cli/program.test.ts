@@ -43,7 +43,7 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
   [
     ['node', '--arbiter', './absent.mjs'],
     66,
-    /^ARBITER_LOAD_FAILED: "\.\/absent\.mjs" cannot be read: ENOENT/,
+    /^ARBITER_LOAD_FAILED: --arbiter: "\.\/absent\.mjs" cannot be read: ENOENT/,
   ],
   [['arbiter', 'check'], 64, 'MISSING_ARGUMENT: "file"'],
   [['arbiter', 'chek', 'x'], 64, 'UNKNOWN_COMMAND: "chek" (did you mean "check")'],
@@ -111,9 +111,13 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
   [
     ['node', '--tls-cert', '/missing/cert'],
     66,
-    'KEY_FILE_UNREADABLE: --tls-cert "/missing/cert" cannot be read: ENOENT, no such file or folder',
+    'KEY_FILE_UNREADABLE: --tls-cert: "/missing/cert" cannot be read: ENOENT, no such file or folder',
   ],
-  [['node', '--tls-ca', '/'], 66, 'KEY_FILE_UNREADABLE: --tls-ca "/" cannot be read: EISDIR, it is a folder'],
+  [
+    ['node', '--tls-ca', '/'],
+    66,
+    'KEY_FILE_UNREADABLE: --tls-ca: "/" cannot be read: EISDIR, it is a folder',
+  ],
   [['find', 'AAAA', '--seed', '127.0.0.1:1', '--tls-ca', '/'], 66, /^KEY_FILE_UNREADABLE: /],
   [['ping', '127.0.0.1:1', '--tls-ca', '/'], 66, /^KEY_FILE_UNREADABLE: /],
   [['node', '--key-file', '/'], 66, /^KEY_FILE_UNREADABLE: .*EISDIR/],

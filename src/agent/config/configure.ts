@@ -8,7 +8,7 @@ import { readConfigFile } from './config-file.js';
 import { checkDataFolder, defaultDataFolder } from './data-folder.js';
 import { Findings } from './findings.js';
 import { httpOptions } from './http-options.js';
-import type { Settings } from './keys.js';
+import { flagOf, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
 import { checkNodeVersion } from './node-version.js';
 import { ConfigurationFault } from './problem.js';
@@ -48,7 +48,7 @@ export async function configure(
   checkNodeVersion(process.versions.node);
   const file = sources.file && (await readFile(sources.file));
   const read = readSettings({ file, environment, flags });
-  const findings = new Findings(read.places, file !== undefined);
+  const findings = new Findings(read.places, file === undefined ? flagOf : undefined);
   const { settings, written } = read;
   // A file with syntax errors is read in part. Checks of missing settings would report false problems.
   const options = read.isPartial ? undefined : await optionsOf(settings, environment, findings);

@@ -1,7 +1,7 @@
 // Collects problems and advice while the configuration becomes the options of an agent.
 
 import { asDisgoverError, DisgoverError, type FaultCode } from '../../errors.js';
-import { flagOf, type KeyName } from './keys.js';
+import type { KeyName } from './keys.js';
 import { detailOf, type Place, type Problem } from './problem.js';
 
 export class Findings {
@@ -9,23 +9,24 @@ export class Findings {
   /** Advice for the user. */
   readonly notes: string[] = [];
   readonly #places: ReadonlyMap<KeyName, Place>;
-  readonly #hasFile: boolean;
+  readonly #flagOf: ((name: KeyName) => string) | undefined;
 
-  /** `hasFile`: whether messages name keys of the configuration file. Otherwise they name flags. */
-  constructor(places: ReadonlyMap<KeyName, Place>, hasFile: boolean) {
+  /** With `flagOf`, messages name flags. Otherwise they name keys of the configuration file. */
+  constructor(places: ReadonlyMap<KeyName, Place>, flagOf: ((name: KeyName) => string) | undefined) {
     this.#places = places;
-    this.#hasFile = hasFile;
+    this.#flagOf = flagOf;
   }
 
   /** Where the key was given; for a missing key, where it can be set. */
   placeOf(name: KeyName): Place {
-    return this.#places.get(name) ?? { name: this.#hasFile ? name : flagOf(name) };
+    return this.#places.get(name) ?? { name: this.#flagOf?.(name) ?? name };
   }
 
   /** How to set a key: `expect = 1` or `--expect 1`. `value` is written in TOML. */
   setting(name: KeyName, value: string): string {
-    if (this.#hasFile) return `${name} = ${value}`;
-    return value === 'true' ? flagOf(name) : `${flagOf(name)} ${value.replaceAll('"', '')}`;
+    const flag = this.#flagOf?.(name);
+    if (flag === undefined) return `${name} = ${value}`;
+    return value === 'true' ? flag : `${flag} ${value.replaceAll('"', '')}`;
   }
 
   /** Whether the key was given, even with an invalid value. */

@@ -9,6 +9,7 @@ import {
   boolean,
   choice,
   controlStore,
+  credentialPath,
   duration,
   hostAndPort,
   integer,
@@ -182,7 +183,7 @@ export const keys = {
     default: '`default`',
     example: '"production"',
   }),
-  secret_file: one(path, {
+  secret_file: one(credentialPath, {
     flag: '--secret-file <path>',
     about:
       'The secrets of the group, one per line: 32 bytes in base64. Without a secret, every node may join.',
@@ -190,7 +191,7 @@ export const keys = {
     example: '"/etc/disgover/secret"',
     isLive: true,
   }),
-  key_file: one(path, {
+  key_file: one(credentialPath, {
     flag: '--key-file <path>',
     about:
       'The private key of the node in PEM. The id of the node derives from it. A missing file is created.',
@@ -204,19 +205,19 @@ export const keys = {
     example: 'true',
   }),
 
-  'tls.cert_file': one(path, {
+  'tls.cert_file': one(credentialPath, {
     flag: '--tls-cert <path>',
     about: 'The certificate of this node in PEM. It turns encryption on for all links.',
     default: 'none',
     example: '"/etc/disgover/cert.pem"',
   }),
-  'tls.key_file': one(path, {
+  'tls.key_file': one(credentialPath, {
     flag: '--tls-key <path>',
     about: 'The private key of the certificate, in PEM.',
     default: 'none',
     example: '"/etc/disgover/cert-key.pem"',
   }),
-  'tls.ca_file': one(path, {
+  'tls.ca_file': one(credentialPath, {
     flag: '--tls-ca <path>',
     about: 'The certificate authorities to trust, in PEM. They turn encryption on for all links.',
     default: 'those of Node.js',
@@ -281,7 +282,7 @@ export const keys = {
     default: '`127.0.0.1:8642`',
     example: '"10.0.0.1:8642"',
   }),
-  'http.token_file': one(path, {
+  'http.token_file': one(credentialPath, {
     flag: '--token-file <path>',
     about: 'The tokens for the HTTP interface: one per line, followed by its scopes.',
     default: 'none: every program on this host may do everything',

@@ -7,7 +7,7 @@ import { isSourceUrl, seedOfUrl } from '../../bootstrap/source-of-url.js';
 import { backendOfUrl } from '../../control/backends/backend-of-url.js';
 import { parseDuration } from '../../duration.js';
 import { type Endpoint, parseEndpoint } from '../../endpoint.js';
-import { DisgoverError, Refusal, shown, typeName } from '../../errors.js';
+import { checkNotEmpty, DisgoverError, Refusal, shown, typeName } from '../../errors.js';
 import { type ContactId, checkContactId } from '../../id/contact-id.js';
 import type { BootstrapSource, Seed } from '../../index.js';
 import { checkArbiter } from './arbiter-name.js';
@@ -49,6 +49,12 @@ export const text = ofTexts('text', (value) => value);
 export const path = ofTexts('path', (value, { folder }) =>
   /^~(?:[/\\]|$)/.test(value) ? join(homedir(), value.slice(1)) : resolve(folder, value),
 );
+
+/** The path of a file with secrets, tokens, keys or certificates. */
+export const credentialPath: Kind<string> = {
+  ...path,
+  read: (value, where) => path.read(checkNotEmpty('BAD_OPTION', where.name, value), where),
+};
 
 /** Case-insensitive. */
 export const choice = <Value extends string>(choices: readonly Value[]): Kind<Value> => ({

@@ -4,6 +4,7 @@ import { urlsOfEnvironment } from '../../bootstrap/source-of-url.js';
 import { DisgoverError, quote, typeName } from '../../errors.js';
 import { nearest } from '../../option-names.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
+import { credentialPath } from './kinds.js';
 import type { Place, Problem } from './problem.js';
 import { parseToml } from './toml.js';
 import { linesOfToml } from './toml-lines.js';
@@ -82,8 +83,9 @@ class Reader implements ReadSettings {
     for (const name of keyNames) {
       const variable = variableOf(name);
       const text = environment[variable];
-      // Environment files often list variables without a value.
-      if (text === undefined || text.trim() === '') continue;
+      // Environment files often list variables without a value. Skipping one for a secret, a token or a key
+      // would leave the agent open.
+      if (text === undefined || (text.trim() === '' && keys[name].kind !== credentialPath)) continue;
       if (this.places.has(name)) replaced.push(variable);
       this.#takeTexts(name, keys[name].form === 'one' ? [text] : listOf(name, text), { name: variable });
     }

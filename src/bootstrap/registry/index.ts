@@ -1,7 +1,7 @@
 // Seeds from another registry over HTTP: the contacts that an agent lists. Node only.
 
 import type { BootstrapSource, Seed } from '../../contracts/bootstrap-source.js';
-import { DisgoverError, quote } from '../../errors.js';
+import { checkNotEmpty, DisgoverError, quote } from '../../errors.js';
 import { decodeText } from '../../files/decode-text.js';
 import { pemOf } from '../../files/pem.js';
 import { readFileBytes } from '../../files/read-file.js';
@@ -43,6 +43,7 @@ export function registry(source: string | RegistryOptions): BootstrapSource {
   checkOptionNames('registry', given, OPTION_NAMES);
   const { intervalMs = 10_000, timeoutMs = 5_000 } = given;
   const url = checkUrl(given.url);
+  checkNotEmpty('BAD_SOURCE', 'registry: tokenFile', given.tokenFile);
   checkInteger('registry: intervalMs', intervalMs, 500, 86_400_000);
   checkInteger('registry: timeoutMs', timeoutMs, 10, 60_000);
   return {
@@ -117,7 +118,9 @@ async function credentialsOf({ tokenFile, caFile }: RegistryOptions): Promise<Ht
 }
 
 async function readToken(path: string): Promise<string> {
-  return decodeText(await readFileBytes(path, 'KEY_FILE_UNREADABLE')).text.trim();
+  const token = decodeText(await readFileBytes(path, 'KEY_FILE_UNREADABLE')).text.trim();
+  if (token !== '') return token;
+  throw new DisgoverError('KEY_FILE_UNREADABLE', `tokenFile: ${quote(path)} holds no token`);
 }
 
 /** Node takes an empty text for no option, and trusts the authorities of the system. */

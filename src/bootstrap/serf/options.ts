@@ -1,5 +1,5 @@
 import { checkHost } from '../../address/host.js';
-import { DisgoverError } from '../../errors.js';
+import { checkNotEmpty, DisgoverError } from '../../errors.js';
 import { checkOptionNames } from '../../option-names.js';
 import { badSource, checkInteger, checkScheme, parseSourceUrl } from '../source-url.js';
 
@@ -53,6 +53,7 @@ export function resolveSerfOptions(source: string | SerfOptions): ResolvedSerfOp
   if (nodePort !== undefined) checkInteger('serf: nodePort', nodePort, 1, 65_535);
   if (authKey !== undefined && typeof authKey !== 'string')
     throw new DisgoverError('BAD_SOURCE', 'serf: authKey must be a string');
+  checkNotEmpty('BAD_SOURCE', 'serf: authKey', authKey);
   if (
     typeof tags !== 'object' ||
     tags === null ||

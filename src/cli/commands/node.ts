@@ -11,7 +11,7 @@ import { ALONE, Bulletin } from '../bulletin.js';
 import { idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { choiceFlag } from '../flags.js';
-import { groupOptions, tlsOptions } from '../group-options.js';
+import { optionsOfFlags } from '../group-options.js';
 import { aborted, throwIfInterrupted } from '../interruption.js';
 import { isLoopback } from '../loopback.js';
 import { addNodeFlags, type NodeFlags } from '../node-flags.js';
@@ -76,8 +76,9 @@ async function start(
   { output, interruption: signal }: Context,
   logger: Logger,
 ): Promise<Disgover> {
+  const { tls, ...options } = await optionsOfFlags(flags, output);
   const transport = await makeTransports(
-    { listen, advertise, origins: origin, tls: await tlsOptions(flags) },
+    { listen, advertise, origins: origin, tls },
     { listen: '--listen', advertise: '--advertise', origins: '--origin' },
   );
   return Disgover.start(
@@ -86,7 +87,7 @@ async function start(
       seeds: seedsOption(seed),
       ...(expect !== undefined && { expect }),
       logger,
-      ...(await groupOptions(flags, output)),
+      ...options,
     },
     { signal },
   );

@@ -119,6 +119,8 @@ describe('registry', () => {
       read({ url, caFile, tokenFile: join(folder, 'none') }).next(),
       'ERR_KEY_FILE_UNREADABLE',
     );
+    await writeFile(tokenFile, ' \n');
+    await expectCode(read({ url, caFile, tokenFile }).next(), 'ERR_KEY_FILE_UNREADABLE');
   });
 
   const fails: [what: string, code: ErrorCode, respond: Respond][] = [

@@ -1,0 +1,75 @@
+// Makes the options that a node shares with its group, for the agent and for all commands. Reads the files
+// of the key, the secrets, the certificates and the arbiter.
+
+import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
+import { checkNotEmpty, type DisgoverError } from '../../errors.js';
+import { readFileBytes } from '../../files/read-file.js';
+import { loadSecrets, openIdentity } from '../../identity/key-file.js';
+import type { DisgoverOptions, SharedArbiter } from '../../index.js';
+import { bytesOfSecret } from '../../session/group-secrets.js';
+import { arbiterNamed } from './arbiter-choice.js';
+import type { Findings } from './findings.js';
+import type { KeyName, Settings } from './keys.js';
+import type { Environment } from './settings.js';
+
+export interface GroupOptions
+  extends Pick<DisgoverOptions, 'group' | 'identity' | 'secret' | 'requireIdentity' | keyof SharedArbiter> {
+  /** For the transports. */
+  readonly tls: TlsOptions | undefined;
+}
+
+type Given = { readonly [Name in KeyName]?: Settings[Name] | undefined };
+
+export async function groupOptions(
+  settings: Given,
+  { DISGOVER_SECRET: variable }: Environment,
+  findings: Findings,
+): Promise<GroupOptions> {
+  const onWarning = ({ message }: DisgoverError) => void findings.notes.push(message);
+  const load = async <Value>(
+    key: Extract<KeyName, `${string}_file`>,
+    read: (path: string) => Promise<Value>,
+  ) => {
+    const path = settings[key];
+    if (path === undefined) return undefined;
+    return findings.try(key, () => read(checkNotEmpty('BAD_OPTION', findings.placeOf(key).name, path)));
+  };
+  const readPem = (path: string) => readFileBytes(path, 'KEY_FILE_UNREADABLE');
+  const {
+    group,
+    require_identity,
+    arbiter,
+    'tls.request_cert': requestCert,
+    'tls.name': servername,
+  } = settings;
+
+  // The variable overrides `secret_file` in the configuration file, but not the flag or variable for that key.
+  const name = 'DISGOVER_SECRET';
+  const ofVariable =
+    variable === undefined ? undefined : await findings.try({ name }, () => bytesOfSecret(variable, name));
+  const isOverridden = ofVariable !== undefined && findings.placeOf('secret_file').file !== undefined;
+  const ofFile = isOverridden
+    ? undefined
+    : await load('secret_file', (path) => loadSecrets(path, { onWarning }));
+  const secret = ofFile ?? ofVariable;
+
+  const identity = await load('key_file', (path) => openIdentity(path, { onWarning }));
+  const cert = await load('tls.cert_file', readPem);
+  const key = await load('tls.key_file', readPem);
+  const ca = await load('tls.ca_file', readPem);
+  const tls = {
+    ...(cert && { cert }),
+    ...(key && { key }),
+    ...(ca && { ca }),
+    ...(requestCert && { requestCert }),
+    ...(servername !== undefined && { servername }),
+  };
+  return {
+    tls: Object.keys(tls).length > 0 ? tls : undefined,
+    ...(group !== undefined && { group }),
+    ...(require_identity && { requireIdentity: true }),
+    ...(identity && { identity }),
+    ...(secret && { secret }),
+    ...(arbiter && (await findings.try('arbiter', () => arbiterNamed(arbiter)))),
+  };
+}
