@@ -273,6 +273,9 @@ export async function askAgent(agent: AgentClient): Promise<void> {
   await agent.register({ name: 'billing', service: 'web', data: { url } }, { ttlMs: 10_000 });
   for await (const contact of agent.list<Service>({ where: { 'data.url': url } }))
     holds<Equals<typeof contact.data, Service | undefined>>();
+  await agent.put({ name: 'billing' }, { standby: true, check: { tcp: '127.0.0.1:80' } });
+  const status = (await agent.find(id, { health: 'any' }))?.health?.status;
+  holds<Equals<typeof status, 'warning' | 'critical' | 'maintenance' | undefined>>();
   for await (const change of agent.watch()) {
     if (change.type === 'registered') agent.deregister(change.contact.id);
     // @ts-expect-error: a change of another type has no contact

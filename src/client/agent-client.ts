@@ -1,9 +1,8 @@
 // The client of an agent: one method for each request of its HTTP interface.
 
 import type { BootstrapReport } from '../bootstrap/report.js';
-import type { ClusterChange } from '../cluster/changes.js';
 import type { Member } from '../cluster/member.js';
-import type { Contact, ContactInput } from '../contracts/contact.js';
+import type { ContactInput } from '../contracts/contact.js';
 import { type ContactId, contactIdOf, type IdInput } from '../id/contact-id.js';
 import type { LookupTrace } from '../lookup/trace.js';
 import type { RoutingHealth } from '../routing/health-report.js';
@@ -11,15 +10,17 @@ import type { Snapshot } from '../snapshot.js';
 import { AgentError } from './agent-error.js';
 import { type AgentClientOptions, type CallOptions, Connection, type Query } from './connection.js';
 import type { Control, Decision, Orders, Place } from './control.js';
+import type { AgentChange, Entry, HealthFilter } from './entry.js';
+import { type PutOptions, put } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
 import { type WatchOptions, watch } from './watch.js';
 
-export interface FindOptions extends CallOptions {
+export interface FindOptions extends HealthFilter, CallOptions {
   /** Ask the network even if the agent knows the contact. Default false. */
   readonly fresh?: boolean;
 }
 
-export interface ContactFilter {
+export interface ContactFilter extends HealthFilter {
   /** The name of a service. */
   readonly service?: string | undefined;
   /** Fields and their values: `{ 'data.room': 7 }`. All must hold. */
@@ -34,7 +35,7 @@ export interface PageOptions extends ContactFilter, CallOptions {
 }
 
 export interface ContactPage<Data = unknown> {
-  readonly contacts: readonly Contact<Data>[];
+  readonly contacts: readonly Entry<Data>[];
   /** Null on the last page. */
   readonly next: string | null;
 }
@@ -43,6 +44,8 @@ export interface ServiceSummary {
   readonly name: string;
   /** Living instances. */
   readonly instances: number;
+  /** Instances that fail or are in maintenance. Present if the call asks for `health`. */
+  readonly failing?: number;
 }
 
 export interface Members {
@@ -57,7 +60,11 @@ export interface Routing {
 }
 
 export interface Health {
+  /** `ok`; `waiting` while the agent does not know the list of its cluster; `read-only` while it cannot store. */
   readonly status: string;
+  /** The error that explains `waiting` or `read-only`. */
+  readonly code?: string;
+  readonly message?: string;
   readonly id: ContactId;
   readonly name?: string;
   /** Whether the node has joined others: `joining`, `joined`, `alone`, `isolated`. */
@@ -77,6 +84,7 @@ export interface Health {
 
 /** Extra time in which the agent can answer that the lookup has timed out. */
 const ANSWER_MS = 1_000;
+const UNAVAILABLE = 503;
 
 /**
  * Asks one agent over HTTP. A call rejects with an `AgentError` if the agent refuses the request; with DisgoverError
@@ -97,9 +105,9 @@ export class AgentClient {
   /** The contact of an id, given as text, as bytes or as `{ name }`. Undefined if there is none. */
   async find<Data = unknown>(
     id: IdInput,
-    { fresh, ...call }: FindOptions = {},
-  ): Promise<Contact<Data> | undefined> {
-    return unlessUnknown(this.#lookUp<Contact<Data>>(`find/${segment(id)}`, call, { fresh }));
+    { fresh, health, ...call }: FindOptions = {},
+  ): Promise<Entry<Data> | undefined> {
+    return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, { fresh, health }));
   }
 
   /** Looks an id up in the network and reports each node that was asked. */
@@ -108,9 +116,7 @@ export class AgentClient {
   }
 
   /** All contacts that living members have registered, sorted by id. `timeoutMs` applies to each page. */
-  async *list<Data = unknown>(
-    options: Omit<PageOptions, 'cursor'> = {},
-  ): AsyncGenerator<Contact<Data>, void> {
+  async *list<Data = unknown>(options: Omit<PageOptions, 'cursor'> = {}): AsyncGenerator<Entry<Data>, void> {
     let cursor: string | undefined;
     do {
       const { contacts, next } = await this.page<Data>({ ...options, cursor });
@@ -125,37 +131,63 @@ export class AgentClient {
     cursor,
     service,
     where,
+    health,
     ...call
   }: PageOptions = {}): Promise<ContactPage<Data>> {
     return this.#connection.json('contacts', {
       ...call,
       field: 'contacts',
-      query: { ...filter({ service, where }), limit, cursor },
+      query: { ...filter({ service, where, health }), limit, cursor },
     });
   }
 
   /**
    * Registers a contact, `{ name, data, service, … }` or `{ id, … }`, and keeps it registered, also through restarts of the agent.
    * The registration ends with `release()`, with the signal, or `ttlMs` after this process has died. It does not keep the process running.
+   * A later registration of the id supersedes it, and `ended` rejects.
    */
   register(contact: ContactInput, options: RegisterOptions = {}): Promise<Registration> {
     return Registration.begin(this.#connection, contact, options);
   }
 
   /** Registers a contact that stays until `deregister`, also after this program has ended. An agent with a data folder keeps it through a restart. */
-  put(contact: ContactInput, call: CallOptions = {}): Promise<Contact> {
-    return this.#connection.json('contacts', { ...call, method: 'POST', body: contact, field: 'id' });
+  async put(contact: ContactInput, options: PutOptions = {}): Promise<Entry> {
+    return (await put(this.#connection, contact, options)).contact;
   }
 
-  /** Withdraws a contact, also one that another node hosts. Resolves to false if there is none. */
+  /**
+   * Withdraws a contact, also one that another agent hosts. Resolves to false if there is none.
+   * @throws AgentError `ERR_HOSTED_ELSEWHERE` if a program hosts it with the library.
+   */
   async deregister(id: IdInput, call: CallOptions = {}): Promise<boolean> {
-    const answer = this.#connection.json(`contacts/${segment(id)}`, { ...call, method: 'DELETE' });
-    return (await unlessUnknown(answer.then(() => true))) ?? false;
+    return isFound(this.#connection.json(`contacts/${segment(id)}`, { ...call, method: 'DELETE' }));
   }
 
-  async services(call: CallOptions = {}): Promise<readonly ServiceSummary[]> {
+  /**
+   * Takes a contact out of lists and finds until `endMaintenance`. Resolves to false if there is none.
+   * @throws AgentError `ERR_HOSTED_ELSEWHERE` unless this agent hosts it.
+   */
+  async startMaintenance(
+    id: IdInput,
+    { reason, ...call }: CallOptions & { readonly reason?: string | undefined } = {},
+  ): Promise<boolean> {
+    const path = `contacts/${segment(id)}/maintenance`;
+    return isFound(
+      this.#connection.json(path, { ...call, method: 'PUT', query: { reason: reason || undefined } }),
+    );
+  }
+
+  /** Resolves and rejects as `startMaintenance`. */
+  async endMaintenance(id: IdInput, call: CallOptions = {}): Promise<boolean> {
+    return isFound(
+      this.#connection.json(`contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' }),
+    );
+  }
+
+  async services({ health, ...call }: HealthFilter & CallOptions = {}): Promise<readonly ServiceSummary[]> {
     const answer = await this.#connection.json<{ services: readonly ServiceSummary[] }>('services', {
       ...call,
+      query: { health },
       field: 'services',
     });
     return answer.services;
@@ -164,11 +196,12 @@ export class AgentClient {
   /** The living instances of a service. */
   async instances<Data = unknown>(
     service: string,
-    call: CallOptions = {},
-  ): Promise<readonly Contact<Data>[]> {
+    { health, ...call }: HealthFilter & CallOptions = {},
+  ): Promise<readonly Entry<Data>[]> {
     const path = `services/${encodeURIComponent(service)}`;
-    const answer = await this.#connection.json<{ instances: readonly Contact<Data>[] }>(path, {
+    const answer = await this.#connection.json<{ instances: readonly Entry<Data>[] }>(path, {
       ...call,
+      query: { health },
       field: 'instances',
     });
     return answer.instances;
@@ -242,15 +275,22 @@ export class AgentClient {
     });
   }
 
-  health(call: CallOptions = {}): Promise<Health> {
-    return this.#connection.json('health', { ...call, field: 'status' });
+  /** Resolves also if the agent is not ready: see `status`. Rejects while the agent starts or ends. */
+  async health(call: CallOptions = {}): Promise<Health> {
+    const request = { ...call, field: 'status', accepts: UNAVAILABLE };
+    const health = await this.#connection.json<Health>('health', request);
+    const answer = { status: UNAVAILABLE, requestId: undefined };
+    if (health.status === 'starting') throw new AgentError('BUSY', 'the agent starts', answer);
+    if (health.status === 'closing') throw new AgentError('SHUTTING_DOWN', 'the agent ends', answer);
+    return health;
   }
 
   /**
    * Yields the whole list as a change of type `all`, then each change. Continues after a restart of the agent. If the agent no longer has
-   * the missed changes, the whole list comes again.
+   * the missed changes, the whole list comes again. Either value of `health` adds changes of the type `health`,
+   * and `unhealthy` to `all`.
    */
-  watch(options: ContactFilter & WatchOptions = {}): AsyncIterableIterator<ClusterChange, undefined> {
+  watch(options: ContactFilter & WatchOptions = {}): AsyncIterableIterator<AgentChange, undefined> {
     return watch(this.#connection, filter(options), options);
   }
 
@@ -271,6 +311,10 @@ export class AgentClient {
 /** @throws DisgoverError `ERR_BAD_ID`. */
 const segment = (id: IdInput) => encodeURIComponent(contactIdOf(id));
 
+async function isFound(answer: Promise<unknown>): Promise<boolean> {
+  return (await unlessUnknown(answer.then(() => true))) ?? false;
+}
+
 async function unlessUnknown<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
   try {
     return await answer;
@@ -281,9 +325,9 @@ async function unlessUnknown<Answer>(answer: Promise<Answer>): Promise<Answer | 
 }
 
 /** Strings are written without quotes, all other values as JSON: `data.room=7`. */
-function filter({ service, where = {} }: ContactFilter) {
+function filter({ service, where = {}, health }: ContactFilter) {
   const pairs = Object.entries(where).map(
     ([field, value]) => `${field}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
   );
-  return { service, where: pairs };
+  return { service, where: pairs, health };
 }

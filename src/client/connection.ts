@@ -53,6 +53,8 @@ export interface Request extends CallOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** A field that every valid answer has. Its absence means that the server is no agent of this version. */
   readonly field?: string;
+  /** The status of an error whose body is an answer, too. */
+  readonly accepts?: number;
 }
 
 const LOCAL = 'http://127.0.0.1:8642';
@@ -85,10 +87,15 @@ export class Connection {
   }
 
   /** The JSON of the answer; undefined for status 204. @throws as `open`. */
-  async json<Answer>(
+  async json<Answer>(path: string, request?: Request): Promise<Answer> {
+    return (await this.exchange<Answer>(path, request)).body;
+  }
+
+  /** As `json`, with the headers of the answer. */
+  async exchange<Answer>(
     path: string,
     { timeoutMs = this.timeoutMs, signal, field, ...request }: Request = {},
-  ): Promise<Answer> {
+  ): Promise<{ readonly body: Answer; readonly headers: FetchAnswer['headers'] }> {
     const deadline = new Deadline(signal);
     deadline.set(timeoutMs, `no answer from ${this.address}`);
     try {
@@ -96,8 +103,9 @@ export class Connection {
       // Read even an empty body: an unread answer keeps its connection busy.
       const answer = await jsonOf(response);
       const isWhole = field === undefined || Object.hasOwn(Object(answer), field);
-      if (isWhole && (answer !== undefined || response.status === NO_CONTENT)) return answer as Answer;
-      return this.refuse(response);
+      if (isWhole && (answer !== undefined || response.status === NO_CONTENT))
+        return { body: answer as Answer, headers: response.headers };
+      throw refusal(response, answer) ?? this.refuse(response);
     } catch (fault) {
       deadline.signal.throwIfAborted();
       throw fault;
@@ -112,7 +120,7 @@ export class Connection {
    */
   async open(
     path: string,
-    { method = 'GET', query = {}, body, headers }: Request,
+    { method = 'GET', query = {}, body, headers, accepts }: Request,
     signal: AbortSignal,
   ): Promise<FetchAnswer> {
     signal.throwIfAborted();
@@ -138,7 +146,7 @@ export class Connection {
       throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause });
     }
     // In a browser, a redirect has status 0.
-    if (response.status > 0 && response.status < 300) return response;
+    if ((response.status > 0 && response.status < 300) || response.status === accepts) return response;
     throw refusal(response, await jsonOf(response)) ?? this.refuse(response);
   }
 

@@ -22,5 +22,7 @@ export {
 export { AgentError } from './agent-error.js';
 export type { AgentClientOptions, CallOptions, Fetch, FetchAnswer } from './connection.js';
 export type { Control, Decision, Orders, Place } from './control.js';
+export type { AgentChange, Entry, EntryHealth, HealthFilter } from './entry.js';
+export type { Check, PutOptions } from './put.js';
 export type { RegisterOptions, Registration } from './registration.js';
 export type { WatchOptions } from './watch.js';

@@ -1,12 +1,14 @@
 // A registration that lasts as long as the program: the agent grants a lease, and this file renews it.
 
-import type { Contact, ContactInput } from '../contracts/contact.js';
+import type { ContactInput } from '../contracts/contact.js';
 import { onAbort } from '../runtime/abort.js';
 import { AgentError, isPassing } from './agent-error.js';
-import type { CallOptions, Connection } from './connection.js';
+import type { Connection } from './connection.js';
+import type { Entry } from './entry.js';
+import { type PutOptions, put, type Registered } from './put.js';
 import { sleep } from './timing.js';
 
-export interface RegisterOptions extends CallOptions {
+export interface RegisterOptions extends PutOptions {
   /** Aborts the call. After the call it ends the registration, as `release` does. */
   readonly signal?: AbortSignal | undefined;
   /** How long the agent lists the contact after this program has died. Milliseconds from 5000 to 86400000, default 30000. */
@@ -23,13 +25,16 @@ const RENEWED_AFTER = 1 / 3;
 const RETRY_MS = 500;
 
 export class Registration {
-  /** Resolves after the release. Rejects if the agent refuses to renew the lease. */
+  /**
+   * Resolves after the release. Rejects if the agent refuses to renew the lease: with `ERR_SUPERSEDED` if another
+   * registration has taken the place of this one.
+   */
   readonly ended: Promise<void>;
   readonly #connection: Connection;
   readonly #input: ContactInput;
   readonly #options: RegisterOptions;
   readonly #released = new AbortController();
-  #contact: Contact;
+  #registered: Registered;
 
   /** @throws as `Connection.json`. */
   static async begin(
@@ -44,26 +49,28 @@ export class Registration {
     connection: Connection,
     input: ContactInput,
     options: RegisterOptions,
-    contact: Contact,
+    registered: Registered,
   ) {
     this.#connection = connection;
     this.#input = input;
     this.#options = options;
-    this.#contact = contact;
+    this.#registered = registered;
     this.ended = this.#keep();
     // Without this, a program that ignores `ended` would die of an unhandled rejection.
     this.ended.catch(() => {});
   }
 
   /** The contact that the agent returned. */
-  get contact(): Contact {
-    return this.#contact;
+  get contact(): Entry {
+    return this.#registered.contact;
   }
 
-  /** Withdraws the contact. Idempotent. If the agent cannot be reached, the lease runs out. */
+  /** Withdraws this registration, and never a successor. Idempotent. If the agent cannot be reached, the lease runs out. */
   async release(): Promise<void> {
     this.#released.abort();
-    await this.ended;
+    await this.ended.catch((fault) => {
+      if (!isSuperseded(fault)) throw fault;
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -72,9 +79,9 @@ export class Registration {
 
   async #keep(): Promise<void> {
     const { signal } = this.#released;
-    const { ttlMs = DEFAULT_TTL_MS, onRetry, onConnect } = this.#options;
-    const renewalMs = ttlMs * RENEWED_AFTER;
-    const path = `contacts/${encodeURIComponent(this.#contact.id)}`;
+    const { ttlMs = DEFAULT_TTL_MS, check, onRetry, onConnect } = this.#options;
+    const renewalMs = Math.min(ttlMs, 1_000 * (check?.ttl ?? Number.POSITIVE_INFINITY)) * RENEWED_AFTER;
+    const path = `contacts/${encodeURIComponent(this.contact.id)}`;
     const forget = onAbort(this.#options.signal, () => this.#released.abort());
     let pauseMs = renewalMs;
     try {
@@ -99,24 +106,25 @@ export class Registration {
   }
 
   async #renew(path: string, signal: AbortSignal): Promise<void> {
+    const { headers } = this.#registered;
     try {
-      await this.#connection.json(`${path}/renew`, { method: 'POST', signal });
+      await this.#connection.json(`${path}/renew`, { method: 'POST', headers, signal });
     } catch (fault) {
       if (!isGone(fault)) throw fault;
       // The agent has restarted without a data folder, or the lease has run out.
+      // The handle makes the agent refuse if a successor has come meanwhile.
       const { name: _, ...input } = this.#input;
-      const { ttlMs } = this.#options;
-      const again = { ...input, id: this.#contact.id };
-      this.#contact = await register(this.#connection, again, { ttlMs, signal });
+      const again = { ...input, id: this.contact.id };
+      this.#registered = await register(this.#connection, again, { ...this.#options, signal }, headers);
     }
   }
 
   async #withdraw(path: string): Promise<void> {
     try {
-      await this.#connection.json(path, { method: 'DELETE' });
+      await this.#connection.json(path, { method: 'DELETE', headers: this.#registered.headers });
     } catch (fault) {
       // The lease has run out, or will.
-      if (!isGone(fault) && !isPassing(fault)) throw fault;
+      if (!isGone(fault) && !isSuperseded(fault) && !isPassing(fault)) throw fault;
     }
   }
 }
@@ -124,16 +132,11 @@ export class Registration {
 function register(
   connection: Connection,
   input: ContactInput,
-  { ttlMs = DEFAULT_TTL_MS, signal, timeoutMs }: RegisterOptions,
-): Promise<Contact> {
-  const ttl = Math.ceil(ttlMs / 1_000);
-  return connection.json('contacts', {
-    signal,
-    timeoutMs,
-    method: 'POST',
-    body: { ...input, ttl },
-    field: 'id',
-  });
+  { ttlMs = DEFAULT_TTL_MS, ...options }: RegisterOptions,
+  headers?: Registered['headers'],
+): Promise<Registered> {
+  return put(connection, { ...input, ttl: Math.ceil(ttlMs / 1_000) }, options, headers);
 }
 
 const isGone = (fault: unknown) => fault instanceof AgentError && fault.status === 404;
+const isSuperseded = (fault: unknown) => fault instanceof AgentError && fault.fault === 'SUPERSEDED';

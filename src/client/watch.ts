@@ -1,10 +1,10 @@
 // Follows the changes of the cluster, also through restarts of the agent.
 
-import type { ClusterChange } from '../cluster/changes.js';
 import { DisgoverError } from '../errors.js';
 import { onAbort } from '../runtime/abort.js';
 import { AgentError, isPassing } from './agent-error.js';
 import type { CallOptions, Connection, Query } from './connection.js';
+import type { AgentChange } from './entry.js';
 import { EventStream } from './event-stream.js';
 import { Deadline, sleep } from './timing.js';
 
@@ -35,7 +35,7 @@ export function watch(
   connection: Connection,
   query: Query,
   { signal, ...options }: WatchOptions,
-): AsyncIterableIterator<ClusterChange, undefined> {
+): AsyncIterableIterator<AgentChange, undefined> {
   const ended = new AbortController();
   const forget = onAbort(signal, () => ended.abort(signal?.reason));
   const changes = changesOf(connection, query, options, ended.signal);
@@ -61,7 +61,7 @@ async function* changesOf(
   query: Query,
   { after, timeoutMs, onConnect, onRetry }: WatchOptions,
   signal: AbortSignal,
-): AsyncGenerator<ClusterChange, undefined> {
+): AsyncGenerator<AgentChange, undefined> {
   let last = after;
   let isKnown = false;
   let pauseMs = FIRST_PAUSE_MS;
@@ -85,7 +85,7 @@ async function* changesOf(
         const { value } = await reader.read();
         if (value === undefined) break;
         for (const { data } of events.read(value)) {
-          const change: ClusterChange = JSON.parse(data);
+          const change: AgentChange = JSON.parse(data);
           last = change.number;
           pauseMs = FIRST_PAUSE_MS;
           yield change;

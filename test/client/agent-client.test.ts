@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { type Agent, startAgent } from '../../src/agent/index.js';
-import { AgentClient, AgentError, type ClusterChange, idOf } from '../../src/client/index.js';
+import { AgentClient, AgentError, type ClusterChange, type Entry, idOf } from '../../src/client/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
@@ -78,6 +78,45 @@ describe('AgentClient', function () {
       true,
       false,
     ]);
+  });
+
+  it('shows entries that fail or are in maintenance on request, with their names', async () => {
+    await client.put({ name: 'a', service: 'web' });
+    await client.put({ name: 'b', service: 'web' }, { check: { tcp: `127.0.0.1:${await freePort()}` } });
+    await client.put({ name: 'c', service: 'web' });
+    expect(await client.startMaintenance({ name: 'c' }, { reason: 'new disk' })).to.equal(true);
+    const shown = (entries: readonly Entry[]) => entries.map(({ name, health }) => [name, health?.status]);
+    const all = [
+      ['a', undefined],
+      ['b', 'critical'],
+      ['c', 'maintenance'],
+    ];
+    for (const [health, expected] of [
+      [undefined, all.slice(0, 1)],
+      ['failing', all.slice(1)],
+      ['any', all],
+    ] as const) {
+      expect(shown((await client.page({ health })).contacts)).to.deep.equal(expected);
+      expect(shown(await client.instances('web', { health }))).to.deep.equal(expected);
+    }
+    expect(await client.services({ health: 'any' })).to.deep.equal([
+      { name: 'web', instances: 1, failing: 2 },
+    ]);
+    expect(await client.find({ name: 'c' })).to.equal(undefined);
+    const found = await client.find({ name: 'c' }, { health: 'any' });
+    expect(found?.health).to.deep.equal({ status: 'maintenance', reason: 'new disk' });
+  });
+
+  it('reports the start and the end of maintenance to a watch that asks for health', async () => {
+    await client.put(printer);
+    const changes = client.watch({ health: 'any' });
+    await changes.next();
+    await client.startMaintenance(id);
+    expect(await changeWith(changes, ({ type }) => type === 'health')).to.have.property('health');
+    expect(await client.endMaintenance(id)).to.equal(true);
+    expect(await changeWith(changes, ({ type }) => type === 'health')).not.to.have.property('health');
+    await changes.return?.();
+    expect(await client.startMaintenance({ name: 'nobody' })).to.equal(false);
   });
 
   it('lists services, their instances, and members', async () => {

@@ -48,6 +48,33 @@ describe('AgentClient, at a server that misbehaves', () => {
     expect(await call).to.equal('enough');
   });
 
+  const answerWith = (status: number, body: object) =>
+    server.removeAllListeners('request').on('request', (_request, response) => {
+      response.writeHead(status).end(JSON.stringify(body));
+    });
+
+  it('returns the health of an agent that waits or cannot store', async () => {
+    for (const body of [
+      { status: 'waiting', code: 'ERR_NOT_READY', message: 'NOT_READY: alone' },
+      { status: 'read-only', code: 'ERR_STORAGE_UNAVAILABLE', message: 'STORAGE_UNAVAILABLE: full' },
+    ]) {
+      answerWith(503, body);
+      expect(await client.health()).to.deep.equal(body);
+    }
+  });
+
+  it('rejects a call for the health of an agent that starts, ends or refuses it', async () => {
+    for (const [body, code] of [
+      [{ status: 'starting' }, 'ERR_BUSY'],
+      [{ status: 'closing' }, 'ERR_SHUTTING_DOWN'],
+      [{ code: 'ERR_BUSY', message: 'BUSY: too many connections' }, 'ERR_BUSY'],
+      [{}, 'ERR_VERSION_MISMATCH'],
+    ] as const) {
+      answerWith(503, body);
+      await expectCode(client.health(), code);
+    }
+  });
+
   it('follows no redirect', async () => {
     const paths: unknown[] = [];
     server.on('request', ({ url }, response) => {

@@ -1,0 +1,30 @@
+// Contacts and changes as an agent shows them.
+
+import type { ClusterChange } from '../cluster/changes.js';
+import type { Health as EntryHealth } from '../cluster/directory/row-state.js';
+import type { Contact } from '../contracts/contact.js';
+
+export type { EntryHealth };
+
+export interface Entry<Data = unknown> extends Contact<Data> {
+  /** The name that the id was made from. Agents of earlier releases leave it out. */
+  readonly name?: string;
+  /** Present if the call asks for `health` and the entry does not simply pass. */
+  readonly health?: EntryHealth;
+}
+
+export interface HealthFilter {
+  /**
+   * `any`: also entries that fail their check or are in maintenance. `failing`: only these. By default they are
+   * left out. An agent of an earlier release refuses the option with `ERR_UNKNOWN_QUERY`.
+   */
+  readonly health?: 'any' | 'failing' | undefined;
+}
+
+type WithEntries<Change> = Change extends { readonly contact: Contact }
+  ? Omit<Change, 'contact'> & { readonly contact: Entry }
+  : Change extends { readonly contacts: readonly Contact[] }
+    ? Omit<Change, 'contacts'> & { readonly contacts: readonly Entry[] }
+    : Change;
+
+export type AgentChange = WithEntries<ClusterChange>;

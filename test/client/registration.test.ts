@@ -1,0 +1,103 @@
+import { expect } from 'chai';
+import type { Agent } from '../../src/agent/index.js';
+import { AgentClient, type Fetch } from '../../src/client/index.js';
+import { startBeside } from '../support/agents.js';
+import { expectCode } from '../support/expect-code.js';
+import { until } from '../support/until.js';
+
+const name = 'cart';
+/** The TTL check makes the client renew three times a second. */
+const often = { check: { ttl: 1 } };
+
+describe('a registration of AgentClient', function () {
+  this.timeout(20_000);
+
+  let agents: readonly [Agent, Agent];
+  let first: AgentClient;
+  let second: AgentClient;
+
+  const dataAt = async (client: AgentClient) => (await client.find({ name }))?.data;
+  const allFind = (data: unknown) =>
+    until(async () => (await dataAt(first)) === data && (await dataAt(second)) === data);
+  const firstThrough = (send: Fetch) => new AgentClient({ url: first.url, fetch: send });
+
+  beforeEach(async () => {
+    const agent = await startBeside(undefined);
+    agents = [agent, await startBeside(agent)];
+    first = new AgentClient({ url: agents[0].http });
+    second = new AgentClient({ url: agents[1].http });
+  });
+
+  afterEach(() => Promise.all(agents.map((agent) => agent.close())));
+
+  for (const [place, next] of [
+    ['the same agent', () => first],
+    ['another agent', () => second],
+  ] as const) {
+    it(`leaves its successor at ${place} alone when it is released`, async () => {
+      const old = await first.register({ name, data: 'old' });
+      await allFind('old');
+      await next().put({ name, data: 'new' });
+      await old.release();
+      await old.ended;
+      await allFind('new');
+    });
+
+    it(`ends with ERR_SUPERSEDED after a successor at ${place}, and can still be released`, async () => {
+      const old = await first.register({ name, data: 'old' }, often);
+      await allFind('old');
+      await next().put({ name, data: 'new' });
+      await expectCode(old.ended, 'ERR_SUPERSEDED');
+      await old.release();
+      await allFind('new');
+    });
+  }
+
+  it('does not take the name from a successor that comes between a 404 and the next put', async () => {
+    const client = firstThrough(async (url, init) => {
+      const response = await fetch(url, init);
+      if (response.status === 404) await first.put({ name, data: 'new' });
+      return response;
+    });
+    const old = await client.register({ name, data: 'old' }, often);
+    await first.deregister({ name });
+    await expectCode(old.ended, 'ERR_SUPERSEDED');
+    await allFind('new');
+  });
+
+  it('is listed as a standby only after the other registration has ended', async () => {
+    const primary = await first.register({ name, data: 'primary' });
+    await allFind('primary');
+    const standby = await second.register({ name, data: 'standby' }, { standby: true });
+    await allFind('primary');
+    await primary.release();
+    await allFind('standby');
+    await standby.release();
+  });
+
+  context('at an agent of an earlier release', () => {
+    let sent: string[];
+    let client: AgentClient;
+
+    beforeEach(() => {
+      sent = [];
+      client = firstThrough(async (url, init) => {
+        sent.push([init.method, url.search, ...Object.keys(init.headers)].filter(Boolean).join(' '));
+        const response = await fetch(url.href.replace('/v1/live', '/v1/unknown'), init);
+        return new Response(response.body, { status: response.status });
+      });
+    });
+
+    it('sends no new header and no new parameter', async () => {
+      const registration = await client.register({ name }, often);
+      await until(() => sent.length > 1);
+      await registration.release();
+      expect([...new Set(sent)]).to.deep.equal(['POST content-type', 'POST', 'DELETE']);
+    });
+
+    it('does not register a standby, which would move the name', async () => {
+      await expectCode(client.register({ name }, { standby: true }), 'ERR_VERSION_MISMATCH');
+      expect(sent).to.deep.equal(['GET']);
+    });
+  });
+});
