@@ -1,12 +1,13 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { type Item, itemBytes, Parcel, readItems } from '../../src/cluster/codec.js';
+import { GROUPS } from '../../src/cluster/directory/tombstones.js';
 import type { MemberState } from '../../src/cluster/members/claim.js';
 import { contactId, encodedContact } from '../support/arbitraries.js';
+import { batch, batchWithStates, plain, tombstone, u32 } from '../support/cluster-items.js';
 import { bytesOfHex, hexOf, readVectors } from '../support/vectors.js';
 
 const number = fc.maxSafeNat();
-const seconds = fc.nat({ max: 2 ** 32 - 1 });
 const position = fc.record({ origin: contactId, number });
 
 const claim = fc
@@ -15,7 +16,7 @@ const claim = fc
     state: fc.constantFrom<MemberState>('alive', 'suspect', 'dead', 'left'),
     incarnation: fc.nat({ max: 2 ** 48 - 1 }),
     suspectedBy: fc.array(contactId, { minLength: 1, maxLength: 3 }),
-    endedAt: seconds,
+    endedAt: u32,
   })
   .map((each) => ({
     ...each,
@@ -23,30 +24,23 @@ const claim = fc
     endedAt: each.state === 'dead' || each.state === 'left' ? each.endedAt : 0,
   }));
 
-const row = fc.oneof(
-  encodedContact.map((contact) => ({ id: contact.id, contact })),
-  contactId.map((id) => ({ id })),
-);
-const batch = fc
-  .record({
-    origin: contactId,
-    after: fc.nat({ max: 2 ** 51 }),
-    rows: fc.array(fc.tuple(fc.integer({ min: 1, max: 2 ** 40 }), row), { maxLength: 5 }),
-    beyond: fc.nat(1_000),
-    part: fc.constantFrom(undefined, 'more' as const, 'last' as const),
-  })
-  .map(({ origin, after, rows, beyond, part }) => {
-    let last = after;
-    const numbered = rows.map(([distance, each]) => {
-      last += distance;
-      return { number: last, ...each };
-    });
-    return { origin, after, upTo: last + beyond, rows: numbered, ...(part && { part }) };
-  });
-
 const item: fc.Arbitrary<Item> = fc.oneof(
   claim.map((claim): Item => ({ type: 'claim', claim })),
-  batch.map((batch): Item => ({ type: 'batch', batch })),
+  fc.oneof(batch, batchWithStates).map((batch): Item => ({ type: 'batch', batch })),
+  position.map(
+    ({ origin, number }): Item => ({
+      type: 'batch',
+      batch: { origin, after: 0, upTo: number, rows: [], isEvicted: true },
+    }),
+  ),
+  tombstone.map((tombstone): Item => ({ type: 'tombstone', tombstone })),
+  u32.map((digest): Item => ({ type: 'tombstoneDigest', digest })),
+  fc
+    .tuple(
+      fc.uint32Array({ minLength: GROUPS, maxLength: GROUPS }),
+      fc.option(fc.record({ at: u32, hash: u32 })),
+    )
+    .map(([hashes, before]): Item => ({ type: 'tombstoneGroups', hashes, ...(before && { before }) })),
   fc.uint8Array({ minLength: 32, maxLength: 32 }).map((digest): Item => ({ type: 'digest', digest })),
   fc
     .uint32Array({ minLength: 1, maxLength: 256 })
@@ -61,16 +55,6 @@ const item: fc.Arbitrary<Item> = fc.oneof(
   fc.record({ type: fc.constant('probe' as const), id: contactId }),
   fc.record({ type: fc.constant('probed' as const), id: contactId, hasAnswered: fc.boolean() }),
 );
-
-/** As a plain value: two contacts are the same when their bytes are. */
-const plain = (value: unknown) =>
-  JSON.stringify(value, (_key, field) =>
-    field?.bytes instanceof Uint8Array
-      ? hexOf(field.bytes)
-      : field instanceof Uint8Array
-        ? hexOf(field)
-        : field,
-  );
 
 describe('items of a cluster', () => {
   it('are read as they were written', () => {
@@ -101,13 +85,14 @@ describe('items of a cluster', () => {
   });
 
   it('are read of any bytes without a fault', () => {
-    const cut = fc.tuple(item, fc.nat(), fc.nat(255)).map(([each, at, value]) => {
+    const changed = fc.tuple(item, fc.nat(), fc.nat(255)).map(([each, at, value]) => {
       const bytes = itemBytes(each);
       bytes[at % bytes.length] = value;
-      return bytes.subarray(0, 1 + ((at >> 8) % bytes.length));
+      return bytes;
     });
+    const cut = fc.tuple(changed, fc.nat()).map(([bytes, at]) => bytes.subarray(0, 1 + (at % bytes.length)));
     fc.assert(
-      fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), cut), (bytes) => {
+      fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), cut, changed), (bytes) => {
         for (const read of readItems(bytes)) expect(readItems(itemBytes(read))).to.have.lengthOf(1);
       }),
       { numRuns: 2_000 },

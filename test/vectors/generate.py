@@ -837,12 +837,23 @@ def cluster_item(item):
         if state == 2:
             fields += u8(len(said['suspectedBy'])) + b''.join(short(id_bytes(each)) for each in said['suspectedBy'])
         return 1, fields + (u32(said['endedAt']) if state > 2 else b'')
+    if kind == 'batch' and item['batch'].get('isEvicted'):
+        return 13, place({'origin': item['batch']['origin'], 'number': item['batch']['upTo']})
+    if kind == 'tombstone':
+        ended = item['tombstone']
+        proof = contact(ended['proof']) if 'proof' in ended else b''
+        return 14, short(id_bytes(ended['id'])) + short(id_bytes(ended['origin'])) + fixed(ended['stamp'], 7) + u32(ended['at']) + long(proof)
+    if kind == 'tombstoneDigest':
+        return 15, u32(item['digest'])
+    if kind == 'tombstoneGroups':
+        before = u32(item['before']['at']) + u32(item['before']['hash']) if 'before' in item else b''
+        return 16, b''.join(u32(each) for each in item['hashes']) + before
     if kind == 'batch':
         batch, last = item['batch'], item['batch']['after']
         fields = short(id_bytes(batch['origin'])) + u8([None, 'more', 'last'].index(batch.get('part'))) + fixed(last, 7) + fixed(batch['upTo'], 7)
         for row in batch['rows']:
             fields += distance(row['number'] - last)
-            fields += long(contact(row['contact'])) if 'contact' in row else u16(0) + short(id_bytes(row['id']))
+            fields += long(contact(row['contact'])) if 'contact' in row and not is_withheld(row) else u16(0) + short(id_bytes(row['id']))
             last = row['number']
         return 2, fields
     if kind == 'digest':
@@ -858,6 +869,26 @@ def cluster_item(item):
     return (8, short(id_bytes(item['id']))) if kind == 'probe' else (9, short(id_bytes(item['id'])) + u8(item['hasAnswered']))
 
 
+def is_withheld(row):
+    state = row.get('state', {})
+    return state.get('isStandby', False) or state.get('health', {}).get('status') in ('critical', 'maintenance')
+
+
+def row_state(row):
+    if 'state' not in row:
+        return u8(0)
+    state, health = row['state'], row['state'].get('health', {})
+    status = [None, 'warning', 'critical', 'maintenance'].index(health.get('status'))
+    fields = u8(status + 4 + 8 * state.get('isStandby', False)) + fixed(state['stamp'], 7)
+    if health:
+        fields += short(health['reason'].encode())
+    return fields + (long(contact(row['contact'])) if is_withheld(row) else b'')
+
+
+def tombstone_hash(ended, owner=''):
+    return hashlib.sha256(f"tombstone {ended['id']} {ended['origin']} {ended['stamp']} {ended['at']} {owner}".encode()).digest()
+
+
 def place(position):
     return short(id_bytes(position['origin'])) + fixed(position['number'], 7)
 
@@ -865,6 +896,17 @@ def place(position):
 def cluster():
     member = {'contact': {**NODE, 'roles': ['printer'], 'tags': {'zone': 'a'}}, 'state': 'alive', 'incarnation': 1767225600000, 'suspectedBy': [], 'endedAt': 0}
     first = 1767225600000000
+
+    def row(offset, called, **state):
+        return {'number': first + offset, 'id': name(called), 'contact': {'id': name(called)}, 'state': {'stamp': first + 1000 * offset, **state}}
+
+    def agent_rows(*rows):
+        return {'type': 'batch', 'batch': {'origin': NODE['id'], 'after': first, 'upTo': rows[-1]['number'], 'rows': list(rows), 'hasStates': True}}
+
+    ended = {'id': name('db'), 'origin': NODE['id'], 'stamp': first + 1000, 'at': 1767225660}
+    hashed = tombstone_hash(ended)
+    ended_hash = int.from_bytes(hashed[:4], 'big')
+    groups = [ended_hash if group == hashed[4] else 0 for group in range(256)]
     items = [
         ('a member that is alive', {'type': 'claim', 'claim': member}),
         ('a member that two others suspect', {'type': 'claim', 'claim': {**member, 'state': 'suspect', 'suspectedBy': [OTHER['id'], name('c')]}}),
@@ -881,11 +923,25 @@ def cluster():
         ('its answer', {'type': 'probed', 'id': OTHER['id'], 'hasAnswered': True}),
         ('a node that asks to be let in', {'type': 'ask', 'contact': {'id': NODE['id'], 'roles': ['printer']}}),
         ('what it is told', {'type': 'answer', 'contact': {'id': NODE['id'], 'standing': 'member', 'member': 17}}),
+        ('an agent with its run', {'type': 'claim', 'claim': {**member, 'contact': {**NODE, 'run': first, 'states': True}}}),
+        ('rows of an agent: one passes, one warns, one has ended, one is of a program', agent_rows(
+            row(1, 'db'), row(2, 'api', health={'status': 'warning', 'reason': 'slow'}), {'number': first + 3, 'id': name('job')},
+            {'number': first + 4, 'id': ACTOR['id'], 'contact': ACTOR})),
+        ('withheld rows: one fails, one is in maintenance, one is a standby', agent_rows(
+            row(1, 'db', health={'status': 'critical', 'reason': 'status 503'}),
+            row(2, 'api', health={'status': 'maintenance', 'reason': 'défrag'}), row(3, 'job', isStandby=True))),
+        ('an evicted origin', {'type': 'batch', 'batch': {'origin': NODE['id'], 'after': 0, 'upTo': first + 300, 'rows': [], 'isEvicted': True}}),
+        ('a tombstone', {'type': 'tombstone', 'tombstone': ended}),
+        ('the digest of that tombstone alone', {'type': 'tombstoneDigest', 'digest': ended_hash}),
+        ('the groups of that tombstone alone', {'type': 'tombstoneGroups', 'hashes': groups}),
+        ('a question for the page behind that tombstone', {'type': 'tombstoneGroups', 'hashes': groups, 'before': {'at': ended['at'], 'hash': ended_hash}}),
     ]
 
     def bytes_of(item):
         kind, fields = cluster_item(item)
-        return u8(kind) + long(fields)
+        rows = item.get('batch', {})
+        states = u8(12) + long(b''.join(row_state(each) for each in rows['rows'])) if rows.get('hasStates') else b''
+        return u8(kind) + long(fields) + states
 
     return [{'name': what, 'item': item, 'hex': bytes_of(item).hex()} for what, item in items]
 
