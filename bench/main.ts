@@ -28,6 +28,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   cluster: () => import('./cluster.js'),
   control: () => import('./control.js'),
   orders: () => import('./orders.js'),
+  histories: () => import('./histories.js'),
   agent: () => import('./agent.js'),
 };
 

@@ -18,7 +18,7 @@ function started(isHeld = false) {
     isHidden: () => false,
     onChange: () => own?.listWaiting(),
   });
-  own = new OwnRows({ origin, directory, registrations, isHeld, onRows: () => {} });
+  own = new OwnRows({ origin, directory, registrations, run: 1, isHeld, onRows: () => {} });
   const register = (name: string, data = 1) => {
     const contact = encodedOf(name, { data });
     registrations.set(contact, contact, 0);
@@ -33,7 +33,7 @@ describe('OwnRows', () => {
     for (const name of ['x', 'y', 'z']) register(name);
     register('x', 2);
     registrations.delete(idOf('y'));
-    own.moved(idOf('z'));
+    own.set({ id: idOf('z') });
     expect([data('x'), data('y'), data('z')]).to.deep.equal([2, undefined, undefined]);
     register('z', 3);
     expect(data('z')).to.equal(3);

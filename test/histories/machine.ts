@@ -102,6 +102,8 @@ export class Machine {
     if (how === 'kill') this.disk.sync();
     this.#process.hasEnded = true;
     this.#world.network.crash(this.host);
+    // The ended process would dial again if its host returned before its links have broken.
+    await this.#world.runtime.sleep(50);
   }
 
   /** Holds the timers of the process back. Returns the function that lets them run. */
@@ -130,7 +132,9 @@ export class Machine {
       openStore: async (_folder, runtime, log) => this.disk.open(runtime, log),
       probe: async ({ tcp = '' }) => (this.#world.failing.has(tcp) ? 'ECONNREFUSED' : undefined),
       serveHttp: async (parts) => {
-        this.#app = makeApp(Object.assign(Object.create(parts), { permits: new Permits(() => limits.http) }));
+        // Without a folder, no route waits for real files while virtual time runs on.
+        const own = { permits: new Permits(() => limits.http), dataDir: undefined };
+        this.#app = makeApp(Object.assign(Object.create(parts), own));
         return { url: `http://${this.host}`, reload() {}, close: async () => {} };
       },
     };

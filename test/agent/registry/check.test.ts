@@ -80,14 +80,15 @@ describe('probe', () => {
       withServer(
         createServer((_request, response) => response.writeHead(status, { Location: '/' }).end()),
         async (port) => {
-          expect(await probe({ http: `http://${here}:${port}/` }, runtime, 2_000)).to.equal(passes);
+          const reason = await probe({ http: `http://${here}:${port}/secret` }, runtime, 2_000);
+          expect(reason).to.equal(passes ? undefined : `http://${here}:${port}: status ${status}`);
         },
       ));
 
   it('fails where no answer comes in time', () =>
     withServer(createServer(), async (port) => {
-      expect(await probe({ http: `http://${here}:${port}/` }, runtime, 50)).to.equal(false);
-      expect(await probe({ tcp: `${here}:${port}` }, runtime, 2_000)).to.equal(true);
+      expect(await probe({ http: `http://${here}:${port}/` }, runtime, 50)).to.match(/no answer in/);
+      expect(await probe({ tcp: `${here}:${port}` }, runtime, 2_000)).to.equal(undefined);
     }));
 
   it('fails where nobody listens', async () => {
@@ -95,7 +96,7 @@ describe('probe', () => {
     await withServer(createTcpServer(), async (port) => {
       free = port;
     });
-    expect(await probe({ tcp: `${here}:${free}` }, runtime, 2_000)).to.equal(false);
+    expect(await probe({ tcp: `${here}:${free}` }, runtime, 2_000)).to.match(/ECONNREFUSED/);
   });
 });
 

@@ -1,39 +1,16 @@
 // Leases in virtual time.
 
 import { expect } from 'chai';
-import { Registry } from '../../../src/agent/registry/registry.js';
-import { noStore, type Store } from '../../../src/agent/store/store.js';
-import { joinCluster } from '../../../src/cluster/index.js';
-import { idOf, type Logger } from '../../../src/index.js';
-import { SimulatedNodes } from '../../support/simulated-nodes.js';
+import { type Contact, idOf } from '../../../src/index.js';
+import { put, restart, story } from '../../support/simulated-agents.js';
 
 const id = idOf('printer');
-const warnings: string[] = [];
-const log: Logger = { debug() {}, info() {}, warn: (_fields, text) => warnings.push(text), error() {} };
-
-/** Runs `use` with the registry of a node, which keeps what `store` says. */
-const run =
-  (
-    use: (registry: Registry, sleep: (ms: number) => Promise<void>) => Promise<void>,
-    store: Partial<Store> = {},
-  ) =>
-  async () => {
-    const world = new SimulatedNodes(1);
-    await world.run(async () => {
-      const { runtime } = world;
-      const node = await world.start('a');
-      const cluster = await joinCluster(node);
-      const registry = new Registry({ node, cluster, store: { ...noStore, ...store }, runtime, log });
-      await registry.restore();
-      await use(registry, (ms) => runtime.sleep(ms));
-      registry.close();
-    });
-  };
 
 describe('a lease', () => {
   it(
     'ends the registration unless it is renewed in time',
-    run(async (registry, sleep) => {
+    story(async ({ a, sleep }) => {
+      const { registry } = a.agent;
       await registry.put({ id }, { ttl: 30 });
       await registry.put({ id: idOf('lamp') });
       await sleep(29_000);
@@ -49,7 +26,8 @@ describe('a lease', () => {
 
   it(
     'begins anew, or goes, with each registration',
-    run(async (registry, sleep) => {
+    story(async ({ a, sleep }) => {
+      const { registry } = a.agent;
       await registry.put({ id }, { ttl: 10 });
       await sleep(9_000);
       await registry.put({ id }, { ttl: 10 });
@@ -60,49 +38,59 @@ describe('a lease', () => {
     }),
   );
 
-  const wall = new SimulatedNodes(1).runtime.wallClock();
-  const kept = (name: string, seconds: number) => ({
-    contact: { id: idOf(name) },
-    ttl: 3_600,
-    expiresAt: wall + 1_000 * seconds,
-  });
-  const forgotten: string[] = [];
-
   it(
-    'goes on while no agent runs',
-    run(
-      async (registry, sleep) => {
-        expect(forgotten).to.deep.equal([idOf('over')]);
-        expect([registry.size, registry.get(idOf('over'))]).to.deep.equal([1, undefined]);
-        await sleep(59_000);
-        expect(registry.size).to.equal(1);
-        await sleep(2_000);
-        expect(registry.size).to.equal(0);
-      },
-      {
-        registrations: () => [[kept('over', -1), kept('left', 60)]],
-        forget: async (ended) => {
-          forgotten.push(ended);
-        },
-      },
-    ),
+    'is not cut short by the end of the lease before it',
+    story(async ({ a, sleep }) => {
+      await put(a, 'printer', { ttl: 5 });
+      // The repetition is on its way to the disk when the first lease ends.
+      for (const earlyMs of [0, 1, 2, 3, 4, 5]) {
+        await sleep(5_000 - earlyMs);
+        await put(a, 'printer', { ttl: 5 });
+        await sleep(4_000);
+        expect(a.cluster.size, `${earlyMs} ms early`).to.equal(1);
+        await put(a, 'printer', { ttl: 5 });
+      }
+    }),
   );
 
   it(
-    'is over for a registration that the node refuses now, and the others go on',
-    run(
-      async (registry) => {
-        expect([registry.size, registry.get(idOf('left'))?.id]).to.deep.equal([1, idOf('left')]);
-        expect(warnings.join()).to.match(/BAD_CLOCK/);
+    'goes on while no agent runs',
+    story(async ({ a, sleep }) => {
+      await put(a, 'over', { ttl: 30 });
+      await put(a, 'left', { ttl: 100 });
+      await a.stop();
+      await sleep(40_000);
+      await a.start();
+      expect(a.cluster.list().map(({ id }) => id)).to.deep.equal([idOf('left')]);
+      await sleep(59_000);
+      expect(a.agent.registry.size).to.equal(1);
+      await sleep(2_000);
+      expect(a.agent.registry.size).to.equal(0);
+    }),
+  );
+});
+
+describe('a stored registration that the node refuses now', () => {
+  let isStrict = false;
+  const arbiterDefaults = (contact: Contact) => {
+    if (isStrict && contact.data === 'bad') throw new Error('bad data');
+    return contact;
+  };
+
+  it(
+    'is logged and kept for a later start, and the others go on',
+    story(
+      async ({ a }) => {
+        for (const name of ['bad', 'good']) await put(a, name, { data: name });
+        isStrict = true;
+        await restart(a);
+        expect(a.cluster.list().map(({ data }) => data)).to.deep.equal(['good']);
+        expect(a.log.join()).to.match(/a stored registration is refused/);
+        isStrict = false;
+        await restart(a);
+        expect(a.cluster.size).to.equal(2);
       },
-      {
-        registrations: () => [
-          [
-            { contact: { id: idOf('bad'), vectorClock: 'none' }, ttl: 60, expiresAt: wall + 60_000 },
-            kept('left', 60),
-          ],
-        ],
-      },
+      { node: () => ({ arbiter: (_incumbent, candidate) => candidate, arbiterDefaults }) },
     ),
   );
 });

@@ -1,12 +1,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
 import type { Agent } from '../../../src/agent/index.js';
-import { Registry } from '../../../src/agent/registry/registry.js';
-import { noStore } from '../../../src/agent/store/store.js';
-import { joinCluster } from '../../../src/cluster/index.js';
-import { Disgover, DisgoverError, idOf } from '../../../src/index.js';
-import { SystemRuntime } from '../../../src/runtime/system-runtime.js';
-import { Hub, memory } from '../../../transports/memory/index.js';
+import { idOf } from '../../../src/index.js';
 import { startBeside, withAgents } from '../../support/agents.js';
 import { withDataFolder } from '../../support/data-folder.js';
 import { expectCode } from '../../support/expect-code.js';
@@ -62,7 +57,7 @@ describe('Registry', () => {
       const first = await registry.put(given, { ttl: 30 });
       const { last } = cluster.changes;
       const again = await registry.put({ ...given, data: { room: 7 } }, { ttl: 60 });
-      expect(again.contact).to.equal(first.contact);
+      expect(again.contact).to.deep.equal(first.contact);
       expect(cluster.changes.last).to.equal(last);
       expect(await registry.renew(id)).to.include({ ttl: 60 });
       for (const changed of [{ ...given, data: 8 }, { id, service: 'printing' }, given]) {
@@ -99,27 +94,6 @@ describe('Registry', () => {
       );
       expect(await other.registry.delete(id)).to.equal(false);
     }));
-
-  it('changes nothing where it cannot be kept', async () => {
-    const node = await Disgover.start({ transport: memory({ network: new Hub() }) });
-    const cluster = await joinCluster(node);
-    let isFull = false;
-    const written = async () => {
-      if (isFull) throw new DisgoverError('STORAGE_UNAVAILABLE', 'the disk is full');
-    };
-    const store = { ...noStore, keep: written, forget: written };
-    const log = { debug() {}, info() {}, warn() {}, error() {} };
-    const registry = new Registry({ node, cluster, store, runtime: new SystemRuntime(), log });
-    await registry.put({ id, data: 'old' }, { ttl: 60 });
-    isFull = true;
-    await expectCode(registry.put({ id, data: 'new' }), 'ERR_STORAGE_UNAVAILABLE');
-    await expectCode(registry.put({ id: idOf('lamp') }), 'ERR_STORAGE_UNAVAILABLE');
-    await expectCode(registry.delete(id), 'ERR_STORAGE_UNAVAILABLE');
-    expect(cluster.list().map(({ data }) => data)).to.deep.equal(['old']);
-    expect(await registry.renew(id)).to.include({ ttl: 60 });
-    registry.close();
-    await node.close();
-  });
 
   it('refuses leases that are none', () =>
     withAgents(1, {}, async ([{ registry }]) => {

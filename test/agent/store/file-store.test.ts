@@ -3,9 +3,10 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import Sqlite from 'libsql';
+import type { RegistrationRecord } from '../../../src/agent/registry/record.js';
 import { FileStore } from '../../../src/agent/store/file-store.js';
 import { FILE } from '../../../src/agent/store/open-database.js';
-import type { KeptRegistration } from '../../../src/agent/store/store.js';
+import { steps } from '../../../src/agent/store/schema.js';
 import { idOf, type Logger } from '../../../src/index.js';
 import { SystemRuntime } from '../../../src/runtime/system-runtime.js';
 import { EncodedContact } from '../../../src/wire/contact-codec.js';
@@ -15,16 +16,24 @@ import { expectCode } from '../../support/expect-code.js';
 const warnings: string[] = [];
 const log: Logger = { debug() {}, info() {}, warn: (_fields, text) => warnings.push(text), error() {} };
 const openStore = (folder: string) => FileStore.open(folder, new SystemRuntime(), log);
-const registrations = (store: FileStore) => [...store.registrations()].flat();
+const plain = (record: RegistrationRecord) => ({ ...record, contact: record.contact.contact });
+const registrations = (store: FileStore) => ([...store.records()].flat() as RegistrationRecord[]).map(plain);
+const keep = (store: FileStore, record: RegistrationRecord) => store.save(record.contact.id, record);
 const own = idOf('this node');
 
-const printer: KeptRegistration = {
-  contact: { id: idOf('printer'), data: { room: 7 }, vectorClock: 3 },
+function recordOf(name: string, fields: Partial<RegistrationRecord> = {}): RegistrationRecord {
+  const contact = EncodedContact.from({ id: idOf(name), data: { room: 7 }, vectorClock: 3 });
+  return { contact, stamp: 2, handle: 1, digest: 3, filled: ['vectorClock'], ...fields };
+}
+
+const printer = recordOf('printer', {
   ttl: 30,
   expiresAt: 1_766_600_000_000,
   check: { tcp: '127.0.0.1:9100' },
-};
-const lamp: KeptRegistration = { contact: { id: idOf('lamp') } };
+  result: { status: 'critical', reason: 'no paper' },
+  isStandby: true,
+});
+const lamp = recordOf('lamp', { stamp: 1_766_600_000_000_001 });
 
 describe('FileStore', () => {
   beforeEach(() => {
@@ -34,31 +43,40 @@ describe('FileStore', () => {
   it('has after a restart what it was given', () =>
     withDataFolder(async (folder) => {
       const before = await openStore(folder);
-      await Promise.all([before.keep(printer), before.keep(lamp), before.keepPeers([printer.contact])]);
+      await Promise.all([
+        keep(before, printer),
+        keep(before, lamp),
+        before.keepPeers([printer.contact.contact]),
+      ]);
       await before.close();
       const after = await openStore(folder);
-      expect(registrations(after)).to.have.deep.members([printer, lamp]);
-      expect(after.peers()).to.deep.equal([printer.contact]);
+      expect(registrations(after)).to.have.deep.members([printer, lamp].map(plain));
+      expect(after.peers()).to.deep.equal([printer.contact.contact]);
       await after.close();
     }));
 
   it('reads more registrations than it takes at a time', () =>
     withDataFolder(async (folder) => {
       const store = await openStore(folder);
-      const many = Array.from({ length: 2_001 }, (_, i) => ({ contact: { id: idOf(`entity ${i}`) } }));
-      await Promise.all(many.map((each) => store.keep(each)));
+      const many = Array.from({ length: 2_001 }, (_, i) => recordOf(`entity ${i}`));
+      await Promise.all(many.map((each) => keep(store, each)));
       const ids = registrations(store).map(({ contact }) => contact.id);
       expect(ids.sort()).to.deep.equal(many.map(({ contact }) => contact.id).sort());
       await store.close();
     }));
 
-  it('renews and forgets', () =>
+  it('keeps the stamp of a deleted record, and the tombstones that were saved with the delete', () =>
     withDataFolder(async (folder) => {
-      const store = await openStore(folder);
-      await Promise.all([store.keep(printer), store.keep(lamp)]);
-      await Promise.all([store.renew(printer.contact.id, 5), store.forget(lamp.contact.id)]);
-      expect(registrations(store)).to.deep.equal([{ ...printer, expiresAt: 5 }]);
-      await store.close();
+      const { id } = lamp.contact;
+      const tombstone = { id, origin: own, stamp: 7, at: 1_766_600_000 };
+      const before = await openStore(folder);
+      await Promise.all([keep(before, printer), keep(before, lamp)]);
+      await before.save(id, undefined, [tombstone]);
+      await before.close();
+      const after = await openStore(folder);
+      expect(registrations(after)).to.deep.equal([plain(printer)]);
+      expect([after.lastStamp(), after.tombstones()]).to.deep.equal([lamp.stamp, [tombstone]]);
+      await after.close();
     }));
 
   it('keeps the rows of other members, and not those of this node', () =>
@@ -103,17 +121,17 @@ describe('FileStore', () => {
   it('refuses a file of a later version, and leaves it as it is', () =>
     withDataFolder(async (folder) => {
       const store = await openStore(folder);
-      await store.keep(lamp);
+      await keep(store, lamp);
       await store.close();
       const later = new Sqlite(join(folder, FILE));
       later.exec('PRAGMA user_version = 1000');
       later.close();
       await expectCode(openStore(folder), 'ERR_SCHEMA_TOO_NEW');
       const again = new Sqlite(join(folder, FILE));
-      again.exec('PRAGMA user_version = 1');
+      again.exec(`PRAGMA user_version = ${steps.length}`);
       again.close();
       const after = await openStore(folder);
-      expect(registrations(after)).to.deep.equal([lamp]);
+      expect(registrations(after)).to.deep.equal([plain(lamp)]);
       await after.close();
     }));
 
@@ -130,7 +148,7 @@ describe('FileStore', () => {
     it(`moves a file aside that ${name}, and says so`, () =>
       withDataFolder(async (folder) => {
         const store = await openStore(folder);
-        await Promise.all([store.keep(printer), store.keep(lamp)]);
+        await Promise.all([keep(store, printer), keep(store, lamp)]);
         await store.close();
         await damage(join(folder, FILE));
         const after = await openStore(folder);

@@ -1,0 +1,225 @@
+import { expect } from 'chai';
+import { signed } from '../../../arbiters/signed.js';
+import { type Contact, Disgover, idOf } from '../../../src/index.js';
+import { memory } from '../../../transports/memory/index.js';
+import { identityOf } from '../../histories/machine.js';
+import { handleOf, outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
+
+const byPriority = () => ({
+  arbiter: (a: Contact | undefined, b: Contact) => (a && Number(a.data) >= Number(b.data) ? a : b),
+  arbiterDefaults: (contact: Contact) => contact,
+});
+
+describe('a name that moves while its agent is down', () => {
+  for (const first of ['old', 'new'] as const) {
+    it(
+      `stays moved if all stop and the ${first} agent starts first`,
+      story(async ({ a, b, c, sleep, agreed }) => {
+        for (const data of [1, 2, 'old']) await put(a, 'db', { data });
+        await sleep(1_000);
+        await a.stop();
+        await sleep(10_000);
+        const moved = await put(b, 'db', { data: 'new' });
+        expect([moved.status, moved.json.vectorClock]).to.deep.equal([201, 3]);
+        await b.stop('power cut');
+        await c.stop('power cut');
+        for (const machine of first === 'old' ? [a, c, b] : [b, c, a]) {
+          await machine.start();
+          await sleep(5_000);
+        }
+        await sleep(30_000);
+        expect(await agreed('db')).to.equal('new');
+        expect((await a.ask('GET', '/v1/names/db')).headers.get('etag')).to.equal(moved.headers.get('etag'));
+      }),
+    );
+  }
+
+  it(
+    'does not return when the new registration ends',
+    story(async ({ a, b, sleep, agreed }) => {
+      await put(a, 'db', { data: 'old' });
+      await sleep(1_000);
+      await a.stop();
+      await put(b, 'db', { data: 'new', ttl: 5 });
+      await sleep(10_000);
+      await a.start();
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal(undefined);
+    }),
+  );
+});
+
+describe('a deleted name', () => {
+  it(
+    'stays deleted when its agent was cut off',
+    story(async ({ world, a, b, c, sleep, agreed }) => {
+      await put(a, 'db', { data: 1 });
+      await sleep(1_000);
+      const heal = world.partition([a], [b, c]);
+      expect(outcome(await remove(b, 'db'))).to.equal(204);
+      await sleep(30_000);
+      heal();
+      await sleep(30_000);
+      expect([await agreed('db'), a.agent.registry.size]).to.deep.equal([undefined, 0]);
+    }),
+  );
+
+  it(
+    'stays deleted when its agent returns with a new key, and the deleting agent is gone',
+    story(async ({ a, b, c, sleep, agreed }) => {
+      await put(a, 'db', { data: 1 });
+      await sleep(1_000);
+      await a.stop('close');
+      expect(outcome(await remove(b, 'db'))).to.equal(204);
+      await sleep(1_000);
+      await b.stop();
+      await restart(c, 'power cut');
+      a.key++;
+      await a.start();
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal(undefined);
+    }),
+  );
+
+  it(
+    'can be registered again at its agent, also after the clock was set back',
+    story(async ({ a, b, sleep, agreed }) => {
+      await put(a, 'db', { data: 1 });
+      await sleep(1_000);
+      await remove(b, 'db');
+      expect(a.agent.registry.size).to.equal(0);
+      a.clockMs = -3_600_000;
+      await restart(a);
+      expect(outcome(await put(a, 'db', { data: 1 }))).to.equal(201);
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal(1);
+    }),
+  );
+});
+
+describe('a handle', () => {
+  for (const place of ['a', 'b'] as const) {
+    it(
+      `gives no power over a successor at ${place === 'a' ? 'the same' : 'another'} agent`,
+      story(async ({ a, sleep, agreed, ...agents }) => {
+        const old = handleOf(await put(a, 'api', { data: 'old', ttl: 30 }));
+        await sleep(1_000);
+        await put({ a, ...agents }[place], 'api', { data: 'new' });
+        const answers = [
+          await a.ask('POST', '/v1/names/api/renew', undefined, old),
+          await put(a, 'api', { data: 'old', ttl: 30 }, old),
+          await remove(a, 'api', old),
+        ];
+        expect(answers.map(outcome)).to.deep.equal(Array(3).fill('409 ERR_SUPERSEDED'));
+        await sleep(1_000);
+        expect(await agreed('api')).to.equal('new');
+      }),
+    );
+  }
+
+  it(
+    'lasts through a restart, and registers again after its lease has ended',
+    story(async ({ a, sleep, agreed }) => {
+      const handle = handleOf(await put(a, 'api', { data: 1, ttl: 10 }));
+      const renew = async () => outcome(await a.ask('POST', '/v1/names/api/renew', undefined, handle));
+      await restart(a);
+      expect(await renew()).to.equal(200);
+      await sleep(11_000);
+      expect(await renew()).to.equal('404 ERR_CONTACT_NOT_FOUND');
+      expect(outcome(await put(a, 'api', { data: 1, ttl: 10 }, handle))).to.equal(201);
+      expect(await renew()).to.equal(200);
+      await sleep(1_000);
+      expect(await agreed('api')).to.equal(1);
+      expect(outcome(await remove(a, 'api', { 'x-disgover-handle': '?' }))).to.equal('400 ERR_BAD_REQUEST');
+    }),
+  );
+});
+
+describe('a put that the arbiter refuses', () => {
+  it(
+    'changes nothing, but counts as a standby while the better one fails or is gone',
+    story(
+      async ({ world, a, b, sleep, agreed }) => {
+        await put(a, 'db', { data: 2, check: { tcp: '127.0.0.1:1', interval: 1 } });
+        await sleep(1_000);
+        expect(outcome(await put(b, 'db', { data: 1 }))).to.equal('412 ERR_REVISION_CONFLICT');
+        expect(outcome(await put(b, 'db', { data: 1, standby: true }))).to.equal(200);
+        const steps = [
+          () => {},
+          () => world.failing.add('127.0.0.1:1'),
+          () => world.failing.clear(),
+          () => a.stop(),
+          () => a.start(),
+        ];
+        const seen: unknown[] = [];
+        for (const step of steps) {
+          await step();
+          await sleep(10_000);
+          seen.push(await agreed('db'));
+        }
+        expect(seen).to.deep.equal([2, 1, 2, 1, 2]);
+      },
+      { node: byPriority },
+    ),
+  );
+});
+
+describe('an entity of a program', () => {
+  it(
+    'cannot be deleted at an agent, whether the program is a member or not',
+    story(async ({ world, a, sleep }) => {
+      const { network, runtime } = world;
+      const member = (await world.add('program')).node;
+      const transport = memory({ network, host: '127.1.0.99', port: 1 });
+      const outsider = await Disgover.start({ transport, runtime, seeds: [a.node.contact] });
+      for (const [name, node] of Object.entries({ member, outsider })) {
+        const { transport } = await node.register({ id: idOf(name) });
+        await sleep(1_000);
+        const answer = await remove(a, name);
+        expect(outcome(answer)).to.equal('409 ERR_HOSTED_ELSEWHERE');
+        expect(answer.json.message).to.contain((transport as { host: string }).host);
+        expect(outcome(await a.ask('GET', `/v1/names/${name}`))).to.equal(200);
+      }
+    }),
+  );
+
+  it(
+    'counts again when the agent that has displaced it deletes its own',
+    story(async ({ world, a, sleep, agreed }) => {
+      const { node } = await world.add('program');
+      await node.register({ id: idOf('db'), data: 'program' });
+      await sleep(1_000);
+      await put(a, 'db', { data: 'agent' });
+      await sleep(10_000);
+      expect(await agreed('db')).to.equal('agent');
+      await remove(a, 'db');
+      await sleep(10_000);
+      expect(await agreed('db')).to.equal('program');
+    }),
+  );
+});
+
+describe('a signed name', () => {
+  it(
+    'is neither listed for another key nor deleted by it',
+    story(
+      async ({ world, a, b, c, sleep, agreed }) => {
+        await put(a, 'db', { data: 'owner' });
+        await sleep(1_000);
+        expect(outcome(await put(b, 'db', { data: 'other' }))).to.match(/^4/);
+        expect(outcome(await remove(b, 'db'))).to.equal('409 ERR_HOSTED_ELSEWHERE');
+        const { node } = await world.add('program');
+        await node.register({ id: idOf('db'), data: 'other' }).catch(() => {});
+        await sleep(10_000);
+        expect(await agreed('db')).to.equal('owner');
+        await a.stop();
+        expect(outcome(await remove(c, 'db'))).to.equal(204);
+        await sleep(1_000);
+        await a.start();
+        await sleep(10_000);
+        expect(a.agent.registry.size).to.equal(0);
+      },
+      { node: (slot) => signed({ identity: identityOf(slot % 2 === 0 ? 'owner' : 'other') }) },
+    ),
+  );
+});

@@ -1,0 +1,54 @@
+import { expect } from 'chai';
+import { idOf } from '../../src/index.js';
+import { put, restart, story } from '../support/simulated-agents.js';
+
+describe('a program that is killed and started again at its address', () => {
+  for (const key of ['the same', 'a new']) {
+    it(
+      `with ${key} key has only the entities of its new process, in lists and in finds`,
+      story(async ({ world, sleep, agreed }) => {
+        const program = await world.add('program');
+        await program.node.register({ id: idOf('old'), data: 1 });
+        await sleep(1_000);
+        expect(await agreed('old')).to.equal(1);
+        if (key === 'a new') program.key++;
+        await restart(program);
+        await program.node.register({ id: idOf('new'), data: 2 });
+        await sleep(20_000);
+        expect([await agreed('old'), await agreed('new')]).to.deep.equal([undefined, 2]);
+      }),
+    );
+  }
+
+  it(
+    'replaces its rows although its clock was set back',
+    story(async ({ world, sleep, agreed }) => {
+      const program = await world.add('program');
+      await program.node.register({ id: idOf('old'), data: 1 });
+      await sleep(1_000);
+      program.clockMs = -3_600_000;
+      await restart(program);
+      await program.node.register({ id: idOf('new'), data: 2 });
+      await sleep(20_000);
+      expect([await agreed('old'), await agreed('new')]).to.deep.equal([undefined, 2]);
+    }),
+  );
+});
+
+describe('a member that returns from a partition', () => {
+  it(
+    'does not make the others take each other for dead',
+    story(async ({ world, a, b, c, sleep }) => {
+      const others = [b, c, await world.add(), await world.add()];
+      for (const other of others) await put(other, `at-${other.slot}`, {});
+      await sleep(2_000);
+      const { last } = b.cluster.changes;
+      const heal = world.partition([a], others);
+      await sleep(120_000);
+      heal();
+      await sleep(60_000);
+      expect(b.cluster.changes.after(last)?.filter(({ type }) => type === 'ended')).to.deep.equal([]);
+      expect(a.cluster.size).to.equal(others.length);
+    }),
+  );
+});
