@@ -19,6 +19,7 @@ import { Walker } from './lookup/walker.js';
 import type { ResolvedOptions } from './options.js';
 import { OwnNode } from './own-node.js';
 import { Peers } from './peers.js';
+import { liftWithdrawals } from './registrar/lift-withdrawals.js';
 import { Registrar } from './registrar/registrar.js';
 import { askHost } from './relay/ask-host.js';
 import { Bridges } from './relay/bridges.js';
@@ -168,8 +169,8 @@ export class Engine {
     }
     return this.client.findNode(contact, query, options, (nodes) => {
       if ('id' in query.target) this.routing.heard(nodes.contacts, contact);
-      return nodes;
-    });
+      return nodes.mark === undefined ? nodes : liftWithdrawals(contact, query, nodes, this, options);
+    }) as Promise<Nodes>;
   }
 
   /** Asks a node with a wider reach to look for the target. @throws as a request. */

@@ -187,8 +187,16 @@ export class Inbound implements SessionHost, ReceiveDependencies {
     return holder.ready(request, session) ?? peers.ready(request, session);
   }
 
-  announced(contact: EncodedContact, session: Session): EncodedContact | Refusal | undefined {
-    return this.#parts.holder.announced(contact, session);
+  announced(
+    contact: EncodedContact,
+    session: Session,
+    afterMark?: number,
+  ): EncodedContact | Refusal | undefined {
+    return this.#parts.holder.announced(contact, session, afterMark);
+  }
+
+  markFor(announced: readonly EncodedContact[], { peer }: Session): number | undefined {
+    return this.#parts.contacts.markFor(announced, (peer as EncodedContact).id);
   }
 
   withdrawn(contact: EncodedContact, session: Session): Refusal | undefined {

@@ -30,6 +30,8 @@ export interface HandedOver {
   readonly from: EncodedContact;
   /** The node that announced the contact to that holder. */
   readonly announcer?: ContactId | undefined;
+  /** The number of the last tombstone when the host was asked to confirm the contact. */
+  readonly afterMark?: number | undefined;
 }
 
 export interface Observed {
@@ -58,6 +60,7 @@ export interface ContactRules {
   /** Ends the registration `own`, also when other nodes have a newer contact. */
   release(own: EncodedContact, withdrawal: EncodedContact | undefined): Observed;
 
+  /** The result is empty if this node remembers that the contact was withdrawn. */
   found(contact: EncodedContact, how: Found): Observed;
   /** The host answered a ping with the contact of its entity. */
   pinged(contact: EncodedContact): Observed;

@@ -161,7 +161,23 @@ export class Contacts implements ContactStores {
     const standing = current?.equals(own) ? undefined : current;
     const isPart = this.registrations.isPart(own.id);
     const buried = isPart ? this.#shared.tombstone(own) : this.held.tombstones.of(own.id);
-    return buried !== undefined && this.#single.isBuriedBy(buried, standing ?? own) ? buried : standing;
+    return buried !== undefined && this.isBuriedBy(buried, standing ?? own) ? buried : standing;
+  }
+
+  /** Whether the contact is the withdrawn one, or the arbiter prefers the withdrawn one. */
+  isBuriedBy(withdrawn: EncodedContact, contact: EncodedContact): boolean {
+    return this.#single.isBuriedBy(withdrawn, contact);
+  }
+
+  /** The number of the last tombstone, if an announced contact is buried by a withdrawal of its own host. */
+  markFor(announced: readonly EncodedContact[], from: ContactId): number | undefined {
+    const { tombstones } = this.held;
+    const isLiftable = (contact: EncodedContact) => {
+      if (tombstones.of(contact.id, from) === undefined || contact.parse() instanceof Refusal) return false;
+      const withdrawn = this.isShared(contact) ? undefined : tombstones.ownOf(contact, from);
+      return withdrawn !== undefined && this.isBuriedBy(withdrawn, contact);
+    };
+    return tombstones.size > 0 && announced.some(isLiftable) ? tombstones.mark : undefined;
   }
 
   // Calls of the application. Each returns a Refusal when the contact cannot be read.

@@ -244,10 +244,10 @@ export class HeldContacts {
     return result;
   }
 
-  /** Forgets the contact, and remembers that it was withdrawn. */
-  bury(withdrawn: EncodedContact): void {
+  /** Forgets the contact, and remembers that it was withdrawn. `by`: the node that says so. */
+  bury(withdrawn: EncodedContact, by?: ContactId): void {
     this.delete(withdrawn.id);
-    this.tombstones.add(withdrawn);
+    this.tombstones.add(withdrawn, undefined, by);
   }
 
   /** Frees the memory of expired contacts. */

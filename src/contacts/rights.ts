@@ -19,6 +19,8 @@ export interface Sender {
   readonly isAddressTaken?: boolean;
   /** What the sender can dial. Absent: the same as this node. */
   readonly reach?: Reach;
+  /** The announce was made after the tombstones up to this number. Absent: it may be older than any. */
+  readonly afterMark?: number | undefined;
 }
 
 /**

@@ -78,9 +78,10 @@ export class SingleContacts implements ContactRules {
     return {};
   }
 
-  announced(contact: EncodedContact, { from, reach }: Sender): Observed {
+  announced(contact: EncodedContact, { from, reach, afterMark }: Sender): Observed {
     const { registrations, held, cache } = this.#stores;
     const { id, key } = contact;
+    if (afterMark !== undefined) held.tombstones.lift(contact, afterMark, from.id);
     const buried = held.tombstones.of(id, from.id);
     if (buried !== undefined && this.isBuriedBy(buried, contact)) return { before: buried };
     if (!registrations.has(id) && this.#parts.routing.isTooFarToHold(key, reach))
@@ -95,10 +96,11 @@ export class SingleContacts implements ContactRules {
   }
 
   /** A contact from another holder is never newer than one that the host itself announced here. */
-  handedOver(contact: EncodedContact, { ttlMs, announcer }: HandedOver): Observed {
+  handedOver(contact: EncodedContact, { ttlMs, announcer, afterMark }: HandedOver): Observed {
     const { routing, self } = this.#parts;
     const { registrations, held } = this.#stores;
     const { id, key } = contact;
+    if (afterMark !== undefined) held.tombstones.lift(contact, afterMark, announcer);
     const isOurs = registrations.has(id) || haveSameAddresses(contact, self.contact);
     if (isOurs || this.#isWithdrawn(contact) || routing.isTooFarToHold(key, undefined)) return {};
     const before = held.get(id);
@@ -127,8 +129,9 @@ export class SingleContacts implements ContactRules {
     if (kept !== undefined && !mayEnd(kept, held.announcerOf(id))) return { standing: kept };
     // Any node can cause this, since it only makes the next find ask the network.
     cache.delete(id);
-    if (kept === undefined && !isVouched) held.tombstones.add(contact, sender.from.id);
-    else held.bury(contact);
+    const by = sender.from.id;
+    if (kept === undefined && !isVouched) held.tombstones.add(contact, by, by);
+    else held.bury(contact, by);
     return {};
   }
 
@@ -142,8 +145,10 @@ export class SingleContacts implements ContactRules {
    * older: after a restart, that host no longer learns from holders which version came before. Signed contacts are always in order.
    */
   #isWithdrawn(contact: EncodedContact): boolean {
-    const buried = this.#stores.held.tombstones.of(contact.id);
+    const { held, registrations } = this.#stores;
+    const buried = held.tombstones.of(contact.id);
     if (buried === undefined || !this.isBuriedBy(buried, contact)) return false;
+    if (registrations.own(contact.id)?.equals(contact)) return false;
     return this.#parts.admission !== undefined || haveSameAddresses(buried, contact);
   }
 

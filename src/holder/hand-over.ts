@@ -70,13 +70,16 @@ export class HandOver {
       now,
       alarms,
       isWanted: (contact) => this.#isWanted(contact),
-      confirm: (host, claims) =>
-        parts.client.confirm(host, self.contact.idBytes, claims, ({ confirmed = [] }, { peer }) => ({
+      confirm: (host, claims) => {
+        const afterMark = parts.contacts.held.tombstones.mark;
+        return parts.client.confirm(host, self.contact.idBytes, claims, ({ confirmed = [] }, { peer }) => ({
           confirmed,
           host: peer as EncodedContact,
-        })),
-      hold: (contact, ttlMs, host) =>
-        void parts.contacts.handedOver(contact, { ttlMs, from: host, announcer: host.id }),
+          afterMark,
+        }));
+      },
+      hold: (contact, ttlMs, host, afterMark) =>
+        void parts.contacts.handedOver(contact, { ttlMs, from: host, announcer: host.id, afterMark }),
     });
   }
 

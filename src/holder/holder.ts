@@ -29,7 +29,7 @@ interface Asked {
   /** One of its requests has waited for that: the others are answered at once. */
   hasWaited: boolean;
   /** What it has said since it was answered. */
-  readonly waiting: (readonly [How, EncodedContact])[];
+  readonly waiting: (readonly [How, EncodedContact, afterMark: number | undefined])[];
 }
 
 /** A request is answered within this, so that its sender does not take the node for dead. What it says counts later. */
@@ -72,13 +72,22 @@ export class Holder {
   }
 
   /** What stood here before, where it was another contact; or why it is refused. */
-  announced(contact: EncodedContact, session: Session): EncodedContact | Refusal | undefined {
+  announced(
+    contact: EncodedContact,
+    session: Session,
+    afterMark?: number,
+  ): EncodedContact | Refusal | undefined {
     const asked = this.#asked.get(session);
-    return asked === undefined ? this.#announced(contact, session) : this.#wait(asked, 'announced', contact);
+    if (asked !== undefined) return this.#wait(asked, 'announced', contact, afterMark);
+    return this.#announced(contact, session, afterMark);
   }
 
-  #announced(contact: EncodedContact, session: Session): EncodedContact | Refusal | undefined {
-    const observed = this.#observe('announced', contact, session);
+  #announced(
+    contact: EncodedContact,
+    session: Session,
+    afterMark?: number,
+  ): EncodedContact | Refusal | undefined {
+    const observed = this.#observe('announced', contact, session, afterMark);
     if (observed instanceof Refusal) return this.#refused(observed, session);
     if (!observed.isEcho) this.#parts.relayService.announced(contact, session);
     return observed.before?.id === contact.id ? observed.before : undefined;
@@ -97,13 +106,14 @@ export class Holder {
     return undefined;
   }
 
-  #observe(how: How, contact: EncodedContact, session: Session): Observed | Refusal {
+  #observe(how: How, contact: EncodedContact, session: Session, afterMark?: number): Observed | Refusal {
     const whereabouts = this.#senders.whereabouts(session);
     return this.#parts.contacts[how](contact, {
       from: session.peer as EncodedContact,
       isAddressProved: whereabouts === 'proved',
       isAddressTaken: whereabouts === 'unasked',
       reach: reachOf(session),
+      afterMark,
     });
   }
 
@@ -128,10 +138,12 @@ export class Holder {
     const { waiting } = this.#asked.get(session) as Asked;
     while (waiting.length > 0) {
       await this.#parts.shifts.next();
-      for (const [how, contact] of waiting.splice(0, limits.contactsInPart)) {
+      for (const [how, contact, afterMark] of waiting.splice(0, limits.contactsInPart)) {
         this.#waitingBytes -= contact.bytes.length;
         const outcome =
-          how === 'announced' ? this.#announced(contact, session) : this.#withdrawn(contact, session);
+          how === 'announced'
+            ? this.#announced(contact, session, afterMark)
+            : this.#withdrawn(contact, session);
         if (outcome instanceof Refusal) this.#parts.reports.refused(session.remote, outcome);
         contact.forgetParsed();
       }
@@ -139,14 +151,14 @@ export class Holder {
     this.#asked.delete(session);
   }
 
-  #wait(asked: Asked, how: How, contact: EncodedContact): Refusal | undefined {
+  #wait(asked: Asked, how: How, contact: EncodedContact, afterMark?: number): Refusal | undefined {
     if (this.#waitingBytes + contact.bytes.length > limits.announcedWaitingBytes)
       return new Refusal(
         'RATE_LIMITED',
         'too many contacts of senders that are being asked at their address',
       );
     this.#waitingBytes += contact.bytes.length;
-    asked.waiting.push([how, contact]);
+    asked.waiting.push([how, contact, afterMark]);
     return undefined;
   }
 

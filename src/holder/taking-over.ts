@@ -18,6 +18,8 @@ export interface Confirmation {
   readonly confirmed: readonly boolean[];
   /** The host's own contact. */
   readonly host: EncodedContact;
+  /** The number of this node's last tombstone when the host was asked. */
+  readonly afterMark?: number;
 }
 
 export interface TakingOverDependencies {
@@ -27,7 +29,7 @@ export interface TakingOverDependencies {
   readonly isWanted: (contact: EncodedContact) => boolean;
   /** Asks the host at these addresses. @throws as a request. */
   readonly confirm: (addresses: readonly TransportInfo[], claims: readonly Claim[]) => Promise<Confirmation>;
-  readonly hold: (contact: EncodedContact, ttlMs: number, host: EncodedContact) => void;
+  readonly hold: (contact: EncodedContact, ttlMs: number, host: EncodedContact, afterMark?: number) => void;
 }
 
 interface Waiting {
@@ -136,13 +138,17 @@ export class TakingOver {
     try {
       while (host.waiting.size > 0 && !this.#isClosed) {
         const [asked = []] = cutInto(limits.partsBytes, host.waiting.values(), bytesOf);
-        const { confirmed, host: peer } = await confirm(
+        const {
+          confirmed,
+          host: peer,
+          afterMark,
+        } = await confirm(
           host.addresses,
           asked.map(({ contact }) => claimOf(contact)),
         );
         for (const [i, { contact, until }] of asked.entries()) {
           this.#forget(host, contact.id);
-          if (confirmed[i]) hold(contact, until - now(), peer);
+          if (confirmed[i]) hold(contact, until - now(), peer, afterMark);
         }
       }
       return true;

@@ -17,7 +17,7 @@ import { heardOfFormerHolder } from './former-holders.js';
 import type { WalkStep } from './run-lookup.js';
 import { SharedWalks } from './shared-walks.js';
 import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
-import { type VerifyParts, verifyWithHost } from './verify-with-host.js';
+import { type VerifyOptions, type VerifyParts, verifyWithHost } from './verify-with-host.js';
 import type { Walker, WalkOptions } from './walker.js';
 
 /** So many holders have to repeat what is registered here before a find believes that nothing has changed. */
@@ -71,6 +71,16 @@ interface Finding extends Omit<FindOptions, 'signal'> {
   /** Whether nodes with a wider reach may be asked to search on our behalf. */
   readonly onBehalf: boolean;
 }
+
+/** What one answer of a lookup says of the id. */
+interface Heard {
+  /** The contact of the id after this answer. */
+  readonly found?: EncodedContact | undefined;
+  /** The contact in the answer, if this node remembers that it was withdrawn. */
+  readonly withdrawn?: EncodedContact;
+}
+
+const NOTHING: Heard = Object.freeze({});
 
 export class Finder {
   readonly #parts: PartsForFinder;
@@ -158,11 +168,14 @@ export class Finder {
   async *lookup(id: ContactId, options: WalkOptions): AsyncGenerator<LookupStep, LookupOutcome, undefined> {
     const target = { id: bytesOfContactId(id) };
     const key = keyOf(target.id);
+    const deadline = this.#deadlineOf(options);
     let last: { readonly step: WalkStep; readonly contact: EncodedContact } | undefined;
+    let revived: typeof last;
     const isFound = (step: WalkStep): boolean => {
-      const contact = this.#foundIn(step, id);
-      if (contact !== undefined) last = { step, contact };
-      return contact !== undefined;
+      const { found, withdrawn } = this.#heardIn(step, id);
+      if (withdrawn !== undefined) revived ??= { step, contact: withdrawn };
+      if (found !== undefined) last = { step, contact: found };
+      return found !== undefined;
     };
     const steps = this.#parts.walker.walk(
       { target },
@@ -172,6 +185,17 @@ export class Finder {
     try {
       for (let next = await steps.next(); ; next = await steps.next()) {
         if (next.done) return (next.value ?? 'found') as LookupOutcome; // where nobody is, the walk has thrown
+        if (revived?.step === next.value) {
+          const hosted = await this.#verify(revived.contact, {
+            deadline,
+            signal: options.signal,
+            ifSilent: 'drop',
+          });
+          if (hosted !== undefined) {
+            yield stepOf(next.value, key, hosted.contact);
+            return 'found';
+          }
+        }
         yield stepOf(next.value, key, last?.step === next.value ? last.contact.contact : undefined);
       }
     } finally {
@@ -197,13 +221,16 @@ export class Finder {
     let isSure = true;
     // The word of nodes that may have missed later changes.
     let doubtful = standing === undefined ? exact : undefined;
+    // A holder has it, and this node remembers its withdrawal: its host may have registered it again.
+    let revived: EncodedContact | undefined;
     const votes = new Votes();
-    const { runtime } = this.#parts.options;
-    const deadline = runtime.now() + (options.timeoutMs ?? limits.lookupMs);
+    const { signal } = options;
+    const deadline = this.#deadlineOf(options);
     const visit = (step: WalkStep): boolean => {
       if (isUnsure(step, options)) isSure = false;
-      const found = this.#foundIn(step, id, standing);
-      votes.add(step, found !== undefined);
+      const { found, withdrawn } = this.#heardIn(step, id, standing);
+      votes.add(step, (found ?? withdrawn) !== undefined);
+      revived ??= withdrawn;
       if (found === undefined) {
         doubtful ??= this.#usable(heardOfFormerHolder(step, id, contacts));
         return false;
@@ -215,10 +242,6 @@ export class Finder {
     };
     try {
       const end = await walker.run({ target: { id: bytesOfContactId(id) } }, options, visit);
-      const verify = async (contact: EncodedContact, ifSilent: 'keep' | 'drop', until: number) =>
-        this.#usable(
-          await verifyWithHost(contact, this.#parts, { deadline: until, signal: options.signal, ifSilent }),
-        );
       if (standing !== undefined && this.#sound(standing) === undefined)
         [doubtful, standing] = [standing, undefined];
       // No single host speaks for a set.
@@ -228,10 +251,16 @@ export class Finder {
         !isSet &&
         votes.dispute(standing) &&
         !arbitration.isOfSeveral(standing)
-      )
-        return await verify(standing, 'keep', Math.min(deadline, runtime.now() + HOST_MS));
+      ) {
+        const soon = Math.min(deadline, this.#deadlineOf({ timeoutMs: HOST_MS }));
+        return await this.#verify(standing, { deadline: soon, signal, ifSilent: 'keep' });
+      }
+      if (standing === undefined && revived !== undefined) {
+        const isUndisputed = !votes.dispute(revived);
+        standing = await this.#verify(revived, { deadline, signal, ifSilent: 'drop', isUndisputed });
+      }
       if (standing === undefined && doubtful !== undefined)
-        standing = await verify(doubtful, 'drop', deadline);
+        standing = await this.#verify(doubtful, { deadline, signal, ifSilent: 'drop' });
       if (standing === undefined && isSure && end === 'closest') contacts.cache.missed(id);
       return standing;
     } catch (fault) {
@@ -242,12 +271,20 @@ export class Finder {
     }
   }
 
-  /** The contact of the id after this answer; undefined if the answer has none. `earlier`: the contact after the answers before it. */
-  #foundIn(step: WalkStep, id: ContactId, earlier?: EncodedContact): EncodedContact | undefined {
-    if (step.type === 'failed' || step.nodes.exact === undefined) return undefined;
+  #deadlineOf({ timeoutMs = limits.lookupMs }: WalkOptions): number {
+    return this.#parts.options.runtime.now() + timeoutMs;
+  }
+
+  async #verify(contact: EncodedContact, options: VerifyOptions): Promise<EncodedContact | undefined> {
+    return this.#usable(await verifyWithHost(contact, this.#parts, options));
+  }
+
+  /** `earlier`: the contact after the answers before this one. */
+  #heardIn(step: WalkStep, id: ContactId, earlier?: EncodedContact): Heard {
+    if (step.type === 'failed' || step.nodes.exact === undefined) return NOTHING;
     const { contact, ttlSeconds } = step.nodes.exact;
     const { contacts, reports } = this.#parts;
-    if (this.#usable(contact) === undefined || heardOfFormerHolder(step, id, contacts)) return undefined;
+    if (this.#usable(contact) === undefined || heardOfFormerHolder(step, id, contacts)) return NOTHING;
     const observed =
       contact.id === id
         ? contacts.found(contact, {
@@ -256,9 +293,13 @@ export class Finder {
             earlier,
           })
         : new Refusal('ID_MISMATCH', `asked ${id} got ${contact.id}`);
-    if (!(observed instanceof Refusal)) return this.#usable(observed.standing);
-    reports.refused(step.peer.contact.id, observed);
-    return undefined;
+    if (observed instanceof Refusal) {
+      reports.refused(step.peer.contact.id, observed);
+      return NOTHING;
+    }
+    return observed.standing === undefined
+      ? { withdrawn: contact }
+      : { found: this.#usable(observed.standing) };
   }
 
   /** Whether the contact is left from an earlier time as its holder. */

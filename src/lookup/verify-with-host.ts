@@ -9,7 +9,7 @@ import type { EncodedContact } from '../wire/contact-codec.js';
 
 export interface VerifyParts {
   readonly alarms: Alarms;
-  readonly contacts: Pick<Contacts, 'cache' | 'pinged' | 'drop' | 'staleness'>;
+  readonly contacts: Pick<Contacts, 'cache' | 'held' | 'pinged' | 'drop' | 'staleness'>;
   /** The contact as its host has it now; `undefined` if it does not host the id. @throws as a ping. */
   askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined>;
 }
@@ -17,16 +17,18 @@ export interface VerifyParts {
 export interface VerifyOptions {
   /** In the time of `runtime.now()`. */
   readonly deadline: number;
-  readonly signal: Abortable;
+  readonly signal: Abortable | undefined;
   /** What becomes of the contact if its host does not answer. It stays if this node may not dial the host. */
   readonly ifSilent: 'keep' | 'drop';
+  /** Whether the holders' word lifts a remembered withdrawal if this node may not dial the host. */
+  readonly isUndisputed?: boolean;
 }
 
 /** The current contact; `undefined` if the host no longer has it. @throws the signal's reason. */
 export async function verifyWithHost(
   contact: EncodedContact,
   parts: VerifyParts,
-  { deadline, signal, ifSilent }: VerifyOptions,
+  { deadline, signal, ifSilent, isUndisputed = false }: VerifyOptions,
 ): Promise<EncodedContact | undefined> {
   const { alarms, contacts } = parts;
   const unverified = ifSilent === 'keep' ? contact : undefined;
@@ -35,12 +37,16 @@ export async function verifyWithHost(
   const stop = () => asking.abort(new DisgoverError('TIMEOUT', 'the find waits no longer for the host'));
   const alarm = alarms.at(deadline, stop);
   const forget = onAbort(signal, stop);
+  const { tombstones } = contacts.held;
+  const { mark } = tombstones;
   let current: EncodedContact | undefined = contact;
   try {
     current = await parts.askHost(contact, asking);
+    if (current !== undefined && !(current.parse() instanceof Refusal)) tombstones.lift(current, mark);
   } catch (fault) {
-    signal.throwIfAborted();
+    signal?.throwIfAborted();
     if (!(fault instanceof DisgoverError && wasNotDialled(fault))) return unverified;
+    if (isUndisputed) tombstones.lift(contact, mark);
   } finally {
     alarm.cancel();
     forget();

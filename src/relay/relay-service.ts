@@ -59,6 +59,11 @@ export class RelayService {
     return this.#hosts.ping(id, asker);
   }
 
+  /** Whether a host with an open session has announced this very contact, and not withdrawn it. */
+  isRelayed(contact: EncodedContact): boolean {
+    return this.#hosts.get(contact.id)?.contact.equals(contact) === true;
+  }
+
   /** As `FindsForOthers.run`. */
   find(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal {
     return this.#finds.run(id, asker);

@@ -21,6 +21,8 @@ export interface NodesQuery {
   readonly isJoining?: boolean | undefined;
   /** Contacts that the node asked should hold from now on. */
   readonly handedOver?: readonly HandedOver[] | undefined;
+  /** The `mark` of an earlier answer of the node asked. The announced contacts are still hosted. */
+  readonly afterMark?: number | undefined;
 }
 
 const NONE: readonly EncodedContact[] = Object.freeze([]);
@@ -118,9 +120,18 @@ export class RpcClient {
     read: (nodes: Nodes, session: Session) => Result = asItIs,
   ): Promise<Result> {
     const { target: wanted, announced = NONE, withdrawn = NONE, exactWillDo = false } = query;
-    const { isJoining = false, handedOver } = query;
+    const { isJoining = false, handedOver, afterMark } = query;
     const type = 'findNode';
-    const asked = { type, target: wanted, announced, withdrawn, exactWillDo, isJoining, handedOver } as const;
+    const asked = {
+      type,
+      target: wanted,
+      announced,
+      withdrawn,
+      exactWillDo,
+      isJoining,
+      handedOver,
+      afterMark,
+    } as const;
     return this.#ask(target, asked, { signal, once, events: this.#events }, read);
   }
 

@@ -116,7 +116,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
       return { type, requestId, id, claims, extra };
     }
     const { target, announced, withdrawn, onBehalf = false, exactWillDo = false } = this.#asked;
-    const { isJoining = false, handedOver } = this.#asked;
+    const { isJoining = false, handedOver, afterMark } = this.#asked;
     return {
       type,
       requestId,
@@ -127,6 +127,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
       exactWillDo,
       isJoining,
       handedOver,
+      afterMark,
     };
   }
 

@@ -106,7 +106,7 @@ function readParts(reader: ByteReader, onPart: (tag: number, bytes: Uint8Array) 
   for (const [tag, bytes] of parts) onPart(tag, bytes);
 }
 
-type FindNodePartName = 'onBehalf' | 'exactWillDo' | 'isJoining' | 'handedOver';
+type FindNodePartName = 'onBehalf' | 'exactWillDo' | 'isJoining' | 'handedOver' | 'afterMark';
 type HelloPartName = 'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter';
 
 function readHello(reader: ByteReader, onUnknownPart?: OnUnknownPart): Hello {
@@ -210,9 +210,17 @@ function readFindNode(reader: ByteReader, requestId: number, onUnknownPart?: OnU
     else if (tag === FindNodePart.lifetimes) readLifetimes(bytes, announced);
     else if (tag === FindNodePart.isJoining) flags.isJoining = true;
     else if (tag === FindNodePart.handedOver) flags.handedOver = readHandedOver(bytes);
+    else if (tag === FindNodePart.afterMark) flags.afterMark = readMark(bytes);
     else onUnknownPart?.(tag, bytes);
   });
   return { ...message, ...flags };
+}
+
+function readMark(bytes: Uint8Array): number {
+  const reader = new ByteReader(bytes);
+  const mark = reader.u32('mark');
+  reader.end();
+  return mark;
 }
 
 function readHandedOver(bytes: Uint8Array): readonly HandedOver[] {
@@ -251,11 +259,12 @@ function readNodes(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkn
   const ttlSeconds = exact === undefined ? 0 : reader.u32('ttl');
   const contacts = readList(reader, 'contacts', reader.u8('contacts'), limits.contactsInReply);
   const conflicts = readList(reader, 'conflicts', reader.u16('conflicts'), limits.contactsInAnnounce);
-  const flags: { beyond?: true; unreached?: true } = {};
+  const flags: { beyond?: true; unreached?: true; mark?: number } = {};
   if (!reader.endsWithoutParts())
     readParts(reader, (tag, bytes) => {
       if (tag === NodesPart.beyond) flags.beyond = true;
       else if (tag === NodesPart.unreached) flags.unreached = true;
+      else if (tag === NodesPart.mark) flags.mark = readMark(bytes);
       else onUnknownPart?.(tag, bytes);
     });
   return {

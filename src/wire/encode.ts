@@ -87,14 +87,14 @@ function encodeProof({ identity, secret }: Proof): Uint8Array {
 
 function encodeFindNode(message: FindNode): Uint8Array {
   const { requestId, target, announced, withdrawn, onBehalf, exactWillDo, isJoining, handedOver } = message;
-  const { extra } = message;
+  const { afterMark, extra } = message;
   writer.start(Kind.findNode).u32(requestId);
   if ('id' in target) writer.u8(0).short(target.id);
   else writer.u8(1).raw(target.key);
   writeList(announced);
   writeList(withdrawn);
   const lifetimes = lifetimesOf(announced);
-  const isPlain = !onBehalf && !exactWillDo && !isJoining && extra === undefined;
+  const isPlain = !onBehalf && !exactWillDo && !isJoining && afterMark === undefined && extra === undefined;
   if (isPlain && lifetimes === undefined && handedOver === undefined) return writer.u8(NO_PARTS).frame();
   const parts: OptionalPart[] = [
     [FindNodePart.onBehalf, onBehalf ? EMPTY : undefined],
@@ -102,8 +102,13 @@ function encodeFindNode(message: FindNode): Uint8Array {
     [FindNodePart.lifetimes, lifetimes],
     [FindNodePart.isJoining, isJoining ? EMPTY : undefined],
     [FindNodePart.handedOver, handedOver && bytesOfHandedOver(handedOver)],
+    [FindNodePart.afterMark, bytesOfMark(afterMark)],
   ];
   return writeParts(parts, extra).frame();
+}
+
+function bytesOfMark(mark: number | undefined): Uint8Array | undefined {
+  return mark === undefined ? undefined : Uint8Array.of(mark >>> 24, mark >>> 16, mark >>> 8, mark);
 }
 
 function bytesOfClaims(claims: readonly Claim[]): Uint8Array {
@@ -141,17 +146,18 @@ function lifetimesOf(announced: readonly EncodedContact[]): Uint8Array | undefin
 }
 
 function encodeNodes(nodes: Nodes): Uint8Array {
-  const { requestId, exact, contacts, conflicts, beyond, unreached, extra } = nodes;
+  const { requestId, exact, contacts, conflicts, beyond, unreached, mark, extra } = nodes;
   writer.start(Kind.nodes).u32(requestId);
   writeOptional(exact?.contact);
   if (exact !== undefined) writer.u32(exact.ttlSeconds);
   writer.u8(contacts.length);
   for (const contact of contacts) writer.long(contact.bytes);
   writeList(conflicts);
-  if (!beyond && !unreached && extra === undefined) return writer.u8(NO_PARTS).frame();
+  if (!beyond && !unreached && mark === undefined && extra === undefined) return writer.u8(NO_PARTS).frame();
   const parts: readonly OptionalPart[] = [
     [NodesPart.beyond, beyond ? EMPTY : undefined],
     [NodesPart.unreached, unreached ? EMPTY : undefined],
+    [NodesPart.mark, bytesOfMark(mark)],
   ];
   return writeParts(parts, extra).frame();
 }

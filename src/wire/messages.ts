@@ -38,8 +38,9 @@ export const FindNodePart = {
   lifetimes: 3,
   isJoining: 4,
   handedOver: 5,
+  afterMark: 6,
 } as const;
-export const NodesPart = { beyond: 1, unreached: 2 } as const;
+export const NodesPart = { beyond: 1, unreached: 2, mark: 3 } as const;
 
 /** Tags of the parts that carry what extensions say: those of disgover's own, and from 64 on those of applications. */
 export const extensionTags = { first: 32, last: 127 } as const;
@@ -146,6 +147,8 @@ export interface FindNode {
   readonly isJoining?: boolean;
   /** Contacts that the receiver should hold from now on. */
   readonly handedOver?: readonly HandedOver[] | undefined;
+  /** The sender has hosted the announced contacts since it got this `mark` of the receiver. */
+  readonly afterMark?: number | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
@@ -167,6 +170,8 @@ export interface Nodes {
   readonly beyond?: boolean;
   /** The asker does not answer at the address in its contact: the answering node holds nothing that is announced there. */
   readonly unreached?: boolean;
+  /** The number of the answering node's last tombstone. Present if the asker may lift one with `afterMark`. */
+  readonly mark?: number;
   readonly extra?: readonly Part[] | undefined;
 }
 

@@ -545,6 +545,38 @@ describe('Contacts', () => {
       });
     }
 
+    const announceAfter = (node: Node, afterMark: number | undefined, from = host) =>
+      node.observe(version(2), { type: 'announced', from, isAddressProved: true, afterMark });
+
+    it('is brought back when its host repeats the mark that it was told', () => {
+      const node = withdrawn();
+      announceAfter(node, node.contacts.markFor([version(2)], host.id));
+      expect(node.known?.equals(version(2))).to.equal(true);
+    });
+
+    it('is not brought back by a late announce with the mark of an earlier withdrawal', () => {
+      const node = withdrawn();
+      const mark = node.contacts.markFor([version(2)], host.id);
+      announceAfter(node, mark);
+      node.observe(version(2), { type: 'withdrawn', from: host, isAddressProved: true });
+      announceAfter(node, mark);
+      expect(node.known).to.equal(undefined);
+    });
+
+    it('is not brought back by a hand-over that its host confirmed before the withdrawal arrived', () => {
+      const node = withdrawn();
+      const afterMark = node.contacts.held.tombstones.mark - 1;
+      node.observe(version(2), { type: 'handedOver', ttlMs: HOUR, from: host, afterMark });
+      expect(node.known).to.equal(undefined);
+    });
+
+    it('gives no mark for a newer contact, or for an older one of another host', () => {
+      const { contacts } = withdrawn();
+      const other = encodedNodeOf('other');
+      expect(contacts.markFor([version(3)], host.id)).to.equal(undefined);
+      expect(contacts.markFor([version(1, other)], other.id)).to.equal(undefined);
+    });
+
     it('is brought back by a newer one', () => {
       const node = withdrawn();
       node.announce(version(3));

@@ -37,6 +37,7 @@ function answer(
       closest: () => [],
       isInDoubt: () => false,
       isUnreached: () => false,
+      markFor: () => undefined,
       isBeyond: () => false,
       findFor: () => expect.fail('nobody is to be looked for'),
       announced: () => undefined,

@@ -2,18 +2,28 @@
 
 import type { Link, Transport } from '../../src/index.js';
 import { decode } from '../../src/wire/decode.js';
+import { encode } from '../../src/wire/encode.js';
 import type { Message } from '../../src/wire/messages.js';
 
 /** `onMessage` hears each message that comes in over the transport. */
 export function overheard(inner: Transport, onMessage: (message: Message) => void): Transport {
+  return rewriting(inner, (message) => {
+    onMessage(message);
+    return message;
+  });
+}
+
+/** The node gets what `rewrite` makes of each message that comes in over the transport. */
+export function rewriting(inner: Transport, rewrite: (message: Message) => Message): Transport {
   const tapped = (link: Link): Link => {
     const open = link.open.bind(link);
     link.open = (handlers) =>
       open({
         onFrame: (frame) => {
           const message = decode(frame);
-          if (message.type !== 'bad') onMessage(message);
-          handlers.onFrame(frame);
+          if (message.type === 'bad') return handlers.onFrame(frame);
+          const rewritten = rewrite(message);
+          handlers.onFrame(rewritten === message ? frame : encode(rewritten));
         },
         onPartialFrame: () => handlers.onPartialFrame(),
         onClose: (reason) => handlers.onClose(reason),

@@ -103,6 +103,7 @@ export class SessionPeer {
       isBeyond: () => false,
       isInDoubt: () => false,
       isUnreached: () => false,
+      markFor: () => undefined,
       findFor: async () => undefined,
       ready: () => undefined,
       announced: () => undefined,

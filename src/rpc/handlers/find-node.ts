@@ -32,6 +32,8 @@ export interface FindNodeDependencies extends TakeDependencies {
   isBeyond(asker: Session): boolean;
   /** Whether the asker did not answer at its address when it was last asked there. */
   isUnreached(asker: Session): boolean;
+  /** The number of the last tombstone, if the asker may lift one that buries an announced contact. */
+  markFor(announced: readonly EncodedContact[], asker: Session): number | undefined;
   /** Looks for the id in the asker's stead. A Refusal where it asks for too much; may resolve to one. */
   findFor(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal;
   /** The peer is joining. */
@@ -74,7 +76,7 @@ function answerWith(
 }
 
 function nodesOf(
-  { requestId, target, exactWillDo }: FindNode,
+  { requestId, target, exactWillDo, announced }: FindNode,
   session: Session,
   deps: FindNodeDependencies,
   exact: Exact | undefined,
@@ -90,6 +92,7 @@ function nodesOf(
   const closest = exactWillDo && ttlSeconds > 0 && isHolder ? [] : others;
   const room = { bytes: limits.frameBytes - limits.envelopeBytes - (exact?.contact.bytes.length ?? 0) };
   const beyond = exact === undefined && 'id' in target && deps.isBeyond(session);
+  const mark = announced.length === 0 ? undefined : deps.markFor(announced, session);
   return {
     type: 'nodes',
     requestId,
@@ -98,6 +101,7 @@ function nodesOf(
     ...(exact && { exact: { contact: exact.contact, ttlSeconds } }),
     ...(beyond && { beyond }),
     ...(deps.isUnreached(session) && { unreached: true }),
+    ...(mark !== undefined && { mark }),
   };
 }
 

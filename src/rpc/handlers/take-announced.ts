@@ -13,7 +13,11 @@ export interface TakeDependencies {
   /** Resolves when the next part may be taken. `undefined` where that is now. */
   turn(): Promise<void> | undefined;
   /** Takes an announced contact. Returns what stood here before, where that was another, or why it is refused. */
-  announced(contact: EncodedContact, session: Session): EncodedContact | undefined | Refusal;
+  announced(
+    contact: EncodedContact,
+    session: Session,
+    afterMark?: number,
+  ): EncodedContact | undefined | Refusal;
   withdrawn(contact: EncodedContact, session: Session): Refusal | undefined;
 }
 
@@ -102,7 +106,7 @@ class Taking {
 
   #takeAnnounced(i: number): Refusal | undefined {
     const contact = this.#request.announced[i] as EncodedContact;
-    const outcome = this.#deps.announced(contact, this.#session);
+    const outcome = this.#deps.announced(contact, this.#session, this.#request.afterMark);
     // Only its bytes are kept from here on. Parsed, 3 KB of empty lists take 40.
     contact.forgetParsed();
     if (outcome instanceof Refusal) return outcome.within(`announced[${i}]`);
