@@ -24,17 +24,18 @@ interface Fields {
 
 /**
  * A logger that passes on the errors of seeds to `onFault`, those of sources, such as `file /etc/seeds`, to `onSourceFault`, and all other
- * warnings and errors to `onWarning`.
+ * warnings and errors to `onWarning`. So it does with news of an agent's entities, such as a recovery.
  */
 export function seedFaultLogger(
   onFault: (fault: SeedFault) => void,
   onSourceFault: (source: string, message: string) => void = () => {},
   onWarning: (message: string) => void = () => {},
 ): Logger {
-  const ignore = () => {};
   return {
-    debug: ignore,
-    info: ignore,
+    debug() {},
+    info: (fields, message) => {
+      if ('entity' in fields) onWarning(message);
+    },
     warn: (fields, message) => {
       const { seed, source, code = '', detail, state } = fields as Fields;
       if (message === 'seed failed' && seed !== undefined)

@@ -3,8 +3,7 @@
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { RegistrationChange } from '../../contracts/extension.js';
-import { nameOf } from '../../id/name.js';
-import type { Contact, ContactId, Disgover, Logger } from '../../index.js';
+import type { Contact, ContactId, Disgover } from '../../index.js';
 import { sleep } from '../../runtime/sleep.js';
 import { wallClock } from '../../runtime/wall-clock.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
@@ -21,7 +20,6 @@ export interface ReconcilerParts {
   readonly rows: AgentRows;
   readonly records: Records;
   readonly rivals: Rivals;
-  readonly log: Logger;
 }
 
 export class Reconciler {
@@ -73,7 +71,7 @@ export class Reconciler {
     records.later(id, async () => {
       const record = records.get(id);
       if (record === undefined) return;
-      if (rivals.isDeleted(record)) return this.#drop(id, 'was deleted or moved at another agent');
+      if (rivals.isDeleted(record)) return records.drop(record, 'was deleted or moved at another agent');
       const winner = rivals.winnerOver(record);
       if (winner === undefined) return this.onPublished(id, 'superseded');
       // A put also moves a name that was registered just before it, whose row was still on its way.
@@ -104,7 +102,7 @@ export class Reconciler {
   async #meet(record: RegistrationRecord, rival: EncodedContact, isEarlier: boolean): Promise<void> {
     const { records, rivals, rows } = this.#parts;
     const { id } = rival;
-    const drop = () => this.#drop(id, `has lost to the registration at ${addressOf(rival.contact)}`);
+    const drop = () => records.drop(record, `has lost to the registration at ${addressOf(rival.contact)}`);
     const contact = isEarlier ? versionAfter(rows.host, record, rival.contact) : undefined;
     if (contact === undefined || !rivals.decide(rival, contact).equals(contact)) return drop();
     await records.apply(id, { type: 'revised', contact }).catch(drop);
@@ -190,11 +188,5 @@ export class Reconciler {
     } finally {
       this.#isPublishing = false;
     }
-  }
-
-  async #drop(id: ContactId, why: string): Promise<void> {
-    const { log, records } = this.#parts;
-    log.info({ id }, `${JSON.stringify(nameOf(id) ?? id)} ${why}`);
-    await records.apply(id, { type: 'superseded' });
   }
 }

@@ -142,9 +142,8 @@ function put(
   const kept = check !== undefined && isSameCheck(before?.check, check) ? before : undefined;
   const maintenance = before?.maintenance;
   if (check === undefined) return renewed(maintenance ? { ...terms, maintenance } : terms, now);
-  if (check.ttl !== undefined)
-    return renewed({ ...terms, maintenance, result: isHeartbeat ? undefined : kept?.result }, now);
   const record = { ...terms, maintenance, result: kept ? kept.result : event.result };
+  if (check.ttl !== undefined) return renewed(isHeartbeat ? { ...record, result: undefined } : record, now);
   // The probes keep their rhythm. Otherwise a client that repeats its put often would put them off for ever.
   if (kept && kept.check?.interval === check.interval && kept.check?.timeout === check.timeout)
     return renewed({ ...record, check: kept.check }, now);

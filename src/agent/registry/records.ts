@@ -122,6 +122,12 @@ export class Records {
     return next.record;
   }
 
+  /** Ends a record that a tombstone or a better registration has ended. `why`: the predicate for the log. */
+  async drop(record: RegistrationRecord, why: string): Promise<void> {
+    this.#log('info', record, why);
+    await this.apply(record.contact.id, { type: 'superseded' });
+  }
+
   /** Takes over a stored record at the start. `isChanged`: it differs from the one on the disk. */
   async restore(record: RegistrationRecord, isChanged: boolean): Promise<void> {
     const { id } = record.contact;
@@ -192,15 +198,16 @@ export class Records {
   }
 
   #logHealth(record: RegistrationRecord): void {
-    const { id, service } = record.contact.contact;
-    const name = nameOf(id);
     const { status = 'passing', reason } = healthOf(record) ?? {};
-    const subject = name ?? (typeof service === 'string' ? `${service} ${id}` : id);
-    const message = `${JSON.stringify(subject)} ${describeHealth(healthOf(record))}`;
-    this.#parts.log[status === 'critical' ? 'warn' : 'info'](
-      { id, entity: name, service, health: status, reason },
-      message,
-    );
+    const level = status === 'critical' ? 'warn' : 'info';
+    this.#log(level, record, describeHealth(healthOf(record)), { health: status, reason });
+  }
+
+  #log(level: 'info' | 'warn', { contact }: RegistrationRecord, predicate: string, fields = {}): void {
+    const { id, service, data } = contact.contact;
+    // The user of a Consul service knows it by the id in its data.
+    const entity = nameOf(id) ?? [service ?? [], Object(data).id ?? id].flat().join(' ');
+    this.#parts.log[level]({ id, entity, service, ...fields }, `${JSON.stringify(entity)} ${predicate}`);
   }
 
   #checkOpen(): void {

@@ -47,6 +47,10 @@ export interface PutOptions extends WriteOptions {
   readonly standby?: boolean | undefined;
   /** Whether the put passes a TTL check that fails. Default true. */
   readonly isHeartbeat?: boolean;
+  /** The state in which a new TTL check starts. Default: passing. */
+  readonly initial?: Health | undefined;
+  /** A handle without its record is refused with this error, since a successor may be unknown yet. */
+  readonly whyNotReady?: () => DisgoverError | undefined;
   /** The address of the client. Checks may only connect to this host. Default: this machine. */
   readonly from?: string | undefined;
 }
@@ -226,7 +230,9 @@ export class Registry implements RowListener {
     const { id } = given;
     const { ttl, check, standby, isHeartbeat = true } = options;
     let before = this.#check(id, options);
-    let result: Health | undefined;
+    const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
+    if (notReady) throw notReady;
+    let result = options.initial;
     if (check !== undefined && check.ttl === undefined && !isSameCheck(before?.check, check)) {
       result = await this.#records.timers.probe(check, FIRST_PROBE_MS);
       before = this.#check(id, options);

@@ -125,6 +125,18 @@ describe('a TTL check', () => {
   );
 
   it(
+    'starts in the status that a Consul client gives, and keeps its state when the client registers again',
+    story(async ({ a }) => {
+      const service = { Name: 'shop', ID: 'shop-1', Port: 80, Check: { TTL: '10s', Status: 'critical' } };
+      await a.ask('PUT', '/v1/agent/service/register', service);
+      expect(a.log).to.include('"shop shop-1" fails its check: the service has not reported yet');
+      await a.ask('PUT', '/v1/agent/check/pass/service:shop-1');
+      await a.ask('PUT', '/v1/agent/service/register', service);
+      expect(a.cluster.services.find('shop')).to.have.length(1);
+    }),
+  );
+
+  it(
     'of a Consul service can be passed, warned about and deregistered after it was late in a restart',
     story(async ({ a, b, sleep }) => {
       const statuses = async (state = 'any') => {

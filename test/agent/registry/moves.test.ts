@@ -118,6 +118,22 @@ describe('a handle', () => {
   }
 
   it(
+    'waits at an agent that has lost its data and cannot know of a successor yet',
+    story(async ({ world, a, b, c, sleep }) => {
+      const old = handleOf(await put(a, 'api', { data: 'old', ttl: 30 }));
+      await a.stop();
+      await put(b, 'api', { data: 'new' });
+      a.disk.flushed = [];
+      const heal = world.partition([a], [b, c]);
+      await a.start();
+      expect(outcome(await put(a, 'api', { data: 'old' }, old))).to.equal('503 ERR_NOT_READY');
+      heal();
+      await sleep(15_000);
+      expect(outcome(await put(a, 'api', { data: 'old' }, old))).to.equal('409 ERR_SUPERSEDED');
+    }),
+  );
+
+  it(
     'lasts through a restart, and registers again after its lease has ended',
     story(async ({ a, sleep, agreed }) => {
       const handle = handleOf(await put(a, 'api', { data: 1, ttl: 10 }));

@@ -4,7 +4,8 @@ import { sha256 } from '#platform';
 import { DisgoverError, quote, Refusal } from '../../../errors.js';
 import { decodeText } from '../../../files/decode-text.js';
 import { utf8 } from '../../../id/bytes.js';
-import { bytesOfContactId, type ContactId } from '../../../id/contact-id.js';
+import type { ContactId } from '../../../id/contact-id.js';
+import { nameOf } from '../../../id/name.js';
 import { unknownName } from '../../../option-names.js';
 
 /**
@@ -140,16 +141,6 @@ const keyOf = (token: string) => Buffer.from(sha256(utf8(token))).toString('base
 function namesOf({ id, service }: Named): readonly string[] {
   const name = id === undefined ? undefined : nameOf(id as ContactId);
   return [service, name].filter((one) => typeof one === 'string');
-}
-
-/** The name that the id encodes. `undefined` for random ids: their bytes are almost never valid UTF-8 without control characters. */
-function nameOf(id: ContactId): string | undefined {
-  try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytesOfContactId(id));
-    return /\p{Cc}/u.test(text) ? undefined : text;
-  } catch {
-    return undefined;
-  }
 }
 
 function fits(name: string, scope: Scope): boolean {

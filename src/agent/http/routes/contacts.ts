@@ -72,7 +72,7 @@ function optionsOf(call: Call): WriteOptions {
 
 async function put(
   call: Call,
-  { registry, instances }: HttpParts,
+  { registry, instances, whyNotReady }: HttpParts,
   { contact: given, ...terms }: Entity,
 ): Promise<Response> {
   call.checkMayRegister(given);
@@ -84,6 +84,7 @@ async function put(
     ...terms,
     ...optionsOf(call),
     from: call.client,
+    whyNotReady,
   });
   const headers = {
     ETag: etagOf(contact),

@@ -1,5 +1,6 @@
 // Reads the service definition that Consul's clients send. As in Consul, names of fields are case-insensitive and may have underscores.
 
+import { type Health, unhealthy } from '../../../../cluster/directory/row-state.js';
 import { DisgoverError, quote, shown, typeName } from '../../../../errors.js';
 import { limits } from '../../../../limits.js';
 import type { Check } from '../../../registry/check.js';
@@ -11,6 +12,8 @@ export interface ServiceDefinition {
   /** `data` of the contact. */
   readonly data: { readonly id: string; readonly [field: string]: unknown };
   readonly check?: Check;
+  /** The state in which a TTL check starts, unless it passes. */
+  readonly initial?: Health | undefined;
 }
 
 type Fields = ReadonlyMap<string, unknown>;
@@ -18,11 +21,10 @@ type Fields = ReadonlyMap<string, unknown>;
 const SERVICE = ['id', 'name', 'tags', 'address', 'port', 'meta', 'check', 'checks'];
 /** Accepted without effect. */
 const IGNORED = ['weights', 'enabletagoverride', 'taggedaddresses', 'locality'];
-const CHECK = ['ttl', 'http', 'tcp', 'interval', 'timeout'];
+const CHECK = ['ttl', 'http', 'tcp', 'interval', 'timeout', 'status'];
 const IGNORED_IN_CHECK = [
   'name',
   'notes',
-  'status',
   'checkid',
   'id',
   'deregistercriticalserviceafter',
@@ -47,7 +49,7 @@ export function readDefinition(body: object): ServiceDefinition {
   return { id, name, data: withoutMissing(data), ...checkIn(fields) };
 }
 
-function checkIn(service: Fields): Pick<ServiceDefinition, 'check'> {
+function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> {
   const given = [service.get('check') ?? service.get('checks') ?? []].flat();
   if (given.length === 0) return {};
   if (given.length > 1) refuse(`Checks: one is possible, got ${given.length}`);
@@ -55,7 +57,10 @@ function checkIn(service: Fields): Pick<ServiceDefinition, 'check'> {
   const ttl = secondsIn(fields, 'ttl');
   if (ttl !== undefined) {
     const [least, most] = limits.leaseSeconds;
-    return { check: { ttl: Math.min(Math.max(ttl, least), most) } };
+    const status = fields.get('status');
+    const isUnwell = status === 'critical' || status === 'warning';
+    const initial = isUnwell ? { initial: unhealthy(status, 'the service has not reported yet') } : {};
+    return { check: { ttl: Math.min(Math.max(ttl, least), most) }, ...initial };
   }
   const check = {
     http: textIn(fields, 'http'),

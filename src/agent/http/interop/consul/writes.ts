@@ -20,12 +20,13 @@ export function consulWrites({ node, registry }: AgentParts): Hono {
   const routes = new Hono<{ Bindings: HttpBindings }>();
   routes.put('/v1/agent/service/register', async (asked) => {
     const { incoming } = asked.env;
-    const { id, name, data, check } = readDefinition(readObject(bytesOf(incoming)));
+    const { id, name, data, check, initial } = readDefinition(readObject(bytesOf(incoming)));
     const contact = { id: consulId(node.id, id), service: name, data };
     const { authorize } = rightsOf(asked);
     authorize(contact);
     await registry.put(contact, {
       check,
+      initial,
       authorize,
       isHeartbeat: false,
       from: incoming.socket.remoteAddress,
