@@ -1,5 +1,6 @@
 // What the agent does in a second, and how soon: one file a figure.
 
+import { measureDeploys } from './agent/deploys.js';
 import { measureFind } from './agent/find.js';
 import { measureIdle } from './agent/idle.js';
 import { measureKills } from './agent/kills.js';
@@ -10,7 +11,7 @@ import { measureWrites } from './agent/writes.js';
 import { choices, file, type Given, integer, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 
-const names = ['find', 'watch', 'kills', 'writes', 'rows', 'idle', 'spread'] as const;
+const names = ['find', 'watch', 'kills', 'writes', 'rows', 'idle', 'spread', 'deploys'] as const;
 
 export const flags = {
   what: choices(names, 'what is measured', names),
@@ -23,6 +24,7 @@ export const flags = {
   writes: integer(1_000, 1_000_000, 'of writes: registrations', 30_000),
   rows: integer(1_000, 100_000, 'of rows: registrations of one agent', 100_000),
   members: integer(2, 20, 'of idle and spread: agents of a cluster', 5),
+  deploys: integer(1, 10_000, 'of deploys: of one name', 50),
   json: file('where the figures are written'),
 };
 
@@ -36,6 +38,7 @@ const figures = {
   rows: measureRows,
   idle: measureIdle,
   spread: measureSpread,
+  deploys: measureDeploys,
 };
 
 export async function run(given: Parameters): Promise<void> {
