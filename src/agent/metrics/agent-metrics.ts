@@ -105,6 +105,7 @@ export class AgentMetrics implements Metrics {
       labelNames: [label],
       registers: [this.#registry],
       collect() {
+        this.reset();
         for (const [value, count] of read()) this.set({ [label]: value }, count);
       },
     });

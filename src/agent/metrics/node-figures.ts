@@ -1,16 +1,46 @@
 // Metrics of the agent's node and its cluster.
 
+import { isFailing } from '../../cluster/directory/row-state.js';
 import type { AgentParts } from '../agent.js';
 
 const STATES = ['alive', 'suspect', 'dead', 'left'] as const;
+const HEALTH_STATES = ['warning', 'critical', 'maintenance'] as const;
 const CONTROL_STATES = ['none', 'guest', 'refused', 'normal', 'degraded'] as const;
+/** Clients choose the names of services. Only those with the most failing instances become labels. */
+const MAX_SERVICES = 100;
 
-export function addNodeFigures({ metrics, node, cluster, registry, store }: AgentParts): void {
+export function addNodeFigures({ metrics, node, cluster, registry, store, whyNotReady }: AgentParts): void {
   metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () => {
     const members = cluster.members();
     return STATES.map((state) => [state, members.filter((member) => member.state === state).length]);
   });
   metrics.gauge('contacts', 'Entities that the living members have registered.', () => cluster.size);
+  metrics.gauges(
+    'unhealthy_contacts',
+    'status',
+    'Entities of the cluster that do not simply pass, by status. /v1/contacts?health=any has the reasons.',
+    () => {
+      const entries = cluster.unhealthy();
+      return HEALTH_STATES.map((status) => [
+        status,
+        entries.filter(({ health }) => health.status === status).length,
+      ]);
+    },
+  );
+  metrics.gauges('failing_instances', 'service', 'Instances that fail or are in maintenance.', () => {
+    const counts = new Map<string, number>();
+    for (const {
+      contact: { service },
+      health,
+    } of cluster.unhealthy())
+      if (isFailing(health) && typeof service === 'string')
+        counts.set(service, (counts.get(service) ?? 0) + 1);
+    return [...counts].sort(([, a], [, b]) => b - a).slice(0, MAX_SERVICES);
+  });
+  metrics.gauge('ready', '1 if the agent knows the list of its cluster.', () =>
+    Number(whyNotReady() === undefined),
+  );
+  metrics.gauge('store_writable', '0 while the agent cannot store.', () => Number(store.error === undefined));
   metrics.gauge('services', 'Services that have an instance.', () => cluster.services.names.length);
   metrics.gauge('registrations', 'Entities that are registered through this agent.', () => registry.size);
   metrics.counter('store_commits_total', 'Transactions written to the disk.', () => store.commits);

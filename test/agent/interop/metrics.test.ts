@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
 import type { Agent } from '../../../src/agent/index.js';
+import { idOf } from '../../../src/index.js';
 import { withAgents } from '../../support/agents.js';
 import { withDataFolder } from '../../support/data-folder.js';
 import { hasPrometheus } from '../../support/prometheus.js';
@@ -38,9 +39,22 @@ describe('/metrics', () => {
         ['disgover_services', 1],
         ['disgover_registrations', 1],
         ['disgover_joined', 1],
+        ['disgover_ready', 1],
+        ['disgover_store_writable', 1],
         ['disgover_collection_size{name="table"}', 1],
       ] as const)
         expect(await figure(agent, name), name).to.equal(value);
+    }));
+
+  it('counts failing entries by status and by service, until they pass', () =>
+    withAgents(1, {}, async ([agent]) => {
+      const names = ['unhealthy_contacts{status="maintenance"}', 'failing_instances{service="web"}'];
+      const figures = () => Promise.all(names.map((name) => figure(agent, `disgover_${name}`)));
+      await ask(agent, 'POST /v1/contacts', { name: 'lamp', service: 'web' });
+      await agent.registry.setMaintenance(idOf('lamp'), 'new bulb');
+      expect(await figures()).to.deep.equal([1, 1]);
+      await agent.registry.setMaintenance(idOf('lamp'), undefined);
+      expect(await figures()).to.deep.equal([0, undefined]);
     }));
 
   it('counts requests by their route, and unknown paths as one', () =>
