@@ -4,12 +4,14 @@ import { built, Command, endAll, run } from '../support/command.js';
 const steps = [
   ['starts', 'oslo'],
   ['joins', 'lima', 'cairo', 'quito', 'delhi', 'lima'],
-  ['registers', 'oslo', 'lima', 'lima', 'cairo', 'quito', 'delhi', 'quito', 'cairo'],
+  ['registers', 'oslo', 'lima', 'lima', 'cairo', 'quito', 'delhi', 'quito', 'cairo', 'oslo', 'delhi'],
   ['asks for', 'quito', 'delhi', 'oslo'],
   ['finds', 'quito', 'delhi'],
-  ['find', 'all', 'all', 'all', 'all'],
+  ['find', 'all', 'all', 'all', 'all', 'all'],
   ['is killed', 'lima'],
   ['miss', 'all'],
+  ['fails', 'server'],
+  ['recovers', 'server'],
 ];
 
 const isAlive = (pid: number) => {

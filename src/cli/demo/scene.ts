@@ -1,11 +1,13 @@
 // The steps of the demo. Each one acts over HTTP, checks the result and shows it.
 
 import { setTimeout } from 'node:timers/promises';
+import type { Check } from '../../client/index.js';
 import type { ClusterChange } from '../../cluster/changes.js';
 import { idOf } from '../../id/contact-id.js';
 import type { Contact } from '../../index.js';
 import { transportText } from '../contact-text.js';
 import type { DemoProcess } from './demo-process.js';
+import type { DemoServer } from './demo-server.js';
 import type { Shown, Stage } from './stage.js';
 
 /** Returns the text to show for the expected contact, and undefined for any other. */
@@ -13,6 +15,8 @@ export type Expected = (contact: Contact) => string | undefined;
 
 /** Longest time until a change has reached all agents. */
 const SOON_MS = 2_000;
+/** Longest time until the next check has failed and all agents know it. */
+const CHECKED_MS = 5_000;
 const PAUSE_MS = 20;
 /** Longest time until a dead agent is listed as dead. Normally it takes at most three seconds. */
 const LISTED_MS = 10_000;
@@ -50,9 +54,9 @@ export class Scene {
     });
   }
 
-  registers(host: DemoProcess, name: string, data: unknown, result: string): Promise<void> {
+  registers(host: DemoProcess, name: string, data: unknown, result: string, check?: Check): Promise<void> {
     return this.#stage.step({ who: host.name, does: 'registers', what: name }, async () => {
-      const { ms } = await timed(() => host.register({ id: idOf(name), data }));
+      const { ms } = await timed(() => host.register({ id: idOf(name), data, check }));
       return { result, ms };
     });
   }
@@ -116,6 +120,29 @@ export class Scene {
     });
   }
 
+  /** The server of the name begins to fail. Shows the time until all agents leave the name out. */
+  fails(server: DemoServer, name: string): Promise<void> {
+    return this.#stage.step({ who: 'server', does: 'fails', what: name }, async () => {
+      server.status = 500;
+      const leavesOut = async ({ client }: DemoProcess) => {
+        const entry = await client.find({ name }, { health: 'any' });
+        if (entry?.health?.status !== 'critical' || (await client.find({ name })))
+          throw new Error('its check has not failed');
+      };
+      const { ms } = await timed(() => soon(() => Promise.all(this.#alive().map(leavesOut)), CHECKED_MS));
+      return { result: `status ${server.status}: out of every list`, ms };
+    });
+  }
+
+  /** `waitMs`: enough for a check that would still run. */
+  recovers(server: DemoServer, waitMs: number): Promise<void> {
+    return this.#stage.step({ who: 'server', does: 'recovers' }, async () => {
+      server.status = 200;
+      const { ms } = await timed(() => setTimeout(waitMs));
+      return { result: `status ${server.status}, for ${waitMs / 1_000} s`, ms };
+    });
+  }
+
   #alive(): readonly DemoProcess[] {
     return this.#agents.filter((agent) => agent.isAlive);
   }
@@ -138,8 +165,8 @@ function findsSoon({ client }: DemoProcess, name: string, expected: Expected) {
 }
 
 /** Repeats `run` until it succeeds, since changes take a moment to reach all agents. @throws the error of the last attempt. */
-async function soon<Value>(run: () => Promise<Value>): Promise<Value> {
-  const endsAt = performance.now() + SOON_MS;
+async function soon<Value>(run: () => Promise<Value>, maxMs = SOON_MS): Promise<Value> {
+  const endsAt = performance.now() + maxMs;
   for (;;) {
     try {
       return await run();

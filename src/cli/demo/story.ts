@@ -2,6 +2,7 @@
 
 import type { Contact } from '../../index.js';
 import type { DemoProcess } from './demo-process.js';
+import { DemoServer } from './demo-server.js';
 import { Scene } from './scene.js';
 import type { Stage } from './stage.js';
 
@@ -10,15 +11,16 @@ export type Cast = Readonly<Record<(typeof names)[number], DemoProcess>>;
 
 const MAIL = '10.0.7.11:25';
 const DATABASE = '10.0.7.12:5432';
+const SHOP = { primary: '10.0.7.13:443', standby: '10.0.7.14:443' };
 const RECEPTIONIST = { path: '/user/receptionist' };
 
-/** Runs the seven chapters. Each one builds on the state that the previous ones have left. */
+/** Runs the eight chapters. Each one builds on the state that the previous ones have left. */
 export async function tell(cast: Cast, stage: Stage): Promise<void> {
   const scene = new Scene(
     names.map((name) => cast[name]),
     stage,
   );
-  for (const chapter of [meeting, receptionist, domainNames, service, move, crash, comeback]) {
+  for (const chapter of [meeting, receptionist, domainNames, service, move, crash, comeback, failover]) {
     await chapter(cast, stage, scene);
   }
 }
@@ -78,7 +80,7 @@ async function move({ quito }: Cast, stage: Stage, scene: Scene): Promise<void> 
   stage.chapter(
     'The actor moves',
     'quito registers the actor, which gets the next clock, 1. Every arbiter prefers the newer clock,',
-    'also at oslo, where the actor is still registered with the old one.',
+    'and oslo drops its registration.',
   );
   await scene.takesOver(quito, 'receptionist', RECEPTIONIST, scene.at(quito, 1));
   await scene.allFind('receptionist', scene.at(quito, 1));
@@ -106,6 +108,21 @@ async function comeback({ lima, cairo, delhi }: Cast, stage: Stage, scene: Scene
   await scene.joins(lima, delhi);
   await scene.allFind('mail.example', scene.at(lima));
   await scene.allFind('db.example', scene.at(cairo));
+}
+
+async function failover({ oslo, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
+  stage.chapter(
+    'A check fails, and the name moves for good',
+    'oslo checks the server of a shop every second. The server fails, and delhi registers the standby.',
+    'The old server recovers, but does not get the name back.',
+  );
+  const [name, server] = ['shop.example', new DemoServer()];
+  const check = { http: await server.listen(), interval: 1 };
+  await scene.registers(oslo, name, { endpoint: SHOP.primary }, `is ${SHOP.primary}, with a check`, check);
+  await scene.fails(server, name);
+  await scene.takesOver(delhi, name, { endpoint: SHOP.standby }, withEndpoint(SHOP.standby));
+  await scene.recovers(server, 1_500 * check.interval);
+  await scene.allFind(name, scene.at(delhi));
 }
 
 function withEndpoint(endpoint: string) {
