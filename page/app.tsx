@@ -30,7 +30,10 @@ export function App({ live, place }: AppProps) {
     members: search(lists.members, query),
     services: search(lists.services, query),
     contacts: search(lists.contacts, query),
+    failing: search(lists.failing, query),
   };
+  const isTroubled = live.health !== undefined && live.health.status !== 'ok';
+  const state = (isTroubled ? live.health?.status : live.health?.state) ?? '–';
   const isOpen = isListed(view) && item !== undefined && type !== 'refused';
   return (
     <div class={`page ${type}${isOpen ? ' open' : ''}`}>
@@ -50,7 +53,13 @@ export function App({ live, place }: AppProps) {
             />
             <Tab view="services" route={route} figure={grouped(found.services.items.length)} />
             <Tab view="contacts" route={route} figure={grouped(found.contacts.items.length)} />
-            <Tab view="health" route={route} figure={live.health?.state ?? '–'} />
+            <Tab
+              view="failing"
+              route={route}
+              figure={grouped(found.failing.items.length)}
+              warns={found.failing.items.some(({ health }) => health?.status === 'critical')}
+            />
+            <Tab view="health" route={route} figure={state} warns={isTroubled || state === 'isolated'} />
             <a
               class="quiet"
               href={hrefOf({ view: 'trace' })}
@@ -73,13 +82,14 @@ interface TabProps {
   readonly view: View;
   readonly route: Route;
   readonly figure: string;
+  readonly warns?: boolean;
 }
 
 /** A link to a view, with the number of its items. During a search, that is the number of matches. */
-function Tab({ view, route, figure }: TabProps) {
+function Tab({ view, route, figure, warns }: TabProps) {
   return (
     <a
-      class={figure === 'isolated' ? 'warns' : ''}
+      class={warns ? 'warns' : ''}
       href={hrefOf({ view, query: route.query })}
       aria-current={route.view === view ? 'page' : undefined}
     >

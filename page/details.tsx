@@ -22,7 +22,10 @@ export function Details({ lists, route }: DetailsProps) {
     heading.current?.focus({ preventScroll: true });
   }, [view, id]);
   useEffect(() => () => (opener.current as HTMLElement | null)?.focus({ preventScroll: true }), []);
-  const item = lists[view as Listed].find((one) => one.id === id);
+  // An open contact stays open when its check fails or passes again.
+  const others = view === 'contacts' ? lists.failing : view === 'failing' ? lists.contacts : [];
+  const item = [...lists[view as Listed], ...others].find((one) => one.id === id);
+  const failing = view === 'services' ? lists.failing.filter(({ service }) => service === id).length : 0;
   return (
     <aside class="details" aria-label="Details">
       <a class="back" href={hrefOf({ ...route, item: undefined })}>
@@ -42,6 +45,11 @@ export function Details({ lists, route }: DetailsProps) {
         <MemberFacts item={item} lists={lists} />
       ) : (
         <ContactFacts item={item} lists={lists} />
+      )}
+      {failing > 0 && (
+        <a class="action" href={hrefOf({ view: 'failing', query: id ?? '' })}>
+          {counted(failing, 'failing instance')}
+        </a>
       )}
       {view !== 'services' && (
         <a class="action" href={hrefOf({ view: 'trace', item: id })}>
@@ -91,11 +99,23 @@ function MemberFacts({ item, lists }: { readonly item: MemberItem; readonly list
 }
 
 export function ContactFacts({ item, lists }: { readonly item: ContactItem; readonly lists: Lists }) {
-  const { id, data, transport: _, service, ...others } = item.contact;
+  const { id, data, transport: _, service, ...fields } = item.contact;
+  // The agent adds the name of the id, which the heading shows.
+  const { name, ...unnamed } = fields;
+  const others = name === item.label ? unnamed : fields;
+  const health = item.health ?? lists.warnings.get(id);
   const host = lists.hostOf(item);
   return (
     <>
       <dl>
+        {health !== undefined && (
+          <Fact name="Health">
+            <State state={health.status} />
+            <p>
+              <bdi>{visible(health.reason)}</bdi>
+            </p>
+          </Fact>
+        )}
         <Fact name="Id">
           <code>{id}</code>
         </Fact>

@@ -50,7 +50,7 @@ export function NothingFound({ name, found }: NothingFoundProps) {
       </p>
       {others.map((view) => (
         <a key={view} class="action" href={hrefOf({ view, query: name })}>
-          {counted(found[view].items.length, view.slice(0, -1))}
+          {counted(found[view].items.length, view === 'failing' ? 'failing contact' : view.slice(0, -1))}
         </a>
       ))}
       {id !== undefined && (

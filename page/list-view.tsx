@@ -2,7 +2,7 @@
 
 import { Alone, NothingFound, NothingRegistered } from './empty.js';
 import type { ContactItem, MemberItem, News, ServiceItem } from './listing.js';
-import { ContactList, Label, MemberList, ServiceList, State } from './lists.js';
+import { ContactList, FailingList, Label, MemberList, ServiceList, State } from './lists.js';
 import type { Live } from './live.js';
 import type { Listed, Place } from './route.js';
 import type { Findings } from './search.js';
@@ -12,6 +12,7 @@ export interface Found {
   readonly members: Findings<MemberItem>;
   readonly services: Findings<ServiceItem>;
   readonly contacts: Findings<ContactItem>;
+  readonly failing: Findings<ContactItem>;
 }
 
 interface ListViewProps {
@@ -48,9 +49,12 @@ export function ListView({ view, found, live, place }: ListViewProps) {
           )}
           {view === 'services' && <ServiceList rows={found.services.items} route={route} />}
           {view === 'contacts' && <ContactList rows={found.contacts.items} lists={lists} route={route} />}
+          {view === 'failing' && <FailingList rows={found.failing.items} lists={lists} route={route} />}
         </>
       ) : isAlike ? (
         <NothingFound name={route.query.trim()} found={found} />
+      ) : view === 'failing' ? (
+        <p class="empty">No check fails, and nothing is in maintenance.</p>
       ) : (
         <NothingRegistered isService={view === 'services'} />
       )}

@@ -1,7 +1,8 @@
 // The members, services and contacts, sorted and formatted for display. Changes are applied one by one; the lists are built when they are read.
 
 import { endpointOf, targetOf } from '../src/agent/http/interop/endpoint.js';
-import type { ClusterChange, Contact, Member, Order } from '../src/client/index.js';
+import type { ClusterChange, Contact, EntryHealth, Member, Order } from '../src/client/index.js';
+import { isFailing } from '../src/cluster/directory/row-state.js';
 import { folded, type Searchable } from './search.js';
 import { SortedList } from './sorted-list.js';
 import { addressesOf, nameOf, visible } from './text.js';
@@ -31,6 +32,8 @@ export interface ContactItem extends Item {
   readonly addresses: readonly string[];
   /** The address of the entity itself: `10.0.0.7:8080`. */
   readonly endpoint: string;
+  /** Only in the lists of entries that do not simply pass. */
+  readonly health: EntryHealth | undefined;
 }
 
 export interface ServiceItem extends Item {
@@ -55,6 +58,7 @@ const byLife = (a: MemberItem, b: MemberItem) => Number(b.isHere) - Number(a.isH
 export class Listing {
   readonly #members = new SortedList<MemberItem>(byLife);
   readonly #contacts = new SortedList<ContactItem>(byName);
+  readonly #unhealthy = new SortedList<ContactItem>(byName);
   // By name.
   #orders = new Map<string, Order>();
   #lists: Lists | undefined;
@@ -65,7 +69,10 @@ export class Listing {
     this.#lists = undefined;
     if (change.type === 'all') {
       this.#members.fill(change.members.map(memberItem));
-      this.#contacts.fill(change.contacts.map(contactItem));
+      this.#contacts.fill(change.contacts.map((contact) => contactItem(contact)));
+      this.#unhealthy.fill(
+        change.unhealthy?.map(({ contact, health }) => contactItem(contact, health)) ?? [],
+      );
       this.#orders = new Map(change.orders?.map((order) => [order.name, order]));
     } else if (change.type === 'member') {
       const item = memberItem(change.member);
@@ -75,13 +82,21 @@ export class Listing {
     } else if (change.type === 'forgotten') this.#members.delete(change.member.id);
     else if (change.type === 'registered') this.#contacts.set(contactItem(change.contact));
     else if (change.type === 'ended') this.#contacts.delete(change.contact.id);
+    else if (change.type === 'health' && change.health)
+      this.#unhealthy.set(contactItem(change.contact, change.health));
+    else if (change.type === 'health') this.#unhealthy.delete(change.contact.id);
     else if (change.type === 'order') this.#orders.set(change.order.name, change.order);
     else if (change.type === 'disbanded') this.#orders.delete(change.name);
   }
 
   /** The same object until something changes. */
   get lists(): Lists {
-    this.#lists ??= new Lists(this.#members.items, this.#contacts.items, [...this.#orders.values()]);
+    this.#lists ??= new Lists(
+      this.#members.items,
+      this.#contacts.items,
+      [...this.#orders.values()],
+      this.#unhealthy.items,
+    );
     return this.#lists;
   }
 }
@@ -90,20 +105,27 @@ export class Lists {
   readonly members: readonly MemberItem[];
   readonly contacts: readonly ContactItem[];
   readonly services: readonly ServiceItem[];
+  /** Entries that fail their check or are in maintenance. The other lists leave them out. */
+  readonly failing: readonly ContactItem[];
+  /** The warnings of listed contacts, by id. */
+  readonly warnings: ReadonlyMap<string, EntryHealth | undefined>;
   /** Number of contacts that each member hosts, by its id. */
   readonly hosted: ReadonlyMap<string, number>;
   /** The replica group of each member, by its id. */
   readonly orders: ReadonlyMap<string, Order>;
   readonly #hosts: ReadonlyMap<string, MemberItem>;
 
-  /** `members` and `contacts` must be sorted. */
+  /** `members`, `contacts` and `unhealthy` must be sorted. */
   constructor(
     members: readonly MemberItem[],
     contacts: readonly ContactItem[],
     orders: readonly Order[] = [],
+    unhealthy: readonly ContactItem[] = [],
   ) {
     this.members = members;
     this.contacts = contacts;
+    this.failing = unhealthy.filter(({ health }) => isFailing(health));
+    this.warnings = new Map(unhealthy.flatMap(({ id, health }) => (isFailing(health) ? [] : [[id, health]])));
     const services = new Map<string, ContactItem[]>();
     for (const item of this.contacts) {
       if (item.service === undefined) continue;
@@ -143,7 +165,7 @@ function memberItem(member: Member): MemberItem {
   return { id, label, isNamed, called: label, title: folded(label), text, member, isHere, addresses };
 }
 
-export function contactItem(contact: Contact): ContactItem {
+export function contactItem(contact: Contact, health?: EntryHealth): ContactItem {
   const { id, transport, data } = contact;
   const service = typeof contact.service === 'string' ? contact.service : undefined;
   const addresses = addressesOf(transport);
@@ -155,7 +177,13 @@ export function contactItem(contact: Contact): ContactItem {
   const fields = fieldsOf(data);
   const called = isNamed ? label : endpoint || label;
   const text = folded(
-    [id, service ?? '', ...fields.map((field) => field.join(' ')), ...addresses].join('\n'),
+    [
+      id,
+      service ?? '',
+      ...fields.map((field) => field.join(' ')),
+      ...addresses,
+      ...Object.values(health ?? {}),
+    ].join('\n'),
   );
   return {
     id,
@@ -169,6 +197,7 @@ export function contactItem(contact: Contact): ContactItem {
     fields,
     addresses,
     endpoint,
+    health,
   };
 }
 

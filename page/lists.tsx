@@ -1,4 +1,4 @@
-// The tables of members, services, instances and contacts.
+// The tables of members, services, instances, contacts and failing contacts.
 
 import type { Order } from '../src/client/index.js';
 import type { ContactItem, Item, Lists, MemberItem, ServiceItem } from './listing.js';
@@ -113,6 +113,25 @@ export function ContactList({ rows, lists, route }: ListProps<ContactItem>) {
       rows={rows}
       columns={columns}
       hrefOf={({ id }) => hrefOf({ ...route, view: 'contacts', item: id })}
+      current={route.item}
+    />
+  );
+}
+
+export function FailingList({ rows, lists, route }: ListProps<ContactItem>) {
+  const columns: Column<ContactItem>[] = [
+    { title: 'Contact', name: 'label', cell: (item) => <bdi>{item.called}</bdi> },
+    { title: 'Service', name: 'service', cell: ({ service }) => <bdi>{service}</bdi> },
+    { title: 'Status', name: 'state', cell: ({ health }) => health && <State state={health.status} /> },
+    { title: 'Reason', name: 'summary', cell: ({ health }) => <bdi>{visible(health?.reason ?? '')}</bdi> },
+    { title: 'Hosted by', name: 'address', cell: (item) => <Host item={item} lists={lists} /> },
+  ];
+  return (
+    <LongTable
+      caption="Failing"
+      rows={rows}
+      columns={columns}
+      hrefOf={({ id }) => hrefOf({ ...route, item: id })}
       current={route.item}
     />
   );

@@ -67,6 +67,7 @@ export class Live {
       try {
         const changes = this.client.watch({
           signal,
+          health: 'any',
           after: this.#last,
           onConnect: () => {
             this.#become({ type: 'live' });

@@ -1,6 +1,6 @@
 // The current view, item and search, kept in the address: `#/contacts/ID?q=text`.
 
-export const listed = ['members', 'services', 'contacts'] as const;
+export const listed = ['members', 'services', 'contacts', 'failing'] as const;
 export type Listed = (typeof listed)[number];
 const views = [...listed, 'trace', 'health'] as const;
 export type View = (typeof views)[number];

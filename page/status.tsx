@@ -7,6 +7,7 @@ import { clock } from './text.js';
 export function Status({ live }: { readonly live: Live }) {
   const { connection, name, isFilled, health } = live;
   const control = connection.type === 'live' && health ? controlStates[health.control] : undefined;
+  const trouble = connection.type === 'live' && health ? troubles[health.status] : undefined;
   return (
     <p class="status" role="status">
       <bdi>{name}</bdi> <strong>{wordFor(connection)}</strong>
@@ -17,9 +18,19 @@ export function Status({ live }: { readonly live: Live }) {
         </>
       )}
       {control !== undefined && ` ${control}`}
+      {trouble !== undefined && (
+        <span class="trouble">
+          {trouble} {health?.message}
+        </span>
+      )}
     </p>
   );
 }
+
+const troubles: Readonly<Record<string, string>> = {
+  waiting: 'This agent is not ready, and its lists may be incomplete.',
+  'read-only': 'This agent cannot store, and refuses writes.',
+};
 
 /** Messages for the states of the control plane that need attention. */
 const controlStates: Partial<Readonly<Record<Health['control'], string>>> = {

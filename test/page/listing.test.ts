@@ -39,6 +39,18 @@ describe('the lists of the page', () => {
     expect([members, services, contacts].map(labels)).to.deep.equal([['b'], ['web'], ['y']]);
   });
 
+  it('keep failing entries apart, and the warnings of listed ones', () => {
+    const listing = new Listing();
+    const warning = { status: 'warning', reason: 'slow' } as const;
+    const unhealthy = [{ contact: contact('x'), health: { status: 'critical', reason: 'down' } }] as const;
+    listing.apply({ type: 'all', number: 1, members: [], contacts: [contact('y')], unhealthy });
+    listing.apply({ type: 'health', number: 2, contact: contact('y'), health: warning });
+    expect([listing.lists.failing, listing.lists.contacts].map(labels)).to.deep.equal([['x'], ['y']]);
+    expect(listing.lists.warnings).to.deep.equal(new Map([[idOf('y'), warning]]));
+    listing.apply({ type: 'health', number: 3, contact: contact('x') });
+    expect(listing.lists.failing).to.deep.equal([]);
+  });
+
   it('name the living member at an address that a dead one had', () => {
     const { lists } = listed([member('a', 'dead'), member('b')], [contact('x')]);
     expect(labels(lists.members)).to.deep.equal(['b', 'a']);

@@ -76,6 +76,33 @@ describe('the page of an agent', function () {
     await row('thermostat').waitFor({ state: 'detached' });
   });
 
+  it('shows a failing entry with its reason, until it is healthy again', async () => {
+    const id = idOf('scanner');
+    await second.registry.put({ id, service: 'printing' });
+    await second.registry.setMaintenance(id, 'new lamp');
+    await page.getByRole('link', { name: '1 failing' }).click();
+    await row('scanner printing maintenance new lamp south').click();
+    await page.getByLabel('Details').getByText('new lamp').waitFor();
+    expect(await page.getByLabel('Details').innerText()).not.to.match(/^name\b/m);
+    await second.registry.setMaintenance(id, undefined);
+    await page.getByText('No check fails').waitFor();
+    await page.getByRole('heading', { name: 'scanner' }).waitFor();
+    await second.registry.delete(id);
+  });
+
+  it('says that the agent is not ready, or cannot store', async () => {
+    const health = await (await fetch(`${first.http}/v1/health`)).json();
+    for (const [status, message, text] of [
+      ['waiting', 'NOT_READY: no member', 'This agent is not ready'],
+      ['read-only', 'STORAGE_UNAVAILABLE: full', 'This agent cannot store'],
+    ] as const) {
+      const json = Object.assign({}, health, { status, message });
+      await page.route('**/v1/health', (route) => route.fulfill({ status: 503, json }));
+      await page.reload();
+      await page.getByText(text).filter({ hasText: message }).waitFor();
+    }
+  });
+
   it('finds a name that is typed wrong, and opens it, by keyboard alone', async () => {
     await page.getByRole('link', { name: 'contacts' }).press('Enter');
     await row('printer').waitFor();
@@ -127,7 +154,7 @@ describe('the page of an agent', function () {
 
   it('fits on a phone', async () => {
     const phone = await open(first.http, 360);
-    for (const view of ['members', 'services', 'contacts', 'health', 'trace']) {
+    for (const view of ['members', 'services', 'contacts', 'failing', 'health', 'trace']) {
       await phone.getByRole('link', { name: view }).click();
       await phone.locator('main').waitFor();
       expect(await phone.evaluate('document.documentElement.scrollWidth'), view).to.equal(360);
