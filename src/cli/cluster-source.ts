@@ -1,6 +1,6 @@
 // Reads the list of a cluster for a command: from an agent, or from members that are found through the seeds.
 
-import type { WatchOptions } from '../client/index.js';
+import type { HealthFilter, WatchOptions } from '../client/index.js';
 import type { ClusterChange } from '../cluster/index.js';
 import { DisgoverError } from '../errors.js';
 import type { Context } from './context.js';
@@ -15,10 +15,13 @@ export async function readCluster<Result>(
   flags: AskFlags,
   context: Context,
   read: (changes: AsyncIterable<ClusterChange>) => Promise<Result>,
-  notices = connectionNotices(context),
+  options: HealthFilter & Pick<WatchOptions, 'onConnect' | 'onRetry'> = {},
 ): Promise<Result> {
-  if (asksNetwork(flags)) return (await import('./observed-cluster.js')).observe(flags, context, read);
-  return askAgent(flags, context, (agent, call) => read(agent.watch({ ...call, ...notices })));
+  if (asksNetwork(flags))
+    return (await import('./observed-cluster.js')).observe(flags, context, read, options);
+  return askAgent(flags, context, (agent, call) =>
+    read(agent.watch({ ...call, ...connectionNotices(context), ...options })),
+  );
 }
 
 /** Notices for a lost and a restored connection, once each. */

@@ -1,6 +1,6 @@
 // Prints members or contacts as a table, once or at each change.
 
-import type { AgentClient } from '../client/index.js';
+import type { AgentClient, HealthFilter } from '../client/index.js';
 import type { ClusterChange } from '../cluster/index.js';
 import type { Contact } from '../index.js';
 import type { Call } from './client.js';
@@ -12,7 +12,7 @@ import { aligned, cut, jsonText, type Output, printable } from './output.js';
 import { type AskFlags, askAgent, asksNetwork } from './question.js';
 
 /** The items that a command lists, and their columns. */
-export interface Table<Item extends { readonly id: string }> {
+export interface Table<Item extends { readonly id: string }> extends HealthFilter {
   readonly head: readonly string[];
   items(state: ClusterState): readonly Item[];
   cells(item: Item): readonly string[];
@@ -36,9 +36,17 @@ export async function printList<Item extends { readonly id: string }>(
   listing: Listing<Item>,
 ): Promise<void> {
   const { output } = context;
+  const { health } = listing;
+  const ask = async (agent: AgentClient, call: Call) => {
+    const items = await listing.ask(agent, call);
+    // The agent may not know the list yet.
+    const state = items.length === 0 ? await agent.health(call).catch(() => undefined) : undefined;
+    if (state?.status === 'waiting') output.notice(`${state.message}`);
+    return items;
+  };
   const items = asksNetwork(flags)
-    ? await readCluster(flags, context, async (changes) => listing.items(await firstOf(changes)))
-    : await askAgent(flags, context, (agent, call) => listing.ask(agent, call));
+    ? await readCluster(flags, context, async (changes) => listing.items(await firstOf(changes)), { health })
+    : await askAgent(flags, context, ask);
   output.result(items, (items) => (items.length === 0 ? [] : linesOf(output, listing, items)));
   if (items.length > 0) return;
   if (listing.isWanted) throw new NegativeAnswer('NOT_FOUND', listing.none);
@@ -70,7 +78,7 @@ export async function printChanges<Item extends { readonly id: string }>(
   table: Table<Item>,
 ): Promise<void> {
   const { output, interruption } = context;
-  await readCluster(flags, context, async (changes) => {
+  const read = async (changes: AsyncIterable<ClusterChange>) => {
     const state = new ClusterState();
     const printer = output.isJson ? new JsonPrinter(output) : new RowPrinter(output, table);
     let next: NodeJS.Immediate | undefined;
@@ -84,7 +92,8 @@ export async function printChanges<Item extends { readonly id: string }>(
       next ??= setImmediate(print);
     }
     clearImmediate(next);
-  });
+  };
+  await readCluster(flags, context, read, { health: table.health });
   checkEnd(interruption);
 }
 

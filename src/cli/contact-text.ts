@@ -1,5 +1,6 @@
 // Formats contacts, ids and addresses for people.
 
+import type { Entry, HealthFilter } from '../client/index.js';
 import type { Member } from '../cluster/index.js';
 import { bytesOfContactId } from '../id/contact-id.js';
 import type { Contact, ContactId, TransportInfo } from '../index.js';
@@ -14,10 +15,9 @@ export function contactLines({ id, transport, ...fields }: Contact): string[] {
   return aligned([
     ['id', idText(id)],
     ['transport', transportText(transport)],
-    ...Object.entries(fields).map(([name, value]) => [
-      cut(printable(name), CELL / 4),
-      cut(printable(JSON.stringify(value)), CELL),
-    ]),
+    ...Object.entries(fields)
+      .filter(([field, value]) => field !== 'name' || value !== nameOf(id))
+      .map(([name, value]) => [cut(printable(name), CELL / 4), cut(printable(JSON.stringify(value)), CELL)]),
   ]);
 }
 
@@ -25,6 +25,13 @@ export function contactLines({ id, transport, ...fields }: Contact): string[] {
 export function idText(id: ContactId): string {
   const name = nameOf(id);
   return name === undefined ? id : `${cut(id, CELL)} ("${cut(name, CELL)}")`;
+}
+
+/** The cell of the column `health`, which tables have only with --health. */
+export function healthCells({ health }: Entry, filter: HealthFilter['health']): string[] {
+  if (filter === undefined) return [];
+  // A program may have given its contact a field of this name.
+  return [typeof health?.reason === 'string' ? `${health.status}: ${health.reason}` : 'passing'];
 }
 
 /** The message for a missing contact. A short name such as `demo` is also valid base64, so the message suggests --name. */

@@ -140,3 +140,10 @@ export function parseInteger(name: string, least: number, most?: number): (text:
     throw new DisgoverError('BAD_OPTION', `${name} must be an integer ${range}, got ${quote(text)}`);
   };
 }
+
+export const healthFlag = () =>
+  choiceFlag(
+    '--health <which>',
+    'any: also entries that fail their check or are in maintenance, with the reason; failing: only these',
+    ['any', 'failing'],
+  );

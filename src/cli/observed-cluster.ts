@@ -1,24 +1,65 @@
 // Reads the list of a cluster from members that are found through the seeds, without becoming a member.
 
+import { shownContact } from '../agent/http/shown.js';
+import type { EntryHealth, HealthFilter } from '../client/index.js';
+import { isFailing } from '../cluster/directory/row-state.js';
 import type { ClusterChange } from '../cluster/index.js';
 import { observeCluster } from '../cluster/index.js';
-import { askNetwork, type ClientFlags } from './client.js';
+import { type Contact, type ContactId, type Disgover, DisgoverError } from '../index.js';
+import { askNetwork, type Call, type ClientFlags } from './client.js';
 import type { Context } from './context.js';
 import { NegativeAnswer } from './failure.js';
 import { bounded } from './interruption.js';
+
+/** A find waits no longer for the list, which only explains its answer. */
+const EXPLAIN_MS = 1_000;
 
 /** @throws errors of `read` and of `askNetwork`; NegativeAnswer if no member answers. */
 export function observe<Result>(
   flags: ClientFlags,
   context: Context,
   read: (changes: AsyncIterable<ClusterChange>) => Promise<Result>,
+  { health }: HealthFilter,
 ): Promise<Result> {
   return askNetwork(flags, context, async (node, { signal, timeoutMs }) => {
     const inTime = bounded(signal, timeoutMs, 'no member has told its list');
     const observer = await observeCluster(node, { signal: inTime });
-    if (observer !== undefined) return read(observer.watch({ signal }));
+    if (observer !== undefined)
+      return read(withNames(observer.watch({ signal, health: health !== undefined })));
     // Throws a better error if no node answers at all.
     await node.trace(node.id, { signal, timeoutMs });
     throw new NegativeAnswer('NOT_FOUND', 'nodes answer, but none is a member of a cluster');
   });
+}
+
+/** The health of an id in the list of a member. Undefined also if no member tells its list soon. */
+export async function healthInCluster(
+  node: Disgover,
+  id: ContactId,
+  { signal, timeoutMs }: Call,
+): Promise<EntryHealth | undefined> {
+  try {
+    const inTime = bounded(signal, Math.min(timeoutMs, EXPLAIN_MS), 'no member has told its list');
+    const observer = await observeCluster(node, { signal: inTime });
+    return observer?.unhealthy().find(({ contact, health }) => contact.id === id && isFailing(health))
+      ?.health;
+  } catch (fault) {
+    if (fault instanceof DisgoverError) return undefined;
+    throw fault;
+  }
+}
+
+/** Adds the names to the contacts, as an agent does. */
+async function* withNames(changes: AsyncIterable<ClusterChange>): AsyncGenerator<ClusterChange> {
+  const named = <Item extends { readonly contact: Contact }>(item: Item) => ({
+    ...item,
+    contact: shownContact(item.contact),
+  });
+  for await (const change of changes) {
+    if (change.type !== 'all') yield 'contact' in change ? named(change) : change;
+    else {
+      const contacts = change.contacts.map((contact) => shownContact(contact));
+      yield { ...change, contacts, ...(change.unhealthy && { unhealthy: change.unhealthy.map(named) }) };
+    }
+  }
 }

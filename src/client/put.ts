@@ -23,7 +23,7 @@ export interface PutOptions extends CallOptions {
   /** While the check fails, lists and finds leave the contact out. */
   readonly check?: Check | undefined;
   /**
-   * The contact replaces no other, and is listed only while no other of its id is. With an agent of an earlier
+   * The contact is listed only while no other agent has a healthy one of its id. With an agent of an earlier
    * release, the call rejects with `ERR_VERSION_MISMATCH`.
    */
   readonly standby?: boolean | undefined;

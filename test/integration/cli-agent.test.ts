@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { expect } from 'chai';
-import { built, Command, endAll, main } from '../support/command.js';
+import { AgentClient } from '../../src/client/index.js';
+import { built, Command, endAll, main, run } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 
 interface Item {
@@ -17,11 +18,14 @@ describe('disgover beside an agent', function () {
   afterEach(endAll);
 
   let url: string;
+  let seed: string;
   let agent: Command;
-  const start = async () => {
+  const start = async (...flags: readonly string[]) => {
     const [, , port] = url.split(':');
-    agent = new Command(['agent', '--http', `127.0.0.1:${port}`, '--json']);
-    expect(JSON.parse(await agent.line()).http).to.equal(url);
+    agent = new Command(['agent', '--http', `127.0.0.1:${port}`, '--json', ...flags]);
+    const { http, listen } = JSON.parse(await agent.line());
+    expect(http).to.equal(url);
+    seed = listen;
   };
   const ask = (...args: readonly string[]) => new Command(args, { DISGOVER_AGENT: url });
   const json = async <Answer>(...args: readonly string[]): Promise<Answer> =>
@@ -49,6 +53,72 @@ describe('disgover beside an agent', function () {
     expect(await json('find', '--name', 'a')).to.deep.include({ data: 7 });
     expect((await ask('deregister', '--name', 'a').ended).stdout).to.equal('withdrawn YQ== ("a")\n');
     expect((await ask('find', '--name', 'a').ended).code).to.equal(1);
+  });
+
+  it('ends with 77 when a later registration takes its place, and leaves that one', async () => {
+    const old = ask('register', '--name', 'a', '--data', '1', '--ttl', '5s');
+    await old.line();
+    await ask('register', '--name', 'a', '--data', '2', '--detach').ended;
+    const { code, stderr } = await old.ended;
+    expect(code).to.equal(77);
+    expect(stderr).to.match(/^SUPERSEDED: the registration of YQ== \("a"\) has ended: /);
+    expect(await json('find', '--name', 'a')).to.include({ data: 2 });
+  });
+
+  it('registers a standby, which leaves the name where it is', async () => {
+    await new AgentClient({ url }).put({ name: 'a', data: 1 });
+    url = `http://127.0.0.1:${await freePort()}`;
+    await start('--seed', seed);
+    expect(await ask('register', '--name', 'a', '--data', '2', '--standby').line()).to.include(
+      'as a standby',
+    );
+    expect(await json('find', '--name', 'a')).to.include({ data: 1 });
+  });
+
+  it('shows failing entries on request, through the agent and through a seed alike', async () => {
+    const client = new AgentClient({ url });
+    const check = `tcp://127.0.0.1:${await freePort()}`;
+    const { stderr } = await ask('register', '--name', 'b', '--service', 'web', '--check', check, '--detach')
+      .ended;
+    expect(stderr).to.match(/^Yg== \("b"\) fails its check: .*ECONNREFUSED\n$/);
+    for (const name of ['a', 'c']) await client.put({ name, service: 'web' });
+    await client.startMaintenance({ name: 'c' }, { reason: 'new disk' });
+    const both = async (...args: readonly string[]) => {
+      const [one, other] = await Promise.all([ask(...args).ended, run(...args, '--seed', seed)]);
+      expect(other, args.join(' ')).to.deep.equal(one);
+      return one;
+    };
+    expect((await both('ls', '--health', 'any')).stdout).to.match(
+      /^id +health .*\n.*"a"\) +passing .*\n.*"b"\) +critical: .*ECONNREFUSED .*\n.*"c"\) +maintenance: new disk .*\n$/,
+    );
+    const names = async (...args: readonly string[]) =>
+      JSON.parse((await both(...args, '--json')).stdout).map(({ name }: { name: string }) => name);
+    expect(await names('ls')).to.deep.equal(['a']);
+    expect(await names('services', 'web', '--health', 'failing')).to.deep.equal(['b', 'c']);
+    expect(await both('find', '--name', 'b')).to.include({ code: 1, stderr: `NOT_FOUND: ${stderr}` });
+  });
+
+  it('prints each change of health with --watch', async () => {
+    const client = new AgentClient({ url });
+    await client.put({ name: 'a', service: 'web' });
+    const watch = ask('services', '--watch', '--health', 'any');
+    await watch.line(/ web +passing /);
+    await client.startMaintenance({ name: 'a' }, { reason: 'new disk' });
+    await watch.line(/ web +maintenance: new disk /);
+    await client.endMaintenance({ name: 'a' });
+    await watch.line(/ web +passing /);
+  });
+
+  it('refuses a check without a scheme', async () => {
+    expect((await ask('register', '--name', 'a', '--check', '127.0.0.1:80').ended).code).to.equal(64);
+  });
+
+  it('says that the agent is not ready', async () => {
+    url = `http://127.0.0.1:${await freePort()}`;
+    await start('--seed', `tcp://127.0.0.1:${await freePort()}`);
+    const [ls, doctor] = await Promise.all([ask('ls').ended, ask('doctor').ended]);
+    expect(ls.stderr).to.match(/^NOT_READY: /);
+    expect(doctor.stdout).to.match(/^agent waiting: NOT_READY: /m);
   });
 
   it('watches on when the agent is started anew, and says so', async () => {

@@ -67,7 +67,10 @@ describe('disgover in a cluster', function () {
       ])
         expect(names(await list(1, ...args)), args.join(' ')).to.deep.equal(['one']);
       const { code, stderr } = await run('services', 'billing', ...seed);
-      expect({ code, stderr }).to.deep.equal({ code: 1, stderr: 'NOT_FOUND: no instance of "billing"\n' });
+      expect({ code, stderr }).to.deep.equal({
+        code: 1,
+        stderr: 'NOT_FOUND: no instance of "billing" (--health any shows failing ones)\n',
+      });
     });
 
     it('shows with --watch how a killed node and its service go', async () => {

@@ -1,4 +1,4 @@
-// `disgover deregister`: withdraws an entity, whichever node hosts it.
+// `disgover deregister`: withdraws an entity, whichever agent hosts it.
 
 import type { Command } from 'commander';
 import type { ContactId } from '../../client/index.js';
@@ -16,7 +16,7 @@ interface Flags extends AgentFlags {
 export function define(command: Command, context: Context): void {
   command
     .description(
-      'Withdraws the contact of an id or a name. Exits with 1 if there is none. A program that keeps the contact registered will register it again.',
+      'Withdraws the contact of an id or a name. Exits with 1 if there is none, and with 77 if a program hosts it with the library. A client that renews the contact will register it again.',
     )
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())

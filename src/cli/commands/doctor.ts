@@ -1,7 +1,7 @@
 // `disgover doctor`: explains why a node joins or does not join.
 
 import type { Command } from 'commander';
-import type { AgentClient, Control } from '../../client/index.js';
+import type { AgentClient, Control, Health } from '../../client/index.js';
 import { type Pass, readPasses } from '../../cluster/control/passes.js';
 import { DisgoverError } from '../../errors.js';
 import type {
@@ -36,7 +36,7 @@ registers nothing, so it can run beside the node.
 It reads each source, asks each seed, and prints the results and what to do.
 Exits with 0 if a seed accepts the node; 77 if all seeds that fail refuse it, or
 if it waits for admission by a control plane; 76 if the seeds speak another
-protocol; 69 if none answers.
+protocol; 69 if none answers, or if the agent cannot store.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -55,6 +55,8 @@ export function define(command: Command, context: Context): void {
       if (state === 'guest' || state === 'refused')
         throw new DisgoverError('GUEST', 'the control plane has not admitted this node');
       if (report.state !== 'joined') throw turnedAway(report);
+      if (report.health?.status === 'read-only')
+        throw new DisgoverError('STORAGE_UNAVAILABLE', 'the agent refuses writes');
     });
 }
 
@@ -65,16 +67,21 @@ interface Examination extends BootstrapReport {
   readonly control: ControlState;
   /** Problems that cause no error, such as nodes with another arbiter. */
   readonly warnings: readonly Warning[];
+  /** Only of an agent. */
+  readonly health?: Health | undefined;
 }
 
 /** The agent's report about itself. */
 async function reportOfAgent(agent: AgentClient, call: Call): Promise<Examination> {
-  const [report, { snapshot }, { state, cluster }] = await Promise.all([
+  const [report, { snapshot }, { state, cluster }, health] = await Promise.all([
     agent.bootstrap(call),
     agent.routing(call),
     agent.control(call),
+    // It rejects while the agent starts or ends.
+    agent.health(call).catch(() => undefined),
   ]);
-  return examination(report, { state, ...(cluster !== undefined && { cluster }) }, snapshot.warnings);
+  const control = { state, ...(cluster !== undefined && { cluster }) };
+  return { ...examination(report, control, snapshot.warnings), health };
 }
 
 async function examine(node: Disgover, { signal, timeoutMs }: Call): Promise<Examination> {
@@ -141,12 +148,13 @@ function translated({ sources, seeds, ...report }: BootstrapReport): BootstrapRe
   };
 }
 
-function linesOf({ state, hint, control, sources, seeds, warnings }: Examination): string[] {
+function linesOf({ state, hint, control, sources, seeds, warnings, health }: Examination): string[] {
   return [
     ...(control.state === 'none' || control.state === 'normal'
       ? []
       : [`control plane ${controlText(control)}`]),
     hint === undefined ? state : `${state}: ${hint}`,
+    ...(health?.message === undefined ? [] : [`agent ${health.status}: ${health.message}`]),
     ...sources.flatMap(sourceLines),
     ...seeds.flatMap(seedLines),
     ...warnings.map(({ message }) => `warning ${message}`),

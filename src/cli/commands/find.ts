@@ -1,9 +1,12 @@
 // `disgover find`: prints the contact of an id or a name.
 
 import type { Command } from 'commander';
+import { shownContact } from '../../agent/http/shown.js';
+import type { Contact, EntryHealth } from '../../client/index.js';
 import type { ContactId } from '../../id/contact-id.js';
 import { contactLines, nobodyHas } from '../contact-text.js';
 import type { Context } from '../context.js';
+import { failingText, healthAtAgent } from '../failing-entry.js';
 import { NegativeAnswer } from '../failure.js';
 import { flag, nameFlag, parseCount, targetOf } from '../flags.js';
 import { type AskFlags, addAskFlags, ask } from '../question.js';
@@ -14,10 +17,18 @@ interface Flags extends AskFlags {
   readonly paths?: number;
 }
 
+/** `health` explains a missing contact. */
+interface Answer {
+  readonly contact?: Contact;
+  readonly health?: EntryHealth | undefined;
+}
+
 export function define(command: Command, context: Context): void {
   const { output } = context;
   command
-    .description('Asks the network for the contact of an id or a name. Exits with 1 if there is none.')
+    .description(
+      'Asks the network for the contact of an id or a name. Exits with 1 if there is none, or if its check fails.',
+    )
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())
     .addOption(
@@ -33,11 +44,22 @@ export function define(command: Command, context: Context): void {
   addAskFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
     const { agree = 1, paths = 1 } = flags;
-    const contact = await ask(flags, context, {
-      agent: (agent, call) => agent.find(target, call),
-      network: (node, call) => node.find(target, { ...call, agree, paths }),
+    const { contact, health } = await ask<Answer>(flags, context, {
+      agent: async (agent, call) => {
+        const contact = await agent.find(target, call);
+        return contact ? { contact } : { health: await healthAtAgent(agent, target, call) };
+      },
+      network: async (node, call) => {
+        const endsAt = performance.now() + call.timeoutMs;
+        const contact = await node.find(target, { ...call, agree, paths });
+        if (contact) return { contact };
+        const { healthInCluster } = await import('../observed-cluster.js');
+        const timeoutMs = Math.max(1, Math.ceil(endsAt - performance.now()));
+        return { health: await healthInCluster(node, target, { ...call, timeoutMs }) };
+      },
     });
-    if (contact === undefined) throw new NegativeAnswer('NOT_FOUND', nobodyHas(target));
-    output.result(contact, contactLines);
+    if (contact === undefined)
+      throw new NegativeAnswer('NOT_FOUND', health ? failingText(target, health) : nobodyHas(target));
+    output.result(shownContact(contact), contactLines);
   });
 }

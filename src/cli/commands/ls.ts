@@ -1,17 +1,18 @@
 // `disgover ls`: lists the registered contacts.
 
 import type { Command } from 'commander';
+import type { HealthFilter } from '../../client/index.js';
 import { meets } from '../../contact-where.js';
 import { quote } from '../../errors.js';
 import type { Contact } from '../../index.js';
 import { limits } from '../../limits.js';
 import { type Listing, listed, printList } from '../cluster-table.js';
-import { idText, transportText } from '../contact-text.js';
+import { healthCells, idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { type Pair, whereFlag } from '../flags.js';
+import { healthFlag, type Pair, whereFlag } from '../flags.js';
 import { type AskFlags, addAskFlags } from '../question.js';
 
-interface Flags extends AskFlags {
+interface Flags extends AskFlags, HealthFilter {
   readonly where?: readonly Pair[];
 }
 
@@ -20,31 +21,36 @@ export function define(command: Command, context: Context): void {
     .description(
       'Lists all contacts that living members of the cluster have registered. Exits with 1 if no contact matches --where.',
     )
-    .addOption(whereFlag());
-  addAskFlags(command).action(async ({ where = [], ...flags }: Flags) => {
-    await printList(flags, context, contactsWith(where));
+    .addOption(whereFlag())
+    .addOption(healthFlag());
+  addAskFlags(command).action(async ({ where = [], health, ...flags }: Flags) => {
+    await printList(flags, context, contactsWith(where, health));
   });
 }
 
-function contactsWith(where: readonly Pair[]): Listing<Contact> {
+function contactsWith(where: readonly Pair[], health: HealthFilter['health']): Listing<Contact> {
   const isWanted = (contact: Contact) => meets(contact, where);
   return {
-    head: ['id', 'address', 'data'],
-    items: ({ contacts }) => [...contacts.values()].filter(isWanted),
+    health,
+    head: ['id', ...(health ? ['health'] : []), 'address', 'data'],
+    items: (state) => state.entries(health).filter(isWanted),
     // Filtered again here: --where may name a field twice, and the object keeps only the last value.
     ask: async (agent, call) =>
       (
-        await listed(agent.list({ ...call, limit: limits.pageContacts, where: Object.fromEntries(where) }))
+        await listed(
+          agent.list({ ...call, health, limit: limits.pageContacts, where: Object.fromEntries(where) }),
+        )
       ).filter(isWanted),
-    cells: ({ id, transport, data }) => [
-      idText(id),
-      transportText(transport),
-      data === undefined ? '' : JSON.stringify(data),
+    cells: (entry) => [
+      idText(entry.id),
+      ...healthCells(entry, health),
+      transportText(entry.transport),
+      entry.data === undefined ? '' : JSON.stringify(entry.data),
     ],
     none:
       where.length === 0
-        ? 'nothing is registered'
-        : `nothing has ${where.map((pair) => quote(pair.join('='))).join(' and ')}`,
+        ? `nothing ${health === 'failing' ? 'fails' : 'is registered'}`
+        : `nothing ${health === 'failing' ? 'that fails ' : ''}has ${where.map((pair) => quote(pair.join('='))).join(' and ')}`,
     isWanted: where.length > 0,
   };
 }

@@ -1,13 +1,15 @@
 // `disgover register`: keeps an entity registered while the command runs.
 
 import { type Command, Option } from 'commander';
-import type { AgentClient, ContactId, ContactInput } from '../../client/index.js';
+import type { AgentClient, Check, ContactId, ContactInput } from '../../client/index.js';
 import { parseDuration } from '../../duration.js';
+import { DisgoverError, quote } from '../../errors.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import type { Call } from '../client.js';
 import { connectionNotices } from '../cluster-source.js';
 import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
+import { failingText, healthAtAgent } from '../failing-entry.js';
 import { flag, nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { throwIfInterrupted } from '../interruption.js';
 import { readJson } from '../json-input.js';
@@ -19,6 +21,8 @@ interface Flags extends AgentFlags {
   readonly service?: string;
   readonly data?: string;
   readonly ttl?: number;
+  readonly check?: Check;
+  readonly standby?: boolean;
   readonly detach?: boolean;
 }
 
@@ -32,7 +36,8 @@ stdin if --data is missing.
   my-inventory | disgover register
 
 The command renews the registration. Ctrl-C and SIGTERM withdraw it. If the
-command is killed, the registration expires after --ttl.
+command is killed, the registration expires after --ttl. If a later
+registration of the name takes its place, the command exits with 77.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -50,25 +55,46 @@ export function define(command: Command, context: Context): void {
         parseDuration,
       ),
     )
+    .addOption(
+      flag(
+        '--check <url>',
+        'list the entity only while tcp://HOST:PORT or http://HOST:PORT/PATH answers',
+        parseCheck,
+      ),
+    )
+    .option('--standby', 'be listed only while no registration at another agent is')
     .addOption(new Option('--detach', 'register without expiry and end at once').conflicts('ttl'))
     .addOption(timeoutFlag());
   addAgentFlags(command)
     .addHelpText('after', NOTES)
-    .action(async (id: string | undefined, { name, service, data, ttl, detach, ...flags }: Flags) => {
-      const given = await contactOf(id, name, data);
-      const contact = service === undefined ? given : { ...given, service };
-      const register = async (agent: AgentClient, call: Call) => {
-        if (detach) return output.result(await agent.put(contact, call), contactLines);
-        const options = { ...call, ttlMs: ttl, ...connectionNotices(context) };
-        const registration = await agent.register(contact, options);
-        output.result(registration.contact, ({ id }) => [
-          `registered ${idText(id)}, until this command ends`,
-        ]);
-        await registration.ended;
-      };
-      await askAgent(flags, context, register, { isOnly: true });
-      throwIfInterrupted(interruption);
-    });
+    .action(
+      async (
+        id: string | undefined,
+        { name, service, data, ttl, check, standby, detach, ...flags }: Flags,
+      ) => {
+        const given = await contactOf(id, name, data);
+        const contact = service === undefined ? given : { ...given, service };
+        const register = async (agent: AgentClient, call: Call) => {
+          const terms = { ...call, check, standby };
+          const registration = detach
+            ? undefined
+            : await agent.register(contact, { ...terms, ttlMs: ttl, ...connectionNotices(context) });
+          const entry = registration?.contact ?? (await agent.put(contact, terms));
+          const what = `${idText(entry.id)}${standby ? ' as a standby' : ''}`;
+          output.result(entry, detach ? contactLines : () => [`registered ${what}, until this command ends`]);
+          // The registration goes on even if this question fails.
+          const health = check && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
+          if (health) output.notice(failingText(entry.id, health));
+          await registration?.ended.catch((fault) => {
+            if (!(fault instanceof DisgoverError) || fault.fault !== 'SUPERSEDED') throw fault;
+            const reason = fault.message.slice('SUPERSEDED: '.length);
+            throw new DisgoverError('SUPERSEDED', `the registration of ${what} has ended: ${reason}`);
+          });
+        };
+        await askAgent(flags, context, register, { isOnly: true });
+        throwIfInterrupted(interruption);
+      },
+    );
 }
 
 async function contactOf(
@@ -79,4 +105,13 @@ async function contactOf(
   if (id === undefined && name === undefined) return writtenContact(await readJson(data), 'the contact');
   const target = targetOf(id, name);
   return data === undefined ? { id: target } : { id: target, data: await readJson(data) };
+}
+
+function parseCheck(text: string): Check {
+  if (text.startsWith('tcp://')) return { tcp: text.slice('tcp://'.length) };
+  if (text.startsWith('http://')) return { http: text };
+  throw new DisgoverError(
+    'BAD_OPTION',
+    `--check takes tcp://HOST:PORT or http://HOST:PORT/PATH, got ${quote(text)}`,
+  );
 }

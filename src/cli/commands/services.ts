@@ -1,14 +1,19 @@
 // `disgover services`: lists the living instances of services.
 
 import type { Command } from 'commander';
+import type { HealthFilter } from '../../client/index.js';
 import { quote } from '../../errors.js';
 import type { Contact } from '../../index.js';
 import { limits } from '../../limits.js';
 import { type Listing, listed, printChanges, printList } from '../cluster-table.js';
-import { idText, transportText } from '../contact-text.js';
+import { healthCells, idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { watchFlag } from '../flags.js';
+import { healthFlag, watchFlag } from '../flags.js';
 import { type AskFlags, addAskFlags } from '../question.js';
+
+interface Flags extends AskFlags, HealthFilter {
+  readonly watch?: boolean;
+}
 
 export function define(command: Command, context: Context): void {
   command
@@ -16,31 +21,37 @@ export function define(command: Command, context: Context): void {
       'Lists the living instances of all services, or of one. Exits with 1 if that service has none.',
     )
     .argument('[name]', 'name of a service, such as printing')
-    .addOption(watchFlag());
-  addAskFlags(command).action(
-    async (name: string | undefined, { watch, ...flags }: AskFlags & { readonly watch?: boolean }) => {
-      await (watch ? printChanges : printList)(flags, context, instancesOf(name));
-    },
-  );
+    .addOption(watchFlag())
+    .addOption(healthFlag());
+  addAskFlags(command).action(async (name: string | undefined, { watch, health, ...flags }: Flags) => {
+    await (watch ? printChanges : printList)(flags, context, instancesOf(name, health));
+  });
 }
 
-function instancesOf(name: string | undefined): Listing<Contact> {
+function instancesOf(name: string | undefined, health: HealthFilter['health']): Listing<Contact> {
   const items = (contacts: Iterable<Contact>) =>
     [...contacts]
       .filter(({ service }) => (name === undefined ? typeof service === 'string' : service === name))
       .sort((a, b) => compare(String(a.service), String(b.service)) || compare(a.id, b.id));
+  const instance = health === 'failing' ? 'failing instance' : 'instance';
+  const hint = health === undefined ? ' (--health any shows failing ones)' : '';
   return {
-    head: ['service', 'address', 'data', 'id'],
-    items: ({ contacts }) => items(contacts.values()),
+    health,
+    head: ['service', ...(health ? ['health'] : []), 'address', 'data', 'id'],
+    items: (state) => items(state.entries(health)),
     ask: async (agent, call) =>
-      items(await listed(agent.list({ ...call, limit: limits.pageContacts, service: name }))),
-    cells: ({ id, service, transport, data }) => [
-      String(service),
-      transportText(transport),
-      data === undefined ? '' : JSON.stringify(data),
-      idText(id),
+      items(await listed(agent.list({ ...call, health, limit: limits.pageContacts, service: name }))),
+    cells: (entry) => [
+      String(entry.service),
+      ...healthCells(entry, health),
+      transportText(entry.transport),
+      entry.data === undefined ? '' : JSON.stringify(entry.data),
+      idText(entry.id),
     ],
-    none: name === undefined ? 'no service has an instance' : `no instance of ${quote(name)}`,
+    none:
+      name === undefined
+        ? `no service has ${health === 'failing' ? 'a' : 'an'} ${instance}`
+        : `no ${instance} of ${quote(name)}${hint}`,
     isWanted: name !== undefined,
   };
 }
