@@ -1,4 +1,4 @@
-// What programs, scripts and files of release 0.1.0 rely on. The fixtures were made by that release.
+// What programs, scripts and files of earlier releases rely on. Each release has made its own fixtures.
 
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -7,15 +7,21 @@ import { Command } from 'commander';
 import { Disgover, type DisgoverOptions, type Snapshot } from 'disgover';
 import { loadIdentity } from 'disgover/key-file';
 import { Hub, memory } from 'disgover/transports/memory';
+import { keyNames } from '../src/agent/config/keys.js';
+import { makeApp } from '../src/agent/http/app.js';
+import type { HttpParts } from '../src/agent/http/parts.js';
+import { startAgent } from '../src/agent/index.js';
+import { AgentClient } from '../src/client/index.js';
 import { faults } from '../src/errors.js';
 
-const fixture = (name: string) => new URL(`./fixtures/released-0.1.0/${name}`, import.meta.url);
+const fixture = (name: string) => new URL(`./fixtures/released-${name}`, import.meta.url);
 const readJson = (name: string) => JSON.parse(readFileSync(fixture(name), 'utf8'));
-const released = readJson('interface.json');
 const start = (options: Partial<DisgoverOptions> = {}) =>
   Disgover.start({ transport: memory({ network: new Hub() }), ...options });
 
-describe('what release 0.1.0 has', () => {
+function itKeepsInterfaceOf(release: string): void {
+  const released = readJson(`${release}/interface.json`);
+
   for (const [entry, names] of Object.entries<string[]>(released.values)) {
     it(`is exported by ${entry}`, async () => {
       expect(Object.keys(await import(entry))).to.include.members(names);
@@ -44,17 +50,50 @@ describe('what release 0.1.0 has', () => {
       const { define } = await import(`../src/cli/commands/${name}.js`);
       const command = new Command(name);
       define(command, {});
-      expect(command.options.map(({ long }) => long)).to.include.members(flags);
+      expect(flagsOf(command)).to.include.members(flags);
     });
   }
+}
+
+/** Also the subcommands, and their flags behind their names. */
+function flagsOf({ options, commands }: Command): string[] {
+  return [
+    ...options.map(({ long }) => long as string),
+    ...commands.flatMap((one) => [one.name(), ...flagsOf(one).map((flag) => `${one.name()} ${flag}`)]),
+  ];
+}
+
+describe('what release 0.1.0 has', () => {
+  itKeepsInterfaceOf('0.1.0');
 
   it('is read: a key, and the nodes of a snapshot as seeds', async () => {
-    const identity = await loadIdentity(fileURLToPath(fixture('node.key')));
-    const { nodes }: Snapshot = readJson('snapshot.json');
+    const identity = await loadIdentity(fileURLToPath(fixture('0.1.0/node.key')));
+    const { nodes }: Snapshot = readJson('0.1.0/snapshot.json');
     const node = await start({ identity, seeds: nodes, logger: silent });
     const { seeds } = node.bootstrap.explain();
     await node.close();
     expect([node.id, seeds.length]).to.deep.equal([identity.id, nodes.length]);
+  });
+});
+
+describe('what commit 0232e7f has', () => {
+  const { keys, routes, clientMethods } = readJson('0232e7f/interface.json');
+  itKeepsInterfaceOf('0232e7f');
+
+  it("is a key of the agent's configuration, or a method of its client", () => {
+    expect(keyNames).to.include.members(keys);
+    expect(Object.getOwnPropertyNames(AgentClient.prototype)).to.include.members(clientMethods);
+  });
+
+  it('is a route of the agent', async () => {
+    const transport = memory({ network: new Hub() });
+    const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
+    try {
+      const app = makeApp(Object.create(agent) as HttpParts);
+      expect(app.routes.map(({ method, path }) => `${method} ${path}`)).to.include.members(routes);
+    } finally {
+      await agent.close();
+    }
   });
 });
 

@@ -1,0 +1,139 @@
+// Data folders that the agents of commit 0232e7f left when they were killed. The README of the fixture lists
+// their entries.
+
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { expect } from 'chai';
+import { type Agent, startAgentOn } from '../../../src/agent/agent.js';
+import { serveHttp } from '../../../src/agent/http/server.js';
+import { FileStore } from '../../../src/agent/store/file-store.js';
+import { type Contact, idOf } from '../../../src/index.js';
+import { SystemRuntime } from '../../../src/runtime/system-runtime.js';
+import { Hub, memory } from '../../../transports/memory/index.js';
+import { withDataFolder } from '../../support/data-folder.js';
+import { until } from '../../support/until.js';
+
+type Entry = Pick<Contact, 'id' | 'service' | 'data'>;
+type Name = 'north' | 'south';
+
+const fixture = new URL('../../fixtures/released-0232e7f/', import.meta.url);
+const killed: { killedAt: number; listed: Entry[]; acknowledged: string[] } = JSON.parse(
+  readFileSync(new URL('killed.json', fixture), 'utf8'),
+);
+const ofSouth: readonly string[] = ['moved', 'of-south'].map(idOf);
+const ofNorth = killed.listed.filter(({ id }) => !ofSouth.includes(id));
+
+/** Its clock stands still at a time after the kill. */
+class RuntimeAfterKill extends SystemRuntime {
+  seconds = 0;
+
+  override wallClock(): number {
+    return killed.killedAt + 1_000 * this.seconds;
+  }
+}
+
+/** `seconds`: since the kill. A running agent of the name is closed first. */
+type Start = (name: Name, seconds?: number) => Promise<Agent>;
+
+function withFolders(use: (start: Start) => Promise<void>): Promise<void> {
+  return withDataFolder(async (folder) => {
+    cpSync(fixture, folder, { recursive: true });
+    for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' }))
+      if (file.endsWith('.gz'))
+        writeFileSync(join(folder, file.slice(0, -3)), gunzipSync(readFileSync(join(folder, file))));
+    const network = new Hub();
+    const agents = new Map<Name, Agent>();
+    const probe = async ({ tcp }: { tcp?: string }) =>
+      tcp === '127.0.0.1:18081' ? 'ECONNREFUSED' : undefined;
+    try {
+      await use(async (name, seconds = 10) => {
+        await agents.get(name)?.close();
+        agents.delete(name);
+        const runtime = Object.assign(new RuntimeAfterKill(), { seconds });
+        const seeds = Array.from(agents.values(), ({ node }) => node.contact);
+        const agent = await startAgentOn(
+          { openStore: FileStore.open, probe, serveHttp },
+          {
+            node: { transport: memory({ network }), runtime, seeds, expect: agents.size + 1 },
+            dataDir: join(folder, name),
+            http: { host: '127.0.0.1', port: 0 },
+          },
+        );
+        agents.set(name, agent);
+        return agent;
+      });
+    } finally {
+      await Promise.all(Array.from(agents.values(), (agent) => agent.close()));
+    }
+  });
+}
+
+const ask = (agent: Agent, method: string, path: string) => fetch(`${agent.http}${path}`, { method });
+const isListed = (agent: Agent, name: string) => agent.registry.get(idOf(name)) !== undefined;
+const hasShop = (agent: Agent) => agent.cluster.services.find('shop').length === 1;
+
+async function expectList(agent: Agent, entries: readonly Entry[]): Promise<void> {
+  const listed = () => agent.cluster.list().filter(({ service }) => service !== 'burst');
+  await until(() => listed().length === entries.length);
+  expect(listed().map(({ id, service, data }) => ({ id, service, data }))).to.have.deep.members(entries);
+  expect(killed.acknowledged.filter((name) => !isListed(agent, name))).to.deep.equal([]);
+}
+
+describe('a data folder of schema 1, killed while writing', () => {
+  it('opens with all acknowledged writes, and keeps them through further restarts', () =>
+    withFolders(async (start) => {
+      for (const seconds of [10, 20, 30]) {
+        const north = await start('north', seconds);
+        await expectList(north, ofNorth);
+        const servers = await (await ask(north, 'GET', '/registry/list')).json();
+        expect(servers).to.have.all.keys('127.0.0.9:80');
+        const failing = await ask(north, 'GET', '/v1/services/web?health=any');
+        expect(await failing.text()).to.include(idOf('failing'));
+      }
+    }));
+
+  for (const order of [
+    ['north', 'south'],
+    ['south', 'north'],
+  ] as const) {
+    it(`has the rows of the other member when ${order[0]} starts first, also after both restart`, () =>
+      withFolders(async (start) => {
+        for (const seconds of [10, 20]) {
+          const agents = [await start(order[0], seconds), await start(order[1], seconds)];
+          for (const agent of agents) await expectList(agent, killed.listed);
+        }
+      }));
+  }
+
+  it('keeps a lease: it can be renewed, and ends without a renewal', () =>
+    withFolders(async (start) => {
+      const renewed = await ask(await start('north', 500), 'POST', '/v1/names/leased/renew');
+      expect(await renewed.json()).to.include({ ttl: 600 });
+      expect(isListed(await start('north', 1_000), 'leased')).to.equal(true);
+      const late = await start('north', 2_000);
+      expect([isListed(late, 'leased'), isListed(late, 'plain')]).to.deep.equal([false, true]);
+    }));
+
+  it("takes Consul's fail, pass and deregister for its service", () =>
+    withFolders(async (start) => {
+      for (const seconds of [10, 20]) {
+        const north = await start('north', seconds);
+        for (const state of ['fail', 'pass']) {
+          expect((await ask(north, 'PUT', `/v1/agent/check/${state}/service:shop-1`)).status).to.equal(200);
+          expect(hasShop(north)).to.equal(state === 'pass');
+        }
+      }
+      const north = await start('north', 30);
+      expect((await ask(north, 'PUT', '/v1/agent/service/deregister/shop-1')).status).to.equal(200);
+      expect(hasShop(north)).to.equal(false);
+    }));
+
+  it('lists a Consul service again at its next pass, if the upgrade has outlasted its TTL', () =>
+    withFolders(async (start) => {
+      const north = await start('north', 3_600);
+      expect(hasShop(north)).to.equal(false);
+      expect((await ask(north, 'PUT', '/v1/agent/check/pass/service:shop-1')).status).to.equal(200);
+      expect(hasShop(north)).to.equal(true);
+    }));
+});
