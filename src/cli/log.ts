@@ -5,6 +5,7 @@ import type { LogLevel } from '../agent/config/log-levels.js';
 import type { Logger } from '../index.js';
 
 const STDERR = 2;
+const MAX_WAITING_BYTES = 2 ** 20;
 
 /** Fields to remove from the log. The program does not log them on purpose, but objects such as headers may contain them. */
 const SECRETS = [
@@ -19,5 +20,8 @@ const SECRETS = [
 
 export function logAt(level: LogLevel): Logger {
   // Synchronous, so that no line is lost when the process is killed.
-  return pino({ level, name: 'disgover', redact: SECRETS }, pino.destination({ fd: STDERR, sync: true }));
+  const destination = pino.destination({ fd: STDERR, sync: true, maxLength: MAX_WAITING_BYTES });
+  // Lines wait while the disk is full. Each further line tries the disk again, also one that has no room to wait.
+  destination.on('error', () => {}).on('drop', () => destination.write(''));
+  return pino({ level, name: 'disgover', redact: SECRETS }, destination);
 }

@@ -41,8 +41,9 @@ for (const stream of [process.stdout, process.stderr]) {
   stream.on('error', (fault: NodeJS.ErrnoException) => {
     // The terminal was closed. SIGHUP follows and ends the command.
     if (fault.code === 'EIO') return;
-    if (fault.code !== 'EPIPE') throw fault;
-    process.exit();
+    if (fault.code === 'EPIPE') process.exit();
+    // A log on a full disk must not end an agent, which still serves reads.
+    if (stream === process.stdout) throw fault;
   });
 }
 process.on('uncaughtException', (fault) => process.exit(report(fault)));

@@ -240,6 +240,8 @@ export class Registry implements RowListener {
     const isStandby = standby || undefined;
     const isNew = this.#rivals.current(id, before) === undefined;
     const digest = digestOf(given);
+    if (isStandby && before && !before.isStandby && before.digest !== digest && options.handle === undefined)
+      throw new DisgoverError('REVISION_CONFLICT', 'this agent has the primary: give the standby to another');
     // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
     const isRepeated =
       before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));

@@ -105,6 +105,7 @@ describe('/registry', () => {
         expect(await register(first, 'a:1', 8, 'older')).to.include({ stored: true });
         const again = await startBeside(first, { dataDir });
         try {
+          await until(() => first.instances.get('a:1')?.last_update === 9);
           for (const agent of [first, again]) {
             expect(await register(agent, 'a:1', 8, 'older')).to.include({
               stored: false,

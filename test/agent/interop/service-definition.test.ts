@@ -9,7 +9,7 @@ describe('the definition of a service, as clients of Consul send it', () => {
       id: 'web-1',
       name: 'web',
       data: { id: 'web-1', address: '10.0.0.7', port: 80, tags: ['a'] },
-      ttl: 90,
+      check: { ttl: 90 },
     };
     const service = {
       ID: 'web-1',

@@ -180,6 +180,23 @@ describe('a put that the arbiter refuses', () => {
   );
 });
 
+describe('a standby at the agent of its primary', () => {
+  it(
+    'is refused, unless it is the primary that steps back',
+    story(async ({ a, b, sleep, agreed }) => {
+      await put(a, 'db', { data: 'a' });
+      expect(outcome(await put(a, 'db', { data: 'other', standby: true }))).to.equal(
+        '412 ERR_REVISION_CONFLICT',
+      );
+      expect(outcome(await put(a, 'db', { data: 'a', standby: true }))).to.equal(200);
+      await put(b, 'db', { data: 'b' });
+      await remove(b, 'db');
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal('a');
+    }),
+  );
+});
+
 describe('an entity of a program', () => {
   it(
     'cannot be deleted at an agent, whether the program is a member or not',
