@@ -82,6 +82,39 @@ describe('a deleted name', () => {
   );
 
   it(
+    'stays deleted when its agent was away for so long that it is no longer a member',
+    story(
+      async ({ a, b, sleep, agreed }) => {
+        await put(a, 'db', { data: 1 });
+        await sleep(1_000);
+        await a.stop('close');
+        await sleep(25 * 3_600_000);
+        expect(b.cluster.members()).to.have.length(2);
+        expect(outcome(await remove(b, 'db'))).to.equal(204);
+        await a.start();
+        await sleep(5_000);
+        expect([await agreed('db'), a.agent.registry.size]).to.deep.equal([undefined, 0]);
+      },
+      { agent: { probeMs: 60_000, compareMs: 600_000 } },
+    ),
+  );
+
+  it(
+    'stays deleted with hundreds of others, which its agent hears of only when it starts',
+    story(async ({ a, b, c, sleep }) => {
+      const names = Array.from({ length: 300 }, (_, i) => `job-${i}`);
+      await Promise.all([...names, 'kept'].map((name) => put(a, name, {})));
+      await sleep(1_000);
+      await a.stop('close');
+      await Promise.all(names.map((name) => remove(b, name)));
+      await a.start();
+      expect(a.agent.registry.size).to.equal(1);
+      await sleep(1_000);
+      expect(c.cluster.size).to.equal(1);
+    }),
+  );
+
+  it(
     'can be registered again at its agent, also after the clock was set back',
     story(async ({ a, b, sleep, agreed }) => {
       await put(a, 'db', { data: 1 });

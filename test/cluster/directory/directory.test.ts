@@ -192,3 +192,46 @@ describe('Directory', () => {
     expect(directory.isComplete).to.equal(true);
   });
 });
+
+describe('the rows of ended runs', () => {
+  const contact = encodedOf('any');
+  const many = (origin: ContactId, count: number, hasStates = false): Batch => {
+    const rows = Array.from({ length: count }, (_, i) => ({
+      number: i + 1,
+      id: `${i}` as ContactId,
+      contact,
+    }));
+    return { ...table(rows, origin), ...(hasStates && { hasStates }) };
+  };
+
+  it('do not count towards the limit, and those of programs are evicted first', () => {
+    const [agent, program] = [idOf('agent'), idOf('program')];
+    const hidden = new Set([agent, program]);
+    const directory = directoryOf({ isHidden: (origin) => hidden.has(origin) });
+    directory.apply(many(agent, 10, true));
+    directory.apply(many(program, limits.rowsMost - 10));
+    expect(directory.room).to.equal(limits.rows);
+    expect(directory.apply(table([rowOf(1, 'x', 1)]))).to.equal('applied');
+    expect([directory.origin(agent)?.size, directory.origin(program)?.size]).to.deep.equal([10, 0]);
+
+    const copy = directoryOf({ isHidden: (origin) => hidden.has(origin) });
+    for (const origin of [agent, program, host]) copy.apply(directory.batch(origin, 0, 4_000) as Batch);
+    expect(copy.digest, 'an evicted origin keeps its position').to.deep.equal(directory.digest);
+
+    hidden.delete(program);
+    directory.turned(program);
+    expect(directory.upTo(program), 'it is fetched whole when it returns').to.equal(0);
+  });
+
+  it('stay for an agent that is no longer a member, but are not compared', () => {
+    const directory = directoryOf({ isHidden: () => true });
+    const empty = [...directory.digest];
+    directory.apply({ ...table([{ ...rowOf(1, 'x', 1), state: { stamp: 5 } }]), hasStates: true });
+    directory.apply(table([rowOf(1, 'x', 2)], other));
+    for (const origin of [host, other]) directory.retire(origin);
+    expect(directory.listings(idOf('x')).map(({ origin }) => origin)).to.deep.equal([host]);
+    expect([[...directory.digest], directory.positions('', 10)]).to.deep.equal([empty, []]);
+    directory.turned(host);
+    expect(directory.positions('', 10)).to.deep.equal([{ origin: host, number: 1 }]);
+  });
+});
