@@ -165,6 +165,8 @@ def frame(message, ending=NONE):
             tagged.append((4, b''))
         if 'handedOver' in message:
             tagged.append((5, b''.join(u32(each['ttlSeconds']) + long(contact(each['contact'])) for each in message['handedOver'])))
+        if 'afterMark' in message:
+            tagged.append((6, u32(message['afterMark'])))
         if tagged:
             ending = parts(*tagged)
         return u8(0x11) + request_id + where + contacts16(message['announced']) + contacts16(message['withdrawn']) + ending
@@ -179,6 +181,8 @@ def frame(message, ending=NONE):
             exact = u8(1) + long(contact(message['exact']['contact'])) + u32(message['exact']['ttlSeconds'])
         near = u8(len(message['contacts'])) + b''.join(long(contact(value)) for value in message['contacts'])
         flags = [(tag, b'') for tag, part in ((1, 'beyond'), (2, 'unreached')) if message.get(part)]
+        if 'mark' in message:
+            flags.append((3, u32(message['mark'])))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -526,6 +530,7 @@ def frames():
         ('FIND-NODE that announces for 30 seconds, and for as long as usual', {**FIND, 'announced': [ACTOR, NODE], 'lifetimes': [30, 0]}),
         ('FIND-NODE of a node that is joining', {**FIND, 'target': {'key': KEY}, 'isJoining': True}),
         ('FIND-NODE that hands over', {**FIND, 'exactWillDo': True, 'handedOver': [{'contact': ACTOR, 'ttlSeconds': 2400}, {'contact': NODE, 'ttlSeconds': 7}]}),
+        ('FIND-NODE that announces again after a mark', {**FIND, 'announced': [ACTOR], 'afterMark': 2**32 - 2}),
         ('NODES with nothing', NODES),
         ('NODES with the exact contact', {**NODES, 'exact': {'contact': ACTOR, 'ttlSeconds': 3600}}),
         ('NODES with the exact contact for the longest time', {**NODES, 'exact': {'contact': ACTOR, 'ttlSeconds': 2**32 - 1}}),
@@ -534,6 +539,7 @@ def frames():
         ('NODES with a conflict', {**NODES, 'contacts': [OTHER], 'conflicts': [OLD_ACTOR]}),
         ('NODES with a close node, and others that the asker cannot dial', {**NODES, 'contacts': [NODE], 'beyond': True}),
         ('NODES to an asker that does not answer at its address', {**NODES, 'contacts': [NODE], 'unreached': True}),
+        ('NODES with a tombstone that its host may lift', {**NODES, 'conflicts': [ACTOR], 'mark': 2**32 - 2}),
         ('ERROR', {'type': 'error', 'requestId': 3, 'code': 'UNSUPPORTED'}),
         ('ERROR with a code of 255 bytes', {'type': 'error', 'requestId': 3, 'code': 'X' * 255}),
         ('the example of section 13: HELLO of A', {**HELLO, 'nonce': bytes(range(0xa0, 0xb0)).hex(), 'expectedId': name('b'), 'contact': {'id': name('a'), 'transport': {**TCP, 'port': 6741}}}),
