@@ -130,11 +130,15 @@ export class Model {
     return this.#isKept(entry) && (entry.rivals.size === 0 || entry.kind === 'program');
   }
 
-  /** Whether a member must not list the value at any moment, since it knows of its end or failure. */
-  isBarred(slot: number, value: number): boolean {
+  /**
+   * Whether a member must not list the value at any moment, since it knows of its end or failure. `isOwn`: false
+   * for a row under an earlier key of the machine, which counts until that member is declared dead.
+   */
+  isBarred(slot: number, value: number, isOwn = true): boolean {
+    const hasEnded = (entry: Entry) => isOwn && entry.slot === slot && !this.#mayCount(entry);
     return this.entries
       .filter((entry) => entry.value === value)
-      .every((entry) => entry.tombstoneAt.has(slot) || (entry.slot === slot && !this.#mayCount(entry)));
+      .every((entry) => entry.tombstoneAt.has(slot) || hasEnded(entry));
   }
 
   /** The running members have had time to exchange all that they know. `agents`: those that have a disk. */

@@ -45,12 +45,18 @@ export async function checkStep(scene: Scene): Promise<void> {
   const { model, running } = scene;
   for (const machine of running) if (!watched.has(machine.cluster)) void watch(scene, machine);
   await scene.world.runtime.sleep(0);
-  for (const { slot, cluster } of running) {
+  for (const { slot, cluster, node } of running) {
     const { contacts, wrong } = watched.get(cluster) ?? assert.fail();
     assert(wrong === undefined, wrong);
     assert.deepEqual(textOf(contacts.values()), textOf(cluster.list()), `watch and list differ at ${slot}`);
-    for (const value of valuesOf(cluster.list())) {
-      assert(!model.isBarred(slot, value), `${slot} lists ${value}, which is refused, ended or failing`);
+    for (const contact of cluster.list()) {
+      const value = portOf(contact);
+      if (value === undefined) continue;
+      const isOwn = cluster.hosts(contact.id).join() === node.id;
+      assert(
+        !model.isBarred(slot, value, isOwn),
+        `${slot} lists ${value}, which is refused, ended or failing`,
+      );
       model.see(slot, value);
     }
   }
@@ -86,10 +92,13 @@ function listedValue({ model }: Scene, key: string, list: readonly Contact[]): n
   return isListed ? ([...model.allowed(key)][0] ?? 0) : undefined;
 }
 
+/** The newest entry. An agent with a new key leaves its older ones in the list. */
 function serverIn(list: readonly Contact[]): number | undefined {
-  const [server, ...older] = list.filter(({ service }) => service === 'server');
-  assert.deepEqual(older, [], 'an address has several servers');
-  return (server?.data as { last_update: number } | undefined)?.last_update;
+  const servers = list.filter(({ service }) => service === 'server');
+  return servers
+    .map(({ data }) => (data as { last_update: number }).last_update)
+    .sort()
+    .at(-1);
 }
 
 async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<void> {
