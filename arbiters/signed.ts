@@ -66,7 +66,7 @@ const WITHDRAWAL_BYTES = 20;
  * - `ID_KEY_MISMATCH`: an id of 20 bytes that is not the hash of the key. Any other id while a contact or a withdrawal by another key
  *   is known of it.
  * - `STALE_SEQ`: a contact of the owner that is older than one seen in the last hour. A contact that another node announces, when a
- *   newer one was ever seen, or when the same one was seen and has expired.
+ *   newer one was ever seen, or when the same one was seen and has expired. Never a contact that its host lists in a cluster.
  * - `RATE_LIMITED`: signatures that there is no time to check.
  *
  * What it lets in may come from any node. Two contacts with one `seq` are an `equivocation`.
@@ -130,7 +130,7 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
 
   function admit(candidate: Contact, read: Signed, context: AdmissionContext): Verdict | Refusal {
     const { seq, key, isWithdrawal } = read;
-    const { known, isAnnounced, from, now } = context;
+    const { known, isAnnounced, isListed = false, from, now } = context;
     if (isWithdrawal !== context.isWithdrawal) {
       return new Refusal('BAD_SIGNATURE', isWithdrawal ? 'it is withdrawn' : 'it is not withdrawn');
     }
@@ -143,10 +143,11 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
     const counts = remembered !== undefined && (isReplay || now < remembered.at + limits.registrationMs);
     const seen = Math.max(counts ? remembered.seq : -1, isOwners ? seqOf(known) : -1);
     // Before what costs: most replays end here.
-    if (seq < seen) return new Refusal('STALE_SEQ', `${seq} < ${seen}`);
+    if (seq < seen && !isListed) return new Refusal('STALE_SEQ', `${seq} < ${seen}`);
     const refusal = checks.refusalOf(read, from, now);
     if (refusal !== undefined) return refusal;
     if (known !== undefined && !isOwners) return new Refusal('ID_KEY_MISMATCH', 'another key has the id');
+    if (isListed) return { isVouched: true };
     const isEcho = isReplay && !isWithdrawal && seq === seen;
     if (isEcho && known === undefined) return new Refusal('STALE_SEQ', `${seq} has expired`);
     if (!isEcho && seq >= (remembered?.seq ?? 0)) newest.set(slot, { seq, at: now });

@@ -93,7 +93,12 @@ export class ClusterList {
     const { directory } = this;
     const { host, known, onTombstone = () => {} } = parts;
     this.runs = new Runs({ host, known, directory });
-    this.rules = new RowRules({ host, refresh: (id) => directory.refresh(id), onTombstone });
+    this.rules = new RowRules({
+      host,
+      contactOf: (member) => known().get(member)?.contact,
+      refresh: (id) => directory.refresh(id),
+      onTombstone,
+    });
   }
 
   /** Call it before the first change. Change numbers start above those of earlier processes. Returns the number before the first one. */

@@ -5,6 +5,7 @@ import type { ExtensionHost } from '../contracts/extension.js';
 import type { Timer } from '../contracts/runtime.js';
 import { type ContactId, contactIdOfBytes } from '../id/contact-id.js';
 import { wallClock } from '../runtime/wall-clock.js';
+import { haveSameAddresses } from '../wire/addresses.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import { hashOf, ownerOf, type Tombstone, Tombstones } from './directory/tombstones.js';
 
@@ -12,6 +13,7 @@ const RETRY_MS = 250;
 
 export interface RowRulesParts {
   readonly host: () => ExtensionHost;
+  readonly contactOf: (member: ContactId) => EncodedContact | undefined;
   /** The rules may give another result for the rows of this id. */
   readonly refresh: (id: ContactId) => void;
   readonly onTombstone: (id: ContactId) => void;
@@ -50,11 +52,9 @@ export class RowRules {
     if (refusalOf === undefined) return true;
     const isRival = known !== undefined && this.#ownerOf(known) !== this.#ownerOf(contact);
     if (!isRival && (origin === host.contact.id || this.#admitted.has(contact))) return true;
-    // Rows of one owner are no replays of each other: one of them may be a standby.
-    const refusal = refusalOf(
-      contact.contact,
-      isRival || this.#ownerOf(contact) === '' ? known?.contact : undefined,
-    );
+    const member = this.#parts.contactOf(origin);
+    const isListed = member !== undefined && haveSameAddresses(member, contact);
+    const refusal = refusalOf(contact.contact, known?.contact, isListed);
     if (refusal === undefined) this.#admitted.add(contact);
     if (refusal === 'RATE_LIMITED') {
       this.#deferred.add(contact.id);

@@ -59,6 +59,11 @@ export interface AdmissionContext {
   readonly isAnnounced: boolean;
   /** It was announced by a node that is known to be at the addresses in it. */
   readonly isFromHost: boolean;
+  /**
+   * Its host lists it in a cluster at this moment, so it is no replay, even if a newer version is known. Members
+   * get rows in any order and have to agree: the verdict must not depend on versions that were seen before.
+   */
+  readonly isListed?: boolean;
 }
 
 /** What makes a contact from elsewhere worth considering. */

@@ -114,7 +114,9 @@ export interface ExtensionHost {
   /** The answer of `arbiterParts`: such a contact replaces its host's former one without the arbiter. */
   isPart(contact: Contact): boolean;
   /** Why `arbiterAdmission` refuses a contact from another node. Absent if the node has no such option. */
-  readonly refusalOf: ((contact: Contact, known: Contact | undefined) => FaultCode | undefined) | undefined;
+  readonly refusalOf:
+    | ((contact: Contact, known: Contact | undefined, isListed?: boolean) => FaultCode | undefined)
+    | undefined;
   readonly registrations: Registrations;
   readonly versions: Versions;
   /** Takes the extension off the node. Idempotent. */

@@ -73,12 +73,13 @@ export class HostOfExtension implements ExtensionHost, Registrations {
   get refusalOf(): ExtensionHost['refusalOf'] {
     const { admission } = this.#parts;
     if (admission === undefined) return undefined;
-    return (contact, known) => {
+    return (contact, known, isListed = false) => {
       const verdict = admission.ask(EncodedContact.from(contact), {
         known: known && EncodedContact.from(known),
         isWithdrawal: false,
         isAnnounced: false,
         isFromHost: false,
+        isListed,
       });
       return verdict instanceof Refusal ? verdict.code : undefined;
     };

@@ -19,7 +19,10 @@ describe('a tombstone in a signed group', () => {
     const node = await Disgover.start({ transport, ...signed({ identity: identityOf(key) }) });
     nodes.push(node);
     const host = node.extend({ tag: 100, outgoing: () => undefined, incoming: () => undefined });
-    return { host, rules: new RowRules({ host: () => host, refresh() {}, onTombstone() {} }) };
+    return {
+      host,
+      rules: new RowRules({ host: () => host, contactOf: () => undefined, refresh() {}, onTombstone() {} }),
+    };
   }
 
   it('ends a row only with the signature of its owner', async () => {
