@@ -209,6 +209,12 @@ export class Exchange implements Extension {
     return this.#list.vet(EncodedContact.from(copy), !this.#isQuiet);
   }
 
+  /** A member that has left may go on as a plain node. */
+  covers(node: ContactId): boolean {
+    const state = this.members.list.get(node)?.state ?? 'left';
+    return state !== 'left' && !this.#isQuiet && this.#directory.isComplete;
+  }
+
   outgoing({ id }: Contact, budget: number): Uint8Array | undefined {
     const hasNews = this.#hasNews || this.members.list.get(id)?.state !== 'alive';
     if (this.#isQuiet || !hasNews) return undefined;

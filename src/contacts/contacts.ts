@@ -36,6 +36,7 @@ export interface PartsForContacts {
     find(id: ContactId): EncodedContact | undefined;
     latest(id: ContactId): EncodedContact | undefined;
     vet(copy: EncodedContact): Staleness | undefined;
+    covers(node: ContactId): boolean;
   };
   readonly routing: { isTooFarToHold(key: Key, reach: Reach | undefined): boolean };
   readonly reports: {
@@ -55,6 +56,7 @@ export interface ContactStores {
   readonly registrations: LocalRegistrations;
   readonly held: HeldContacts;
   readonly cache: ContactCache;
+  readonly deadHosts: DeadHosts;
 }
 
 type From = Partial<Pick<Circumstances, 'isWithdrawal' | 'isAnnounced' | 'isFromHost'>> & {

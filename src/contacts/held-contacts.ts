@@ -188,6 +188,10 @@ export class HeldContacts {
     return this.#parts.has(id);
   }
 
+  partsOf(id: ContactId): readonly HeldPart[] {
+    return [...(this.#parts.get(id)?.values() ?? [])];
+  }
+
   /** What the host has announced of an id that others share. */
   partOf(id: ContactId, host: string): HeldPart | undefined {
     const part = this.#parts.get(id)?.get(host);

@@ -3,12 +3,15 @@
 
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
-import { haveSameAddresses } from '../wire/addresses.js';
+import { haveSameAddresses, isRelayedOnly } from '../wire/addresses.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
 import type { ContactStores, PartsForContacts } from './contacts.js';
 import { type Known, lifetimeMsOf } from './held-contacts.js';
 import { hostOf, mayWithdraw, type Sender } from './rights.js';
+
+/** After this time, all members have the row of a part that was announced. */
+const LISTED_MS = 5_000;
 
 export class SharedContacts implements ContactRules {
   readonly #parts: PartsForContacts;
@@ -34,14 +37,34 @@ export class SharedContacts implements ContactRules {
    * or no longer: then it does not hear of every change.
    */
   exact(id: ContactId): Known | undefined {
-    const { registrations, held } = this.#stores;
+    const { registrations } = this.#stores;
     const own = registrations.own(id);
-    const others = held.get(id);
+    const others = this.#held(id);
     const contact = own ?? others?.contact;
     if (contact === undefined || this.#parts.routing.isTooFarToHold(contact.key, undefined)) return undefined;
     if (own === undefined) return others;
     const ttlMs = Math.min(limits.registrationMs, registrations.ttlMs(id), others?.ttlMs ?? Infinity);
     return { contact: this.#merge(others?.contact, own), ttlMs };
+  }
+
+  /** The merge of the held parts. The list of a cluster outranks those of its members, which may have ended. */
+  #held(id: ContactId): Known | undefined {
+    const { extensions, options } = this.#parts;
+    const { held, deadHosts } = this.#stores;
+    const all = held.get(id);
+    if (all === undefined || extensions?.isEmpty !== false) return all;
+    const parts = held.partsOf(id);
+    const now = options.runtime.now();
+    const unlisted = parts.filter(({ contact, announcer, until }) => {
+      if (deadHosts.host(contact)) return false;
+      const isNew = now < until - lifetimeMsOf(contact) + LISTED_MS;
+      // A relay announces the parts of other nodes.
+      return isNew || announcer === undefined || isRelayedOnly(contact) || !extensions.covers(announcer);
+    });
+    if (unlisted.length === parts.length) return all;
+    let contact = extensions.find(id);
+    for (const part of unlisted) contact = this.#merge(contact, part.contact);
+    return contact && { contact, ttlMs: all.ttlMs };
   }
 
   /** `exact`, or else the own part, merged with the answers of holders in the cache. */

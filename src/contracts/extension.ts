@@ -58,6 +58,8 @@ export interface Extension {
    * own `find` with `host.refusalOf`; the node takes them as they are.
    */
   vet?(copy: Contact): Staleness | undefined;
+  /** Whether `find` has all that a node hosts. Held parts of sets from that node then give way to `find`. */
+  covers?(node: ContactId): boolean;
 
   /**
    * Decides about each peer that has proved itself, after the node's option `admit`, and again whenever `host.judge` is called. Of several extensions all

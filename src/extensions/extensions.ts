@@ -91,6 +91,12 @@ export class Extensions {
     return undefined;
   }
 
+  covers(node: ContactId): boolean {
+    return [...this.#attached].some((extension) =>
+      this.#guard(extension.tag, () => extension.covers?.(node)),
+    );
+  }
+
   #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
     for (const extension of this.#attached) {
       const contact = this.#guard(extension.tag, () => extension[method]?.(id));

@@ -1,6 +1,10 @@
 import { expect } from 'chai';
-import { idOf } from '../../src/index.js';
+import { gSet } from '../../arbiters/g-set.js';
+import { Disgover, idOf } from '../../src/index.js';
+import { memory } from '../../transports/memory/index.js';
 import { put, restart, story } from '../support/simulated-agents.js';
+
+const set = () => gSet({ path: 'hosts', leases: true });
 
 describe('a program that is killed and started again at its address', () => {
   for (const key of ['the same', 'a new']) {
@@ -32,6 +36,36 @@ describe('a program that is killed and started again at its address', () => {
       await sleep(20_000);
       expect([await agreed('old'), await agreed('new')]).to.deep.equal([undefined, 2]);
     }),
+  );
+});
+
+describe('a set with leases', () => {
+  it(
+    'loses the part of a killed member in finds, too, and keeps that of a node outside the cluster',
+    story(
+      async ({ world, a, sleep }) => {
+        const { network, runtime } = world;
+        const transport = memory({ network, host: '127.1.0.99', port: 1 });
+        const outsider = await Disgover.start({ transport, runtime, seeds: [a.node.contact], ...set() });
+        const [kept, killed, restarted] = [a, await world.add('program'), await world.add('program')];
+        for (const [name, { node }] of Object.entries({
+          kept,
+          killed,
+          restarted,
+          outsider: { node: outsider },
+        }))
+          await node.register({ id: idOf('pool'), data: { hosts: [name] } });
+        await sleep(1_000);
+        await killed.stop();
+        await restart(restarted);
+        await sleep(20_000);
+        for (const node of [a.node, restarted.node])
+          expect((await node.find(idOf('pool'), { fresh: true }))?.data).to.deep.equal({
+            hosts: ['kept', 'outsider'],
+          });
+      },
+      { node: set },
+    ),
   );
 });
 
