@@ -115,7 +115,11 @@ describe('a command that asks an agent', () => {
       1,
       /^NOT_FOUND: nobody has bm9ib2R5 \("nobody"\)$/,
     ],
-    ['services printing --agent AGENT --token-file TOKEN', 1, /^NOT_FOUND: no instance of "printing"$/],
+    [
+      'services printing --agent AGENT --token-file TOKEN',
+      1,
+      /^NOT_FOUND: no instance of "printing" \(--health any shows failing ones\)$/,
+    ],
     ['ls --where a=1 --agent AGENT --token-file TOKEN', 1, /^NOT_FOUND: nothing has "a=1"$/],
     ['register --name a --data {', 65, /^BAD_JSON: --data: line:column 1:2: /],
     ['register --data @/missing.json', 66, /^FILE_NOT_FOUND: "\/missing\.json"$/],

@@ -183,7 +183,7 @@ describe('the documents', function () {
     'CHANGELOG.md',
     'bench/README.md',
     'test/vectors/README.md',
-    ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`),
+    ...readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : [])),
   ];
 
   const anchorsOf = (text: string) =>
