@@ -30,6 +30,8 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   orders: () => import('./orders.js'),
   histories: () => import('./histories.js'),
   agent: () => import('./agent.js'),
+  faults: () => import('./faults.js'),
+  upgrade: () => import('./upgrade.js'),
 };
 
 const [name = '', ...args] = process.argv.slice(2);

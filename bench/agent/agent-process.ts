@@ -4,15 +4,27 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
-const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const built = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const ANSWER_MS = 30_000;
 /** For measurements, which ask more than clients do. */
 const unlimited = {
   DISGOVER_LIMITS_WRITES_PER_SECOND: '1000000',
   DISGOVER_LIMITS_REQUESTS_PER_CONNECTION: '1000000',
   DISGOVER_LIMITS_CONNECTIONS: '1000',
 };
+
+export interface Launch {
+  /** The command of another version. */
+  readonly main?: string;
+  readonly listen?: string;
+  /** The group of the process, by which a firewall can tell its connections. */
+  readonly gid?: number;
+  /** An open file for its notices. */
+  readonly stderr?: number;
+}
 
 export class AgentProcess {
   readonly id: string;
@@ -35,17 +47,28 @@ export class AgentProcess {
   }
 
   /** On free ports of the loopback. `args`: more of the command line. */
-  static async start(...args: readonly string[]): Promise<AgentProcess> {
+  static start(...args: readonly string[]): Promise<AgentProcess> {
+    return AgentProcess.launch({}, args);
+  }
+
+  static async launch(
+    { main = built, listen = 'tcp://127.0.0.1:0', gid, stderr }: Launch,
+    args: readonly string[],
+  ): Promise<AgentProcess> {
     const startedAt = performance.now();
-    const own = ['agent', '--json', '--http', '127.0.0.1:0', '--listen', 'tcp://127.0.0.1:0'];
+    const own = ['agent', '--json', '--http', '127.0.0.1:0', '--listen', listen];
     const child = spawn(process.execPath, [main, ...own, ...args], {
       env: { ...process.env, ...unlimited },
-      stdio: ['ignore', 'pipe', 'ignore'],
+      stdio: ['ignore', 'pipe', stderr ?? 'ignore'],
+      gid,
     });
     const ended = once(child, 'exit').then(([code]) => {
       throw new Error(`the agent ended with ${code}`);
     });
-    const [ready] = await Promise.race([once(createInterface({ input: child.stdout }), 'line'), ended]);
+    const [ready] = await Promise.race([
+      once(createInterface({ input: child.stdout as Readable }), 'line'),
+      ended,
+    ]);
     ended.catch(() => {});
     return new AgentProcess(child, ready, performance.now() - startedAt);
   }
@@ -60,6 +83,23 @@ export class AgentProcess {
   get cpuMs(): number {
     const fields = readFileSync(`/proc/${this.#process.pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
     return (Number(fields[11]) + Number(fields[12])) * 10;
+  }
+
+  /** Rejects if the connection ends first. Each request has its own, since a stopped agent drops idle ones. */
+  async ask(method: string, path: string, body?: object, headers: Record<string, string> = {}) {
+    const response = await fetch(`${this.http}${path}`, {
+      method,
+      headers: { ...headers, connection: 'close', ...(body && { 'content-type': 'application/json' }) },
+      ...(body && { body: JSON.stringify(body) }),
+      signal: AbortSignal.timeout(ANSWER_MS),
+    });
+    const text = await response.text();
+    const json = /^[[{]/.test(text) ? JSON.parse(text) : undefined;
+    return { status: response.status, headers: response.headers, json };
+  }
+
+  signal(name: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#process.kill(name);
   }
 
   async end(signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chooser } from '../lib/random.js';
 import type { Figure } from '../processes/figures.js';
-import { AgentProcess } from './agent-process.js';
+import { AgentProcess, type Launch } from './agent-process.js';
 import { Client } from './client.js';
 import { gate } from './gates.js';
 
@@ -44,8 +44,12 @@ export interface KillFigures {
 /** What was registered, or `undefined` for nothing. */
 type Value = number | undefined;
 
-/** `random`: from 0 to below 1. */
-export async function killWhileWriting(kills: number, random: () => number): Promise<KillFigures> {
+/** `random`: from 0 to below 1. `first`: how the first process is started. */
+export async function killWhileWriting(
+  kills: number,
+  random: () => number,
+  first: Launch = {},
+): Promise<KillFigures> {
   const folder = mkdtempSync(join(tmpdir(), 'disgover-kills-'));
   // By id. An id is written by one client, which waits for each answer.
   const acknowledged = new Map<string, Value>();
@@ -78,7 +82,7 @@ export async function killWhileWriting(kills: number, random: () => number): Pro
 
   try {
     for (let kill = 0; kill <= kills; kill++) {
-      const agent = await AgentProcess.start('--data', folder);
+      const agent = await AgentProcess.launch(kill === 0 ? first : {}, ['--data', folder]);
       slowestStartMs = Math.max(slowestStartMs, agent.startMs);
       mostStartCpuMs = Math.max(mostStartCpuMs, agent.startCpuMs);
       const client = new Client(agent.http, WRITERS);

@@ -1,0 +1,42 @@
+// Partitions between processes on the loopback. A connection is marked with the group of the process that
+// dials, since all connections come from 127.0.0.1.
+
+import { execFileSync } from 'node:child_process';
+
+export interface Side {
+  readonly gid: number;
+  /** The address at which the process listens. */
+  readonly host: string;
+}
+
+const nft = (rules: string) => execFileSync('nft', [rules], { encoding: 'utf8' });
+
+/** Only for a network namespace of its own. */
+export class Firewall {
+  constructor(sides: readonly Side[]) {
+    nft(`table ip faults {
+      chain cuts {}
+      counter dropped {}
+      chain output {
+        type filter hook output priority 0;
+        ${sides.map(({ gid }) => `ct state new meta skgid ${gid} ct mark set ${gid};`).join('\n')}
+        jump cuts;
+      }
+    }`);
+  }
+
+  /** Packets that the cuts have dropped. */
+  get dropped(): number {
+    return Number(/packets (\d+)/.exec(nft('list counter ip faults dropped'))?.[1]);
+  }
+
+  /** Drops all packets of the connections that `from` dials to `to`, also of open ones. */
+  cut(from: readonly Side[], to: readonly Side[]): void {
+    const match = `ct mark { ${from.map(({ gid }) => gid)} } ct original ip daddr { ${to.map(({ host }) => host)} }`;
+    nft(`add rule ip faults cuts ${match} counter name dropped drop`);
+  }
+
+  heal(): void {
+    nft('flush chain ip faults cuts');
+  }
+}
