@@ -46,6 +46,8 @@ interface MessageVector {
   readonly arbiter?: string;
   readonly beyond?: boolean;
   readonly unreached?: boolean;
+  readonly mark?: number;
+  readonly afterMark?: number;
 }
 
 function write(message: MessageVector): Buffer {
@@ -74,6 +76,7 @@ function write(message: MessageVector): Buffer {
         exactWillDo: message.exactWillDo,
         lifetimes: message.lifetimes,
         isJoining: message.isJoining,
+        afterMark: message.afterMark,
         handedOver: message.handedOver?.map((each) => ({ ...each, contact: sorted(each.contact) })),
       });
     case 'nodes':
@@ -83,6 +86,7 @@ function write(message: MessageVector): Buffer {
         conflicts: message.conflicts.map(sorted),
         beyond: message.beyond,
         unreached: message.unreached,
+        mark: message.mark,
       });
     case 'error':
       return frames.error(requestId, code);

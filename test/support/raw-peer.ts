@@ -48,6 +48,7 @@ export type RawMessage =
       readonly exactWillDo?: true;
       readonly lifetimes?: readonly number[];
       readonly isJoining?: true;
+      readonly afterMark?: number;
       readonly handedOver?: readonly { readonly contact: RawContact; readonly ttlSeconds: number }[];
     }
   | {
@@ -64,6 +65,7 @@ export type RawMessage =
       readonly conflicts: readonly RawContact[];
       readonly beyond?: true;
       readonly unreached?: true;
+      readonly mark?: number;
     }
   | { readonly type: 'error'; readonly requestId: number; readonly code: string }
   | { readonly type: 'unknown'; readonly kind: number };
@@ -135,6 +137,7 @@ export interface FindNodeFields {
   /** Of the announced contacts, in seconds. */
   readonly lifetimes?: readonly number[] | undefined;
   readonly isJoining?: boolean | undefined;
+  readonly afterMark?: number | undefined;
   readonly handedOver?: readonly { readonly contact: Sendable; readonly ttlSeconds: number }[] | undefined;
 }
 
@@ -150,6 +153,7 @@ export interface NodesFields {
   readonly conflicts?: readonly Sendable[];
   readonly beyond?: boolean | undefined;
   readonly unreached?: boolean | undefined;
+  readonly mark?: number | undefined;
 }
 
 export const frames = {
@@ -193,6 +197,7 @@ export const frames = {
         ...(fields.lifetimes ? [[3, Buffer.concat(fields.lifetimes.map(u32))] as const] : []),
         ...(fields.isJoining ? [[4, Buffer.alloc(0)] as const] : []),
         ...(fields.handedOver ? [[5, Buffer.concat(fields.handedOver.map(handedBytes))] as const] : []),
+        ...(fields.afterMark === undefined ? [] : [[6, u32(fields.afterMark)] as const]),
       ]),
     ]),
   pong: (requestId: number, contact?: Sendable, confirmed?: readonly boolean[]): Buffer =>
@@ -204,7 +209,7 @@ export const frames = {
     ]),
   nodes: (
     requestId: number,
-    { exact, contacts = [], conflicts = [], beyond, unreached }: NodesFields = {},
+    { exact, contacts = [], conflicts = [], beyond, unreached, mark }: NodesFields = {},
   ): Buffer =>
     Buffer.concat([
       u8(0x91),
@@ -218,6 +223,7 @@ export const frames = {
       optionalParts([
         ...(beyond ? [[1, Buffer.alloc(0)] as const] : []),
         ...(unreached ? [[2, Buffer.alloc(0)] as const] : []),
+        ...(mark === undefined ? [] : [[3, u32(mark)] as const]),
       ]),
     ]),
   error: (requestId: number, code: string): Buffer =>
@@ -317,10 +323,13 @@ export function readFrame(bytes: Buffer): RawFrame {
     ...(message.type === 'findNode' && parts.has(3) && { lifetimes: numbersIn(parts.get(3) as Buffer) }),
     ...(message.type === 'findNode' && parts.has(4) && { isJoining: true }),
     ...(message.type === 'findNode' && parts.has(5) && { handedOver: listIn(parts, 5, 'handedOver') }),
+    ...(message.type === 'findNode' &&
+      parts.has(6) && { afterMark: (parts.get(6) as Buffer).readUInt32BE() }),
     ...(message.type === 'ping' && parts.has(1) && { claims: listIn(parts, 1, 'claim') }),
     ...(message.type === 'pong' && parts.has(1) && { confirmed: Array.from(parts.get(1) ?? [], Boolean) }),
     ...(message.type === 'nodes' && parts.has(1) && { beyond: true }),
     ...(message.type === 'nodes' && parts.has(2) && { unreached: true }),
+    ...(message.type === 'nodes' && parts.has(3) && { mark: (parts.get(3) as Buffer).readUInt32BE() }),
   };
 }
 
