@@ -80,7 +80,9 @@ export class BucketUpkeep {
     try {
       const isDue = runtime.now() >= (this.#walkAgainAt ?? Number.POSITIVE_INFINITY);
       if (isDue) this.#walkAgainAt = undefined;
-      if (isDue || !this.#refresh.hasWalkedHome) await peers.walkHome([], false);
+      // A restarted node may be dialled before it has asked a seed. It holds nothing all the same.
+      const isJoining = !this.#refresh.hasWalkedHome;
+      if (isDue || isJoining) await peers.walkHome([], isJoining);
     } finally {
       this.#isRefreshing = false;
     }
