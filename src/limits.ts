@@ -206,6 +206,8 @@ export const limits = /* @__PURE__ */ Object.freeze({
   announcedWaitingBytes: 4 * 1_048_576,
   /** Of contacts that other holders have handed over, and that wait until their hosts have confirmed them. */
   handedBytes: 4 * 1_048_576,
+  /** Sets without leases that a new holder has still to look up at other holders. */
+  setsToComplete: 1_024,
   /** Nodes that have joined or gone, for which contacts are to be handed over. */
   changesRemembered: 1_024,
   misses: 1_000,

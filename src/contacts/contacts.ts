@@ -78,7 +78,12 @@ export class Contacts implements ContactStores {
     const now = () => runtime.now();
     this.#parts = parts;
     this.registrations = new LocalRegistrations(now, wallClock(runtime));
-    this.held = new HeldContacts(self.contact.key, now, (a, b) => arbitration.decide(a, b));
+    this.held = new HeldContacts(
+      self.contact.key,
+      now,
+      (a, b) => arbitration.decide(a, b),
+      (contact) => arbitration.isOfSeveral(contact),
+    );
     this.cache = new ContactCache(now);
     this.#single = new SingleContacts(parts, this);
     this.#shared = new SharedContacts(parts, this);

@@ -10,18 +10,21 @@ import { keptCopyOf } from '../wire/slab.js';
 import { type Copy, type HeldPart, HeldParts, type Merge } from './held-parts.js';
 import { Tombstones } from './tombstones.js';
 
-interface Held extends Copy {
+interface Stored {
   /** The encoded contact. Its object is made on demand: it takes twice the memory, and a dozen times when parsed. */
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
+  readonly until: number;
+}
+
+interface Held extends Stored, Copy {
   /** See `HeldContacts.#distanceOf`. */
   readonly distance: number;
-  readonly until: number;
   /**
-   * The hosts whose contacts were merged into this one: each of them keeps it alive. `undefined` when it is one host's alone.
-   * Bounded by MERGED_HOSTS, the first goes.
+   * The contacts that were merged into this one, by host. Each keeps it alive, and is handed over with it:
+   * no host confirms the merge. `undefined` when it is one host's alone. Bounded by limits.partsOfContact.
    */
-  readonly hosts: readonly string[] | undefined;
+  readonly sources: ReadonlyMap<string, Stored> | undefined;
   /** The node that announced the contact first. */
   readonly announcer: ContactId | undefined;
 }
@@ -36,9 +39,9 @@ export interface Known {
 export interface HeldContact extends Known {
   /** The node that has announced it, where that is known. */
   readonly announcer?: ContactId | undefined;
+  /** Whether it belongs to a set. */
+  readonly isPart?: boolean;
 }
-
-const MERGED_HOSTS = 64;
 
 /** A full store drops this share at once, the furthest keys first: a pass over all entries for each single one would cost too much. */
 const EVICTED_SHARE = 0.05;
@@ -49,6 +52,7 @@ export class HeldContacts {
   readonly #own: number;
   readonly #now: () => number;
   readonly #merge: Merge;
+  readonly #isOfSeveral: (contact: EncodedContact) => boolean;
   // Bounded, together with the parts, by limits.heldEntries and limits.heldBytes.
   readonly #held = new Map<ContactId, Held>();
   // Of ids that several hosts share.
@@ -58,7 +62,9 @@ export class HeldContacts {
   /** The least distance among the contacts that were dropped last for lack of room. */
   #edge = Number.POSITIVE_INFINITY;
 
-  constructor(own: Key, now: () => number, merge: Merge) {
+  /** `isOfSeveral`: whether a contact is a merge of the contacts of several hosts. */
+  constructor(own: Key, now: () => number, merge: Merge, isOfSeveral = (_contact: EncodedContact) => false) {
+    this.#isOfSeveral = isOfSeveral;
     this.#own = prefixOf(own);
     this.#now = now;
     this.#merge = merge;
@@ -83,15 +89,23 @@ export class HeldContacts {
     return merged && { contact: merged.contact, ttlMs: merged.until - now };
   }
 
-  /** All that is held: each part by itself. */
+  /** All that is held: each part by itself, and after each merge its sources. */
   *entries(): Iterable<HeldContact> {
     const now = this.#now();
-    for (const held of this.#held.values())
-      if (held.until > now)
-        yield { contact: contactOf(held), ttlMs: held.until - now, announcer: held.announcer };
+    for (const held of this.#held.values()) if (held.until > now) yield* entriesOf(held, now);
     for (const parts of this.#parts.values())
       for (const { contact, until, announcer } of parts.values())
-        if (until > now) yield { contact, ttlMs: until - now, announcer };
+        if (until > now) yield { contact, ttlMs: until - now, announcer, isPart: true };
+  }
+
+  /** Whether this very contact is held, by itself or as a part of a set. */
+  has(contact: EncodedContact): boolean {
+    const now = this.#now();
+    const held = this.#held.get(contact.id);
+    if (held !== undefined) return held.until > now && isIn(held, contact);
+    for (const part of this.#parts.get(contact.id)?.values() ?? [])
+      if (part.until > now && part.contact.equals(contact)) return true;
+    return false;
   }
 
   /** Whether this node was none of the k closest at some time since it was told the contact, or one of its parts. */
@@ -108,10 +122,8 @@ export class HeldContacts {
       if (isTooFar(distance)) copy.lapse = 'away';
       else if (copy.lapse === 'away' && copy.until > now && returned.length < most) {
         copy.lapse = 'returned';
-        returned.push({
-          contact: 'contact' in copy ? copy.contact : contactOf(copy),
-          ttlMs: copy.until - now,
-        });
+        if ('contact' in copy) returned.push({ contact: copy.contact, ttlMs: copy.until - now });
+        else returned.push(...entriesOf(copy, now));
       }
     });
     return returned;
@@ -133,26 +145,27 @@ export class HeldContacts {
     announcer?: ContactId,
     ttlMs?: number,
   ): void {
-    const hosts = this.#held.get(announced.id)?.hosts;
+    const held = this.#held.get(announced.id);
     const hasStood = before !== undefined && equalBytes(before.bytes, standing.bytes);
-    if (hasStood && !announced.equals(before)) {
-      // A loser does not keep the winner alive; a part of what was merged does.
-      if (hosts?.includes(hostOf(announced))) this.#set(standing, hosts, announcer, ttlMs);
-      else standing.forgetParsed();
-    } else if (before === undefined || hasStood || standing === announced) {
-      this.#set(standing, undefined, announcer, ttlMs);
-    } else {
-      const merged = new Set(hosts ?? [hostOf(before)]).add(hostOf(announced));
-      // Each of its hosts keeps it alive: it lives as long as the contact of the one that announces least often.
-      const [first, second] = [before.lifetimeSeconds, announced.lifetimeSeconds];
-      standing.lifetimeSeconds = first && second && Math.max(first, second);
-      this.#set(standing, [...merged].slice(-MERGED_HOSTS), announcer, ttlMs);
-    }
+    if (before === undefined || standing === announced || (hasStood && announced.equals(before)))
+      return this.#set(standing, undefined, announcer, ttlMs);
+    const host = hostOf(announced);
+    // A loser does not keep the winner alive; a part of what was merged does.
+    if (hasStood && !held?.sources?.has(host) && !this.#isOfSeveral(standing)) return standing.forgetParsed();
+    const sources = new Map(held && (held.sources ?? [[hostOf(contactOf(held)), held]]));
+    const { bytes, lifetimeSeconds } = announced;
+    const until = this.#now() + (ttlMs ?? lifetimeMsOf(announced));
+    sources.set(host, { bytes: keptCopyOf(bytes), lifetimeSeconds, until });
+    // It lives as long as the contact of the host that announces least often.
+    if (!hasStood)
+      standing.lifetimeSeconds =
+        before.lifetimeSeconds && lifetimeSeconds && Math.max(before.lifetimeSeconds, lifetimeSeconds);
+    this.#set(standing, new Map([...sources].slice(-limits.partsOfContact)), announcer, ttlMs);
   }
 
   #set(
     contact: EncodedContact,
-    hosts: readonly string[] | undefined,
+    sources: Held['sources'],
     from: ContactId | undefined,
     ttlMs = lifetimeMsOf(contact),
   ): void {
@@ -166,7 +179,7 @@ export class HeldContacts {
     const bytes = keptCopyOf(contact.bytes);
     const { lifetimeSeconds } = contact;
     const distance = this.#distanceOf(contact);
-    const held: Held = { bytes, lifetimeSeconds, distance, until, hosts, announcer, lapse: undefined };
+    const held: Held = { bytes, lifetimeSeconds, distance, until, sources, announcer, lapse: undefined };
     contact.forgetParsed();
     this.#held.set(contact.id, held);
     this.#bytes += cost(held);
@@ -178,7 +191,9 @@ export class HeldContacts {
     const held = this.#held.get(contact.id);
     if (held === undefined) return;
     const { lifetimeSeconds } = contact;
-    const replaced: Held = { ...held, bytes: contact.bytes, lifetimeSeconds, announcer: undefined };
+    const isMerge = held.sources === undefined && this.#isOfSeveral(contact);
+    const sources = isMerge ? new Map([[hostOf(contactOf(held)), held]]) : held.sources;
+    const replaced: Held = { ...held, sources, bytes: contact.bytes, lifetimeSeconds, announcer: undefined };
     contact.forgetParsed();
     this.#bytes += cost(replaced) - cost(held);
     this.#held.set(contact.id, replaced);
@@ -223,10 +238,10 @@ export class HeldContacts {
       if (parts.get(host)?.announcer === announcer) this.endPart(id, host);
   }
 
-  /** Forgets this contact or part, and no other of its id. */
+  /** Forgets this contact or part, and no other of its id. A merge goes with any of its sources. */
   drop(contact: EncodedContact): void {
     const held = this.#held.get(contact.id);
-    if (held !== undefined && equalBytes(held.bytes, contact.bytes)) this.delete(contact.id);
+    if (held !== undefined && isIn(held, contact)) this.delete(contact.id);
     this.#changeParts(contact.id, (parts) => parts.drop(contact));
   }
 
@@ -311,7 +326,24 @@ export class HeldContacts {
   }
 }
 
-function contactOf({ bytes, lifetimeSeconds }: Held): EncodedContact {
+function isIn(held: Held, { bytes }: EncodedContact): boolean {
+  return copiesOf(held).some((stored) => equalBytes(stored.bytes, bytes));
+}
+
+/** The merge comes first: it has the address of one of its hosts, whose own contact must be the one to confirm. */
+function entriesOf(held: Held, now: number): HeldContact[] {
+  const { sources, announcer } = held;
+  const isPart = sources !== undefined;
+  return copiesOf(held)
+    .filter(({ until }) => until > now)
+    .map((copy) => ({ contact: contactOf(copy), ttlMs: copy.until - now, announcer, isPart }));
+}
+
+function copiesOf(held: Held): readonly Stored[] {
+  return [held, ...(held.sources?.values() ?? [])];
+}
+
+function contactOf({ bytes, lifetimeSeconds }: Stored): EncodedContact {
   const contact = EncodedContact.ofBytes(bytes);
   if (lifetimeSeconds !== undefined) contact.lifetimeSeconds = lifetimeSeconds;
   return contact;
@@ -326,7 +358,9 @@ function hostOf({ contact }: EncodedContact): string {
   return JSON.stringify(contact.transport ?? null);
 }
 
-function cost({ bytes, hosts = [] }: Held): number {
-  const ofHosts = hosts.reduce((sum, host) => sum + host.length, 0);
-  return bytes.length + ofHosts + limits.heldEntryOverheadBytes;
+function cost({ bytes, sources }: Held): number {
+  let sum = bytes.length + limits.heldEntryOverheadBytes;
+  for (const [host, source] of sources ?? [])
+    sum += host.length + source.bytes.length + limits.heldEntryOverheadBytes;
+  return sum;
 }

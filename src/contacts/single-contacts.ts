@@ -105,7 +105,7 @@ export class SingleContacts implements ContactRules {
     if (isOurs || this.#isWithdrawn(contact) || routing.isTooFarToHold(key, undefined)) return {};
     const before = held.get(id);
     const standing = settle(this.#parts, before?.contact, contact);
-    if (standing !== before?.contact) {
+    if (!before?.contact.equals(contact)) {
       const mostMs = Math.max(boundedTtl(ttlMs), before?.ttlMs ?? 0);
       held.announce(before?.contact, contact, standing, announcer, mostMs);
     }

@@ -14,10 +14,11 @@ import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Claim, HandedOver } from '../wire/messages.js';
 import { HandingOver } from './handing-over.js';
 import { Lapses } from './lapses.js';
+import { SetCompletion, type SetCompletionParts } from './set-completion.js';
 import { TakingOver } from './taking-over.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForHandOver {
+export interface PartsForHandOver extends SetCompletionParts {
   readonly alarms: Alarms;
   readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'canDial'>;
@@ -39,6 +40,7 @@ export class HandOver {
   readonly #handingOver: HandingOver;
   readonly #takingOver: TakingOver;
   readonly #lapses: Lapses;
+  readonly #sets: SetCompletion;
   readonly #startedAt: number;
 
   constructor(parts: PartsForHandOver) {
@@ -46,6 +48,7 @@ export class HandOver {
     const { alarms, options, self } = parts;
     const now = () => options.runtime.now();
     this.#startedAt = now();
+    this.#sets = new SetCompletion(parts);
     this.#handingOver = new HandingOver({
       now,
       alarms,
@@ -70,6 +73,7 @@ export class HandOver {
       now,
       alarms,
       isWanted: (contact) => this.#isWanted(contact),
+      onOffered: (contact) => this.#sets.onOffered(contact),
       confirm: (host, claims) => {
         const afterMark = parts.contacts.held.tombstones.mark;
         return parts.client.confirm(host, self.contact.idBytes, claims, ({ confirmed = [] }, { peer }) => ({
@@ -78,8 +82,10 @@ export class HandOver {
           afterMark,
         }));
       },
-      hold: (contact, ttlMs, host, afterMark) =>
-        void parts.contacts.handedOver(contact, { ttlMs, from: host, announcer: host.id, afterMark }),
+      hold: (contact, ttlMs, host, afterMark) => {
+        parts.contacts.handedOver(contact, { ttlMs, from: host, announcer: host.id, afterMark });
+        this.#sets.onHeld(contact.id);
+      },
     });
   }
 
@@ -158,6 +164,6 @@ export class HandOver {
   /** Whether this node is one of the k closest, as far as it knows, and does not hold the contact yet. */
   #isWanted(contact: EncodedContact): boolean {
     const { routing, contacts } = this.#parts;
-    return !routing.isTooFarToHold(contact.key) && !contacts.held.get(contact.id)?.contact.equals(contact);
+    return !routing.isTooFarToHold(contact.key) && !contacts.held.has(contact);
   }
 }

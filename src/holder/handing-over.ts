@@ -1,7 +1,7 @@
 // Hands on what this node holds: to nodes that have joined, and to those that take the place of nodes that are gone (Maymounkov, Mazières
 // 2002, §2.5). Otherwise a contact has a copy less with each holder that goes, until its host announces it again.
 
-import { lifetimeMsOf } from '../contacts/held-contacts.js';
+import { type HeldContact, lifetimeMsOf } from '../contacts/held-contacts.js';
 import type { ContactId } from '../id/contact-id.js';
 import { compareDistance } from '../id/distance.js';
 import type { Key } from '../id/key.js';
@@ -23,7 +23,7 @@ export interface HandingOverDependencies {
   /** Whether the node is verified. */
   readonly isKnown: (node: EncodedContact) => boolean;
   /** What is held for others, and for how long. May change while it is gone through. */
-  readonly held: () => Iterable<{ readonly contact: EncodedContact; readonly ttlMs: number }>;
+  readonly held: () => Iterable<HeldContact>;
   /** @throws as a request. */
   readonly tell: (node: EncodedContact, handedOver: readonly HandedOver[]) => Promise<unknown>;
 }
@@ -36,6 +36,11 @@ const SETTLING_MS = 10_000;
 const SERVED_MS = 30_000;
 /** How many of the nodes closest to a newcomer look through what they hold. The first of them has nearly all that the newcomer needs. */
 const SERVING = 3;
+/**
+ * So many holders hand over each part of a set. One of them may be dead, or lack parts itself. A newcomer that
+ * lacks a contact is passed over by finds, but one that lacks a part answers with an incomplete set.
+ */
+const SERVING_PARTS = 3;
 /** Of how many nodes around this one, in multiples of k, it matters that they go: further ones hardly ever hold the same contacts. */
 const AROUND = 3;
 /** With less than this share of its lifetime left, a contact is about to be renewed, or its host has failed to do so. */
@@ -129,10 +134,13 @@ export class HandingOver {
     // Bounded by k nodes and SLICE contacts for each.
     const lists = new Map<EncodedContact, HandedOver[]>();
     let looked = 0;
-    for (const { contact, ttlMs } of held()) {
+    for (const { contact, ttlMs, isPart } of held()) {
       const isRenewed = ttlMs >= LEAST_LEFT * lifetimeMsOf(contact);
       const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000) };
-      const holders = isRenewed ? newHoldersOf(contact, own(), closest(contact.key, k), k, changes) : [];
+      const servers = isPart ? SERVING_PARTS : 1;
+      const holders = isRenewed
+        ? newHoldersOf(contact, own(), closest(contact.key, k), k, changes, servers)
+        : [];
       for (const node of holders) lists.set(node, [...(lists.get(node) ?? []), handedOver]);
       contact.forgetParsed();
       if (++looked % SLICE > 0) continue;

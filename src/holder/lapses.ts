@@ -48,7 +48,7 @@ export class Lapses {
     const closer = closerCounter(own, nodes());
     const returned = held.review((distance) => closer(distance) >= k, AT_ONCE);
     for (const lapsed of returned) onReturned(lapsed);
-    if (returned.length === AT_ONCE) this.reviewSoon();
+    if (returned.length >= AT_ONCE) this.reviewSoon();
   }
 }
 

@@ -21,7 +21,8 @@ export interface Changes {
  * The nodes to which `own` hands a contact that it holds. Of the k closest nodes to its key, those that were not among them before are
  * new; each is served by one former holder, the closest to the new node: so one or two nodes serve a newcomer, not k. The contact's host
  * does not count as a holder: it does not go through what it has registered for this.
- * `others`: the closest other nodes, closest first, k of them where there are so many.
+ * `others`: the closest other nodes, closest first, k of them where there are so many. `servers`: so many
+ * former holders serve each new one instead.
  */
 export function newHoldersOf(
   contact: EncodedContact,
@@ -29,6 +30,7 @@ export function newHoldersOf(
   others: readonly EncodedContact[],
   k: number,
   { joined, settling, gone }: Changes,
+  servers = 1,
 ): readonly EncodedContact[] {
   const { key } = contact;
   const furthest = others[k - 1];
@@ -51,5 +53,5 @@ export function newHoldersOf(
   }
   if (isNew.length === 0) return [];
   const serving = former.filter((node) => !haveSameAddresses(node, contact));
-  return isNew.filter((node) => closestOf(node.key, serving, 1)[0] === own);
+  return isNew.filter((node) => closestOf(node.key, serving, servers).includes(own));
 }

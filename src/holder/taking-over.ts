@@ -27,6 +27,8 @@ export interface TakingOverDependencies {
   readonly alarms: Alarms;
   /** Whether this node should hold the contact, and does not. */
   readonly isWanted: (contact: EncodedContact) => boolean;
+  /** Hears of each wanted contact, also of a merge that has no host to ask. */
+  readonly onOffered?: (contact: EncodedContact) => void;
   /** Asks the host at these addresses. @throws as a request. */
   readonly confirm: (addresses: readonly TransportInfo[], claims: readonly Claim[]) => Promise<Confirmation>;
   readonly hold: (contact: EncodedContact, ttlMs: number, host: EncodedContact, afterMark?: number) => void;
@@ -75,12 +77,10 @@ export class TakingOver {
   take(handedOver: readonly HandedOver[]): void {
     for (const { contact, ttlSeconds } of handedOver) {
       const addresses = addressesOf(contact);
-      if (
-        addresses.length > 0 &&
-        this.#bytes + costOf(contact) <= limits.handedBytes &&
-        this.#deps.isWanted(contact)
-      )
-        this.#add(addresses, contact, this.#deps.now() + 1_000 * ttlSeconds);
+      if (this.#bytes + costOf(contact) <= limits.handedBytes && this.#deps.isWanted(contact)) {
+        this.#deps.onOffered?.(contact);
+        if (addresses.length > 0) this.#add(addresses, contact, this.#deps.now() + 1_000 * ttlSeconds);
+      }
       contact.forgetParsed();
     }
     this.#run();

@@ -33,8 +33,10 @@ export class Answers {
       else this.stood(own, before, nodes.exact.ttlSeconds * 1_000, from);
     }
     const isOther = this.hearExact(own, nodes, from);
-    // Its arbiter has kept the contact that it had. Where ours does likewise, `own` does not stand here any more either.
-    if (isOther && nodes.conflicts.some((before) => nodes.exact?.contact.equals(before)))
+    // Its arbiter has kept the contact that it had.
+    const kept = isOther ? nodes.conflicts.find((before) => nodes.exact?.contact.equals(before)) : undefined;
+    // A set that has our members already is kept by our arbiter, too.
+    if (kept && (kept.parse() instanceof Refusal || !this.#deps.contacts.isBuriedBy(kept, own)))
       this.#deps.onNotHeld(own, from, 'ARBITER_MISMATCH');
   }
 

@@ -148,13 +148,13 @@ describe('HeldContacts', () => {
       expect(holder.dataOf('set')).to.deep.equal(['b']);
     });
 
-    it('remembers no more than 64 of them', () => {
+    it('remembers no more than 128 of them', () => {
       const holder = new Holder();
-      for (let i = 0; i < 70; i++) holder.merge(partOf(`host-${i}`, `item-${i}`));
+      for (let i = 0; i < 130; i++) holder.merge(partOf(`host-${i}`, `item-${i}`));
       holder.now = HOUR / 2;
       holder.merge(partOf('host-0', 'item-0'));
       expect(holder.held.get(idOf('set'))?.ttlMs).to.equal(HOUR / 2);
-      holder.merge(partOf('host-69', 'item-69'));
+      holder.merge(partOf('host-129', 'item-129'));
       expect(holder.held.get(idOf('set'))?.ttlMs).to.equal(HOUR);
     });
   });

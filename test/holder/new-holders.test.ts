@@ -20,10 +20,11 @@ interface Case {
   readonly gone?: readonly number[];
   /** The node that hosts the entity, where it is one of them. */
   readonly host?: number;
+  readonly servers?: number;
 }
 
 /** Which node hands the contact to which: `1>4`. */
-function handedBy({ live, joined = [], settling = [], gone = [], host }: Case): string[] {
+function handedBy({ live, joined = [], settling = [], gone = [], host, servers }: Case): string[] {
   const idsOf = (places: readonly number[]) => new Set(places.map((far) => at(far).id));
   const changes: Changes = {
     joined: idsOf(joined),
@@ -35,7 +36,7 @@ function handedBy({ live, joined = [], settling = [], gone = [], host }: Case): 
   return former.flatMap((own) => {
     const others = live.filter((far) => far !== own).map(at);
     const closest = others.sort((a, b) => compareDistance(target, a.key, b.key)).slice(0, K);
-    const heirs = newHoldersOf(contact, at(own), closest, K, changes);
+    const heirs = newHoldersOf(contact, at(own), closest, K, changes, servers);
     return heirs.map((heir) => `${own}>${live.find((far) => at(far) === heir)}`);
   });
 }
@@ -70,6 +71,10 @@ describe('newHoldersOf', () => {
 
   it('has another holder serve where the closest one is the host', () => {
     expect(handedBy({ live: [1, 4, 5, 6], joined: [5], host: 4 })).to.deep.equal(['1>5']);
+  });
+
+  it('has several holders serve where that is asked for', () => {
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], servers: 3 })).to.deep.equal(['1>5', '4>5']);
   });
 
   it('serves all nodes where there are fewer than k', () => {
