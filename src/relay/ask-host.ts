@@ -6,7 +6,7 @@ import type { ContactId } from '../id/contact-id.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import type { RpcClient } from '../rpc/client.js';
-import type { Abortable } from '../runtime/abort.js';
+import { type Abortable, abortable } from '../runtime/abort.js';
 import { addressesOf, type RelayAddress, relaysOf } from '../wire/addresses.js';
 import { EncodedContact } from '../wire/contact-codec.js';
 import type { Pong } from '../wire/messages.js';
@@ -70,7 +70,7 @@ function askerOf(
 ): (() => Promise<EncodedContact | undefined>) | undefined {
   if (via === self.contact.id) {
     return async () => {
-      const passed = await relayService.ping(asked.id);
+      const passed = await abortable(Promise.resolve(relayService.ping(asked.id)), signal);
       if (passed instanceof Refusal) throw DisgoverError.from(passed);
       return passed;
     };
