@@ -16,7 +16,7 @@ import {
 import { withId } from './contact-input.js';
 import type { Seed } from './contracts/bootstrap-source.js';
 import type { Contact, GivenContact } from './contracts/contact.js';
-import type { Extension, ExtensionHost } from './contracts/extension.js';
+import type { Extension, NodeExtensionHost } from './contracts/extension.js';
 import type { Transport } from './contracts/transport.js';
 import { Engine } from './engine.js';
 import { DisgoverError, quote, Refusal, typeName } from './errors.js';
@@ -289,7 +289,7 @@ export class Disgover {
    * Attaches a protocol of your own, whose bytes ride on the messages between nodes. Returns what it can ask of the node.
    * @throws DisgoverError `ERR_BAD_OPTION` for a tag that is not 64 to 127, or that another extension of the node has.
    */
-  extend(extension: Extension): ExtensionHost {
+  extend(extension: Extension): NodeExtensionHost {
     this.#check(undefined);
     this.#engine.extensions.attach(extension);
     return new HostOfExtension(this.#engine, extension);

@@ -24,7 +24,7 @@ export type {
 } from './contracts/arbiter.js';
 export type { BootstrapSource, Seed, SeedUpdate, SourceContext } from './contracts/bootstrap-source.js';
 export type { Contact, ContactInput, GivenContact, Json } from './contracts/contact.js';
-export type { Admission, Extension, ExtensionHost } from './contracts/extension.js';
+export type { Admission, Extension, ExtensionHost, NodeExtensionHost } from './contracts/extension.js';
 export type { Logger } from './contracts/logger.js';
 export type { Metrics } from './contracts/metrics.js';
 export type { Runtime, Timer } from './contracts/runtime.js';

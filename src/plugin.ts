@@ -43,10 +43,13 @@ export type {
   AskOptions,
   Extension,
   ExtensionHost,
+  NodeExtensionHost,
   PackedContact,
   RegistrationChange,
   Registrations,
   SessionEnd,
+  Staleness,
+  Versions,
 } from './contracts/extension.js';
 export type { Attach, MemoryAddress, MemoryNetwork, Wire, WireEnd } from './contracts/memory-network.js';
 export type {

@@ -157,3 +157,20 @@ export type {
   TlsOptions as transportsTcpTlsOptions,
 } from 'disgover/transports/tcp';
 export type { WsOptions as transportsWsWsOptions } from 'disgover/transports/ws';
+
+/** A host that the tests of an extension fake has these members, and needs no others. */
+type FakedMember =
+  | 'contact'
+  | 'runtime'
+  | 'ask'
+  | 'peers'
+  | 'judge'
+  | 'gone'
+  | 'answered'
+  | 'isUnreachable'
+  | 'arbitrate'
+  | 'isShared'
+  | 'registrations'
+  | 'detach';
+type Host = import('disgover').ExtensionHost;
+export const asHost = (fake: Pick<Host, FakedMember>): Host => fake;

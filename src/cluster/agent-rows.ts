@@ -1,6 +1,6 @@
 // The parts of a cluster through which an agent lists its records. Not for applications.
 
-import type { ExtensionHost, Staleness } from '../contracts/extension.js';
+import type { NodeExtensionHost, Staleness } from '../contracts/extension.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Page, PageOptions } from './cluster-list.js';
@@ -11,7 +11,7 @@ import type { OwnRows } from './own-rows.js';
 import type { RowRules } from './row-rules.js';
 
 export interface AgentRows {
-  readonly host: ExtensionHost;
+  readonly host: NodeExtensionHost;
   readonly directory: Pick<Directory, 'find' | 'listings' | 'origin'>;
   readonly members: Pick<MemberList, 'get' | 'living'>;
   readonly own: Pick<OwnRows, 'set'>;

@@ -1,11 +1,11 @@
 // Attaches a member or an observer to a node. A node can have only one of them.
 
-import type { Extension, ExtensionHost } from '../contracts/extension.js';
+import type { Extension, NodeExtensionHost } from '../contracts/extension.js';
 import type { Disgover } from '../disgover.js';
 import { DisgoverError } from '../errors.js';
 
 /** @throws DisgoverError `ERR_BAD_OPTION` if the node is already a member or an observer; `ERR_CLOSED`. */
-export function attach(node: Disgover, extension: Extension): ExtensionHost {
+export function attach(node: Disgover, extension: Extension): NodeExtensionHost {
   try {
     return node.extend(extension);
   } catch (fault) {

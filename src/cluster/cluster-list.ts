@@ -1,7 +1,7 @@
 // The list of a cluster for its readers: the current members and contacts, and each change.
 
 import type { Contact } from '../contracts/contact.js';
-import type { ExtensionHost, Staleness } from '../contracts/extension.js';
+import type { NodeExtensionHost, Staleness } from '../contracts/extension.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { checkOptionNames } from '../option-names.js';
@@ -47,7 +47,7 @@ export type ChangeFeed = Pick<Feed<ClusterChange>, 'last' | 'isEnded' | 'after' 
 
 /** `host` and `known` are functions because both are created after this object. They are not called before the first change. */
 export interface ClusterListParts {
-  readonly host: () => ExtensionHost;
+  readonly host: () => NodeExtensionHost;
   readonly known: () => Pick<MemberList, 'get' | typeof Symbol.iterator>;
   readonly store?: DirectoryStore | undefined;
   /** The control plane has made a decision. `ended`: nodes that are no longer members. */

@@ -3,7 +3,7 @@
 // Such a row usually stays: the arbiter leaves it out at each member, and it counts again when its rival ends.
 // It is ended only if the list would show it, as when the rival's host is no member.
 
-import type { ExtensionHost, Staleness } from '../contracts/extension.js';
+import type { NodeExtensionHost, Staleness } from '../contracts/extension.js';
 import type { ContactId } from '../id/contact-id.js';
 import { type Alarm, Alarms } from '../runtime/alarms.js';
 import { EncodedContact } from '../wire/contact-codec.js';
@@ -14,7 +14,7 @@ import type { OwnRows } from './own-rows.js';
 const REVIEW_MS = 5_000;
 
 export interface DisplacementsParts {
-  readonly host: ExtensionHost;
+  readonly host: NodeExtensionHost;
   readonly directory: Directory;
   readonly ownRows: OwnRows;
   readonly vet: (copy: EncodedContact) => Staleness | undefined;

@@ -1,7 +1,7 @@
 // The extension through which a member exchanges data: adds claims and rows to the node's messages, and distributes received ones.
 
 import type { Contact } from '../contracts/contact.js';
-import type { Extension, ExtensionHost, SessionEnd, Staleness } from '../contracts/extension.js';
+import type { Extension, NodeExtensionHost, SessionEnd, Staleness } from '../contracts/extension.js';
 import type { ErrorCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
@@ -46,7 +46,7 @@ export interface ExchangeParts {
   readonly answer: (ask: EncodedContact) => Promise<EncodedContact> | undefined;
   /** Another member refuses this node as not admitted. */
   readonly onTurnedAway: (code: ErrorCode) => void;
-  readonly extend: (extension: Extension) => ExtensionHost;
+  readonly extend: (extension: Extension) => NodeExtensionHost;
   readonly onMember: (member: Member | undefined, before: Member | undefined) => void;
   /** As `ComparisonParts.onRemembered`. */
   readonly onRemembered: (number: number) => void;
@@ -56,7 +56,7 @@ export interface ExchangeParts {
 
 export class Exchange implements Extension {
   readonly tag = TAG;
-  readonly host: ExtensionHost;
+  readonly host: NodeExtensionHost;
   readonly members: Members;
   readonly comparison: Comparison;
   readonly #list: ClusterList;

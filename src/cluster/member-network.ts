@@ -1,6 +1,6 @@
 // Connects the list of members to the network, through the extension of the node.
 
-import type { ExtensionHost } from '../contracts/extension.js';
+import type { NodeExtensionHost } from '../contracts/extension.js';
 import { DisgoverError, type ErrorCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
@@ -11,7 +11,7 @@ import type { MemberNetwork } from './members/network.js';
 const UNREACHABLE = /EHOSTUNREACH|ENETUNREACH|ENETDOWN|ETIMEDOUT|no link in/;
 
 export interface MemberNetworkParts {
-  readonly host: ExtensionHost;
+  readonly host: NodeExtensionHost;
   /** Receives the bytes that a member has sent with an answer. */
   hear(peer: ContactId, bytes: Uint8Array): void;
   isMember(id: ContactId): boolean;

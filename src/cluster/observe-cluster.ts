@@ -1,7 +1,7 @@
 // Reads the list of a cluster without becoming a member. Observers appear in no list and do not watch members.
 
 import type { Contact } from '../contracts/contact.js';
-import type { Extension, ExtensionHost } from '../contracts/extension.js';
+import type { Extension, NodeExtensionHost } from '../contracts/extension.js';
 import type { Disgover } from '../disgover.js';
 import type { ContactId } from '../id/contact-id.js';
 import { Alarms } from '../runtime/alarms.js';
@@ -25,7 +25,7 @@ const PATIENCE_MS = 10_000;
 
 export class ClusterObserver implements Extension {
   readonly tag = TAG;
-  readonly #host: ExtensionHost;
+  readonly #host: NodeExtensionHost;
   readonly #alarms: Alarms;
   readonly #members: MemberList;
   readonly #list: ClusterList;

@@ -1,7 +1,7 @@
 // Decides which rows readers may see: those without a tombstone that pass the arbiter's admission.
 // All rows are replicated either way.
 
-import type { ExtensionHost } from '../contracts/extension.js';
+import type { NodeExtensionHost } from '../contracts/extension.js';
 import type { Timer } from '../contracts/runtime.js';
 import { type ContactId, contactIdOfBytes } from '../id/contact-id.js';
 import { wallClock } from '../runtime/wall-clock.js';
@@ -12,7 +12,7 @@ import { hashOf, ownerOf, type Tombstone, Tombstones } from './directory/tombsto
 const RETRY_MS = 250;
 
 export interface RowRulesParts {
-  readonly host: () => ExtensionHost;
+  readonly host: () => NodeExtensionHost;
   readonly contactOf: (member: ContactId) => EncodedContact | undefined;
   /** The rules may give another result for the rows of this id. */
   readonly refresh: (id: ContactId) => void;

@@ -113,16 +113,20 @@ export interface ExtensionHost {
   arbitrate(incumbent: Contact, candidate: Contact): Contact;
   /** Whether both have their part in what stands of the id, as hosts of a set have, and `other` does not stand in the place of `own`. */
   isShared(own: Contact, other: Contact): boolean;
+  readonly registrations: Registrations;
+  /** Takes the extension off the node. Idempotent. */
+  detach(): void;
+}
+
+/** What `node.extend` returns. An extension that needs less can ask for `ExtensionHost`, which is easier to fake. */
+export interface NodeExtensionHost extends ExtensionHost {
   /** The answer of `arbiterParts`: such a contact replaces its host's former one without the arbiter. */
   isPart(contact: Contact): boolean;
   /** Why `arbiterAdmission` refuses a contact from another node. Absent if the node has no such option. */
   readonly refusalOf:
     | ((contact: Contact, known: Contact | undefined, isListed?: boolean) => FaultCode | undefined)
     | undefined;
-  readonly registrations: Registrations;
   readonly versions: Versions;
-  /** Takes the extension off the node. Idempotent. */
-  detach(): void;
 }
 
 /** The registrations of the node as a numbered list of changes. */

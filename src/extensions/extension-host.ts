@@ -7,7 +7,7 @@ import type { Contact } from '../contracts/contact.js';
 import type {
   AskOptions,
   Extension,
-  ExtensionHost,
+  NodeExtensionHost,
   RegistrationChange,
   Registrations,
   Versions,
@@ -44,7 +44,7 @@ export interface PartsForExtensions {
   readonly unreachable: Quarantine;
 }
 
-export class HostOfExtension implements ExtensionHost, Registrations {
+export class HostOfExtension implements NodeExtensionHost, Registrations {
   readonly #parts: PartsForExtensions;
   readonly #extension: Extension;
   readonly #removers = new Set<() => void>();
@@ -70,7 +70,7 @@ export class HostOfExtension implements ExtensionHost, Registrations {
     return this.#parts.registrar.versions;
   }
 
-  get refusalOf(): ExtensionHost['refusalOf'] {
+  get refusalOf(): NodeExtensionHost['refusalOf'] {
     const { admission } = this.#parts;
     if (admission === undefined) return undefined;
     return (contact, known, isListed = false) => {

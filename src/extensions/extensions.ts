@@ -79,14 +79,14 @@ export class Extensions {
 
   /** Whether the contacts of `find` have passed the arbiter's admission already. */
   get areVetted(): boolean {
-    return [...this.#attached].every(({ find, vet }) => find === undefined || vet !== undefined);
+    return [...this.#attached].every(({ find, vet }) => find === undefined || typeof vet === 'function');
   }
 
   vet(copy: EncodedContact): Staleness | undefined {
     for (const extension of this.#attached) {
-      if (extension.vet === undefined || copy.parse() instanceof Refusal) continue;
+      if (typeof extension.vet !== 'function' || copy.parse() instanceof Refusal) continue;
       const staleness = this.#guard(extension.tag, () => extension.vet?.(copy.contact));
-      if (staleness !== undefined) return staleness;
+      if (staleness === 'ended' || staleness === 'doubtful') return staleness;
     }
     return undefined;
   }
@@ -99,6 +99,8 @@ export class Extensions {
 
   #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
     for (const extension of this.#attached) {
+      // An extension that is older than `latest` may have a field of that name.
+      if (typeof extension[method] !== 'function') continue;
       const contact = this.#guard(extension.tag, () => extension[method]?.(id));
       const encoded = contact === undefined ? undefined : EncodedContact.encode(contact);
       if (encoded instanceof EncodedContact && encoded.id === id) return encoded;

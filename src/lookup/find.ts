@@ -104,7 +104,10 @@ export class Finder {
   async #findListed(id: ContactId, options: Finding): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
     const { fresh = false, agree = 1 } = options;
-    const { contacts, arbitration } = this.#parts;
+    const { contacts, arbitration, extensions } = this.#parts;
+    // Only an extension that vets copies may know better than the host itself, unless others share the id.
+    const isOwn = !extensions.areVetted && contacts.hosted(id) && !contacts.registrations.isPart(id);
+    if (isOwn && !fresh) return this.#find(id, options);
     const known = fresh || agree > 1 ? undefined : this.#listed(id);
     // The host of a contact may know of nodes outside the list that have displaced it or added to it.
     const current = known && contacts.registrations.current(id);

@@ -1,7 +1,7 @@
 // Makes the versions of a record's contact.
 
 import { createHash } from 'node:crypto';
-import type { ExtensionHost } from '../../contracts/extension.js';
+import type { NodeExtensionHost } from '../../contracts/extension.js';
 import type { Contact, ContactId, ContactInput } from '../../index.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import { canonicalJson } from '../../wire/json.js';
@@ -18,7 +18,7 @@ export function digestOf(given: Given): number {
 }
 
 /** The version after all that are known, in the list or in the DHT. @throws as `node.register`. */
-export function nextVersion({ versions }: ExtensionHost, given: Given): EncodedContact {
+export function nextVersion({ versions }: NodeExtensionHost, given: Given): EncodedContact {
   return versions.next(given, versions.latest(given.id)) as EncodedContact;
 }
 
@@ -40,7 +40,7 @@ export function shared(fields: readonly string[]): readonly string[] {
 
 /** The client's contact as the version after `known`. @throws as `node.register`. */
 export function versionAfter(
-  { versions }: ExtensionHost,
+  { versions }: NodeExtensionHost,
   { contact, filled }: Terms,
   known: Contact | undefined,
 ): EncodedContact {
@@ -49,7 +49,7 @@ export function versionAfter(
 }
 
 /** A stored version at the present address. Only a signed one changes beyond that. @throws as `node.register`. */
-export function restoredVersion(host: ExtensionHost, record: Terms): EncodedContact {
+export function restoredVersion(host: NodeExtensionHost, record: Terms): EncodedContact {
   const stored = record.contact;
   // The last process has signed a withdrawal, or may have.
   if (host.refusalOf !== undefined)

@@ -1,6 +1,6 @@
 // Takes over the stored records at the start.
 
-import type { ExtensionHost } from '../../contracts/extension.js';
+import type { NodeExtensionHost } from '../../contracts/extension.js';
 import type { DisgoverError, Logger } from '../../index.js';
 import { sleep } from '../../runtime/sleep.js';
 import { wallClock } from '../../runtime/wall-clock.js';
@@ -12,7 +12,7 @@ import type { Records } from './records.js';
 import type { Rivals } from './rivals.js';
 
 export interface RestoreParts {
-  readonly host: ExtensionHost;
+  readonly host: NodeExtensionHost;
   readonly records: Records;
   readonly rivals: Rivals;
   readonly store: Store;
