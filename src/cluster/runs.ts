@@ -70,11 +70,11 @@ export class Runs {
     if (!isOver(member.state) || !this.#places.has(place)) this.#places.set(place, id);
     if (isOver(member.state)) {
       this.#restarted.delete(id);
-      if (!wasOver) host.gone(contact);
-      const successor = this.#living(this.#places.get(place) ?? id);
-      if (successor !== undefined) host.answered(successor.contact.contact);
+      if (!wasOver) this.#vacate(member.contact);
     } else {
-      if (wasOver) host.answered(contact);
+      const hasMoved = !wasOver && run !== (runOf(before) ?? 0) && place !== placeOf(before.contact);
+      if (hasMoved) this.#vacate(before.contact);
+      if (wasOver || hasMoved) host.answered(contact);
       if (wasOver || (run !== (runOf(before) ?? 0) && this.isHidden(id)))
         this.#await(id, run, runOf(before) ?? 0);
     }
@@ -101,6 +101,15 @@ export class Runs {
   stop(): void {
     this.#catchUp?.cancel();
     this.#catchUp = undefined;
+  }
+
+  /** A run has ended. The copies of its contacts end with it, unless another member has its address now. */
+  #vacate(former: EncodedContact): void {
+    const host = this.#parts.host();
+    const place = placeOf(former);
+    host.gone(former.contact);
+    const successor = this.#living(this.#places.get(place) ?? former.id)?.contact;
+    if (successor !== undefined && placeOf(successor) === place) host.answered(successor.contact);
   }
 
   /** Keeps the rows of a member hidden until they are current. */

@@ -136,6 +136,9 @@ export class Contacts implements ContactStores {
   drop(copy: EncodedContact): void {
     this.held.drop(copy);
     if (this.cache.get(copy.id)?.equals(copy)) this.cache.delete(copy.id);
+    const own = this.registrations.own(copy.id);
+    if (own && !own.equals(copy) && this.registrations.current(copy.id)?.equals(copy))
+      this.registrations.set(own, own, 0);
   }
 
   /** Whether a dead node has hosted the contact, alone: what several hosts share outlives one of them. */

@@ -1,5 +1,6 @@
 // Runs a history on real agents in virtual time.
 
+import assert from 'node:assert/strict';
 import { faults, start } from './faults.js';
 import { chooser, type History, type Kind, shrink } from './history.js';
 import { checkSettled, checkStep } from './reads.js';
@@ -8,11 +9,18 @@ import { type Action, writes } from './writes.js';
 
 /** The time after the last fault within which all members must agree. */
 const SETTLE_MS = 60_000;
+/** At the end of that time the members only probe and compare. An endless exchange would send more. */
+const QUIET_MS = 10_000;
+const MAX_QUIET_FRAMES = 1_000;
 
 async function settle(scene: Scene): Promise<void> {
   const { world, model } = scene;
   await faults.heal(scene);
-  await world.runtime.sleep(SETTLE_MS);
+  await world.runtime.sleep(SETTLE_MS - QUIET_MS);
+  const { frames } = world.network.counts;
+  await world.runtime.sleep(QUIET_MS);
+  const sent = world.network.counts.frames - frames;
+  assert(sent < MAX_QUIET_FRAMES, `the members do not come to rest: ${sent} frames in ${QUIET_MS} ms`);
   // A lease that ends just now has not reached all members.
   const ends = model.entries.flatMap(({ renewedAt, leaseMs = 0, heartbeatMs = 0 }) => [
     renewedAt + leaseMs,

@@ -39,8 +39,13 @@ async function put(scene: Scene, sent: Omit<Sent, 'entry' | 'handle'>, write: Wr
   if (!answer.isSure) return answer.status;
   scene.sent.push({ ...sent, entry, handle: answer.headers.get(HANDLE) ?? '' });
   if (scene.isSet || write.kind === 'standby' || !scene.model.exists(entry)) return answer.status;
-  const { json } = await machine.ask('GET', '/v1/services/web?health=any');
-  const isRead = json.instances.some(({ data }: { data: Data }) => data.port === write.value);
+  // `health=any` would leave out a failing entry whose standby is listed.
+  const lists = await Promise.all(
+    ['', '?health=failing'].map((query) => machine.ask('GET', `/v1/services/web${query}`)),
+  );
+  const isRead = lists.some(({ json }) =>
+    json.instances.some(({ data }: { data: Data }) => data.port === write.value),
+  );
   assert(isRead, 'the agent does not read its own write');
   return answer.status;
 }

@@ -122,22 +122,29 @@ export class Reconciler {
     const isHosted = !isOfAgent && !rival.equals(own) && (await this.#isHosted(rival));
     this.#contested.delete(own);
     if (isOfAgent || rows.host.versions.own(id) !== own) return;
-    if (!isHosted) {
-      this.#alone(() => rows.host.versions.reinstate(id));
-      // Holders that are members know by now that the rival has ended. Others need a later version.
-      return this.#alone(() =>
-        rows.host.versions.publish(own, () => {
-          const still = rows.host.versions.rival(id);
-          if (still !== undefined && EncodedContact.from(still).equals(rival)) this.#revise(own, still);
-        }),
-      );
-    }
+    if (!isHosted) return this.#announceAgain(own, rival);
     records.later(id, async () => {
       const record = records.get(id);
       const isAgents = rivals.all(id).some(({ contact, state }) => state && contact.equals(rival));
       if (record?.contact === own && !record.isStandby && !isAgents && rows.vet(rival) === undefined)
         await this.#meet(record, rival, isEarlier);
     });
+  }
+
+  /** Holders that are members know by now that the rival has ended. Others need a later version. */
+  #announceAgain(own: EncodedContact, ended: EncodedContact): void {
+    const { versions } = this.#parts.rows.host;
+    // Answers that still name the rival must not start the next round.
+    this.#contested.add(own);
+    this.#alone(() =>
+      versions.publish(own, () => {
+        this.#contested.delete(own);
+        const rival = versions.rival(own.id);
+        if (rival === undefined) return;
+        if (EncodedContact.from(rival).equals(ended)) this.#revise(own, rival);
+        else void this.#contest(own, rival, false);
+      }),
+    );
   }
 
   async #isHosted(rival: EncodedContact): Promise<boolean> {
