@@ -7,10 +7,10 @@ import { eachMinute } from './pace.js';
 import type { Judged } from './truth.js';
 
 const HOSTS = 10;
-/** From the end of a process to the start of the next. */
+/** From the close of a process to the start of the next. */
 const DOWN_MS = 2_000;
-/** From one kill to the next: too short for other nodes to notice the dead one. */
-const KILL_EVERY_MS = 3_000;
+/** From the start of one node to the kill of the next. A killed node is started again at once. */
+const KILL_AFTER_MS = 1_000;
 /** Of each kind, spread over the key space. */
 const SETS = 3;
 /** Finds after the last kill, and the time between them. */
@@ -75,9 +75,8 @@ async function deployByKills(
   const sets = KINDS.flatMap((kind) => Array.from({ length: SETS }, () => ({ kind, id: book.newId() })));
   for (const { id, kind } of sets) await registerSet(book, hosts, id, kind);
   for (const node of others) {
-    await network.sleep(KILL_EVERY_MS - DOWN_MS);
+    await network.sleep(KILL_AFTER_MS);
     await network.crash(node);
-    await network.sleep(DOWN_MS);
     await network.start(node, { newId: true });
   }
   const finds: Promise<void>[] = [];
