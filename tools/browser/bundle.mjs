@@ -7,7 +7,6 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { minify } from 'terser';
 import { inlineLimits } from './inline-limits.mjs';
-import { trimLruCache } from './trim-lru-cache.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const [directory] = process.argv.slice(2);
@@ -71,7 +70,7 @@ const settings = {
   legalComments: 'none', // in the file of notices
   metafile: true,
   logLevel: 'warning',
-  plugins: [forBuckets, unusedRandom, trimLruCache, await inlineLimits(join(root, 'src/limits.ts'))],
+  plugins: [forBuckets, unusedRandom, await inlineLimits(join(root, 'src/limits.ts'))],
 };
 const pointsOf = (given) => Object.entries(given).map(([out, source]) => ({ in: source, out }));
 const built = [
