@@ -245,6 +245,7 @@ export class EncodedContact {
   /** Whether both have the same content. The order of keys in the JSON does not matter. */
   equals(other: EncodedContact): boolean {
     if (equalBytes(this.bytes, other.bytes)) return true;
+    if ((this.#marks & other.#marks & CANONICAL) > 0) return false;
     return this.id === other.id && equalBytes(this.#canonicalBytes(), other.#canonicalBytes());
   }
 

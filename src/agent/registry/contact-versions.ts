@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { NodeExtensionHost } from '../../contracts/extension.js';
 import type { Contact, ContactId, ContactInput } from '../../index.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import type { EncodedContact } from '../../wire/contact-codec.js';
 import { canonicalJson } from '../../wire/json.js';
 import type { Terms } from './record.js';
 
@@ -34,29 +34,19 @@ let lastFields: readonly string[] = [];
 
 /** Nearly all records have the same list of filled fields, so they share one array. */
 export function shared(fields: readonly string[]): readonly string[] {
-  if (JSON.stringify(fields) !== JSON.stringify(lastFields)) lastFields = fields;
+  if (fields.length !== lastFields.length || fields.some((name, i) => name !== lastFields[i]))
+    lastFields = fields;
   return lastFields;
 }
 
 /** The client's contact as the version after `known`. @throws as `node.register`. */
 export function versionAfter(
   { versions }: NodeExtensionHost,
-  { contact, filled }: Terms,
+  { contact, filled }: Pick<Terms, 'contact' | 'filled'>,
   known: Contact | undefined,
 ): EncodedContact {
   const given = Object.entries(contact.contact).filter(([name]) => !filled.includes(name));
   return versions.next(Object.fromEntries(given), known) as EncodedContact;
-}
-
-/** A stored version at the present address. Only a signed one changes beyond that. @throws as `node.register`. */
-export function restoredVersion(host: NodeExtensionHost, record: Terms): EncodedContact {
-  const stored = record.contact;
-  // The last process has signed a withdrawal, or may have.
-  if (host.refusalOf !== undefined)
-    return versionAfter(host, record, versionAfter(host, record, stored.contact).contact);
-  const next = host.versions.next(stored.contact, undefined) as EncodedContact;
-  if (next.equals(stored)) return stored;
-  return EncodedContact.from({ ...next.contact, ...stored.contact, transport: next.contact.transport });
 }
 
 /** Whether `whole` has all fields of `part`. */

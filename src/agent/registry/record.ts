@@ -110,6 +110,10 @@ export function healthOf(record: RegistrationRecord | undefined): Health | undef
   return record?.maintenance ?? record?.result;
 }
 
+export function isSameHealth(a: Health | undefined, b: Health | undefined): boolean {
+  return a?.status === b?.status && a?.reason === b?.reason;
+}
+
 /** The predicate of a sentence about an entity. */
 export function describeHealth(health: Health | undefined): string {
   if (health === undefined) return 'is healthy again';
@@ -160,8 +164,7 @@ function renewed(record: RegistrationRecord, now: number): Transition {
 }
 
 function checked(record: RegistrationRecord, result: Health | undefined): Transition {
-  const isSame = result?.status === record.result?.status && result?.reason === record.result?.reason;
-  return isSame ? { record } : { record: { ...record, result }, store: 'later' };
+  return isSameHealth(result, record.result) ? { record } : { record: { ...record, result }, store: 'later' };
 }
 
 function overdue(record: RegistrationRecord): Transition {

@@ -13,6 +13,7 @@ import { Queues } from './queues.js';
 import {
   describeHealth,
   healthOf,
+  isSameHealth,
   type RecordEvent,
   type RegistrationRecord,
   rowStateOf,
@@ -190,10 +191,10 @@ export class Records {
     if (record === undefined) this.#records.delete(id);
     else this.#records.set(id, record);
     if (!this.#isClosed) this.timers.apply(id, next);
-    const isSameHealth = JSON.stringify(healthOf(record)) === JSON.stringify(healthOf(before));
-    if (record?.contact === before?.contact && record?.stamp === before?.stamp && isSameHealth) return;
+    const isSame = isSameHealth(healthOf(record), healthOf(before));
+    if (record?.contact === before?.contact && record?.stamp === before?.stamp && isSame) return;
     rows.own.set(record === undefined ? { id } : { id, contact: record.contact, state: rowStateOf(record) });
-    if (record !== undefined && !isSameHealth) this.#logHealth(record);
+    if (record !== undefined && !isSame) this.#logHealth(record);
     onPublished(id, cause);
   }
 

@@ -1,12 +1,13 @@
 // Takes over the stored records at the start.
 
 import type { NodeExtensionHost } from '../../contracts/extension.js';
-import type { DisgoverError, Logger } from '../../index.js';
+import type { Contact, DisgoverError, Logger } from '../../index.js';
 import { sleep } from '../../runtime/sleep.js';
 import { wallClock } from '../../runtime/wall-clock.js';
-import type { LegacyRecord, Store } from '../store/store.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
+import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
 import { consulId } from './consul-id.js';
-import { digestOf, filledFields, nextVersion, restoredVersion } from './contact-versions.js';
+import { digestOf, filledFields, nextVersion, versionAfter } from './contact-versions.js';
 import type { RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import type { Rivals } from './rivals.js';
@@ -20,38 +21,63 @@ export interface RestoreParts {
 }
 
 export async function restore(parts: RestoreParts): Promise<void> {
-  for (const page of parts.store.records()) {
-    await Promise.all(
-      page.map((stored) => parts.records.run(stored.contact.id, () => restoreOne(parts, stored))),
-    );
+  const { host, records, store, log } = parts;
+  // The first record tells whether the arbiter was changed to one that fills in other fields.
+  let hasNewFields: boolean | undefined;
+  const restoreOne = async (stored: StoredRecord | LegacyRecord) => {
+    const { contact } = stored;
+    try {
+      if (!('stamp' in stored)) return await restoreLegacy(parts, stored);
+      hasNewFields ??= Object.keys(host.versions.next(contact, undefined).contact).some(
+        (name) => !(name in contact),
+      );
+      await restoreRecord(parts, stored, hasNewFields);
+    } catch (error) {
+      // The record stays in the store for the next start.
+      const { code, message } = error as DisgoverError;
+      log.warn({ id: contact.id, code }, `a stored registration is refused: ${message}`);
+    }
+  };
+  for (const page of store.records()) {
+    await Promise.all(page.map((stored) => records.run(stored.contact.id, () => restoreOne(stored))));
     // The node answers other members between two pages.
-    await sleep(parts.host.runtime, 0);
+    await sleep(host.runtime, 0);
   }
 }
 
-async function restoreOne(parts: RestoreParts, stored: RegistrationRecord | LegacyRecord): Promise<void> {
-  const { host, records, rivals, log } = parts;
-  const { id } = stored.contact;
-  try {
-    if (!('stamp' in stored)) {
-      const record = migrated(parts, stored);
-      // Without a stored version, any other registration of the id counts as the later one.
-      return rivals.of(record.contact).length > 0
-        ? records.saveLater(id)
-        : await records.restore(record, true);
-    }
-    if (rivals.isDeleted(stored) || rivals.winnerOver(stored) !== undefined) return records.saveLater(id);
-    const contact = restoredVersion(host, stored);
-    // A new address alone is not stored, since each start fills it in.
-    await records.restore(
-      contact === stored.contact ? stored : { ...stored, contact },
-      host.refusalOf !== undefined,
-    );
-  } catch (error) {
-    // For example, the arbiter was changed. The record stays in the store for the next start.
-    const { code, message } = error as DisgoverError;
-    log.warn({ id, code }, `a stored registration is refused: ${message}`);
-  }
+/** Restores the stored version at the present address. A new address alone is not stored. */
+function restoreRecord(
+  { host, records, rivals }: RestoreParts,
+  stored: StoredRecord,
+  hasNewFields: boolean,
+): Promise<void> | void {
+  const isSigned = host.refusalOf !== undefined;
+  const contact = EncodedContact.from(
+    isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
+  );
+  const record = { ...stored, contact };
+  if (rivals.isDeleted(record) || rivals.winnerOver(record) !== undefined)
+    return records.saveLater(contact.id);
+  if (!isSigned) return records.restore(record, hasNewFields);
+  // The last process has signed a withdrawal, or may have. The new version has to follow that.
+  const withdrawal = versionAfter(host, record, stored.contact);
+  return records.restore({ ...record, contact: versionAfter(host, record, withdrawal.contact) }, true);
+}
+
+function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boolean): Contact {
+  const { transport } = host.contact;
+  if (transport !== undefined && !hasNewFields) return { ...stored, transport };
+  // A node that cannot be dialled has the addresses of its relays, or none.
+  const { transport: _, ...fields } = stored;
+  return { ...host.versions.next(stored, undefined).contact, ...fields };
+}
+
+/** Without a stored version, any other registration of the id counts as the later one. */
+function restoreLegacy(parts: RestoreParts, stored: LegacyRecord): Promise<void> | void {
+  const { records, rivals } = parts;
+  const record = migrated(parts, stored);
+  const hasRival = rivals.of(record.contact).length > 0;
+  return hasRival ? records.saveLater(record.contact.id) : records.restore(record, true);
 }
 
 function migrated(

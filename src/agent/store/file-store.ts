@@ -12,7 +12,7 @@ import type { RegistrationRecord } from '../registry/record.js';
 import { DirectoryRows } from './directory-rows.js';
 import { GroupCommit } from './group-commit.js';
 import { closeDatabase, FILE, openDatabase } from './open-database.js';
-import type { LegacyRecord, Store } from './store.js';
+import type { LegacyRecord, Store, StoredRecord } from './store.js';
 
 /** Registrations to read at once. Writes are committed between two pages. */
 const PAGE = 1_000;
@@ -61,7 +61,7 @@ export class FileStore implements Store {
     return new FileStore(database, await GroupCommit.on(database, join(folder, FILE), runtime, log));
   }
 
-  *records(): Generator<readonly (RegistrationRecord | LegacyRecord)[]> {
+  *records(): Generator<readonly (StoredRecord | LegacyRecord)[]> {
     for (let after: string | undefined = ''; after !== undefined; ) {
       const page = this.#statements.registrations.all(after) as SavedRegistration[];
       yield page.map(recordOf);
@@ -148,24 +148,12 @@ function columnsOf({ contact, ttl, expiresAt, check, ...state }: RegistrationRec
   return [contact.id, jsonOf(contact), ttl ?? null, expiresAt ?? null, checkText, JSON.stringify(state)];
 }
 
-function recordOf([, text, ttl, expiresAt, check, state]: SavedRegistration):
-  | RegistrationRecord
-  | LegacyRecord {
-  const contact = JSON.parse(text);
-  const terms = {
-    ...(ttl !== null && { ttl }),
-    ...(expiresAt !== null && { expiresAt }),
-    ...(check !== null && { check: JSON.parse(check) }),
-  };
-  if (state === null) return { contact, ...terms };
-  const { stamp, handle, digest, filled, ...rest } = JSON.parse(state);
-  return {
-    contact: EncodedContact.from(contact),
-    stamp,
-    handle,
-    digest,
-    filled: shared(filled),
-    ...terms,
-    ...rest,
-  };
+function recordOf([, contact, ttl, expiresAt, check, state]: SavedRegistration): StoredRecord | LegacyRecord {
+  const record = state === null ? {} : JSON.parse(state);
+  record.contact = JSON.parse(contact);
+  if (state !== null) record.filled = shared(record.filled);
+  if (ttl !== null) record.ttl = ttl;
+  if (expiresAt !== null) record.expiresAt = expiresAt;
+  if (check !== null) record.check = JSON.parse(check);
+  return record;
 }

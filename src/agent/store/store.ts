@@ -6,6 +6,11 @@ import type { Contact, ContactId, ContactInput, DisgoverError } from '../../inde
 import type { Check } from '../registry/check.js';
 import type { RegistrationRecord } from '../registry/record.js';
 
+/** A record as it is read. Its contact has the address that the agent had then. */
+export interface StoredRecord extends Omit<RegistrationRecord, 'contact'> {
+  readonly contact: Contact;
+}
+
 /** A registration of schema 1. */
 export interface LegacyRecord {
   /** The client's contact, without the address and the fields of the arbiter. */
@@ -23,7 +28,7 @@ export interface LegacyRecord {
  */
 export interface Store {
   /** All stored records, in pages. */
-  records(): Iterable<readonly (RegistrationRecord | LegacyRecord)[]>;
+  records(): Iterable<readonly (StoredRecord | LegacyRecord)[]>;
   tombstones(): readonly Tombstone[];
   /** The highest stamp of a deleted record. */
   lastStamp(): number;

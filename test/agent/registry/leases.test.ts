@@ -70,11 +70,11 @@ describe('a lease', () => {
   );
 });
 
-describe('a stored registration that the node refuses now', () => {
+describe('a stored registration that a new arbiter refuses', () => {
   let isStrict = false;
   const arbiterDefaults = (contact: Contact) => {
     if (isStrict && contact.data === 'bad') throw new Error('bad data');
-    return contact;
+    return isStrict ? { ...contact, checked: true } : contact;
   };
 
   it(
@@ -84,7 +84,7 @@ describe('a stored registration that the node refuses now', () => {
         for (const name of ['bad', 'good']) await put(a, name, { data: name });
         isStrict = true;
         await restart(a);
-        expect(a.cluster.list().map(({ data }) => data)).to.deep.equal(['good']);
+        expect(a.cluster.list().map(({ data, checked }) => [data, checked])).to.deep.equal([['good', true]]);
         expect(a.log.join()).to.match(/a stored registration is refused/);
         isStrict = false;
         await restart(a);

@@ -17,7 +17,7 @@ const warnings: string[] = [];
 const log: Logger = { debug() {}, info() {}, warn: (_fields, text) => warnings.push(text), error() {} };
 const openStore = (folder: string) => FileStore.open(folder, new SystemRuntime(), log);
 const plain = (record: RegistrationRecord) => ({ ...record, contact: record.contact.contact });
-const registrations = (store: FileStore) => ([...store.records()].flat() as RegistrationRecord[]).map(plain);
+const registrations = (store: FileStore) => [...store.records()].flat();
 const keep = (store: FileStore, record: RegistrationRecord) => store.save(record.contact.id, record);
 const own = idOf('this node');
 
