@@ -1,6 +1,6 @@
 // Makes the versions of a record's contact.
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { NodeExtensionHost } from '../../contracts/extension.js';
 import type { Contact, ContactId, ContactInput } from '../../index.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
@@ -11,10 +11,7 @@ import type { Terms } from './record.js';
 export type Given = ContactInput & { readonly id: ContactId };
 
 export function digestOf(given: Given): number {
-  return createHash('sha256')
-    .update(String(canonicalJson(given)))
-    .digest()
-    .readUIntBE(0, 6);
+  return Number.parseInt(hash('sha256', String(canonicalJson(given))).slice(0, 12), 16);
 }
 
 /** The version after all that are known, in the list or in the DHT. @throws as `node.register`. */

@@ -1,6 +1,6 @@
 // The version of a contact for HTTP. It is the same at all agents, because it leaves out the address of the host.
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Contact } from '../../index.js';
 import { canonicalJsonWithout } from '../../wire/json.js';
 
@@ -9,5 +9,5 @@ const LENGTH = 22;
 /** A strong entity tag (RFC 9110 §8.8.3), with its quotes. */
 export function etagOf(contact: Contact): string {
   const text = String(canonicalJsonWithout(['transport'], contact));
-  return `"${createHash('sha256').update(text).digest('base64url').slice(0, LENGTH)}"`;
+  return `"${hash('sha256', text, 'base64url').slice(0, LENGTH)}"`;
 }
