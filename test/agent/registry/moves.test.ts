@@ -18,6 +18,8 @@ describe('a name that moves while its agent is down', () => {
         for (const data of [1, 2, 'old']) await put(a, 'db', { data });
         await sleep(1_000);
         await a.stop();
+        // Then only the hidden row has the version, and no held copy.
+        await restart(b);
         await sleep(10_000);
         const moved = await put(b, 'db', { data: 'new' });
         expect([moved.status, moved.json.vectorClock]).to.deep.equal([201, 3]);
