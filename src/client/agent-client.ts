@@ -82,8 +82,8 @@ export interface Health {
   readonly disk?: { readonly free: number; readonly size: number };
 }
 
-/** Extra time in which the agent can answer that the lookup has timed out. */
-const ANSWER_MS = 1_000;
+/** The agent's share of the time of a lookup. In the rest it can answer that the lookup has timed out. */
+const LOOKUP_SHARE = 0.9;
 const UNAVAILABLE = 503;
 
 /**
@@ -300,10 +300,10 @@ export class AgentClient {
     { timeoutMs = this.#connection.timeoutMs, signal }: CallOptions,
     query: Query = {},
   ): Promise<Answer> {
-    const call = { signal, timeoutMs: timeoutMs + ANSWER_MS };
     return this.#connection.json(path, {
-      ...call,
-      query: { ...query, timeout: `${Math.ceil(timeoutMs)}ms` },
+      signal,
+      timeoutMs,
+      query: { ...query, timeout: `${Math.ceil(LOOKUP_SHARE * timeoutMs)}ms` },
     });
   }
 }

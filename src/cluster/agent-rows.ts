@@ -15,7 +15,7 @@ export interface AgentRows {
   readonly directory: Pick<Directory, 'find' | 'listings' | 'origin'>;
   readonly members: Pick<MemberList, 'get' | 'living'>;
   readonly own: Pick<OwnRows, 'set'>;
-  readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted'>;
+  readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
   readonly page: (options: PageOptions) => Page;
   /** Judges a copy from the DHT by the list. */
   readonly vet: (copy: EncodedContact) => Staleness | undefined;

@@ -42,7 +42,7 @@ export class RowRules {
   isDeleted(origin: ContactId, contact: EncodedContact, stamp: number): boolean {
     return this.tombstones.of(contact.id).some((tombstone) => {
       const isCovered = tombstone.origin === origin ? tombstone.stamp >= stamp : tombstone.stamp === stamp;
-      return isCovered && ownerOf(tombstone) === this.#ownerOf(contact);
+      return isCovered && ownerOf(tombstone) === this.ownerOf(contact);
     });
   }
 
@@ -50,7 +50,7 @@ export class RowRules {
     const host = this.#parts.host();
     const { refusalOf } = host;
     if (refusalOf === undefined) return true;
-    const isRival = known !== undefined && this.#ownerOf(known) !== this.#ownerOf(contact);
+    const isRival = known !== undefined && this.ownerOf(known) !== this.ownerOf(contact);
     if (!isRival && (origin === host.contact.id || this.#admitted.has(contact))) return true;
     const member = this.#parts.contactOf(origin);
     const isListed = member !== undefined && haveSameAddresses(member, contact);
@@ -67,10 +67,10 @@ export class RowRules {
   tombstoneFor(origin: ContactId, contact: EncodedContact, stamp: number): Tombstone | undefined {
     const { runtime, versions } = this.#parts.host();
     const plain = { id: contact.id, origin, stamp, at: Math.floor(wallClock(runtime) / 1_000) };
-    const owner = this.#ownerOf(contact);
+    const owner = this.ownerOf(contact);
     if (owner === '') return plain;
     const proof = versions.next({ id: contactIdOfBytes(hashOf(plain, owner)) }, undefined) as EncodedContact;
-    return this.#ownerOf(proof) === owner ? { ...plain, proof } : undefined;
+    return this.ownerOf(proof) === owner ? { ...plain, proof } : undefined;
   }
 
   /** Adds the tombstone of another member, unless its proof is forged. */
@@ -98,7 +98,7 @@ export class RowRules {
   }
 
   /** The key that has signed the contact; empty in groups without signatures. */
-  #ownerOf(contact: EncodedContact): string {
+  ownerOf(contact: EncodedContact): string {
     if (this.#parts.host().refusalOf === undefined) return '';
     const { key, signature } = contact.contact;
     return typeof key === 'string' && signature !== undefined ? key : '';

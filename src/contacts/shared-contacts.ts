@@ -126,7 +126,10 @@ export class SharedContacts implements ContactRules {
     const { held, cache } = this.#stores;
     if (this.#parts.routing.isTooFarToHold(part.key, reach)) return {};
     const host = hostOf(part, from.id);
-    if (!held.partOf(part.id, host)?.contact.equals(part)) cache.delete(part.id);
+    if (!held.partOf(part.id, host)?.contact.equals(part)) {
+      cache.delete(part.id);
+      this.#dropFormer(part, from.id);
+    }
     held.keepPart(host, { contact: part, ttlMs: lifetimeMsOf(part), announcer: from.id });
     return { standing: part };
   }
@@ -150,6 +153,7 @@ export class SharedContacts implements ContactRules {
     if (standing !== undefined && !mayWithdraw(standing.contact, standing.announcer, sender))
       return { standing: standing.contact };
     held.endPart(part.id, host);
+    this.#dropFormer(part, sender.from.id);
     held.tombstones.add(part, host);
     // The next find asks the network.
     cache.delete(part.id);
@@ -169,6 +173,19 @@ export class SharedContacts implements ContactRules {
     cache.set(merged, Math.min(ttlMs, mostMs));
     const own = registrations.own(id);
     return own === undefined ? merged : this.#merge(merged, own);
+  }
+
+  /** Ends the part that a host has announced from an earlier address. A relay announces those of other nodes. */
+  #dropFormer(part: EncodedContact, host: ContactId): void {
+    const { held } = this.#stores;
+    for (const { contact, announcer } of held.partsOf(part.id))
+      if (
+        announcer === host &&
+        !isRelayedOnly(contact) &&
+        !isRelayedOnly(part) &&
+        !haveSameAddresses(contact, part)
+      )
+        held.drop(contact);
   }
 
   /** The withdrawn contact of our own part, if one is remembered. */

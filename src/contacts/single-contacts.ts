@@ -2,7 +2,7 @@
 
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
-import { haveSameAddresses } from '../wire/addresses.js';
+import { haveSameAddresses, isRelocated } from '../wire/addresses.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import { settle } from './conflict.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
@@ -81,6 +81,7 @@ export class SingleContacts implements ContactRules {
   announced(contact: EncodedContact, { from, reach, afterMark }: Sender): Observed {
     const { registrations, held, cache } = this.#stores;
     const { id, key } = contact;
+    this.#dropRelocated(contact, from.id);
     if (afterMark !== undefined) held.tombstones.lift(contact, afterMark, from.id);
     const buried = held.tombstones.of(id, from.id);
     if (buried !== undefined && this.isBuriedBy(buried, contact)) return { before: buried };
@@ -123,6 +124,7 @@ export class SingleContacts implements ContactRules {
       if (mayEnd(standing)) this.#own.withdrawn(contact, own, standing);
       return { standing: own };
     }
+    this.#dropRelocated(contact, sender.from.id);
     const kept = held.get(id)?.contact;
     const stored = kept ?? cache.get(id);
     if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { standing: stored };
@@ -133,6 +135,15 @@ export class SingleContacts implements ContactRules {
     if (kept === undefined && !isVouched) held.tombstones.add(contact, by, by);
     else held.bury(contact, by);
     return {};
+  }
+
+  /** A host has restarted at a new address with the same version. The arbiter might keep the copy at the old one. */
+  #dropRelocated(contact: EncodedContact, host: ContactId): void {
+    const { held, cache } = this.#stores;
+    const copy = held.announcerOf(contact.id) === host ? held.get(contact.id)?.contact : undefined;
+    if (copy === undefined || !isRelocated(copy, contact)) return;
+    held.delete(contact.id);
+    cache.delete(contact.id);
   }
 
   /** Whether the contact is the withdrawn one, or is older. */

@@ -4,8 +4,8 @@
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { LatestMap } from '../runtime/latest-map.js';
-import { haveSameAddresses } from '../wire/addresses.js';
-import { EncodedContact } from '../wire/contact-codec.js';
+import { haveSameAddresses, isRelocated } from '../wire/addresses.js';
+import type { EncodedContact } from '../wire/contact-codec.js';
 
 interface Tombstone {
   readonly contact: EncodedContact;
@@ -85,12 +85,11 @@ export class Tombstones {
 
 /** A restarted host may have another id, another address, or both. Then only its contact tells who it is. */
 function isOwn({ contact: withdrawn, by }: Tombstone, contact: EncodedContact, from?: ContactId): boolean {
-  if ((by !== undefined && by === from) || haveSameAddresses(withdrawn, contact)) return true;
-  const [before, now] = [withdrawn, contact].map((each) =>
-    EncodedContact.encodeEntity(each.id, each.contact),
+  return (
+    (by !== undefined && by === from) ||
+    haveSameAddresses(withdrawn, contact) ||
+    isRelocated(withdrawn, contact)
   );
-  withdrawn.forgetParsed();
-  return before instanceof EncodedContact && now instanceof EncodedContact && before.equals(now);
 }
 
 /** An id has no space in it. */

@@ -160,6 +160,8 @@ export interface Versions {
   reinstate(id: ContactId): void;
   /** Ends the registration at once, and tells the holders in the background. */
   withdraw(id: ContactId): void;
+  /** Tells the holders that a version has ended which an earlier process of this node has announced. */
+  retract(contact: PackedContact): void;
 }
 
 export interface RegistrationChange {

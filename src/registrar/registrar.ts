@@ -122,6 +122,7 @@ export class Registrar {
       entities: this.#entities,
       announce: (contact, call) => this.#announce(contact, call),
       release: (contact, caller) => this.#end(contact, 'release', caller),
+      withdrawals: this.#withdrawals,
     });
     this.#calls = new Calls(runtime, {
       contacts,

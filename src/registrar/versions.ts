@@ -8,15 +8,18 @@ import { EncodedContact } from '../wire/contact-codec.js';
 import type { Registering } from './calls/register-call.js';
 import type { Entities } from './entities.js';
 import type { Caller } from './turns.js';
+import type { Withdrawals } from './withdrawals.js';
 
 export interface ExactVersionsParts {
   readonly contacts: Contacts;
   readonly entities: Entities;
   readonly announce: (contact: EncodedContact, call: Registering) => void;
   readonly release: (contact: EncodedContact, caller: Caller) => void;
+  readonly withdrawals: Pick<Withdrawals, 'withdraw'>;
 }
 
 const ignore = () => {};
+const NO_CALLER: Caller = { onDone: ignore, onAbort: ignore };
 
 export class ExactVersions implements Versions {
   readonly #parts: ExactVersionsParts;
@@ -59,7 +62,12 @@ export class ExactVersions implements Versions {
 
   withdraw(id: ContactId): void {
     const own = this.own(id);
-    if (own !== undefined) this.#parts.release(own, { onDone: ignore, onAbort: ignore });
+    if (own !== undefined) this.#parts.release(own, NO_CALLER);
+  }
+
+  retract({ contact }: PackedContact): void {
+    const withdrawal = this.#parts.entities.withdrawalOf(EncodedContact.from(contact));
+    if (withdrawal !== undefined) this.#parts.withdrawals.withdraw(withdrawal, NO_CALLER);
   }
 }
 

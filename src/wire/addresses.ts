@@ -2,6 +2,7 @@
 
 import type { TransportInfo } from '../contracts/transport.js';
 import { Refusal } from '../errors.js';
+import { equalBytes } from '../id/bytes.js';
 import { type ContactId, checkContactId } from '../id/contact-id.js';
 import { EncodedContact } from './contact-codec.js';
 
@@ -52,6 +53,14 @@ export function addressKey(address: TransportInfo): string {
 /** Whether two contacts are at the same place: each address of one is an address of the other. */
 export function haveSameAddresses(a: EncodedContact, b: EncodedContact): boolean {
   return a === b || placeOf(a) === placeOf(b);
+}
+
+/** Whether a contact is another one at a new place: both are equal but for their addresses. */
+export function isRelocated(before: EncodedContact, now: EncodedContact): boolean {
+  if (equalBytes(before.bytes, now.bytes) || haveSameAddresses(before, now)) return false;
+  const [a, b] = [before, now].map(({ id, contact }) => EncodedContact.encodeEntity(id, contact));
+  before.forgetParsed();
+  return a instanceof EncodedContact && b instanceof EncodedContact && a.equals(b);
 }
 
 /** A text that contacts at the same place share; empty where there is no address. */

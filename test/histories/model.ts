@@ -93,12 +93,10 @@ export class Model {
   delete(key: string, slot: number, isSure: boolean, listed?: number): void {
     const standbys = this.hosted(key, slot).filter(({ kind }) => kind === 'standby');
     const isOnlyOwn = standbys.some((entry) => this.exists(entry));
-    // Without a primary, the delete ends all standbys.
-    const hasPrimary = this.entries.some(({ value, kind }) => value === listed && kind !== 'standby');
     for (const entry of this.#of(key)) {
       if (entry.slot === slot) this.#end(entry, slot, isSure);
       else if (isOnlyOwn || entry.kind === 'program') continue;
-      else if (entry.kind === 'standby') entry.mayBeGone ||= !hasPrimary;
+      else if (entry.kind === 'standby') entry.mayBeGone ||= entry.value === listed || listed === undefined;
       else this.#end(entry, slot, isSure && standbys.length === 0 && entry.seenAt.has(slot));
     }
   }

@@ -246,6 +246,7 @@ export class Registry implements RowListener {
     const isRepeated =
       before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));
     const contact = before && isRepeated ? before.contact : this.#versionOf(given, before, isStandby);
+    if (before === undefined) this.#rivals.checkOwner(contact);
     const ended = isStandby ? [] : this.#rivals.of(contact);
     for (const rival of ended.filter(isLiving)) this.#checkWins(contact, rival);
     const tombstones = this.#rivals.tombstonesFor(ended);
@@ -310,9 +311,11 @@ export class Registry implements RowListener {
     const program = singles.find(
       (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
     );
-    const hasPrimary = record !== undefined || singles.some(({ state }) => !state?.isStandby);
+    // A standby ends only if it is listed, or if standbys that do not count are all that is left.
+    const isSpared =
+      record !== undefined || listed !== undefined || singles.some(({ state }) => !state?.isStandby);
     const ended = singles.filter(
-      (other) => other.state && (!other.state.isStandby || isListed(other) || !hasPrimary),
+      (other) => other.state && (!other.state.isStandby || isListed(other) || !isSpared),
     );
     const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
     if (record === undefined) {

@@ -46,22 +46,26 @@ export async function restore(parts: RestoreParts): Promise<void> {
 }
 
 /** Restores the stored version at the present address. A new address alone is not stored. */
-function restoreRecord(
+async function restoreRecord(
   { host, records, rivals }: RestoreParts,
   stored: StoredRecord,
   hasNewFields: boolean,
-): Promise<void> | void {
+): Promise<void> {
   const isSigned = host.refusalOf !== undefined;
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
   );
   const record = { ...stored, contact };
-  if (rivals.isDeleted(record) || rivals.winnerOver(record) !== undefined)
-    return records.saveLater(contact.id);
-  if (!isSigned) return records.restore(record, hasNewFields);
-  // The last process has signed a withdrawal, or may have. The new version has to follow that.
-  const withdrawal = versionAfter(host, record, stored.contact);
-  return records.restore({ ...record, contact: versionAfter(host, record, withdrawal.contact) }, true);
+  if (rivals.isDeleted(record) || rivals.winnerOver(record) !== undefined) records.saveLater(contact.id);
+  else if (!isSigned) await records.restore(record, hasNewFields);
+  else {
+    // The last process has signed a withdrawal, or may have. The new version has to follow that.
+    const withdrawal = versionAfter(host, record, stored.contact);
+    await records.restore({ ...record, contact: versionAfter(host, record, withdrawal.contact) }, true);
+  }
+  // Holders outside the cluster may still have it. The signed withdrawal of a standby would end its primary.
+  if (host.versions.own(contact.id) === undefined && !(isSigned && stored.isStandby))
+    host.versions.retract(contact);
 }
 
 function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boolean): Contact {

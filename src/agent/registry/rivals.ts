@@ -10,7 +10,9 @@ import { runOf } from '../../cluster/runs.js';
 
 import { quote } from '../../errors.js';
 import { type Contact, type ContactId, DisgoverError } from '../../index.js';
+import { limits } from '../../limits.js';
 import { sleep } from '../../runtime/sleep.js';
+import { wallClock } from '../../runtime/wall-clock.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import type { Handle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
@@ -78,14 +80,29 @@ export class Rivals {
     });
   }
 
-  /** Tombstones for the rows of agents. @throws DisgoverError `ERR_HOSTED_ELSEWHERE` for a name of another key. */
+  /** Tombstones for the rows of agents. @throws as `checkOwner`. */
   tombstonesFor(listings: readonly Listing[]): readonly Tombstone[] {
     return listings.flatMap((listing) => {
       const { origin, contact, state } = listing;
       const tombstone = state && this.#rows.rules.tombstoneFor(origin, contact, state.stamp);
-      if (tombstone !== undefined || state === undefined || !isLiving(listing)) return tombstone ?? [];
-      throw new DisgoverError('HOSTED_ELSEWHERE', `${this.hostOf(listing)} has signed it with another key`);
+      if (tombstone === undefined && state !== undefined) this.#refuseOtherKey(listing);
+      return tombstone ?? [];
     });
+  }
+
+  /** @throws DisgoverError `ERR_HOSTED_ELSEWHERE` if the id belongs to another key than the contact's. */
+  checkOwner(contact: EncodedContact): void {
+    const { rules, host } = this.#rows;
+    for (const other of host.refusalOf ? this.all(contact.id) : [])
+      if (rules.ownerOf(other.contact) !== rules.ownerOf(contact)) this.#refuseOtherKey(other);
+  }
+
+  /** The key of a stopped agent keeps its names for as long as holders remember them. */
+  #refuseOtherKey(listing: Listing): void {
+    const { members, host } = this.#rows;
+    const endedMs = wallClock(host.runtime) - 1_000 * (members.get(listing.origin)?.endedAt ?? 0);
+    if (isLiving(listing) || endedMs < limits.registrationMs)
+      throw new DisgoverError('HOSTED_ELSEWHERE', `${this.hostOf(listing)} has signed it with another key`);
   }
 
   /** Whether the host runs an earlier release, which knows no tombstones. */

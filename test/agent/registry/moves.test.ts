@@ -215,6 +215,26 @@ describe('a put that the arbiter refuses', () => {
   );
 });
 
+describe('a delete of a name with two standbys', () => {
+  it(
+    'ends one registration each time',
+    story(async ({ a, b, c, sleep, agreed }) => {
+      await put(a, 'db', { data: 'a' });
+      await put(b, 'db', { data: 'b', standby: true });
+      await sleep(1_000);
+      await put(c, 'db', { data: 'c', standby: true });
+      const seen: unknown[] = [];
+      for (let i = 0; i < 3; i++) {
+        await sleep(3_000);
+        await remove(a, 'db');
+        await sleep(3_000);
+        seen.push(await agreed('db'));
+      }
+      expect(seen).to.deep.equal(['c', 'b', undefined]);
+    }),
+  );
+});
+
 describe('a standby at the agent of its primary', () => {
   it(
     'is refused, unless it is the primary that steps back',
@@ -281,6 +301,13 @@ describe('a signed name', () => {
         await sleep(10_000);
         expect(await agreed('db')).to.equal('owner');
         await a.stop();
+        await sleep(10_000);
+        const answers = [
+          await put(b, 'db', {}),
+          await put(b, 'db', { standby: true }),
+          await remove(b, 'db'),
+        ];
+        expect(answers.map(outcome)).to.deep.equal(Array(3).fill('409 ERR_HOSTED_ELSEWHERE'));
         expect(outcome(await remove(c, 'db'))).to.equal(204);
         await sleep(1_000);
         await a.start();

@@ -97,7 +97,8 @@ async function put(
 
 async function noContent(call: Call, isFound: Promise<boolean>): Promise<Response> {
   if (await isFound) return new Response(null, { status: 204 });
-  throw notFound(call);
+  if (call.header('x-disgover-handle') === undefined) throw notFound(call);
+  throw new DisgoverError('CONTACT_NOT_FOUND', 'this agent has no registration with this handle');
 }
 
 const changes: readonly Route[] = [

@@ -1,0 +1,70 @@
+// Nodes outside the cluster hold copies, too, and have no list that would correct them.
+
+import { expect } from 'chai';
+import { gSet } from '../../../arbiters/g-set.js';
+import { Disgover, type DisgoverOptions } from '../../../src/index.js';
+import { memory } from '../../../transports/memory/index.js';
+import { put, remove, type Story, story } from '../../support/simulated-agents.js';
+
+async function outsider({ world, b, sleep }: Story, options: Partial<DisgoverOptions> = {}) {
+  const transport = memory({ network: world.network, host: '127.1.0.99', port: 1 });
+  const node = await Disgover.start({
+    transport,
+    runtime: world.runtime,
+    seeds: [b.node.contact],
+    ...options,
+  });
+  await sleep(2_000);
+  return async (name: string) => (await node.find({ name }, { fresh: true }))?.data;
+}
+
+describe('an agent that is killed and returns at another port', () => {
+  // The arbiter may decide between equal versions by their addresses.
+  for (const port of [6_000, 8_000]) {
+    it(
+      `withdraws from all holders what has ended meanwhile or ends later (port ${port})`,
+      story(async (told) => {
+        const { a, b, sleep, agreed } = told;
+        const find = await outsider(told);
+        const bodies = { deleted: {}, expired: { ttl: 5 }, overdue: { check: { ttl: 5 } }, later: {} };
+        for (const [name, body] of Object.entries({ ...bodies, kept: {} }))
+          await put(a, name, { ...body, data: 1 });
+        await sleep(1_000);
+        await a.stop();
+        await remove(b, 'deleted');
+        await sleep(10_000);
+        a.port = port;
+        await a.start();
+        await sleep(5_000);
+        await remove(a, 'later');
+        await sleep(5_000);
+        for (const name of Object.keys(bodies))
+          expect([await agreed(name), await find(name)], name).to.deep.equal([undefined, undefined]);
+        expect([await agreed('kept'), await find('kept')]).to.deep.equal([1, 1]);
+      }),
+    );
+  }
+
+  const set = () => gSet({ path: 'hosts', leases: true });
+
+  it(
+    'deletes its part of a set at all holders',
+    story(
+      async (told) => {
+        const { a, b, sleep, agreed } = told;
+        const find = await outsider(told, set());
+        await put(a, 'pool', { data: { hosts: ['a'] } });
+        await put(b, 'pool', { data: { hosts: ['b'] } });
+        await sleep(1_000);
+        await a.stop();
+        a.port++;
+        await a.start();
+        await sleep(5_000);
+        await remove(a, 'pool');
+        await sleep(10_000);
+        expect([await agreed('pool'), await find('pool')]).to.deep.equal(Array(2).fill({ hosts: ['b'] }));
+      },
+      { node: set },
+    ),
+  );
+});
