@@ -16,6 +16,7 @@ import { Outsiders } from './control/outsiders.js';
 import type { Batch } from './directory/batch.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
+import type { Listing } from './directory/merged-contacts.js';
 import { SessionNetwork } from './member-network.js';
 import { type Claim, isOver } from './members/claim.js';
 import type { Member } from './members/member-list.js';
@@ -206,7 +207,11 @@ export class Exchange implements Extension {
   }
 
   vet(copy: Contact): Staleness | undefined {
-    return this.#list.vet(EncodedContact.from(copy), !this.#isQuiet);
+    const encoded = EncodedContact.from(copy);
+    const staleness = this.#list.vet(encoded, !this.#isQuiet);
+    // A member that the control plane has removed would still confirm its contacts.
+    const isOfGuest = ({ origin, contact }: Listing) => this.#gate.isGuest(origin) && contact.equals(encoded);
+    return staleness && this.#directory.listings(encoded.id).some(isOfGuest) ? 'ended' : staleness;
   }
 
   /** A member that has left may go on as a plain node. */

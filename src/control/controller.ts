@@ -15,6 +15,9 @@ import { checkSizes, defaultSizes, type OrderSizes } from './orders/order-sizes.
 import { checkPermissions, forbiddenRole, type Permissions } from './permissions.js';
 import { Verdicts } from './verdicts.js';
 
+/** The entries before the first leader admits itself: the cluster, and the leader. */
+const FOUNDING_ENTRIES = 2;
+
 export interface ControllerOptions {
   /**
    * Decides whether to admit a node. Only the leading controller calls it. `'guest'`: not yet; the node asks again each second. By default every node is admitted.
@@ -197,6 +200,9 @@ class StoredController implements Controller {
     if (decided.last === 0) return;
     if (state !== this.#reported) report(state);
     this.#reported = state;
+    void this.#letInOwn().catch(() => {});
+    // Members that heard of a control plane without members would take no further decision from its leader.
+    if (decided.epoch === 1 && decided.last <= FOUNDING_ENTRIES && decided.members.size === 0) return;
     const isWhole = decided.epoch !== this.#told.epoch || decided.last < this.#told.number;
     if (isWhole) publish(rowsOf(decided, this.#log?.known(0, Number.POSITIVE_INFINITY) ?? []));
     else if (decided.last > this.#told.number)
@@ -204,7 +210,6 @@ class StoredController implements Controller {
         rowsAfter(this.#told, decided, this.#log?.known(this.#told.number, Number.POSITIVE_INFINITY) ?? []),
       );
     this.#told = { number: decided.last, epoch: decided.epoch };
-    void this.#letInOwn().catch(() => {});
     this.#arranger?.look();
     void this.#verdicts?.look();
   }

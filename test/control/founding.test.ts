@@ -43,6 +43,23 @@ describe('controllers with a store each that name each other and start together'
   });
 });
 
+describe('a controller with a slow store that begins among running members', () => {
+  it(
+    'is a member before they hear of the control plane',
+    controlled(async (world) => {
+      const commit = world.store.commit.bind(world.store);
+      world.store.commit = (change) => world.runtime.sleep(300).then(() => commit(change));
+      await world.join('b');
+      await world.join('c', ['b']);
+      await world.join('a', ['b'], { control: world.controller() });
+      await world.until(
+        ['a', 'b', 'c'],
+        ({ control }) => control.state === 'normal' && control.members === 3,
+      );
+    }),
+  );
+});
+
 describe('controllers with one store that name each other and start together', () => {
   it(
     'have one control plane, of which each is a controller',

@@ -28,6 +28,21 @@ describe('people who decide which nodes are members', () => {
   );
 
   it(
+    'take the entities of a removed member out of finds, although it goes on running',
+    controlled(async (world) => {
+      const first = world.controller();
+      await world.begin({ control: first });
+      for (const name of ['b', 'c']) await world.join(name, ['a']);
+      const { id } = await world.get('b').register({ data: 1 });
+      await world.until(['a', 'c'], (cluster) => cluster.get(id) !== undefined);
+      await first.remove(world.get('b').id);
+      await world.runtime.sleep(20_000);
+      for (const name of ['a', 'c'])
+        expect(await world.get(name).find(id, { fresh: true })).to.equal(undefined);
+    }),
+  );
+
+  it(
     'cannot put out the controller that leads, and one that was put out does not lead',
     controlled(async (world) => {
       const first = world.controller();

@@ -31,9 +31,13 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
     machine.disk.flushed = backup.image;
     model.restore(machine.slot, backup.entries);
   }
-  // Between two runs only the wall clock tells how much of a lease is left.
+  // Between two runs only the wall clock tells how much of a lease is left. In maintenance it may begin anew.
   for (const entry of model.entries)
-    if (entry.slot === machine.slot && machine.clockMs !== 0 && (entry.leaseMs ?? entry.heartbeatMs))
+    if (
+      entry.slot === machine.slot &&
+      (machine.clockMs !== 0 || entry.isOut) &&
+      (entry.leaseMs ?? entry.heartbeatMs)
+    )
       entry.isStateUnsure = true;
   scene.note(machine, `starts with ${change ?? same[0]}`);
   await machine.start();

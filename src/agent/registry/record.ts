@@ -175,7 +175,11 @@ function overdue(record: RegistrationRecord): Transition {
 /** If the clock was set back, a lease or TTL check still lasts no longer than its length. */
 function restored(record: RegistrationRecord, now: number): Transition {
   const { ttl, expiresAt = now, check, dueAt = now } = record;
-  if (ttl !== undefined && expiresAt <= now) return { record: undefined, store: 'later' };
+  if (ttl !== undefined && expiresAt <= now) {
+    if (record.maintenance === undefined) return { record: undefined, store: 'later' };
+    // Its client could not renew. It would register again, and the server would be listed in its maintenance.
+    return { ...restored({ ...record, expiresAt: now + 1_000 * ttl }, now), store: 'later' };
+  }
   const leaseMs = ttl && Math.min(expiresAt - now, 1_000 * ttl);
   // The digest spreads the first probes over a second.
   if (check?.ttl === undefined) return { record, leaseMs, checkMs: check && record.digest % 1_000 };

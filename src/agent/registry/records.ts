@@ -71,6 +71,11 @@ export class Records {
     return this.#records.get(id);
   }
 
+  /** Whether the disk may have another record of the id. */
+  isUnsaved(id: ContactId): boolean {
+    return this.#unsaved.has(id);
+  }
+
   /** Microseconds since the Unix epoch, but above this agent's earlier stamps and all known stamps of the id. */
   nextStamp(id: ContactId): number {
     const { runtime, rows } = this.#parts;

@@ -11,6 +11,7 @@ import {
   contactIdOfBytes,
   type Disgover,
   DisgoverError,
+  type FindOptions,
   type Logger,
   parseContactId,
   type Runtime,
@@ -128,6 +129,16 @@ export class Registry implements RowListener {
     return this.#parts.rows.directory.find(id)?.contact;
   }
 
+  /** As `node.find`. Without other nodes, an id is absent if this node is the whole network, or knows of its delete. */
+  find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
+    const { node, rows } = this.#parts;
+    return node.find(id, options).catch((error) => {
+      const isAbsent = node.state === 'alone' || rows.rules.tombstones.of(id).length > 0;
+      if (error?.code === 'ERR_NO_NODES' && isAbsent) return undefined;
+      throw error;
+    });
+  }
+
   /** Contacts of all members, sorted by id. */
   page(options: PageOptions): Page {
     return this.#parts.rows.page(options);
@@ -159,9 +170,17 @@ export class Registry implements RowListener {
     return record && leaseOf(record);
   }
 
-  /** Sets the result of the check, and renews. Resolves to false if the entity is not registered here. */
+  /**
+   * Sets the result of the check, and renews. Resolves to false if the entity is not registered here.
+   * @throws DisgoverError `ERR_OUTCOME_UNKNOWN` for a failure that counts now but is not stored.
+   */
   async report(id: ContactId, result: Health | undefined, options: WriteOptions = {}): Promise<boolean> {
-    return (await this.#change(id, { type: 'report', result }, options)) !== undefined;
+    if ((await this.#change(id, { type: 'report', result }, options)) === undefined) return false;
+    if (!this.#records.isUnsaved(id)) return true;
+    throw new DisgoverError(
+      'OUTCOME_UNKNOWN',
+      'the failure is not stored, so a restart may undo it: repeat it',
+    );
   }
 
   /** Begins maintenance, or ends it without a reason. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
@@ -172,7 +191,8 @@ export class Registry implements RowListener {
   ): Promise<boolean> {
     const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
     if (await this.#change(id, { type: 'maintenance', maintenance }, options)) return true;
-    const other = this.#rivals.all(id).find(isLiving);
+    const others = this.#rivals.all(id);
+    const other = others.find(isLiving) ?? others[0];
     if (other === undefined) return false;
     throw new DisgoverError('HOSTED_ELSEWHERE', `${this.#rivals.hostOf(other)} hosts it: ask there`);
   }
@@ -229,13 +249,13 @@ export class Registry implements RowListener {
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
     const { ttl, check, standby, isHeartbeat = true } = options;
-    let before = this.#check(id, options);
+    let before = this.#check(id, options, !standby);
     const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
     if (notReady) throw notReady;
     let result = options.initial;
     if (check !== undefined && check.ttl === undefined && !isSameCheck(before?.check, check)) {
       result = await this.#records.timers.probe(check, FIRST_PROBE_MS);
-      before = this.#check(id, options);
+      before = this.#check(id, options, !standby);
     }
     const isStandby = standby || undefined;
     const isNew = this.#rivals.current(id, before) === undefined;
@@ -336,12 +356,10 @@ export class Registry implements RowListener {
 
   /** Whether a row arrives for an id that the list lacks. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
   async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
-    const { node, rows } = this.#parts;
+    const { rows } = this.#parts;
     const hasRow = () => this.#rivals.all(id).some(isLiving);
     if (rows.members.living > 1 && (await this.#rivals.until(hasRow, IN_FLIGHT_MS))) return true;
-    const found = await node.find(id, { fresh: true, timeoutMs: HOST_MS }).catch((error) => {
-      if (error?.code !== 'ERR_NO_NODES' || node.state !== 'alone') throw error;
-    });
+    const found = await this.find(id, { fresh: true, timeoutMs: HOST_MS });
     if (!found || hasRow() || this.#records.get(id)) return hasRow();
     authorize?.(found);
     throw hostedByProgram(`the node at ${addressOf(found)}`);
@@ -351,8 +369,15 @@ export class Registry implements RowListener {
     return this.#records.run(id, async () => this.#check(id, options) && this.#records.apply(id, event));
   }
 
-  /** Checks rights, handle and conditions. Returns the record, unless a tombstone has just ended it. */
-  #check(id: ContactId, { expect, authorize, handle }: WriteOptions): RegistrationRecord | undefined {
+  /**
+   * Checks rights, handle and conditions. Returns the record, unless a tombstone has just ended it.
+   * At the host of a standby, conditions refer to the standby, unless the write takes over from the primary.
+   */
+  #check(
+    id: ContactId,
+    { expect, authorize, handle }: WriteOptions,
+    isTakeOver = false,
+  ): RegistrationRecord | undefined {
     const stored = this.#records.get(id);
     const record = stored && !this.#rivals.isDeleted(stored) ? stored : undefined;
     if (authorize !== undefined)
@@ -363,7 +388,7 @@ export class Registry implements RowListener {
       const place = record ? 'this agent' : successor && this.#rivals.hostOf(successor);
       if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
     }
-    expect?.(this.#rivals.current(id, record));
+    expect?.(record?.isStandby && !isTakeOver ? record.contact.contact : this.#rivals.current(id, record));
     return record;
   }
 }

@@ -40,6 +40,18 @@ describe('an agent whose disk is full', () => {
   );
 
   it(
+    'takes a service out that reports a failure, and answers that this may not last',
+    story(async ({ a }) => {
+      await a.ask('PUT', '/v1/agent/service/register', { Name: 'shop', Port: 80, Check: { TTL: '300s' } });
+      a.disk.fault = 'full';
+      expect(outcome(await a.ask('PUT', '/v1/agent/check/fail/service:shop'))).to.equal(
+        '503 ERR_OUTCOME_UNKNOWN',
+      );
+      expect(a.cluster.size).to.equal(0);
+    }),
+  );
+
+  it(
     'still ends leases and fails checks, and stores that later',
     story(async ({ world, a, sleep, agreed }) => {
       await put(a, 'lease', { data: 1, ttl: 5 });

@@ -160,6 +160,22 @@ describe('a TTL check', () => {
 
 describe('maintenance', () => {
   it(
+    'lasts when its agent is down for longer than the lease',
+    story(async ({ a, b, sleep, agreed }) => {
+      await put(a, 'db', { data: 1, ttl: 10 });
+      await a.ask('PUT', '/v1/names/db/maintenance');
+      await sleep(1_000);
+      await a.stop();
+      await sleep(60_000);
+      expect(outcome(await b.ask('DELETE', '/v1/names/db/maintenance'))).to.equal('409 ERR_HOSTED_ELSEWHERE');
+      await a.start();
+      expect(outcome(await a.ask('POST', '/v1/names/db/renew'))).to.equal(200);
+      await sleep(5_000);
+      expect([await agreed('db'), b.cluster.unhealthy().length]).to.deep.equal([undefined, 1]);
+    }),
+  );
+
+  it(
     'lasts through puts and restarts until it is ended at the hosting agent',
     story(async ({ a, b, sleep, agreed }) => {
       await put(a, 'db', { data: 1 });

@@ -117,6 +117,18 @@ describe('a deleted name', () => {
   );
 
   it(
+    'is absent at the last agent that runs',
+    story(async ({ a, b, c, sleep }) => {
+      await put(a, 'db', {});
+      await sleep(1_000);
+      for (const other of [a, c]) await other.stop('close');
+      await sleep(10_000);
+      const answers = [await remove(b, 'db'), await b.ask('GET', '/v1/names/db'), await remove(b, 'db')];
+      expect(answers.map(({ status }) => status)).to.deep.equal([204, 404, 404]);
+    }),
+  );
+
+  it(
     'can be registered again at its agent, also after the clock was set back',
     story(async ({ a, b, sleep, agreed }) => {
       await put(a, 'db', { data: 1 });
@@ -231,6 +243,21 @@ describe('a delete of a name with two standbys', () => {
         seen.push(await agreed('db'));
       }
       expect(seen).to.deep.equal(['c', 'b', undefined]);
+    }),
+  );
+});
+
+describe('a condition at the host of a standby', () => {
+  it(
+    'refers to the standby, unless the put takes over from the primary',
+    story(async ({ a, b, sleep }) => {
+      const versionOf = ({ headers }: { headers: Headers }) => ({ 'if-match': headers.get('etag') ?? '' });
+      const primary = versionOf(await put(a, 'db', { data: 'a' }));
+      await sleep(1_000);
+      const standby = versionOf(await put(b, 'db', { data: 'b', standby: true }));
+      expect(outcome(await remove(b, 'db', primary))).to.equal('412 ERR_REVISION_CONFLICT');
+      expect(outcome(await put(b, 'db', { data: 'c', standby: true }, standby))).to.equal(200);
+      expect(outcome(await put(b, 'db', { data: 'c' }, primary))).to.equal(200);
     }),
   );
 });

@@ -1,6 +1,5 @@
 // Routes that look an id or a name up in the whole network.
 
-import { DisgoverError } from '../../../errors.js';
 import type { AgentParts } from '../../agent.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
@@ -26,15 +25,10 @@ function found(call: Call<Query>, parts: AgentParts): Response | Promise<Respons
     : contactAnswer(call, parts.cluster, known, call.query.health);
 }
 
-async function foundOutside(call: Call<Query>, { node, cluster }: AgentParts): Promise<Response> {
+async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Response> {
   const { fresh, timeout } = call.query;
   const options = { signal: call.signal, ...(fresh && { fresh }), ...(timeout && { timeoutMs: timeout }) };
-  const contact = await node.find(call.id, options).catch((fault) => {
-    // A node that is alone by configuration is the whole network, so the contact does not exist.
-    if (fault instanceof DisgoverError && fault.fault === 'NO_NODES' && node.state === 'alone')
-      return undefined;
-    throw fault;
-  });
+  const contact = await registry.find(call.id, options);
   return contactAnswer(call, cluster, contact, call.query.health);
 }
 
