@@ -37,8 +37,11 @@ describe('people who decide which nodes are members', () => {
       await world.until(['a', 'c'], (cluster) => cluster.get(id) !== undefined);
       await first.remove(world.get('b').id);
       await world.runtime.sleep(20_000);
-      for (const name of ['a', 'c'])
-        expect(await world.get(name).find(id, { fresh: true })).to.equal(undefined);
+      for (const node of [world.get('a'), world.get('c')]) {
+        // It answers, so its address no longer counts as dead.
+        await node.ping(world.get('b').contact).catch(() => {});
+        expect(await node.find(id, { fresh: true })).to.equal(undefined);
+      }
     }),
   );
 
