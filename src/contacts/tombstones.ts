@@ -83,7 +83,7 @@ export class Tombstones {
   }
 }
 
-/** A restarted host may have another id, another address, or both. Then only its contact tells who it is. */
+/** A restarted host may have another id, another address, or both. Then only its contact identifies it. */
 function isOwn({ contact: withdrawn, by }: Tombstone, contact: EncodedContact, from?: ContactId): boolean {
   return (
     (by !== undefined && by === from) ||

@@ -2,23 +2,12 @@
 
 import { isIP } from 'node:net';
 import { isLoopback, isPort, unmapped } from '../../address/host.js';
+import type { Check } from '../../client/put.js';
 import { DisgoverError, shown, typeName } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { unknownName } from '../../option-names.js';
 
-/** Exactly one of `tcp`, `http` and `ttl` is required. */
-export interface Check {
-  /** `HOST:PORT`. Passes if the port accepts a connection. */
-  readonly tcp?: string;
-  /** A URL. Passes if GET is answered with a status from 200 to 299. */
-  readonly http?: string;
-  /** Seconds. Passes if the registration was renewed within this time. */
-  readonly ttl?: number;
-  /** Seconds from the end of one check to the next, default 10. */
-  readonly interval?: number;
-  /** Seconds that a check may take, default 2. */
-  readonly timeout?: number;
-}
+export type { Check };
 
 const KINDS = ['tcp', 'http', 'ttl'] as const;
 const FIELDS = [...KINDS, 'interval', 'timeout'] satisfies (keyof Check)[];
