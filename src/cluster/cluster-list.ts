@@ -56,6 +56,8 @@ export interface ClusterListParts {
   readonly onRows?: (changes: readonly RowChange[], last: number) => void;
   /** A row of the id has changed, whether or not readers see it. */
   readonly onListings?: (id: ContactId, listings: readonly Listing[]) => void;
+  /** The health of an instance has changed, with the change `number`. */
+  readonly onHealth?: (service: string, number: number) => void;
   readonly onTombstone?: (id: ContactId) => void;
 }
 
@@ -228,8 +230,14 @@ export class ClusterList {
 
   #onListings(id: ContactId): void {
     const listings = this.directory.listings(id);
+    const before = this.health.get(id)?.contact;
     const changed = this.health.refresh(id, listings);
-    if (changed !== undefined) this.#tell({ type: 'health', ...changed });
+    if (changed !== undefined) {
+      const change = this.#tell({ type: 'health', ...changed });
+      if (before !== undefined) replaced.set(change, EncodedContact.from(before));
+      for (const service of new Set([before?.service, changed.contact.service]))
+        if (typeof service === 'string') this.#parts.onHealth?.(service, change.number);
+    }
     this.#parts.onListings?.(id, listings);
   }
 

@@ -67,6 +67,7 @@ export class Cluster {
       onRows: (changes, last) => {
         this.#serviceList.change(changes, last);
       },
+      onHealth: (service, number) => this.#serviceList.touch(service, number),
       onListings: (id, listings) => {
         this.#ownRows?.listWaiting();
         this.#displacements?.onChange(id);

@@ -83,6 +83,11 @@ export class ServiceList {
     for (const [name, changed] of news) this.#set(name, changed);
   }
 
+  /** The health of an instance has changed, with the change `number`. Readers that show health wake up. */
+  touch(name: string, number: number): void {
+    if (this.get(name).number < number - 1) this.#set(name, { number, instances: new Map() });
+  }
+
   /** The changes of a service, or of all with `ANY_SERVICE`. Call `release` when the reader ends. */
   feed(name: string): { readonly feed: Feed<Instances>; readonly release: () => void } {
     const entry = this.#feeds.get(name) ?? { feed: new Feed<Instances>(limits.serviceLists), readers: 0 };

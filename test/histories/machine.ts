@@ -21,6 +21,8 @@ export class World {
   readonly machines: Machine[] = [];
   /** Targets of TCP checks that refuse connections. */
   readonly failing = new Set<string>();
+  /** The time that a check takes. */
+  probeMs = 0;
   readonly nodeOptions: (slot: number) => Partial<DisgoverOptions>;
 
   constructor(seed: number, nodeOptions: World['nodeOptions'] = () => ({})) {
@@ -130,7 +132,11 @@ export class Machine {
   #platform(): AgentPlatform {
     return {
       openStore: async (_folder, runtime, log) => this.disk.open(runtime, log),
-      probe: async ({ tcp = '' }) => (this.#world.failing.has(tcp) ? 'ECONNREFUSED' : undefined),
+      probe: async ({ tcp = '' }) => {
+        const { runtime, probeMs, failing } = this.#world;
+        if (probeMs > 0) await runtime.sleep(probeMs);
+        return failing.has(tcp) ? 'ECONNREFUSED' : undefined;
+      },
       serveHttp: async (parts) => {
         // Without a folder, no route waits for real files while virtual time runs on.
         const own = { permits: new Permits(() => limits.http), dataDir: undefined };

@@ -85,6 +85,9 @@ export function transition(
     case 'renew':
       return renewed(record.check?.ttl === undefined ? record : { ...record, result: undefined }, now);
     case 'report': {
+      // Only its next probe can pass a TCP or HTTP check.
+      const isProbed = record.check !== undefined && record.check.ttl === undefined;
+      if (isProbed && event.result?.status !== 'critical') return renewed(record, now);
       const next = renewed({ ...record, result: event.result }, now);
       return event.result?.status === 'critical' ? { ...next, store: 'later' } : next;
     }

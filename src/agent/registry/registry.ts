@@ -2,7 +2,7 @@
 
 import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
-import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
+import { type Health, isFailing, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Page, PageOptions } from '../../cluster/index.js';
 import {
   type Contact,
@@ -81,6 +81,11 @@ export interface RegistryParts {
   readonly probe: Probe;
 }
 
+/** The first result of a new TCP or HTTP check. */
+interface Probed extends Pick<PutOptions, 'initial'> {
+  readonly isProbed: boolean;
+}
+
 const ID_BYTES = 24;
 /** Longest wait for the first result of a check. Clients give up after 10 seconds. */
 const FIRST_PROBE_MS = 5_000;
@@ -157,8 +162,10 @@ export class Registry implements RowListener {
       contact.id === undefined
         ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
+    // Other writes of the id go on during the first probe. So a delete that comes meanwhile cannot end this put.
+    const probed = this.#needsProbe(this.#records.get(id), check) && (await this.#probe(id, options));
     const { ended, ...registered } = await this.#records.run(id, () =>
-      this.#put({ ...contact, id }, options),
+      this.#put({ ...contact, id }, { ...options, ...probed }),
     );
     if (ended.length > 0) await this.#rivals.dropped(ended);
     return registered;
@@ -245,7 +252,7 @@ export class Registry implements RowListener {
 
   async #put(
     given: Given,
-    options: PutOptions,
+    options: PutOptions & Partial<Probed>,
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
     const { ttl, check, standby, isHeartbeat = true } = options;
@@ -253,8 +260,8 @@ export class Registry implements RowListener {
     const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
     if (notReady) throw notReady;
     let result = options.initial;
-    if (check !== undefined && check.ttl === undefined && !isSameCheck(before?.check, check)) {
-      result = await this.#records.timers.probe(check, FIRST_PROBE_MS);
+    if (!options.isProbed && this.#needsProbe(before, check)) {
+      result = (await this.#probe(id, options)).initial;
       before = this.#check(id, options, !standby);
     }
     const isStandby = standby || undefined;
@@ -268,11 +275,14 @@ export class Registry implements RowListener {
     const contact = before && isRepeated ? before.contact : this.#versionOf(given, before, isStandby);
     if (before === undefined) this.#rivals.checkOwner(contact);
     const ended = isStandby ? [] : this.#rivals.of(contact);
-    for (const rival of ended.filter(isLiving)) this.#checkWins(contact, rival);
+    for (const rival of ended) this.#checkWins(contact, rival);
     const tombstones = this.#rivals.tombstonesFor(ended);
     const next = this.#records.nextStamp(id);
     const same = before?.contact === contact ? before : undefined;
-    const stamp = same && same.isStandby === isStandby && tombstones.length === 0 ? same.stamp : next;
+    // A renewal keeps its stamp and is not gossiped. Any other put has to outlive a tombstone that is on its way.
+    const isRenewal = isHeartbeat && (ttl ?? check?.ttl) !== undefined;
+    const isSame = same && isRenewal && same.isStandby === isStandby && tombstones.length === 0;
+    const stamp = isSame ? same.stamp : next;
     const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
     const filled = same?.filled ?? filledFields(given, contact);
     const terms = { contact, stamp, handle, digest, filled, isStandby, ttl, check };
@@ -295,6 +305,15 @@ export class Registry implements RowListener {
     };
   }
 
+  #needsProbe(record: RegistrationRecord | undefined, check: Check | undefined): boolean {
+    return check !== undefined && check.ttl === undefined && !isSameCheck(record?.check, check);
+  }
+
+  async #probe(id: ContactId, { check, authorize }: PutOptions): Promise<Probed> {
+    this.#check(id, { authorize });
+    return { isProbed: true, initial: await this.#records.timers.probe(check as Check, FIRST_PROBE_MS) };
+  }
+
   /** The arbiter's result for the client's contact and the record's. */
   #versionOf(
     given: Given,
@@ -314,9 +333,16 @@ export class Registry implements RowListener {
   #checkWins(contact: EncodedContact, rival: Listing): void {
     if (!this.#rivals.decide(rival.contact, contact).equals(rival.contact) || rival.contact.equals(contact))
       return;
+    // A stopped host loses its name to any put, except to an outdated version that was sent back.
+    if (!isLiving(rival) && !this.#winsAsNewVersion(contact, rival)) return;
     // An arbiter without versions may decide by the address alone, which must not stop a move.
     if (rival.state === undefined || etagOf(contact.contact) !== etagOf(rival.contact.contact))
       throw conflictWith(rival.contact.contact);
+  }
+
+  #winsAsNewVersion({ contact: { id, data } }: EncodedContact, rival: Listing): boolean {
+    const next = nextVersion(this.#parts.rows.host, { id, ...(data !== undefined && { data }) });
+    return this.#rivals.decide(rival.contact, next).equals(next);
   }
 
   /** Resolves to the rows of other hosts that it has ended; `undefined` if the list has no such entity. */
@@ -331,11 +357,10 @@ export class Registry implements RowListener {
     const program = singles.find(
       (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
     );
-    // A standby ends only if it is listed, or if standbys that do not count are all that is left.
-    const isSpared =
-      record !== undefined || listed !== undefined || singles.some(({ state }) => !state?.isStandby);
+    // A standby ends if it is listed or only standbys are left, but never with the primary at its own host.
+    const isLast = listed === undefined && singles.every(({ state }) => state?.isStandby);
     const ended = singles.filter(
-      (other) => other.state && (!other.state.isStandby || isListed(other) || !isSpared),
+      (other) => other.state && (!other.state.isStandby || (!record && (isListed(other) || isLast))),
     );
     const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
     if (record === undefined) {
@@ -371,7 +396,7 @@ export class Registry implements RowListener {
 
   /**
    * Checks rights, handle and conditions. Returns the record, unless a tombstone has just ended it.
-   * At the host of a standby, conditions refer to the standby, unless the write takes over from the primary.
+   * Conditions refer to a standby or failing record of this agent, unless the write takes over the name.
    */
   #check(
     id: ContactId,
@@ -388,7 +413,8 @@ export class Registry implements RowListener {
       const place = record ? 'this agent' : successor && this.#rivals.hostOf(successor);
       if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
     }
-    expect?.(record?.isStandby && !isTakeOver ? record.contact.contact : this.#rivals.current(id, record));
+    const isOwn = record && !isTakeOver && (record.isStandby || isFailing(healthOf(record)));
+    expect?.(isOwn ? record.contact.contact : this.#rivals.current(id, record));
     return record;
   }
 }

@@ -26,10 +26,13 @@ export const isLiving = ({ status }: Listing) => status !== 'hidden';
 export class Rivals {
   readonly #rows: AgentRows;
   readonly #self: ContactId;
+  /** In seconds since the Unix epoch. */
+  readonly #startedAt: number;
 
   constructor(rows: AgentRows) {
     this.#rows = rows;
     this.#self = rows.host.contact.id as ContactId;
+    this.#startedAt = wallClock(rows.host.runtime) / 1_000;
   }
 
   /** The rows of living hosts and of agents that may return, without this agent's record. */
@@ -100,7 +103,9 @@ export class Rivals {
   /** The key of a stopped agent keeps its names for as long as holders remember them. */
   #refuseOtherKey(listing: Listing): void {
     const { members, host } = this.#rows;
-    const endedMs = wallClock(host.runtime) - 1_000 * (members.get(listing.origin)?.endedAt ?? 0);
+    // After a restart of all members, none knows when the others have ended.
+    const endedAt = members.get(listing.origin)?.endedAt ?? this.#startedAt;
+    const endedMs = wallClock(host.runtime) - 1_000 * endedAt;
     if (isLiving(listing) || endedMs < limits.registrationMs)
       throw new DisgoverError('HOSTED_ELSEWHERE', `${this.hostOf(listing)} has signed it with another key`);
   }

@@ -95,6 +95,37 @@ describe('a registration whose check fails', () => {
   );
 
   it(
+    'wakes the readers of its service, and leaves a filtered watch when it no longer meets the filter',
+    story(async ({ world, a, b, sleep }) => {
+      const index = async () => (await b.ask('GET', '/v1/services/sql')).headers.get('x-disgover-index');
+      const before = await index();
+      world.failing.add(PORT);
+      await put(a, 'db', checked);
+      await sleep(1_000);
+      expect(await index()).not.to.equal(before);
+      const { last } = b.cluster.changes;
+      await put(a, 'db', { ...checked, service: 'other' });
+      const { json } = await b.ask('GET', `/v1/watch?service=sql&health=any&after=${last}&wait=5s`);
+      expect(json.changes.map(({ type, health }: never) => [type, health])).to.deep.equal([
+        ['health', undefined],
+      ]);
+    }),
+  );
+
+  it(
+    "is not passed by a Consul client's report",
+    story(async ({ world, a }) => {
+      world.failing.add(PORT);
+      await a.ask('PUT', '/v1/agent/service/register', {
+        Name: 'sql',
+        Check: { TCP: PORT, Interval: '60s' },
+      });
+      await a.ask('PUT', '/v1/agent/check/pass/service:sql');
+      expect(a.cluster.size).to.equal(0);
+    }),
+  );
+
+  it(
     'is protected by the scopes of tokens',
     story(async ({ world, a, b, sleep }) => {
       world.failing.add(PORT);

@@ -37,6 +37,17 @@ describe('a name that moves while its agent is down', () => {
   }
 
   it(
+    'is not replaced by an outdated version that a client sends back',
+    story(async ({ a, b, sleep }) => {
+      const { json: outdated } = await put(a, 'db', { data: 1 });
+      await put(a, 'db', { data: 2 });
+      await sleep(1_000);
+      await a.stop('close');
+      expect(outcome(await put(b, 'db', outdated))).to.equal('412 ERR_REVISION_CONFLICT');
+    }),
+  );
+
+  it(
     'does not return when the new registration ends',
     story(async ({ a, b, sleep, agreed }) => {
       await put(a, 'db', { data: 'old' });
@@ -113,6 +124,33 @@ describe('a deleted name', () => {
       expect(a.agent.registry.size).to.equal(1);
       await sleep(1_000);
       expect(c.cluster.size).to.equal(1);
+    }),
+  );
+
+  it(
+    'is back after a later put of the same contact, which its agent takes before it hears of the delete',
+    story(async ({ world, a, b, c, sleep, agreed }) => {
+      await put(a, 'db', { data: 1 });
+      await sleep(1_000);
+      const heal = world.partition([a], [b, c]);
+      await remove(b, 'db');
+      await put(a, 'db', { data: 1 });
+      heal();
+      await sleep(60_000);
+      expect(await agreed('db')).to.equal(1);
+    }),
+  );
+
+  it(
+    'is back after a put that has waited for its first check meanwhile',
+    story(async ({ world, a, b, sleep, agreed }) => {
+      await put(a, 'db', { data: 1 });
+      await sleep(1_000);
+      world.probeMs = 1_200;
+      const slow = put(a, 'db', { data: 2, check: { tcp: '127.0.0.1:1' } });
+      expect([outcome(await remove(b, 'db')), outcome(await slow)]).to.deep.equal([204, 201]);
+      await sleep(5_000);
+      expect(await agreed('db')).to.equal(2);
     }),
   );
 
@@ -247,6 +285,21 @@ describe('a delete of a name with two standbys', () => {
   );
 });
 
+describe('a primary that is drained and then deleted at its host', () => {
+  it(
+    'leaves its standby listed',
+    story(async ({ a, b, sleep, agreed }) => {
+      const { headers } = await put(a, 'db', { data: 'a' });
+      await put(b, 'db', { data: 'b', standby: true });
+      await a.ask('PUT', '/v1/names/db/maintenance');
+      await sleep(3_000);
+      expect(outcome(await remove(a, 'db', { 'if-match': headers.get('etag') ?? '' }))).to.equal(204);
+      await sleep(3_000);
+      expect(await agreed('db')).to.equal('b');
+    }),
+  );
+});
+
 describe('a condition at the host of a standby', () => {
   it(
     'refers to the standby, unless the put takes over from the primary',
@@ -327,7 +380,8 @@ describe('a signed name', () => {
         await node.register({ id: idOf('db'), data: 'other' }).catch(() => {});
         await sleep(10_000);
         expect(await agreed('db')).to.equal('owner');
-        await a.stop();
+        for (const machine of world.machines) await machine.stop();
+        for (const machine of [b, c]) await machine.start();
         await sleep(10_000);
         const answers = [
           await put(b, 'db', {}),

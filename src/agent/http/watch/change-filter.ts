@@ -56,8 +56,9 @@ export class ChangeFilter {
     if (!('contact' in change) || this.#wantsContact(change.contact))
       return this.#types.has(change.type) ? change : undefined;
     const former = replaced.get(change)?.contact;
-    if (former === undefined || !this.#types.has('ended') || !this.#wantsContact(former)) return undefined;
-    return { type: 'ended', number: change.number, contact: former };
+    const type = change.type === 'health' ? 'health' : 'ended';
+    if (former === undefined || !this.#types.has(type) || !this.#wantsContact(former)) return undefined;
+    return { type, number: change.number, contact: former };
   }
 
   /**
