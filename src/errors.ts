@@ -411,3 +411,13 @@ export function checkNotEmpty<Value>(code: FaultCode, name: string, value: Value
   if (typeof value !== 'string' || value.trim() !== '') return value;
   throw new DisgoverError(code, `${name} is empty: give it a value, or remove it`);
 }
+
+/** Errors of a dial that do not prove that the process has ended. */
+const UNREACHABLE = /EHOSTUNREACH|ENETUNREACH|ENETDOWN|ETIMEDOUT|no link in/;
+
+/** Whether the process has certainly ended: its address refuses connections, or another node uses it. */
+export function isRefused(fault: unknown): boolean {
+  if (!(fault instanceof DisgoverError)) return false;
+  if (fault.code === 'ERR_ID_MISMATCH') return true;
+  return fault.code === 'ERR_DIAL_FAILED' && !UNREACHABLE.test(fault.message);
+}

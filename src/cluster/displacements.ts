@@ -77,9 +77,15 @@ export class Displacements {
       return this.#plan(id, REVIEW_MS);
     }
     if (rival !== undefined && !hasWaited && !entry.rival?.equals(rival)) return this.#plan(id, REVIEW_MS);
-    this.#displaced.delete(id);
     host.versions.reinstate(id);
     ownRows.onChange({ id, contact: own });
+    // A newly signed version would outrank a rival that only fails or is away. Its end brings the next review.
+    const mayReturn = directory
+      .listings(id)
+      .some(({ status }) => status === 'failing' || status === 'hidden');
+    if (host.refusalOf !== undefined && entry.rival !== undefined && mayReturn) return entry.alarm?.cancel();
+    this.#displaced.get(id)?.alarm?.cancel();
+    this.#displaced.delete(id);
     if (entry.rival !== undefined && ownRows.get(id) !== undefined) this.#announce(own, entry.rival);
   }
 

@@ -1,14 +1,11 @@
 // Connects the list of members to the network, through the extension of the node.
 
 import type { NodeExtensionHost } from '../contracts/extension.js';
-import { DisgoverError, type ErrorCode } from '../errors.js';
+import { DisgoverError, type ErrorCode, isRefused } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import { itemBytes, readItems } from './codec.js';
 import type { MemberNetwork } from './members/network.js';
-
-/** Errors of a dial that do not prove that the process has ended. */
-const UNREACHABLE = /EHOSTUNREACH|ENETUNREACH|ENETDOWN|ETIMEDOUT|no link in/;
 
 export interface MemberNetworkParts {
   readonly host: NodeExtensionHost;
@@ -94,11 +91,4 @@ function isTurnedAway(fault: unknown): fault is DisgoverError {
 
 function isCode(fault: unknown, code: DisgoverError['code']): boolean {
   return fault instanceof DisgoverError && fault.code === code;
-}
-
-/** Whether the process has certainly ended: its address refuses connections, or another node uses it. */
-function isRefused(fault: unknown): boolean {
-  if (!(fault instanceof DisgoverError)) return false;
-  if (fault.code === 'ERR_ID_MISMATCH') return true;
-  return fault.code === 'ERR_DIAL_FAILED' && !UNREACHABLE.test(fault.message);
 }

@@ -101,7 +101,8 @@ export class Contacts implements ContactStores {
 
   /** The current contact of an id that is registered here. For a set, the union of the parts of all hosts. */
   registered(id: ContactId): EncodedContact | undefined {
-    return this.registrations.has(id) ? this.known(id) : undefined;
+    const known = this.registrations.has(id) ? this.known(id) : undefined;
+    return known && this.staleness(known) === 'ended' ? this.registrations.own(id) : known;
   }
 
   /** The contact that this node can vouch for: hosted here, or held for another node. */

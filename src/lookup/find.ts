@@ -56,9 +56,10 @@ export interface FindOptions {
 export interface PartsForFinder extends VerifyParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'>; readonly arbiterAdmission?: unknown };
   readonly contacts: Contacts;
+  readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;
   /** What extensions know of an id: the list of a cluster. */
-  readonly extensions: Pick<Extensions, 'isEmpty' | 'find' | 'areVetted'>;
+  readonly extensions: Pick<Extensions, 'isEmpty' | 'find' | 'areVetted' | 'covers'>;
   readonly walker: Walker;
   readonly handOver: { isInDoubt(contact: EncodedContact): boolean };
   /** Contacts that the application found not to work. */
@@ -248,15 +249,12 @@ export class Finder {
       if (standing !== undefined && this.#sound(standing) === undefined)
         [doubtful, standing] = [standing, undefined];
       // No single host speaks for a set.
-      if (
-        standing &&
-        own === undefined &&
-        !isSet &&
-        votes.dispute(standing) &&
-        !arbitration.isOfSeveral(standing)
-      ) {
-        const soon = Math.min(deadline, this.#deadlineOf({ timeoutMs: HOST_MS }));
-        return await this.#verify(standing, { deadline: soon, signal, ifSilent: 'keep' });
+      if (standing && own === undefined && !isSet) {
+        const ifRefused = this.#isUnlisted(standing) ? 'drop' : 'keep';
+        if ((ifRefused === 'drop' || votes.dispute(standing)) && !arbitration.isOfSeveral(standing)) {
+          const soon = Math.min(deadline, this.#deadlineOf({ timeoutMs: HOST_MS }));
+          return await this.#verify(standing, { deadline: soon, signal, ifSilent: 'keep', ifRefused });
+        }
       }
       if (standing === undefined && revived !== undefined) {
         const isUndisputed = !votes.dispute(revived);
@@ -303,6 +301,12 @@ export class Finder {
     return observed.standing === undefined
       ? { withdrawn: contact }
       : { found: this.#usable(observed.standing) };
+  }
+
+  /** Whether a complete list lacks the contact. It may be left from a member that has another address now. */
+  #isUnlisted(contact: EncodedContact): boolean {
+    const { extensions, self } = this.#parts;
+    return extensions.covers(self.contact.id) && !extensions.find(contact.id)?.equals(contact);
   }
 
   /** Whether the contact is left from an earlier time as its holder. */

@@ -1,7 +1,7 @@
 // Asks the host of a contact that may be outdated.
 
 import type { Contacts } from '../contacts/contacts.js';
-import { DisgoverError, Refusal } from '../errors.js';
+import { DisgoverError, isRefused, Refusal } from '../errors.js';
 import { type Abortable, AbortScope, onAbort } from '../runtime/abort.js';
 import type { Alarms } from '../runtime/alarms.js';
 import { wasNotDialled } from '../session/dial-policy.js';
@@ -20,6 +20,8 @@ export interface VerifyOptions {
   readonly signal: Abortable | undefined;
   /** What becomes of the contact if its host does not answer. It stays if this node may not dial the host. */
   readonly ifSilent: 'keep' | 'drop';
+  /** The same, if nothing listens at its address. Default: `ifSilent`. */
+  readonly ifRefused?: 'keep' | 'drop';
   /** Whether the holders' word lifts a remembered withdrawal if this node may not dial the host. */
   readonly isUndisputed?: boolean;
 }
@@ -28,7 +30,7 @@ export interface VerifyOptions {
 export async function verifyWithHost(
   contact: EncodedContact,
   parts: VerifyParts,
-  { deadline, signal, ifSilent, isUndisputed = false }: VerifyOptions,
+  { deadline, signal, ifSilent, ifRefused = ifSilent, isUndisputed = false }: VerifyOptions,
 ): Promise<EncodedContact | undefined> {
   const { alarms, contacts } = parts;
   const unverified = ifSilent === 'keep' ? contact : undefined;
@@ -45,6 +47,7 @@ export async function verifyWithHost(
     if (current !== undefined && !(current.parse() instanceof Refusal)) tombstones.lift(current, mark);
   } catch (fault) {
     signal?.throwIfAborted();
+    if (ifRefused === 'drop' && isRefused(fault)) return undefined;
     if (!(fault instanceof DisgoverError && wasNotDialled(fault))) return unverified;
     if (isUndisputed) tombstones.lift(contact, mark);
   } finally {

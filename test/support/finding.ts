@@ -36,6 +36,7 @@ export class Finding extends WalkNetwork {
     const arbitration = new Arbitration(arbiter, now, () => {}, parts);
     this.contacts = new Contacts(partsOfHolder({ own, now, arbitration }));
     this.finder = new Finder({
+      self: { contact: own },
       contacts: this.contacts,
       arbitration,
       extensions: new Extensions(() => {}),

@@ -2,8 +2,11 @@
 // is an entity of its own, so the arbiter never has to decide between two of them.
 
 import { createHash } from 'node:crypto';
+import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Cluster } from '../../cluster/index.js';
 import { type Contact, type ContactId, contactIdOfBytes } from '../../index.js';
+import { limits } from '../../limits.js';
+import { LatestMap } from '../../runtime/latest-map.js';
 import type { Registry } from './registry.js';
 
 /** An entry in its JSON form, with field names for programs in other languages. */
@@ -17,7 +20,7 @@ export interface Instance {
 export interface InstancesParts {
   readonly node: { readonly id: ContactId };
   readonly cluster: Cluster;
-  readonly registry: Pick<Registry, 'put' | 'supersede'>;
+  readonly registry: Pick<Registry, 'put' | 'delete' | 'supersede' | 'unlisted' | 'rowsOf'>;
 }
 
 export class Instances {
@@ -26,6 +29,8 @@ export class Instances {
   readonly #words = new Map<string, Map<ContactId, Instance>>();
   // Contact id → address. Bounded likewise.
   readonly #addresses = new Map<ContactId, string>();
+  // Address → ids of entries that fail, or whose agent may return. A newer entry has to end these, too.
+  readonly #unlisted = new LatestMap<string, readonly ContactId[]>(limits.rows);
   /** The number of the last change of the cluster that was applied. */
   #read = 0;
 
@@ -62,12 +67,27 @@ export class Instances {
     return newest;
   }
 
-  /** Registers the entry at this agent, unless the address has an equally new or newer one. Resolves to the entry that is then listed. @throws as `registry.put`. */
-  async register(instance: Instance): Promise<Instance> {
+  /**
+   * Registers the entry at this agent, unless the address has an equally new or newer one. Resolves to the newest
+   * entry. `authorize` may throw for the service of each entry of the address. @throws as `registry.put`.
+   */
+  async register(instance: Instance, authorize = (_service: string) => {}): Promise<Instance> {
+    const { registry, node } = this.#parts;
     const { address, app_name: service, last_update } = instance;
     const standing = this.get(address);
+    const unlisted = (this.#unlisted.get(address) ?? []).flatMap((id) => registry.unlisted(id));
+    const entryOf = ({ contact }: Listing) => instanceOf(contact.contact) ?? instance;
+    for (const { app_name } of [instance, standing ?? instance, ...unlisted.map(entryOf)])
+      authorize(app_name);
     if (standing !== undefined && standing.last_update >= last_update) return standing;
-    await this.#parts.registry.put({ id: this.#idOf(instance), service, data: { address, last_update } });
+    const older = unlisted.filter((row) => entryOf(row).last_update < last_update);
+    const health = older.find(({ origin }) => origin === node.id)?.state?.health;
+    await registry.put(
+      { id: this.#idOf(instance), service, data: { address, last_update } },
+      { maintenance: health?.status === 'maintenance' ? health : undefined },
+    );
+    // The put has succeeded. An older entry that stays ends when both are listed.
+    await Promise.allSettled(older.map(({ contact }) => registry.delete(contact.id)));
     return instance;
   }
 
@@ -96,15 +116,32 @@ export class Instances {
     for (const change of news) {
       if (change.type === 'registered') this.#add(change.contact);
       else if (change.type === 'ended') this.#remove(change.contact.id);
+      if (change.type === 'ended' || change.type === 'health') this.#addUnlisted(change.contact);
     }
   }
 
   #readAll(): void {
-    const { changes, services } = this.#parts.cluster;
+    const { cluster, registry } = this.#parts;
+    const { changes, services } = cluster;
     this.#read = changes.last;
     this.#words.clear();
     this.#addresses.clear();
     for (const name of services.names) for (const contact of services.find(name)) this.#add(contact);
+    for (const { contact } of cluster.unhealthy()) this.#addUnlisted(contact);
+    for (const { id } of cluster.members().filter(({ state }) => state === 'dead' || state === 'left'))
+      for (const { contact } of registry.rowsOf(id as ContactId)) {
+        if (contact !== undefined) this.#addUnlisted(contact.contact);
+        contact?.forgetParsed();
+      }
+  }
+
+  #addUnlisted(contact: Contact): void {
+    const address = instanceOf(contact)?.address;
+    if (address === undefined) return;
+    const known = new Set([...(this.#unlisted.get(address) ?? []), contact.id]);
+    const ids = [...known].filter((id) => this.#parts.registry.unlisted(id).length > 0);
+    if (ids.length === 0) this.#unlisted.delete(address);
+    else this.#unlisted.set(address, ids);
   }
 
   #add(contact: Contact): void {

@@ -38,6 +38,8 @@ export type RecordEvent =
       readonly terms: Terms;
       readonly result?: Health | undefined;
       readonly isHeartbeat: boolean;
+      /** Of a registration that this one replaces under another id. */
+      readonly maintenance?: Health | undefined;
     }
   | { readonly type: 'renew' }
   /** A client says how its service is. */
@@ -147,7 +149,7 @@ function put(
   const { terms, isHeartbeat } = event;
   const { check } = terms;
   const kept = check !== undefined && isSameCheck(before?.check, check) ? before : undefined;
-  const maintenance = before?.maintenance;
+  const maintenance = before?.maintenance ?? event.maintenance;
   if (check === undefined) return renewed(maintenance ? { ...terms, maintenance } : terms, now);
   const record = { ...terms, maintenance, result: kept ? kept.result : event.result };
   if (check.ttl !== undefined) return renewed(isHeartbeat ? { ...record, result: undefined } : record, now);

@@ -1,6 +1,7 @@
 // The writes of clients. Each is checked against the record and the list, and becomes an event of the record.
 
 import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
+import type { Row } from '../../cluster/directory/batch.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Health, isFailing, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Page, PageOptions } from '../../cluster/index.js';
@@ -48,6 +49,8 @@ export interface PutOptions extends WriteOptions {
   readonly standby?: boolean | undefined;
   /** Whether the put passes a TTL check that fails. Default true. */
   readonly isHeartbeat?: boolean;
+  /** The registration begins in this maintenance. */
+  readonly maintenance?: Health | undefined;
   /** The state in which a new TTL check starts. Default: passing. */
   readonly initial?: Health | undefined;
   /** A handle without its record is refused with this error, since a successor may be unknown yet. */
@@ -142,6 +145,19 @@ export class Registry implements RowListener {
       if (error?.code === 'ERR_NO_NODES' && isAbsent) return undefined;
       throw error;
     });
+  }
+
+  /** The rows of an id that fail, or whose agent may return. */
+  unlisted(id: ContactId): readonly Listing[] {
+    const { directory } = this.#parts.rows;
+    return directory
+      .listings(id)
+      .filter(({ status, state }) => state && ['failing', 'hidden'].includes(status));
+  }
+
+  /** The rows of a member, listed or not. */
+  rowsOf(member: ContactId): readonly Row[] {
+    return this.#parts.rows.directory.origin(member)?.living() ?? [];
   }
 
   /** Contacts of all members, sorted by id. */
@@ -289,7 +305,7 @@ export class Registry implements RowListener {
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,
-      { type: 'put', terms, result, isHeartbeat },
+      { type: 'put', terms, result, isHeartbeat, maintenance: options.maintenance },
       tombstones,
     )) as RegistrationRecord;
     const listed = this.#parts.rows.directory.find(id);

@@ -369,6 +369,31 @@ describe('an entity of a program', () => {
 
 describe('a signed name', () => {
   it(
+    'returns to the agent that has outranked a program, after its maintenance and its restart',
+    story(
+      async ({ world, a, sleep, agreed }) => {
+        await (await world.add('program')).node.register({ id: idOf('db'), data: 'program' });
+        await sleep(1_000);
+        await put(a, 'db', { data: 'agent' });
+        const seen: unknown[] = [];
+        for (const step of [
+          () => a.ask('PUT', '/v1/names/db/maintenance'),
+          () => a.ask('DELETE', '/v1/names/db/maintenance'),
+          () => a.stop(),
+          () => a.start(),
+          () => remove(a, 'db'),
+        ]) {
+          await step();
+          await sleep(15_000);
+          seen.push(await agreed('db'));
+        }
+        expect(seen).to.deep.equal(['program', 'agent', 'program', 'agent', 'program']);
+      },
+      { node: () => signed({ identity: identityOf('owner') }) },
+    ),
+  );
+
+  it(
     'is neither listed for another key nor deleted by it',
     story(
       async ({ world, a, b, c, sleep, agreed }) => {

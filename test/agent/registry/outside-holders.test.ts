@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
-import { Disgover, type DisgoverOptions } from '../../../src/index.js';
+import { Disgover, type DisgoverOptions, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { put, remove, type Story, story } from '../../support/simulated-agents.js';
 
@@ -17,6 +17,24 @@ async function outsider({ world, b, sleep }: Story, options: Partial<DisgoverOpt
   await sleep(2_000);
   return async (name: string) => (await node.find({ name }, { fresh: true }))?.data;
 }
+
+describe('a program that is killed and returns at another port', () => {
+  it(
+    'leaves nothing that members find, also without knowing its former address',
+    story(async (told) => {
+      const { world, sleep, agreed } = told;
+      await outsider(told);
+      const program = await world.add('program');
+      await program.node.register({ id: idOf('db'), data: 1 });
+      await program.stop();
+      program.port++;
+      await program.start();
+      const late = await world.add();
+      await sleep(10_000);
+      expect([await agreed('db'), (await remove(late, 'db')).status]).to.deep.equal([undefined, 404]);
+    }),
+  );
+});
 
 describe('an agent that is killed and returns at another port', () => {
   // The arbiter may decide between equal versions by their addresses.

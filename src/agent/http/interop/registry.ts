@@ -1,12 +1,10 @@
 // Routes of the list of servers, a simple registry for programs in any language.
 
-import { DisgoverError } from '../../../errors.js';
 import type { AgentParts } from '../../agent.js';
 import type { Instance } from '../../registry/instances.js';
 import { json } from '../answer.js';
 import { bytesOf } from '../body.js';
 import type { Call } from '../call.js';
-import { callerOf } from '../guards/guard.js';
 import { inTurns, longJson } from '../long-list.js';
 import { type Route, route, type Schema } from '../route.js';
 import { count, id, object, text } from '../schemas.js';
@@ -72,12 +70,7 @@ export const registryRoutes: readonly Route[] = [
 
 async function register(call: Call, { instances }: AgentParts): Promise<Response> {
   const given = readInstance(bytesOf(call.incoming), call.header('content-type'));
-  const displaced = instances.get(given.address);
-  for (const { app_name } of [given, ...(displaced === undefined ? [] : [displaced])]) {
-    const refusal = callerOf(call.incoming).refusalOf({ service: app_name });
-    if (refusal !== undefined) throw DisgoverError.from(refusal);
-  }
-  const standing = await instances.register(given);
+  const standing = await instances.register(given, (service) => call.checkMayRegister({ service }));
   return json({ stored: isEqual(standing, given), ...standing });
 }
 
