@@ -173,8 +173,10 @@ export class Model {
     winner.mayBeGone = false;
     winner.rivals.clear();
     if (winner.kind === 'standby') return;
+    // A program's contact is also listed while the record that has outranked it fails.
+    const hasLost = (one: Entry) => winner.kind !== 'program' || (this.#isHealthy(one) && !one.isStateUnsure);
     for (const entry of entries)
-      if (entry !== winner && entry.kind === 'record')
+      if (entry !== winner && entry.kind === 'record' && hasLost(entry))
         Object.assign(entry, { isDropped: true, isHistory: true });
   }
 
@@ -208,9 +210,13 @@ export class Model {
   #counts(entry: Entry): boolean {
     const contest = new Set([entry]);
     for (const one of contest) if (one.kind !== 'program') for (const rival of one.rivals) contest.add(rival);
-    const { isUp, failsCheck } = this.#facts;
-    const isHealthy = (one: Entry) =>
-      !one.isOut && !failsCheck(one.value) && !this.#isOver(one, 'heartbeatMs', -MARGIN_MS);
-    return [...contest].every((one) => isUp(one.slot) && this.#isKept(one) && isHealthy(one));
+    return [...contest].every(
+      (one) => this.#facts.isUp(one.slot) && this.#isKept(one) && this.#isHealthy(one),
+    );
+  }
+
+  #isHealthy(entry: Entry): boolean {
+    const isLate = this.#isOver(entry, 'heartbeatMs', -MARGIN_MS);
+    return !entry.isOut && !this.#facts.failsCheck(entry.value) && !isLate;
   }
 }
