@@ -47,8 +47,9 @@ export async function pageOf({ cluster, runtime }: AgentParts, query: PageQuery)
   }
   const others =
     service === undefined ? failingContacts(cluster, health) : instancesOf(cluster, service, health);
-  const all = contacts.concat(others.filter((one) => one.id > after && isWanted(one))).sort(byId);
-  const page = all.slice(0, limit).map((contact) => shownContact(contact));
+  const added = others.filter((one) => one.id > after && isWanted(one)).slice(0, limit + 1);
+  const all = contacts.concat(added.map((contact) => shownContact(contact))).sort(byId);
+  const page = all.slice(0, limit);
   return {
     contacts: page,
     next: next !== undefined || all.length > limit ? cursorOf((page.at(-1) as Contact).id) : null,

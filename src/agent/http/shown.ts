@@ -31,7 +31,10 @@ export function shownJson(json: string): string {
 
 /** Conditions can refer to the name, too. */
 export function meetsShown(contact: Contact, where: readonly Condition[]): boolean {
-  return meets(where.some(([field]) => field === 'name') ? shownContact(contact) : contact, where);
+  return (
+    where.length === 0 ||
+    meets(where.some(([field]) => field === 'name') ? shownContact(contact) : contact, where)
+  );
 }
 
 /** The failing entries that a query asks for, sorted by id. */

@@ -165,7 +165,8 @@ function renewed(record: RegistrationRecord, now: number): Transition {
   const checkMs = record.check?.ttl && 1_000 * record.check.ttl;
   if (leaseMs === undefined && checkMs === undefined) return { record, store: 'first' };
   const times = { expiresAt: leaseMs && now + leaseMs, dueAt: checkMs && now + checkMs };
-  return { record: { ...record, ...times }, store: 'first', leaseMs, checkMs };
+  // A spread that adds fields would give each record a hidden class of its own (bench: `agent --what rows`).
+  return { record: Object.assign({}, record, times), store: 'first', leaseMs, checkMs };
 }
 
 function checked(record: RegistrationRecord, result: Health | undefined): Transition {
