@@ -114,7 +114,7 @@ export function startAgent(
 
 /** The agent's use of files and sockets. Simulations replace it. */
 export interface AgentPlatform {
-  readonly openStore: typeof FileStore.open;
+  readonly openStore: (folder: string, runtime: Runtime, log: Logger) => Promise<Store>;
   readonly probe: Probe;
   readonly serveHttp: typeof serveHttp;
 }

@@ -31,7 +31,7 @@ const NONE: readonly Tombstone[] = Object.freeze([]);
 
 export class Tombstones {
   /** The XOR of the hashes in each group. */
-  readonly hashes = new Uint32Array(GROUPS);
+  readonly hashes: Uint32Array = new Uint32Array(GROUPS);
   readonly #wallClock: () => number;
   readonly #onChange: (id: ContactId) => void;
   // Both bounded by limits.rowTombstones. All members have the same order, so they drop the same entries.
