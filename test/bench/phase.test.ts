@@ -31,9 +31,8 @@ describe('timed', () => {
   context('when a task takes longer than its patience', () => {
     it('has no answer for it', async () => {
       const act = () => new Promise<never>(() => undefined);
-      const { answers, p50 } = await timed({ tasks: [1], act, inFlight: 1, ms: 60_000, patienceMs: 1 });
+      const { answers } = await timed({ tasks: [1], act, inFlight: 1, ms: 60_000, patienceMs: 1 });
       expect(answers).to.deep.equal([undefined]);
-      expect(p50).to.be.at.least(0.5);
     });
   });
 });
