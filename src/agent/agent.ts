@@ -117,10 +117,12 @@ export interface AgentPlatform {
   readonly openStore: (folder: string, runtime: Runtime, log: Logger) => Promise<Store>;
   readonly probe: Probe;
   readonly serveHttp: typeof serveHttp;
+  /** Opens the store of the control plane. Default: `backendOfUrl`. */
+  readonly openControl?: typeof backendOfUrl;
 }
 
 export async function startAgentOn(
-  { openStore, probe, serveHttp }: AgentPlatform,
+  { openStore, probe, serveHttp, openControl = backendOfUrl }: AgentPlatform,
   options: AgentOptions,
   signal?: AbortSignal,
 ): Promise<Agent> {
@@ -154,7 +156,7 @@ export async function startAgentOn(
     const host = node;
     let hasCompared = () => false;
     const hadPeers = store.peers().length > 0;
-    const control = controllerOf(options, runtime, log);
+    const control = controllerOf(options, openControl, runtime, log);
     const cluster = await joinAs(
       node,
       {
@@ -219,11 +221,12 @@ export async function startAgentOn(
 
 function controllerOf(
   { control, joins, permissions, orders }: AgentOptions,
+  openControl: typeof backendOfUrl,
   runtime: Runtime,
   log: Logger,
 ): Controller | undefined {
   if (control === undefined) return undefined;
-  return controller(backendOfUrl(control, { runtime }), {
+  return controller(openControl(control, { runtime }), {
     ...(joins === 'manual' && { admit: () => 'guest' }),
     ...(permissions && { permissions }),
     ...(orders && { orders }),
