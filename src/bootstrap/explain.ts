@@ -28,7 +28,8 @@ const hints: Partial<Record<FaultCode, string>> = {
   BAD_SECRET: 'its group has another secret, or one of the two gives none: see the option `secret`',
   KEY_REQUIRED: 'it wants a node with a key: leave out the option `id`, or give `identity`',
   VERSION_MISMATCH: 'it speaks another version of the protocol: upgrade the older node',
-  NOT_ADMITTED: 'it takes members of its cluster alone, or its hook `admit` says no: ask its operator',
+  NOT_ADMITTED:
+    'it admits only members of its cluster, or its hook `admit` says no: ask an agent, or give its controllers the option `readers`',
   GUEST: 'the control plane of its cluster has not let this node in yet',
   CLUSTER_MISMATCH:
     'it belongs to another control plane: leave out this seed, or give all controllers one store',

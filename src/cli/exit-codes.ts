@@ -37,6 +37,7 @@ const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = 
     'MISSING_VALUE',
     'MISSING_ARGUMENT',
     'DUPLICATE_FLAG',
+    'AMBIGUOUS_NAME',
     'BAD_DURATION',
     'BAD_OPTION',
     'BAD_SEED',

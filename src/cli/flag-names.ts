@@ -11,6 +11,8 @@ const flagOf: readonly (readonly [option: RegExp, flag: string])[] = [
   [/\bthe option `group`/g, '--group'],
   [/\bthe option `tls`/g, '--tls-ca'],
   [/\bthe option `advertise`/g, '--advertise'],
+  [/\bthe option `readers`/g, '--readers'],
+  [/\bask an agent, or\b/g, 'ask an agent with --agent, or'],
   [/\bstart all with the same arbiter\b/g, 'give all the same --arbiter'],
   [/^(BAD_OPTION: )group\b/, '$1--group'],
   [/\bws: origins\b/g, '--origin'],
