@@ -11,7 +11,7 @@ import type { Member } from './member.js';
 export type ClusterNews =
   /** A member is new, or its state, roles or tags have changed. */
   | { readonly type: 'member'; readonly member: Member }
-  /** A member that ended a day ago is not listed any more. */
+  /** A member is not listed any more: it ended a day ago, or `forget` has removed it. */
   | { readonly type: 'forgotten'; readonly member: Member }
   /** An entity was registered or its contact has changed. */
   | { readonly type: 'registered'; readonly contact: Contact }

@@ -242,6 +242,8 @@ export class Exchange implements Extension {
     const packed = (items: readonly Item[]) => {
       const parcel = new Parcel(budget);
       for (const item of items) parcel.add(item);
+      for (const claim of this.members.correctionsFor(peer.id, parcel.room))
+        parcel.add({ type: 'claim', claim });
       return parcel.bytes;
     };
     const isLater = answers.some((answer) => answer instanceof Promise);

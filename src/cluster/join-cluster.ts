@@ -219,6 +219,11 @@ export class Cluster {
     return this.#list.members();
   }
 
+  /** Removes a dead or left member from the lists of all members. Returns false if the member lives or is unknown. */
+  forget(id: IdInput): boolean {
+    return !this.#serviceList.isEnded && this.#exchange.members.forget(contactIdOf(id));
+  }
+
   /** The contacts that living members have registered. */
   list(options: { readonly where?: (contact: Contact) => boolean } = {}): readonly Contact[] {
     checkOptionNames('list', options, ['where']);

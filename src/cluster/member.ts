@@ -2,7 +2,7 @@
 
 import type { Contact } from '../contracts/contact.js';
 import type { ContactId } from '../id/contact-id.js';
-import type { Claim, MemberState } from './members/claim.js';
+import { type Claim, LONG_AGO, type MemberState } from './members/claim.js';
 
 export interface Member {
   readonly id: ContactId;
@@ -13,10 +13,16 @@ export interface Member {
   readonly tags: Readonly<Record<string, string>>;
   /** Roles in its options `requires` and `needs` that no other member has at the moment. Absent if it waits for none. */
   readonly waitsFor?: readonly string[];
+  /** When the member died or left, in milliseconds since the Unix epoch, exact to a second. Absent while it lives. */
+  readonly endedAt?: number;
 }
 
 /** The contact comes from another node, so fields of wrong types are dropped. */
-export function memberOf({ contact: { contact }, state }: Pick<Claim, 'contact' | 'state'>): Member {
+export function memberOf({
+  contact: { contact },
+  state,
+  endedAt = 0,
+}: Pick<Claim, 'contact' | 'state'> & Partial<Claim>): Member {
   const { id, transport, roles, tags, waitsFor } = contact;
   const missing = textsIn(waitsFor);
   return {
@@ -28,6 +34,7 @@ export function memberOf({ contact: { contact }, state }: Pick<Claim, 'contact' 
       Object.entries(Object(tags)).filter(([, value]) => typeof value === 'string'),
     ) as Member['tags'],
     ...(missing.length > 0 && { waitsFor: missing }),
+    ...(endedAt > LONG_AGO && { endedAt: endedAt * 1_000 }),
   };
 }
 

@@ -73,8 +73,9 @@ export const member = object(
     roles: listOf(text),
     tags: { type: 'object', additionalProperties: text },
     waitsFor: listOf(text),
+    endedAt: count,
   },
-  { optional: ['transport', 'waitsFor'] },
+  { optional: ['transport', 'waitsFor', 'endedAt'] },
 );
 
 export const order = object(

@@ -20,6 +20,12 @@ export interface Claim {
 /** Numbers of the wire format. Of two claims with the same incarnation, the one with the higher number wins. */
 export const stateNumbers: Readonly<Record<MemberState, number>> = { alive: 1, suspect: 2, dead: 3, left: 4 };
 
+/**
+ * The `endedAt` of a member that is to be forgotten. The least `endedAt` wins a join, so members of all
+ * releases take the member for one that ended long ago.
+ */
+export const LONG_AGO = 1;
+
 /** Joins two claims about the same member. Returns `known` itself if `heard` adds nothing. */
 export function joined(known: Claim, heard: Claim): Claim {
   if (heard.incarnation < known.incarnation) return known;

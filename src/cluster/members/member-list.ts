@@ -3,9 +3,10 @@
 import type { Runtime } from '../../contracts/runtime.js';
 import type { ContactId } from '../../id/contact-id.js';
 import { limits } from '../../limits.js';
+import { LatestMap } from '../../runtime/latest-map.js';
 import { shuffled } from '../../runtime/random.js';
 import { wallClock } from '../../runtime/wall-clock.js';
-import { type Claim, isOver, joined, stateNumbers } from './claim.js';
+import { type Claim, isOver, joined, LONG_AGO, stateNumbers } from './claim.js';
 import { hashOf, mixed } from './neighbours.js';
 
 /** How long ended members are remembered, so that an old claim cannot revive them. */
@@ -23,6 +24,8 @@ export class MemberList implements Iterable<Member> {
   readonly #runtime: Runtime;
   // Bounded by limits.members. Further members are ignored.
   readonly #members = new Map<ContactId, Member>();
+  /** Members that were forgotten on request. They are kept for a day, for peers that have missed the request. */
+  readonly #forgotten = new LatestMap<ContactId, Member>(limits.members);
   #over = 0;
 
   constructor(runtime: Runtime) {
@@ -46,6 +49,11 @@ export class MemberList implements Iterable<Member> {
     return this.#members.values();
   }
 
+  /** The claim that has made this node forget a member. */
+  forgotten(id: ContactId): Member | undefined {
+    return this.#forgotten.get(id);
+  }
+
   /** Applies a claim. Returns the changed member; `undefined` if the claim adds nothing. */
   take(claim: Claim): Member | undefined {
     const { id } = claim.contact;
@@ -53,6 +61,7 @@ export class MemberList implements Iterable<Member> {
     const now = this.#runtime.now();
     if (known === undefined) {
       if (this.#members.size >= limits.members || this.#isForgotten(claim)) return undefined;
+      this.#forgotten.delete(id);
       return this.#set(id, { ...claim, since: now });
     }
     const both = joined(known, claim);
@@ -62,10 +71,20 @@ export class MemberList implements Iterable<Member> {
 
   /** Removes and returns members that ended a day ago. */
   reap(): Member[] {
+    const now = this.#runtime.now();
+    for (const [id, { since }] of this.#forgotten)
+      if (now - since >= REMEMBERED_SECONDS * 1_000) this.#forgotten.delete(id);
     const gone = [...this.#members.values()].filter((member) => this.#isForgotten(member));
-    for (const { contact } of gone) this.#members.delete(contact.id);
-    this.#over -= gone.length;
+    for (const member of gone) this.remove(member);
     return gone;
+  }
+
+  /** Removes a member that has ended. */
+  remove(member: Member): void {
+    const { id } = member.contact;
+    if (!this.#members.delete(id)) return;
+    this.#over--;
+    if (member.endedAt === LONG_AGO) this.#forgotten.set(id, { ...member, since: this.#runtime.now() });
   }
 
   /** One hash per group of members. Equal hashes mean equal lists. */
@@ -101,7 +120,8 @@ export class MemberList implements Iterable<Member> {
   }
 
   #isForgotten({ state, endedAt }: Claim): boolean {
-    return isOver(state) && wallClock(this.#runtime) / 1_000 - endedAt >= REMEMBERED_SECONDS;
+    if (!isOver(state)) return false;
+    return endedAt === LONG_AGO || wallClock(this.#runtime) / 1_000 - endedAt >= REMEMBERED_SECONDS;
   }
 }
 

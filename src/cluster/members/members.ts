@@ -7,7 +7,7 @@ import { Alarms } from '../../runtime/alarms.js';
 import { picked, randomFraction } from '../../runtime/random.js';
 import { wallClock } from '../../runtime/wall-clock.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
-import { type Claim, claimBytes, isOver } from './claim.js';
+import { type Claim, claimBytes, isOver, LONG_AGO } from './claim.js';
 import { type Member, MemberList } from './member-list.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
@@ -112,6 +112,13 @@ export class Members {
     this.#take({ ...member, state: 'left', suspectedBy: [], endedAt: this.#seconds() });
   }
 
+  /** Makes all members forget one that has ended. Returns false if it lives or is unknown. */
+  forget(id: ContactId): boolean {
+    const member = this.#list.get(id);
+    if (member === undefined || !isOver(member.state) || id === this.#id) return false;
+    return this.#take({ ...member, endedAt: LONG_AGO });
+  }
+
   get me(): Member {
     return this.#list.get(this.#id) as Member;
   }
@@ -141,6 +148,11 @@ export class Members {
     if (id === this.#id) return this.#hearOfSelf(claim);
     const known = this.#list.get(id);
     if (known !== undefined && claim.incarnation < known.incarnation) return this.#news.correct(from, known);
+    const forgotten = this.#list.forgotten(id);
+    if (forgotten !== undefined && claim.incarnation <= forgotten.incarnation) {
+      if (claim.endedAt !== LONG_AGO) this.#news.correct(from, forgotten);
+      return;
+    }
     if (this.#isHearsay(claim, known)) {
       if (known?.state === 'suspect' && known.incarnation === claim.incarnation) return;
       this.#take({ ...claim, state: 'suspect', suspectedBy: [from], endedAt: 0 }, from);
@@ -162,6 +174,11 @@ export class Members {
     return isRefutable && bytes <= budget
       ? [member, ...news.filter(({ contact }) => contact.id !== peer)]
       : news;
+  }
+
+  /** Newer claims for any node that has sent outdated ones. */
+  correctionsFor(peer: ContactId, budget: number): Claim[] {
+    return this.#news.takeCorrections(peer, budget);
   }
 
   /** A session with a member has broken. Its process may have ended. */
@@ -203,6 +220,10 @@ export class Members {
     if (id !== this.#id) this.#follow(member, before);
     if (member.state !== before?.state || member.contact !== before.contact)
       this.#parts.onChange(member, before);
+    if (member.endedAt === LONG_AGO) {
+      this.#list.remove(member);
+      this.#parts.onChange(undefined, member);
+    }
     return true;
   }
 
@@ -292,7 +313,7 @@ export class Members {
   }
 
   #seconds(): number {
-    return Math.floor(wallClock(this.#parts.runtime) / 1_000);
+    return Math.max(LONG_AGO + 1, Math.floor(wallClock(this.#parts.runtime) / 1_000));
   }
 }
 

@@ -72,7 +72,7 @@ export class Spread {
 
   /** The claims for one message to `peer`, up to `budget` bytes. */
   take(peer: ContactId, budget: number): Claim[] {
-    const taken = this.#takeCorrections(peer, budget);
+    const taken = this.takeCorrections(peer, budget);
     if (this.#news.size === 0) return taken;
     const living = this.#living();
     let left = taken.reduce((bytes, claim) => bytes - claimBytes(claim), budget);
@@ -89,7 +89,7 @@ export class Spread {
     return taken;
   }
 
-  #takeCorrections(peer: ContactId, budget: number): Claim[] {
+  takeCorrections(peer: ContactId, budget: number): Claim[] {
     const corrections = this.#corrections.get(peer);
     if (corrections === undefined) return [];
     this.#corrections.delete(peer);

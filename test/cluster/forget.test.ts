@@ -1,0 +1,92 @@
+// `cluster.forget`, in virtual time.
+
+import { expect } from 'chai';
+import { type Cluster, observeCluster } from '../../src/cluster/index.js';
+import { wallClock } from '../../src/runtime/wall-clock.js';
+import { count, listed, names, SimulatedClusters, stateOf } from '../support/clusters.js';
+import { idOf } from '../support/ids.js';
+import { outcome, put, remove, story } from '../support/simulated-agents.js';
+
+const last = idOf('node-3');
+
+/** Four members. */
+const inCluster = (run: (world: SimulatedClusters, first: Cluster) => Promise<void>) => () => {
+  const world = new SimulatedClusters(1);
+  return world.run(async () => {
+    await world.joinMany(4);
+    await world.runtime.sleep(15_000);
+    await run(world, world.clusters()[0] as Cluster);
+  });
+};
+
+describe('cluster.forget', () => {
+  it(
+    'refuses a living member, this member and an unknown one',
+    inCluster(async (_, first) => {
+      expect([last, first.me.id, idOf('other')].map((id) => first.forget(id))).to.eql([false, false, false]);
+      expect(first.members().map(({ endedAt }) => endedAt)).to.eql(Array(4).fill(undefined));
+    }),
+  );
+
+  for (const state of ['dead', 'left'] as const)
+    it(
+      `removes a ${state} member at all members and observers`,
+      inCluster(async (world, first) => {
+        const observer = await observeCluster(await world.start('observer', ['node-0']));
+        const endedAt = wallClock(world.runtime);
+        if (state === 'dead') world.network.crash('node-3');
+        else await world.get('node-3').close();
+        await world.runtime.sleep(15_000);
+        expect(first.members().find(({ id }) => id === last)?.endedAt).to.be.closeTo(endedAt, 10_000);
+        expect(first.forget(last)).to.equal(true);
+        expect(stateOf(first, 'node-3')).to.equal(undefined);
+        await world.runtime.sleep(2_000);
+        for (const reader of [...world.clusters(names(3)), observer])
+          expect(reader?.members()).to.have.length(3);
+      }),
+    );
+
+  it(
+    'reaches a member that was cut off meanwhile',
+    inCluster(async (world, first) => {
+      world.network.crash('node-3');
+      await world.runtime.sleep(15_000);
+      const heal = world.network.partition(['node-2'], names(2));
+      first.forget(last);
+      await world.runtime.sleep(60_000);
+      heal();
+      await world.runtime.sleep(60_000);
+      for (const cluster of world.clusters(names(3))) expect(cluster.members()).to.have.length(3);
+    }),
+  );
+
+  it(
+    'lets a member return that was only cut off',
+    inCluster(async (world, first) => {
+      await world.get('node-3').register({ id: idOf('db') });
+      const heal = world.network.partition(['node-3'], names(3));
+      await world.runtime.sleep(60_000);
+      expect(first.forget(last)).to.equal(true);
+      await world.runtime.sleep(5_000);
+      heal();
+      await world.until(names(4), (one) => count(one, 'alive') === 4 && listed(one).length === 1, 30_000);
+    }),
+  );
+
+  it(
+    'keeps the records of a forgotten agent open to deletes',
+    story(async ({ a, b, sleep, agreed }) => {
+      await put(b, 'deleted', { data: 1 });
+      await put(b, 'kept', { data: 2 });
+      const { id } = b.node;
+      await b.stop();
+      await sleep(10_000);
+      expect(a.cluster.forget(id)).to.equal(true);
+      await sleep(1_000);
+      expect(outcome(await remove(a, 'deleted'))).to.equal(204);
+      await b.start();
+      await sleep(5_000);
+      expect([await agreed('deleted'), await agreed('kept')]).to.eql([undefined, 2]);
+    }),
+  );
+});
