@@ -1,8 +1,8 @@
 // Random histories of real agents in virtual time, compared with the reference model in test/histories.
 
-import { historyOf } from '../test/histories/history.js';
+import { historyOf, titleOf } from '../test/histories/history.js';
 import { explain, run as runHistory } from '../test/histories/run.js';
-import { file, type Given, integer, integers, seed } from './lib/parameters.js';
+import { file, flag, type Given, integer, integers, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { printFigures } from './processes/figures.js';
 
@@ -10,21 +10,24 @@ export const flags = {
   seed: seed(1),
   seeds: integer(1, 1_000_000, 'histories, with the seeds from --seed on', 2_000),
   steps: integer(1, 1_000, 'in each history', 40),
+  control: flag('with a control plane'),
   only: integers(0, 1_000, 'run only the steps with these numbers', []),
   shrink: integer(0, 1_000, 'wrong histories that are shrunk and told', 3),
+  trace: flag('print each step, and between them the logs and the control state of each member'),
   json: file('where the figures are written'),
 };
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
-  const { seed: first, seeds, only, shrink } = parameters;
+  const { seed: first, seeds, only, shrink, control, trace } = parameters;
   const wrong: number[] = [];
   for (let seed = first; seed < first + seeds; seed++) {
-    const whole = historyOf(seed, parameters.steps);
+    const whole = historyOf(seed, parameters.steps, control);
     const steps = whole.steps.filter(({ index }) => only.length === 0 || only.includes(index));
-    const story = await runHistory({ ...whole, steps });
+    const story = await runHistory({ ...whole, steps }, trace ? console.log : undefined);
     if (story === undefined) continue;
     wrong.push(seed);
-    console.log(`seed ${seed}, ${whole.arbiter}: ${/^WRONG.*/m.exec(story)}`);
+    console.log(`seed ${seed}, ${titleOf(whole)}: ${/^WRONG.*/m.exec(story)}`);
+    if (trace) continue;
     if (only.length > 0) console.log(story);
     else if (wrong.length <= shrink) console.log(await explain(whole));
   }

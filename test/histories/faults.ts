@@ -10,11 +10,12 @@ const STORED_MS = 100;
 
 export const linkOf = (a: Machine, b: Machine) => [a.slot, b.slot].sort().join();
 
-async function stop(scene: Scene, machine: Machine, choose: Choose): Promise<void> {
+export async function stop(scene: Scene, machine: Machine, choose: Choose): Promise<void> {
   const how = choose(['close', 'kill', 'power cut'] as const);
   const isStored =
     machine.disk.fault === undefined && scene.now > (scene.heardAt.get(machine) ?? 0) + STORED_MS;
   scene.note(machine, how);
+  scene.control?.decisions.staying.delete(machine.node.id);
   await machine.stop(how);
   if (machine.kind === 'program') scene.model.restore(machine.slot, []);
   else if (!isStored) scene.model.forget(machine.slot);
@@ -40,7 +41,7 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
     )
       entry.isStateUnsure = true;
   scene.note(machine, `starts with ${change ?? same[0]}`);
-  await machine.start();
+  await (scene.control === undefined ? machine.start() : scene.control.start(machine));
   for (const other of world.machines) {
     const link = linkOf(machine, other);
     linkedSince.set(link, Math.max(scene.now, linkedSince.get(link) ?? 0));
@@ -49,6 +50,7 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
 
 function cut(scene: Scene, from: readonly Machine[], to: readonly Machine[], isOneWay = false): void {
   const { world, repairs, linkedSince } = scene;
+  scene.control?.decisions.staying.clear();
   const hosts = (side: readonly Machine[]) => side.map(({ host }) => host);
   repairs.push(isOneWay ? world.network.cut(hosts(from), hosts(to)) : world.partition(from, to));
   for (const link of from.flatMap((a) => to.map((b) => linkOf(a, b)))) {

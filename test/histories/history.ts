@@ -26,7 +26,23 @@ const weights = {
   backup: 2,
   settle: 2,
 };
-const kinds = Object.entries(weights).flatMap(([kind, weight]) => Array<Kind>(weight).fill(kind as Kind));
+/** The further steps of a history with a control plane. */
+const controlWeights = {
+  approve: 7,
+  deny: 4,
+  remove: 3,
+  newKey: 4,
+  storeCut: 3,
+  storeFull: 1,
+  storeBackup: 5,
+  storeRestore: 5,
+  storeLoss: 2,
+  allOff: 2,
+  newEpoch: 1,
+  wait: 3,
+};
+const kindsOf = (often: Partial<Record<Kind, number>>) =>
+  Object.entries(often).flatMap(([kind, weight]) => Array<Kind>(weight).fill(kind as Kind));
 const waits = [0, 0, 5, 50, 300, 300, 1_000, 1_000, 4_000, 12_000];
 
 export const names = ['db', 'api', 'job'];
@@ -40,7 +56,7 @@ export const arbiters = [
   'g-set with leases',
 ] as const;
 
-export type Kind = keyof typeof weights;
+export type Kind = keyof typeof weights | keyof typeof controlWeights;
 
 export interface Step {
   /** The position in the whole history. */
@@ -59,7 +75,16 @@ export interface History {
   readonly programs: number;
   /** With a small k, most members are no holders of a name, as in a large network. */
   readonly k: number;
+  readonly control?: Control;
   readonly steps: readonly Step[];
+}
+
+export interface Control {
+  /** The agents in the first slots are controllers of one store. */
+  readonly controllers: number;
+  readonly joins: 'rule' | 'manual';
+  /** Members of an order. */
+  readonly size: number;
 }
 
 export type Choose = <Item>(items: readonly Item[]) => Item;
@@ -69,14 +94,18 @@ export function chooser(seed: number): Choose {
   return <Item>(items: readonly Item[]) => items[random.integer(Math.max(1, items.length))] as Item;
 }
 
-export function historyOf(seed: number, length = 40): History {
+export function historyOf(seed: number, length = 40, hasControl = false): History {
   const choose = chooser(seed);
+  const kinds = kindsOf({ ...weights, ...(hasControl && controlWeights) });
   return {
     seed,
     arbiter: arbiters[seed % arbiters.length] as History['arbiter'],
     members: choose([5, 6, 7]),
     programs: choose([0, 1, 2]),
     k: choose([3, 20]),
+    ...(hasControl && {
+      control: { controllers: choose([1, 2, 3]), joins: choose(['rule', 'manual']), size: choose([2, 3]) },
+    }),
     steps: Array.from({ length }, (_, index) => ({
       index,
       kind: choose(kinds),
@@ -84,6 +113,11 @@ export function historyOf(seed: number, length = 40): History {
       waitMs: choose(waits),
     })),
   };
+}
+
+export function titleOf({ arbiter, control }: History): string {
+  if (control === undefined) return arbiter;
+  return `${arbiter}, controllers: ${control.controllers}, joins: ${control.joins}, orders of ${control.size}`;
 }
 
 /** Leaves out steps for as long as the history stays wrong. */

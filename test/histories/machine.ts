@@ -5,12 +5,13 @@ import { createHash } from 'node:crypto';
 import { type Agent, type AgentOptions, type AgentPlatform, startAgentOn } from '../../src/agent/agent.js';
 import { makeApp } from '../../src/agent/http/app.js';
 import { Permits } from '../../src/agent/http/watch/permits.js';
-import { type Cluster, joinCluster } from '../../src/cluster/index.js';
+import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
 import { Identity } from '../../src/identity/identity.js';
 import { Disgover, type DisgoverOptions, type Runtime } from '../../src/index.js';
 import { limits } from '../../src/limits.js';
 import { SimulatedNetwork, VirtualRuntime } from '../../src/simulation/testing.js';
 import { memory } from '../../transports/memory/index.js';
+import { ControlStore } from './control/store.js';
 import { Disk } from './disk.js';
 
 export const identityOf = (text: string) => new Identity(createHash('sha256').update(text).digest());
@@ -18,16 +19,22 @@ export const identityOf = (text: string) => new Identity(createHash('sha256').up
 export class World {
   readonly runtime: VirtualRuntime;
   readonly network: SimulatedNetwork;
+  readonly controlStore: ControlStore;
   readonly machines: Machine[] = [];
   /** Targets of TCP checks that refuse connections. */
   readonly failing = new Set<string>();
   /** The time that a check takes. */
   probeMs = 0;
+  /** Options for every start of an agent, and of a program. */
+  agentOptions: (slot: number) => Partial<AgentOptions> = () => ({});
+  programOptions: ClusterOptions = {};
+  onLog: (machine: Machine, message: string) => void = () => {};
   readonly nodeOptions: (slot: number) => Partial<DisgoverOptions>;
 
   constructor(seed: number, nodeOptions: World['nodeOptions'] = () => ({})) {
     this.runtime = new VirtualRuntime({ seed });
     this.network = new SimulatedNetwork(this.runtime, { latencyMs: (random) => 1 + 7 * random() });
+    this.controlStore = new ControlStore(this.runtime);
     this.nodeOptions = nodeOptions;
   }
 
@@ -69,31 +76,49 @@ export class Machine {
     this.host = `127.1.0.${slot + 1}`;
   }
 
+  /** The key of the next process. */
+  get identity(): Identity {
+    return identityOf(`${this.#world.runtime.seed} ${this.slot} ${this.key}`);
+  }
+
   get isPaused(): boolean {
     return this.#process.overdue !== undefined;
   }
 
   async start(options: Partial<AgentOptions> = {}): Promise<void> {
-    const { network, machines, runtime, nodeOptions } = this.#world;
+    const { network, machines, nodeOptions, agentOptions, programOptions, onLog } = this.#world;
     const { host, port, slot } = this;
-    const write = (_fields: object, message: string) => void this.log.push(message);
+    const write = (_fields: object, message: string) => {
+      this.log.push(message);
+      onLog(this, message);
+    };
     network.restart(host);
     const node = {
       transport: memory({ network, host, port }),
       seeds: machines.filter((other) => other !== this).map(({ host, port }) => `memory://${host}:${port}`),
-      identity: identityOf(`${runtime.seed} ${slot} ${this.key}`),
+      identity: this.identity,
       runtime: this.#newProcess(),
       logger: { debug() {}, info: write, warn: write, error: write },
       ...nodeOptions(slot),
     };
     if (this.kind === 'agent') {
-      const given = { node, name: `m${slot}`, dataDir: '.', http: { host, port: 0 }, ...options };
+      const given = {
+        node,
+        name: `m${slot}`,
+        dataDir: '.',
+        http: { host, port: 0 },
+        ...agentOptions(slot),
+        ...options,
+      };
       this.agent = await startAgentOn(this.#platform(), given);
       this.node = this.agent.node;
       this.cluster = this.agent.cluster;
     } else {
       this.node = await Disgover.start(node);
-      this.cluster = await joinCluster(this.node);
+      this.cluster = await joinCluster(this.node, programOptions).catch(async (error) => {
+        await this.node.close();
+        throw error;
+      });
     }
     this.isUp = true;
   }
@@ -132,6 +157,8 @@ export class Machine {
   #platform(): AgentPlatform {
     return {
       openStore: async (_folder, runtime, log) => this.disk.open(runtime, log),
+      openControl: (_url, { runtime } = {}) =>
+        this.#world.controlStore.connect(this.host, runtime ?? this.#world.runtime),
       probe: async ({ tcp = '' }) => {
         const { runtime, probeMs, failing } = this.#world;
         if (probeMs > 0) await runtime.sleep(probeMs);

@@ -4,6 +4,7 @@ import { gSet } from '../../arbiters/g-set.js';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import type { Contact, DisgoverOptions } from '../../src/index.js';
+import { ControlPlane } from './control/plane.js';
 import type { Image } from './disk.js';
 import type { History } from './history.js';
 import { identityOf, type Machine, World } from './machine.js';
@@ -41,11 +42,15 @@ const arbiters: Record<History['arbiter'], () => Partial<DisgoverOptions>> = {
   'g-set with leases': () => gSet({ path: 'hosts', leases: true }),
 };
 
+/** Gets each line of the story, and the details between them. */
+export type Print = (line: string) => void;
+
 export class Scene {
   readonly history: History;
   readonly world: World;
   readonly model: Model;
   readonly isSet: boolean;
+  readonly control: ControlPlane | undefined;
   readonly sent: Sent[] = [];
   readonly backups = new Map<Machine, { readonly image: Image; readonly entries: readonly Entry[] }>();
   /** Functions that end the current partitions and pauses. */
@@ -56,18 +61,25 @@ export class Scene {
   readonly heardAt = new Map<Machine, number>();
   /** What has happened, for people. */
   readonly story: string[] = [];
+  /** Running machines that are no members, while the others are compared with the model. */
+  readonly outsiders = new Set<Machine>();
   readonly #startedAt: number;
+  readonly #print: Print | undefined;
 
-  constructor(history: History) {
+  constructor(history: History, print?: Print) {
+    this.#print = print;
     this.history = history;
     this.isSet = history.arbiter.startsWith('g-set');
     this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter]() }));
     this.#startedAt = this.now;
     this.model = new Model({
       now: () => this.now,
-      isUp: (slot) => this.world.machines[slot]?.isUp === true,
+      isUp: (slot) =>
+        this.world.machines.some((one) => one.slot === slot && one.isUp && !this.outsiders.has(one)),
       failsCheck: (value) => this.world.failing.has(`127.0.0.1:${value}`),
     });
+    this.control = history.control && new ControlPlane(this, history.control);
+    this.world.onLog = (machine, message) => this.trace(machine, `logs: ${message}`);
   }
 
   get now(): number {
@@ -75,7 +87,7 @@ export class Scene {
   }
 
   get running(): Machine[] {
-    return this.world.machines.filter(({ isUp, isPaused }) => isUp && !isPaused);
+    return this.world.machines.filter((one) => one.isUp && !one.isPaused && !this.outsiders.has(one));
   }
 
   get agents(): Machine[] {
@@ -87,9 +99,19 @@ export class Scene {
   }
 
   note(machine: Machine | undefined, text: string): void {
+    const line = this.#lineOf(machine, text);
+    this.story.push(line);
+    this.#print?.(line);
+  }
+
+  /** Tells a detail, which is no part of the story. */
+  trace(machine: Machine | undefined, text: string): void {
+    this.#print?.(this.#lineOf(machine, text).replace(/(?<=\d) /, '     | '));
+  }
+
+  #lineOf(machine: Machine | undefined, text: string): string {
     const seconds = ((this.now - this.#startedAt) / 1_000).toFixed(3).padStart(8);
-    this.story.push(
-      `${seconds} ${machine === undefined ? 'all' : `${machine.kind} ${machine.slot}`}: ${text}`,
-    );
+    const kind = machine && (this.control?.isController(machine) ? 'controller' : machine.kind);
+    return `${seconds} ${machine === undefined ? 'all' : `${kind} ${machine.slot}`}: ${text}`;
   }
 }

@@ -1,0 +1,123 @@
+// The control plane of one history: its controllers, the model of its decisions, and what each member has seen.
+
+import assert from 'node:assert/strict';
+import type { Cluster } from '../../../src/cluster/index.js';
+import { DisgoverError } from '../../../src/errors.js';
+import type { Control } from '../history.js';
+import type { Machine } from '../machine.js';
+import type { Scene } from '../scene.js';
+import { Decisions, type Verdicts } from './decisions.js';
+import type { Content } from './store.js';
+
+const START_MS = 60_000;
+
+export const isAdmitted = ({ cluster }: Machine) => cluster.control.member !== undefined;
+
+export class ControlPlane {
+  readonly options: Control;
+  readonly decisions = new Decisions();
+  /** Machines whose last start was refused. */
+  readonly refused = new Set<Machine>();
+  backup: { readonly content: Content; readonly verdicts: Verdicts } | undefined;
+  /** When the store has last changed. */
+  changedAt = 0;
+  /** The first term that has fallen at a member. */
+  fallenTerm: string | undefined;
+  readonly #scene: Scene;
+  /** The slot of each id, followed by one `'` for each new key. */
+  readonly #names = new Map<string, string>();
+  /** When a member has last changed its cluster, its epoch or its admission. */
+  readonly #movedAt = new Map<Machine, number>();
+
+  constructor(scene: Scene, options: Control) {
+    this.#scene = scene;
+    this.options = options;
+    const { controllers, joins, size } = options;
+    scene.world.agentOptions = (slot) =>
+      slot < controllers ? { control: 'simulated', joins, orders: { size } } : {};
+    scene.world.controlStore.onChange = ({ puts, deletes }) => {
+      this.changedAt = scene.now;
+      const written = puts.filter(({ key }) => key !== 'last').map(({ key, value }) => `${key} = ${value}`);
+      for (const text of [...written, ...deletes.map((key) => `${key} is deleted`)])
+        scene.trace(undefined, `store: ${this.named(text)}`);
+    };
+  }
+
+  /** The running controllers. */
+  get controllers(): Machine[] {
+    return this.#scene.running.filter((machine) => this.isController(machine));
+  }
+
+  isController({ slot }: Machine): boolean {
+    return slot < this.options.controllers;
+  }
+
+  /** Replaces the ids in a text with the names of their machines. */
+  named(text: string): string {
+    return [...this.#names].reduce((named, [id, name]) => named.replaceAll(id, name), text);
+  }
+
+  /** Whether one of the machines is no member, or has become one within this time. */
+  isRecent(ms: number, ...machines: readonly Machine[]): boolean {
+    return machines.some((one) => !isAdmitted(one) || this.#scene.now < (this.#movedAt.get(one) ?? 0) + ms);
+  }
+
+  /** Follows a machine after its first start. With manual joins, the operator approves it. */
+  async welcome(machine: Machine): Promise<void> {
+    const { id } = machine.node;
+    this.#names.set(id, `#${machine.slot}`);
+    void this.#follow(machine, machine.cluster);
+    const [first] = this.controllers;
+    if (this.options.joins === 'rule' || first === undefined || first === machine) return;
+    await this.#scene.world.runtime.sleep(100);
+    await first.agent.controller?.approve(id);
+    this.decisions.decide(id, 'approved', true);
+  }
+
+  /** Starts a machine again. It stays off if the control plane refuses it. */
+  async start(machine: Machine): Promise<void> {
+    const scene = this.#scene;
+    const { id } = machine.identity;
+    if (!this.#names.has(id)) this.decisions.arrive(id);
+    this.#names.set(id, `#${machine.slot}${"'".repeat(machine.key)}`);
+    this.refused.delete(machine);
+    const isLate = scene.world.runtime.sleep(START_MS).then(() => true);
+    try {
+      const hangs = await Promise.race([machine.start(), isLate]);
+      assert(!hangs, `the start of ${machine.slot} does not end within ${START_MS} ms`);
+      void this.#follow(machine, machine.cluster);
+    } catch (error) {
+      if (!(error instanceof DisgoverError)) throw error;
+      const isRefused = error.code === 'ERR_NOT_ADMITTED' && this.decisions.everDenied.has(id);
+      assert(isRefused, `the start of ${machine.slot} fails: ${this.named(error.message)}`);
+      scene.note(machine, 'is refused, and ends');
+      this.refused.add(machine);
+      await machine.stop('kill');
+    }
+  }
+
+  async #follow(machine: Machine, cluster: Cluster): Promise<void> {
+    const scene = this.#scene;
+    const terms = new Map<string, number>();
+    let [place, told] = ['', ''];
+    for await (const { type } of cluster.watch()) {
+      if (!['all', 'control', 'order', 'disbanded'].includes(type)) continue;
+      const { state, cluster: id, epoch, member, leader } = cluster.control;
+      const orders = cluster.orders();
+      for (const { name, term } of id === undefined ? [] : orders) {
+        const before = terms.get(`${id} ${name}`) ?? 0;
+        if (term < before)
+          this.fallenTerm ??= `the term of ${name} falls from ${before} to ${term} at ${machine.slot}`;
+        terms.set(`${id} ${name}`, term);
+      }
+      const now = [id, epoch, member].join();
+      if (now !== place) this.#movedAt.set(machine, scene.now);
+      place = now;
+      const heralds = orders.map(({ name, herald, term }) => `; ${name}: ${herald?.id}, term ${term}`);
+      const details = `, cluster ${id}, epoch ${epoch}, leader ${leader}, member ${member}`;
+      const text = `${state}${id === undefined ? '' : details}${heralds.join('')}`;
+      if (text !== told) scene.trace(machine, this.named(text));
+      told = text;
+    }
+  }
+}

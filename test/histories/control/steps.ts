@@ -1,0 +1,164 @@
+// The steps of an operator, and the faults of the control plane's store.
+
+import assert from 'node:assert/strict';
+import { DisgoverError } from '../../../src/errors.js';
+import { start, stop } from '../faults.js';
+import type { Choose } from '../history.js';
+import type { Machine } from '../machine.js';
+import type { Scene } from '../scene.js';
+import type { Action } from '../writes.js';
+import { type ControlPlane, isAdmitted } from './plane.js';
+
+/** The times after the last fault at which the operator looks for guests and refused machines. */
+const LOOKS_MS = [20_000, 30_000, 40_000];
+/** A member that has left loses its membership after 10 s, a dead one after 10 min. */
+const WAITS_MS = [...Array<number>(6).fill(20_000), 70_000, 70_000, 630_000];
+
+/** Answers that refuse a decision, and answers that leave its outcome open. */
+const REFUSALS = ['ERR_BAD_OPTION', 'ERR_MEMBER_NOT_FOUND', 'ERR_NOT_CONTROLLER'];
+const UNKNOWN = ['ERR_CONTROL_UNAVAILABLE', 'ERR_NOT_LEADER'];
+
+type Command = 'approve' | 'deny' | 'remove';
+
+const planeOf = (scene: Scene) => scene.control ?? assert.fail('the history has no control plane');
+
+/** With manual joins, the operator leaves every third new key waiting. */
+export const isWanted = ({ slot, key }: Machine) => key === 0 || (slot + key) % 3 !== 0;
+
+async function decide(scene: Scene, controller: Machine, command: Command, node: string): Promise<void> {
+  const plane = planeOf(scene);
+  const { status, json } = await controller.ask('POST', `/v1/control/${command}/${encodeURIComponent(node)}`);
+  scene.note(controller, plane.named(`${command} ${node} → ${status} ${json.code ?? ''}`));
+  if (REFUSALS.includes(json.code)) return;
+  assert(status === 200 || UNKNOWN.includes(json.code), `the answer to ${command} is ${json.message}`);
+  plane.decisions.decide(node, command === 'approve' ? 'approved' : 'denied', status === 200);
+}
+
+function decision(command: Command): Action {
+  return async (scene, choose) => {
+    const { machines } = scene.world;
+    const controller = choose(planeOf(scene).controllers);
+    const outside = machines.filter((machine) => !machine.isUp || !isAdmitted(machine));
+    const machine = choose(command === 'approve' ? choose([outside, outside, machines]) : machines);
+    if (controller !== undefined && machine !== undefined)
+      await decide(scene, controller, command, machine.identity.id);
+  };
+}
+
+/** Stops the machines, does something while they are off, and starts them in any order. */
+async function whileOff(scene: Scene, choose: Choose, machines: readonly Machine[], act = () => {}) {
+  for (const machine of machines) await stop(scene, machine, choose);
+  act();
+  for (let off = machines; off.length > 0; ) {
+    await scene.world.runtime.sleep(choose([50, 50, 2_000, 15_000]));
+    const machine = choose(off);
+    off = off.filter((other) => other !== machine);
+    await start(scene, machine);
+  }
+}
+
+/** Replaces the content of the store, while all run, or the controllers are off, or all are off. */
+function replace(scene: Scene, choose: Choose, backup: ControlPlane['backup']): Promise<void> {
+  const { controllers, decisions } = planeOf(scene);
+  const { controlStore } = scene.world;
+  return whileOff(scene, choose, choose([[], [], controllers, controllers, scene.running]), () => {
+    scene.note(undefined, backup === undefined ? 'the store is lost' : 'the store is restored');
+    controlStore.restore(backup?.content);
+    decisions.restore(backup?.verdicts ?? new Map(), controlStore.get('cluster') === undefined);
+  });
+}
+
+export const controlSteps = {
+  approve: decision('approve'),
+  deny: decision('deny'),
+  remove: decision('remove'),
+
+  async newKey(scene, choose) {
+    const machine = choose(choose([planeOf(scene).controllers, scene.running]));
+    if (machine === undefined) return;
+    await whileOff(scene, choose, [machine], () => {
+      scene.note(machine, 'gets a new key');
+      machine.key++;
+    });
+  },
+
+  storeCut(scene, choose) {
+    const { machines, controlStore } = scene.world;
+    const all = machines.filter((machine) => planeOf(scene).isController(machine));
+    const cut = choose([all, [choose(all)]]);
+    scene.note(undefined, `cut ${cut.map(({ slot }) => slot)} ↔ the store`);
+    for (const { host } of cut) controlStore.cutOff.add(host);
+    scene.repairs.push(() => controlStore.cutOff.clear());
+  },
+
+  storeFull(scene) {
+    const { controlStore } = scene.world;
+    scene.note(undefined, 'the store is full');
+    controlStore.isFull = true;
+    scene.repairs.push(() => {
+      controlStore.isFull = false;
+    });
+  },
+
+  storeBackup(scene) {
+    const plane = planeOf(scene);
+    scene.note(undefined, 'backup of the store');
+    plane.backup = { content: scene.world.controlStore.backup(), verdicts: plane.decisions.backup() };
+  },
+
+  async storeRestore(scene, choose) {
+    const { backup } = planeOf(scene);
+    if (backup !== undefined) await replace(scene, choose, backup);
+  },
+
+  storeLoss: (scene, choose) => replace(scene, choose, undefined),
+
+  allOff: (scene, choose) => whileOff(scene, choose, scene.running),
+
+  async newEpoch(scene, choose) {
+    const machine = choose(planeOf(scene).controllers);
+    if (machine === undefined) return;
+    try {
+      await machine.agent.controller?.log?.newEpoch();
+      scene.note(machine, 'begins a new epoch');
+    } catch (error) {
+      if (!(error instanceof DisgoverError && [...REFUSALS, ...UNKNOWN].includes(error.code))) throw error;
+      scene.note(machine, `new epoch → ${error.code}`);
+    }
+  },
+
+  async wait(scene, choose) {
+    const ms = choose(WAITS_MS);
+    scene.note(undefined, `${ms / 1_000} s pass`);
+    await scene.world.runtime.sleep(ms);
+  },
+} satisfies Record<string, Action>;
+
+/**
+ * What an operator does after the faults: starts the controllers if none can lead, starts refused machines again,
+ * and approves wanted guests. Resolves to the time from which the cluster has had all that it needs.
+ */
+export async function operate(scene: Scene, plane: ControlPlane): Promise<number> {
+  const { machines, runtime } = scene.world;
+  const { decisions, refused } = plane;
+  const mayBeDenied = ({ identity }: Machine) => decisions.of(identity.id).includes('denied');
+  if (plane.controllers.every(mayBeDenied))
+    for (const machine of machines)
+      if (plane.isController(machine) && !machine.isUp) await start(scene, machine);
+  const healedAt = scene.now;
+  for (const ms of LOOKS_MS) {
+    await runtime.sleep(healedAt + ms - scene.now);
+    for (const machine of [...refused]) if (!mayBeDenied(machine)) await start(scene, machine);
+    for (const machine of plane.options.joins === 'manual' ? scene.running : []) {
+      const { id } = machine.node;
+      const controller = plane.controllers.find(isAdmitted);
+      const needsApproval =
+        !plane.isController(machine) && !decisions.staying.has(id) && decisions.of(id).includes('undecided');
+      if (controller && needsApproval && isWanted(machine) && machine.cluster.control.state === 'guest')
+        await decide(scene, controller, 'approve', id);
+    }
+  }
+  for (const machine of refused)
+    assert(mayBeDenied(machine), `${machine.slot} is not denied, and is refused at each start`);
+  return healedAt;
+}
