@@ -8,17 +8,17 @@ import type { Change, Commit, Entry, Put, Reading, Revision } from './backend.js
 
 const VERSION = 1;
 const tables = `
-  create table store (revision integer not null);
+  create table file.store (revision integer not null);
   insert into store values (1);
-  create table entries (
+  create table file.entries (
     key text primary key, value text not null, created integer not null, modified integer not null, lease integer
   ) without rowid;
-  create index entriesOfLease on entries (lease) where lease is not null;
-  create table changes (
+  create index file.entriesOfLease on entries (lease) where lease is not null;
+  create table file.changes (
     revision integer not null, key text not null, value text, created integer not null, primary key (revision, key)
   ) without rowid;
-  create table leases (id integer primary key autoincrement, ttlMs integer not null, renewals integer not null);
-  pragma user_version = ${VERSION};
+  create table file.leases (id integer primary key autoincrement, ttlMs integer not null, renewals integer not null);
+  pragma file.user_version = ${VERSION};
 `;
 
 /** Sorts after all other characters, to end a range of keys with the same prefix. */
@@ -31,21 +31,26 @@ export interface StoredLease {
   readonly renewals: number;
 }
 
+/** How far a watch has read. */
+export interface Position {
+  readonly revision: Revision;
+  /** SQLite's `schema_version`. A restore raises it, also one that does not lower the revision. */
+  readonly schema?: number;
+}
+
 export class SqliteStore {
   readonly #database: Database;
   // Compiled statements by their text. Bounded by the texts in this file.
   readonly #statements = new Map<string, Statement<unknown[]>>();
 
-  /** Creates the tables in an empty file. @throws DisgoverError `ERR_CONTROL_FILE_UNREADABLE`. */
+  /**
+   * `database` has the file as its schema `file`. Creates the tables in an empty file.
+   * @throws DisgoverError `ERR_CONTROL_FILE_UNREADABLE`.
+   */
   constructor(database: Database) {
     this.#database = database;
-    // Set first, so that every statement waits for the lock. SQLite blocks the process meanwhile, so longer waits are left to the caller.
-    database.exec('pragma busy_timeout = 10');
-    database.exec('pragma journal_mode = wal; pragma synchronous = normal');
     this.#write(() => {
-      const [{ user_version: version } = { user_version: 0 }] = this.#all<{ user_version: number }>(
-        'pragma user_version',
-      );
+      const version = this.#pragma('user_version');
       if (version === 0) database.exec(tables);
       if (version > VERSION)
         throw new DisgoverError(
@@ -57,7 +62,7 @@ export class SqliteStore {
 
   /** A number that changes when another connection has written. */
   version(): number {
-    return this.#all<{ data_version: number }>('pragma data_version')[0]?.data_version ?? 0;
+    return this.#pragma('data_version');
   }
 
   read(prefix: string): Reading {
@@ -86,14 +91,16 @@ export class SqliteStore {
     });
   }
 
-  /** The changes after a revision, and the current revision. */
-  changesAfter(prefix: string, after: Revision): { readonly revision: Revision; readonly changes: Change[] } {
+  /** The changes after a position, and the current position. */
+  changesAfter(prefix: string, position: Position): Position & { readonly changes: Change[] } {
     return this.#read(() => {
       const revision = this.#revision();
+      const schema = this.#pragma('schema_version');
+      const after = (position.schema ?? schema) === schema ? position.revision : 0;
       const isKept = after > 0 && after <= revision && after >= revision - controlLimits.changes;
       if (!isKept) {
         const { entries } = this.read(prefix);
-        return { revision, changes: [{ revision, isWhole: true, puts: entries, deletes: [] }] };
+        return { revision, schema, changes: [{ revision, isWhole: true, puts: entries, deletes: [] }] };
       }
       const rows = this.#all<{ revision: Revision; key: string; value: string | null; created: Revision }>(
         'select revision, key, value, created from changes where revision > ? and key >= ? and key < ? order by revision, key',
@@ -110,6 +117,7 @@ export class SqliteStore {
       }
       return {
         revision,
+        schema,
         changes: Array.from(changes, ([at, change]) => ({ revision: at, isWhole: false, ...change })),
       };
     });
@@ -149,10 +157,6 @@ export class SqliteStore {
     });
   }
 
-  close(): void {
-    this.#database.close();
-  }
-
   #change(puts: readonly Put[], deletes: readonly string[]): Revision {
     const revision = this.#revision() + 1;
     this.#run('update store set revision = ?', revision);
@@ -186,11 +190,28 @@ export class SqliteStore {
 
   /** Reads within one transaction, for a consistent snapshot. */
   #read<Result>(work: () => Result): Result {
-    return this.#database.inTransaction ? work() : this.#database.transaction(work).deferred();
+    return this.#database.inTransaction ? work() : this.#transaction('deferred', work);
   }
 
   #write<Result>(work: () => Result): Result {
-    return this.#database.transaction(work).immediate();
+    return this.#transaction('immediate', work);
+  }
+
+  #transaction<Result>(mode: 'deferred' | 'immediate', work: () => Result): Result {
+    try {
+      this.#database.exec(`begin ${mode}`);
+      const result = work();
+      this.#database.exec('commit');
+      return result;
+    } catch (fault) {
+      // On a full disk SQLite has rolled back already. `transaction` of libsql would hide the cause then.
+      if (this.#database.inTransaction) this.#database.exec('rollback');
+      throw fault;
+    }
+  }
+
+  #pragma(name: string): number {
+    return this.#all<Record<string, number>>(`pragma file.${name}`)[0]?.[name] ?? 0;
   }
 
   /** `all` is also used for single rows, because `get` of libsql adds a field to the row. */

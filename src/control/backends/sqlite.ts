@@ -1,6 +1,5 @@
 // The store of the control plane in a SQLite file, for controllers on one machine.
 
-import { type FileHandle, open } from 'node:fs/promises';
 import type { Runtime, Timer } from '../../contracts/runtime.js';
 import { DisgoverError, quote, shown } from '../../errors.js';
 import { checkOptionNames } from '../../option-names.js';
@@ -9,7 +8,8 @@ import { sleep } from '../../runtime/sleep.js';
 import { SystemRuntime } from '../../runtime/system-runtime.js';
 import type { Change, Commit, ControlBackend, Lease, Reading, Revision } from './backend.js';
 import { checkCommit } from './check-commit.js';
-import { SqliteStore, type StoredLease } from './sqlite-store.js';
+import { SqliteFile } from './sqlite-file.js';
+import { type Position, SqliteStore, type StoredLease } from './sqlite-store.js';
 
 /** How often the file is checked for changes of other processes and for expired leases. */
 const LOOK_MS = 50;
@@ -39,14 +39,17 @@ interface Observed {
   readonly since: number;
 }
 
+interface Opened {
+  readonly file: SqliteFile;
+  readonly store: SqliteStore;
+}
+
 class SqliteBackend implements ControlBackend {
   readonly name = 'sqlite';
-  readonly #file: string;
+  readonly #path: string;
   readonly #runtime: Runtime;
-  #opening: Promise<SqliteStore> | undefined;
-  /** The write-ahead log of the database. Absent for a database in memory. */
-  #journal: FileHandle | undefined;
-  #isClosed = false;
+  #opening: Promise<Opened> | undefined;
+  #closing: Promise<void> | undefined;
   #timer: Timer | undefined;
   #version = 0;
   /** Set while expired leases cannot be ended. Reads fail meanwhile, because the keys of these leases still exist. */
@@ -56,8 +59,8 @@ class SqliteBackend implements ControlBackend {
   // One for each lease in the file. Each controller has at most one.
   #observed = new Map<number, Observed>();
 
-  constructor(file: string, runtime: Runtime) {
-    this.#file = file;
+  constructor(path: string, runtime: Runtime) {
+    this.#path = path;
     this.#runtime = runtime;
   }
 
@@ -70,9 +73,12 @@ class SqliteBackend implements ControlBackend {
 
   async commit(change: Commit): Promise<Revision | undefined> {
     checkCommit(change);
-    const revision = await this.#run((store) => store.commit(change));
+    const revision = await this.#run(async (store, file) => {
+      const written = store.commit(change);
+      if (written !== undefined) await file.sync();
+      return written;
+    });
     if (revision === undefined) return undefined;
-    await this.#sync();
     this.#wake();
     return revision;
   }
@@ -107,18 +113,25 @@ class SqliteBackend implements ControlBackend {
     after: Revision,
     { signal }: { readonly signal: AbortSignal },
   ): AsyncGenerator<Change, void, undefined> {
-    let known = after;
+    let known: Position = { revision: after };
     while (!signal.aborted && !this.#isClosed) {
-      const news = this.#news(signal);
-      const found = await this.#run((store) => store.changesAfter(prefix, known)).catch(notForever);
-      if (found === undefined) continue;
-      const { revision, changes } = found;
+      let news: Promise<void> | undefined;
+      const found = await this.#run((store) => {
+        const next = store.changesAfter(prefix, known);
+        if (next.changes.length === 0) news = this.#news(signal);
+        return next;
+      }).catch(notForever);
+      if (found === undefined) {
+        if (!this.#isClosed) await sleep(this.#runtime, LOOK_AGAIN_MS, signal);
+        continue;
+      }
+      const { changes, ...position } = found;
       for (const change of changes) {
         if (signal.aborted) return;
         yield change;
       }
-      known = revision;
-      if (changes.length === 0) await news;
+      known = position;
+      await news;
     }
   }
 
@@ -130,38 +143,45 @@ class SqliteBackend implements ControlBackend {
     return { servers: 1, up };
   }
 
-  async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    this.#timer?.cancel();
-    this.#wake();
-    const store = await this.#opening?.catch(() => undefined);
-    store?.close();
-    await this.#journal?.close();
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
   }
 
-  /** Resolves when all commits are on the disk. Not needed for leases. */
-  async #sync(): Promise<void> {
-    await this.#journal?.datasync().catch((fault) => {
-      throw this.#explain(fault);
-    });
+  get #isClosed(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  async #close(): Promise<void> {
+    this.#timer?.cancel();
+    this.#wake();
+    const opened = await this.#opening?.catch(() => undefined);
+    await opened?.file.close();
   }
 
   /** Retries while another process holds the lock, without blocking the event loop. */
-  async #run<Result>(work: (store: SqliteStore) => Result): Promise<Result> {
+  async #run<Result>(
+    work: (store: SqliteStore, file: SqliteFile) => Result | Promise<Result>,
+  ): Promise<Result> {
     const giveUpAt = this.#runtime.now() + LOCKED_MS;
     for (;;) {
-      if (this.#isClosed) throw new DisgoverError('CLOSED', 'the back end of the control plane is closed');
+      let opened: Opened | undefined;
       try {
-        return work(await this.#store());
+        if (!this.#isClosed) opened = await this.#opened();
+        if (opened === undefined || this.#isClosed)
+          throw new DisgoverError('CLOSED', 'the back end of the control plane is closed');
+        opened.file.checkIsInPlace();
+        return await work(opened.store, opened.file);
       } catch (fault) {
+        // The next write may fit into the room of the write-ahead log.
+        if (isFull(fault)) opened?.file.checkpoint();
         if (!isLocked(fault) || this.#runtime.now() >= giveUpAt) throw this.#explain(fault);
       }
       await sleep(this.#runtime, AGAIN_MS);
     }
   }
 
-  #store(): Promise<SqliteStore> {
+  #opened(): Promise<Opened> {
     this.#opening ??= this.#open().catch((fault) => {
       this.#opening = undefined;
       throw fault;
@@ -169,31 +189,29 @@ class SqliteBackend implements ControlBackend {
     return this.#opening;
   }
 
-  async #open(): Promise<SqliteStore> {
-    // Imported here, so that controllers with etcd do not load it.
-    const { default: Database } = await import('libsql');
-    const database = new Database(this.#file);
+  async #open(): Promise<Opened> {
+    const file = await SqliteFile.open(this.#path);
     try {
-      const store = new SqliteStore(database);
+      const store = new SqliteStore(file.database);
       this.#version = store.version();
-      if (this.#file !== ':memory:') this.#journal = await open(`${this.#file}-wal`, 'r+');
-      if (!this.#isClosed) this.#lookLater(store);
-      return store;
+      if (!this.#isClosed) this.#lookLater({ file, store });
+      return { file, store };
     } catch (fault) {
-      database.close();
+      await file.close();
       throw fault;
     }
   }
 
-  #lookLater(store: SqliteStore, ms = LOOK_MS): void {
+  #lookLater(opened: Opened, ms = LOOK_MS): void {
     this.#timer = this.#runtime.setTimer(ms, () => {
       this.#fault = undefined;
       try {
-        this.#look(store);
+        opened.file.checkpointIfDue();
+        this.#look(opened.store);
       } catch (fault) {
         this.#fault = fault;
       }
-      this.#lookLater(store, this.#fault === undefined ? LOOK_MS : LOOK_AGAIN_MS);
+      this.#lookLater(opened, this.#fault === undefined ? LOOK_MS : LOOK_AGAIN_MS);
     });
   }
 
@@ -246,9 +264,10 @@ class SqliteBackend implements ControlBackend {
     if (fault instanceof DisgoverError) return fault;
     const { code = 'SQLITE_CANTOPEN', message } = fault as Partial<SqliteError>;
     const isOfFile = /^SQLITE_(?:CANTOPEN|NOTADB|CORRUPT|READONLY|PERM|AUTH)/.test(code || 'SQLITE_CANTOPEN');
+    const reason = isFull(fault) ? `the disk is full: free some space on it (${message})` : message;
     return new DisgoverError(
       isOfFile ? 'CONTROL_FILE_UNREADABLE' : 'CONTROL_UNAVAILABLE',
-      `${quote(this.#file, 256)}: ${message}`,
+      `${quote(this.#path, 256)}: ${reason}`,
       { cause: fault },
     );
   }
@@ -261,6 +280,13 @@ interface SqliteError {
 
 function isLocked(fault: unknown): boolean {
   return /^SQLITE_(?:BUSY|LOCKED)/.test((fault as Partial<SqliteError>).code ?? '');
+}
+
+/** SHMSIZE: there is no room for the index of the write-ahead log. ENOSPC and EDQUOT come from the flush. */
+function isFull(fault: unknown): boolean {
+  return /^(?:SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)$/.test(
+    (fault as Partial<SqliteError>).code ?? '',
+  );
 }
 
 /** Lets a watch continue after errors that can pass. @throws all other errors. */

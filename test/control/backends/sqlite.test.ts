@@ -1,14 +1,35 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile, spawnSync } from 'node:child_process';
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import Database from 'libsql';
 import type { Change, ControlBackend } from '../../../src/control/backends/backend.js';
 import { sqlite } from '../../../src/control/backends/sqlite.js';
+import { SqliteFile } from '../../../src/control/backends/sqlite-file.js';
 import { controlLimits } from '../../../src/control/limits.js';
 import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { until } from '../../support/until.js';
+import { put, Reader } from './reader.js';
+
+const execute = promisify(execFile);
+const valuesIn = async (store: ControlBackend) => (await store.read('')).entries.map(({ value }) => value);
 
 describe('sqlite', () => {
   let folder: string;
@@ -38,6 +59,120 @@ describe('sqlite', () => {
     await backend.close();
     backend = sqlite(file);
     expect((await backend.read('')).entries.map(({ value }) => value)).to.deep.equal(['1']);
+  });
+
+  it('leaves one whole file when it closes, also for a symbolic link', async () => {
+    await backend.commit(put('1'));
+    await backend.close();
+    expect(readdirSync(folder)).to.deep.equal(['control.db']);
+    copyFileSync(file, join(folder, 'copy.db'));
+    symlinkSync('copy.db', join(folder, 'link.db'));
+    backend = sqlite(join(folder, 'link.db'));
+    await backend.commit(put('2', 'b'));
+    expect(await valuesIn(backend)).to.deep.equal(['1', '2']);
+  });
+
+  it('has all commits in the file when it closes before another store', async () => {
+    const other = sqlite(file);
+    await other.read('');
+    await backend.commit(put('1'));
+    await backend.close();
+    await execute('cp', [file, join(folder, 'copy.db')]);
+    await other.close();
+    backend = sqlite(join(folder, 'copy.db'));
+    expect(await valuesIn(backend)).to.deep.equal(['1']);
+  });
+
+  it('keeps no descriptor after it closes', async () => {
+    const descriptors = () =>
+      readdirSync('/dev/fd').filter(
+        (name) => statSync(`/dev/fd/${name}`, { throwIfNoEntry: false })?.ino === ino,
+      );
+    await backend.commit(put('1'));
+    const { ino } = statSync(file);
+    expect(descriptors()).to.have.length(1);
+    await backend.close();
+    expect(descriptors()).to.deep.equal([]);
+  });
+
+  it('opens the file of a killed controller of 0232e7f, with its write-ahead log', async () => {
+    for (const name of ['control.db', 'control.db-wal']) {
+      const packed = readFileSync(
+        new URL(`../../fixtures/released-0232e7f/control/${name}.gz`, import.meta.url),
+      );
+      writeFileSync(join(folder, name), gunzipSync(packed));
+    }
+    const { entries } = await backend.read('log/');
+    expect(entries.map(({ value }) => JSON.parse(value).type)).to.deep.equal(['found', 'lead', 'join']);
+  });
+
+  it('makes a checkpoint only while no other connection writes', async () => {
+    const opened = await SqliteFile.open(file);
+    // More than the 1,000 pages at which SQLite would make one by itself.
+    opened.database.exec('create table file.t as select zeroblob(5000000)');
+    const other = new Database(file);
+    other.exec('begin immediate');
+    opened.checkpointIfDue();
+    expect(statSync(file).size).to.be.lessThan(10_000);
+    other.close();
+    opened.checkpointIfDue();
+    expect(statSync(file).size).to.be.greaterThan(5_000_000);
+    await opened.close();
+  });
+
+  it('keeps its write-ahead log short', async () => {
+    await backend.commit(put('x'.repeat(3_000_000)));
+    const lease = await backend.lease(60_000);
+    await until(async () => (await lease.renew()) && statSync(`${file}-wal`).size <= 2_000_000);
+  });
+
+  it('is unavailable once its file is replaced or deleted, until it is opened again', async () => {
+    const backup = sqlite(join(folder, 'backup.db'));
+    await backup.commit(put('kept'));
+    await backup.close();
+    await backend.commit(put('1'));
+    renameSync(join(folder, 'backup.db'), file);
+    const { message } = await expectCode(backend.commit(put('2')), 'ERR_CONTROL_UNAVAILABLE');
+    expect(message).to.include('deleted or replaced');
+    await backend.close();
+    for (const end of ['-wal', '-shm']) rmSync(file + end, { force: true });
+    backend = sqlite(file);
+    expect(await valuesIn(backend)).to.deep.equal(['kept']);
+    rmSync(file);
+    await expectCode(backend.read(''), 'ERR_CONTROL_UNAVAILABLE');
+  });
+
+  it('tells a watch when sqlite3 restores a backup, whether it is earlier or later', async function () {
+    if (spawnSync('sqlite3', ['-version']).status !== 0) this.skip();
+    const run = (command: string) =>
+      execute('sqlite3', ['-cmd', '.timeout 5000', file, command], { cwd: folder });
+    const reader = new Reader(backend);
+    for (const value of ['early', 'late']) {
+      await backend.commit(put(value));
+      await run(`.backup ${value}.db`);
+    }
+    await reader.has('late');
+    for (const value of ['early', 'late']) {
+      await run(`.restore ${value}.db`);
+      await reader.until((changes) => changes.at(-1)?.puts[0]?.value === value);
+      expect(reader.changes.at(-1)?.isWhole).to.equal(true);
+    }
+    await backend.commit(put('next'));
+    await reader.has('next');
+    reader.end();
+  });
+
+  it('names a full disk, and writes again once there is room', async function () {
+    this.timeout(30_000);
+    const mounted = ['-rm', 'sh', '-c', 'mount -t tmpfs -o size=1m none "$0" && exec "$@"', folder];
+    if (spawnSync('unshare', [...mounted, 'true']).status !== 0) this.skip();
+    const program = fileURLToPath(new URL('fill-disk.ts', import.meta.url));
+    const node = [process.execPath, '--import=tsx/esm', '--conditions=disgover-source'];
+    const { stdout } = await execute('unshare', [...mounted, ...node, program, folder]);
+    const { errors, keysWhileFull, keysAfter } = JSON.parse(stdout);
+    expect(errors).to.have.length(2);
+    for (const error of errors) expect(error).to.match(/^CONTROL_UNAVAILABLE: .*the disk is full/);
+    expect([keysWhileFull, keysAfter]).to.deep.equal([['a'], ['a', 'b']]);
   });
 
   it('names a file in a folder that does not exist, and can be used once it does', async () => {

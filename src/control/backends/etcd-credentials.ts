@@ -1,0 +1,101 @@
+// The user and the certificates for etcd. Their files are read again when they are needed again, so that they
+// can be renewed while a controller runs.
+
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { createSecureContext, type SecureContext } from 'node:tls';
+import { DisgoverError, quote, typeName } from '../../errors.js';
+import { decodeText } from '../../files/decode-text.js';
+import { pemOf } from '../../files/pem.js';
+import { reasonOf } from '../../files/read-file.js';
+import type { EtcdOptions } from './etcd.js';
+
+export const CREDENTIALS = ['user', 'password', 'passwordFile', 'caFile', 'certFile', 'keyFile'] as const;
+type Given = Partial<Record<(typeof CREDENTIALS)[number], string>>;
+
+export class EtcdCredentials {
+  readonly #given: Given = {};
+
+  /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_KEY_FILE_UNREADABLE`, `ERR_TLS_KEY_MISMATCH`. */
+  constructor(options: EtcdOptions, isTls: boolean) {
+    for (const name of CREDENTIALS) {
+      const value = options[name];
+      if (value === undefined) continue;
+      if (typeof value !== 'string' || value === '')
+        throw badOption(`${name} must be a text, got ${value === '' ? 'an empty one' : typeName(value)}`);
+      this.#given[name] = name.endsWith('File') ? resolve(value) : value;
+    }
+    const { user, password, passwordFile, caFile, certFile, keyFile } = this.#given;
+    if (password !== undefined && passwordFile !== undefined)
+      throw badOption('give a password or a password file, not both');
+    if ((user === undefined) !== ((password ?? passwordFile) === undefined))
+      throw badOption('give a user together with a password or a password file');
+    if ((certFile === undefined) !== (keyFile === undefined))
+      throw badOption('give a client certificate together with its key');
+    if (!isTls && (caFile ?? certFile) !== undefined)
+      throw badOption('certificates need TLS: write https:// for each server, or etcds:// in a store URL');
+    this.login();
+    if (isTls) this.secureContext();
+  }
+
+  get user(): string | undefined {
+    return this.#given.user;
+  }
+
+  /** The body of `auth/authenticate`. Undefined without a user. */
+  login(): { readonly name: string; readonly password: string } | undefined {
+    const { user: name, password, passwordFile = '' } = this.#given;
+    if (name === undefined) return undefined;
+    if (password !== undefined) return { name, password };
+    const [line = ''] = decodeText(read(passwordFile)).text.split(/\r?\n/);
+    if (line !== '') return { name, password: line };
+    throw new DisgoverError(
+      'KEY_FILE_UNREADABLE',
+      `etcd: ${quote(passwordFile, 256)} has no password in its first line`,
+    );
+  }
+
+  secureContext(): SecureContext {
+    const { caFile, certFile, keyFile } = this.#given;
+    const ca = caFile === undefined ? {} : { ca: certificatesIn(caFile) };
+    if (certFile === undefined || keyFile === undefined) return createSecureContext(ca);
+    const pair = { cert: certificatesIn(certFile), key: pemOf(read(keyFile)) || 'none' };
+    try {
+      return createSecureContext({ ...ca, ...pair });
+    } catch (cause) {
+      throw new DisgoverError(
+        'TLS_KEY_MISMATCH',
+        `etcd: ${quote(keyFile, 256)} must hold the key of ${quote(certFile, 256)}, in PEM and without a passphrase`,
+        { cause },
+      );
+    }
+  }
+}
+
+const badOption = (rule: string) => new DisgoverError('BAD_OPTION', `etcd: ${rule}`);
+
+function certificatesIn(path: string): string {
+  const pem = pemOf(read(path));
+  try {
+    // A secure context would ignore an authority that it cannot parse.
+    new X509Certificate(pem);
+    return pem;
+  } catch (cause) {
+    throw new DisgoverError('TLS_KEY_MISMATCH', `etcd: ${quote(path, 256)} holds no certificate in PEM`, {
+      cause,
+    });
+  }
+}
+
+function read(path: string): Uint8Array {
+  try {
+    return readFileSync(path);
+  } catch (cause) {
+    throw new DisgoverError(
+      'KEY_FILE_UNREADABLE',
+      `etcd: ${quote(path, 256)} cannot be read: ${reasonOf(cause)}`,
+      { cause },
+    );
+  }
+}

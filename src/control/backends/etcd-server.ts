@@ -1,0 +1,204 @@
+// One etcd server: JSON over HTTP at its client port, with the token of our user. `fetch` cannot send a client
+// certificate, so this uses Node's HTTP client.
+
+import { Agent, type IncomingMessage, request } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
+import type { Runtime } from '../../contracts/runtime.js';
+import { DisgoverError, quote } from '../../errors.js';
+import { type Abortable, AbortScope, abortable, onAbort } from '../../runtime/abort.js';
+import type { EtcdCredentials } from './etcd-credentials.js';
+import {
+  answerIn,
+  connectionError,
+  DENIED,
+  EtcdRefusal,
+  INVALID,
+  isRefusal,
+  needsToken,
+} from './etcd-errors.js';
+
+/** Time limit for a short answer. */
+const ANSWER_MS = 1_000;
+/** Longest silence within an answer, or before a stream. The whole answer may take any time. */
+const SILENCE_MS = 1_500;
+/** etcd checks a password with bcrypt, which takes 100 ms on an idle server. */
+const LOGIN_MS = 3_000;
+/** Tokens for one request. A change of any user or role makes even a new one invalid. */
+const MAX_TOKENS = 3;
+
+export class EtcdServer {
+  /** Such as `http://10.0.0.1:2379`. */
+  readonly endpoint: string;
+  readonly #credentials: EtcdCredentials;
+  readonly #runtime: Runtime;
+  readonly #agent: Agent;
+  readonly #closed = new AbortScope();
+  /** Whether the next request reads the certificates. They may have been renewed after a failure. */
+  #needsCertificates = true;
+  /** Shared by all requests. Resolves to undefined while etcd has no users. */
+  #token: Promise<string | undefined> | undefined;
+
+  constructor(endpoint: string, credentials: EtcdCredentials, runtime: Runtime) {
+    this.endpoint = endpoint;
+    this.#credentials = credentials;
+    this.#runtime = runtime;
+    // A resumed session would keep the former client certificate.
+    this.#agent = endpoint.startsWith('https:')
+      ? new TlsAgent({ keepAlive: true, maxCachedSessions: 0 })
+      : new Agent({ keepAlive: true });
+  }
+
+  /**
+   * Resolves when a good answer begins. `stop` also ends the answer.
+   * @throws EtcdRefusal, EtcdMismatch, other errors of the connection, or DisgoverError `ERR_CONTROL_DENIED`.
+   */
+  async send(path: string, body: object, stop: Abortable): Promise<IncomingMessage> {
+    for (let count = 1; ; count++) {
+      const token = this.#tokenNow();
+      try {
+        return await this.#post(path, body, stop, await abortable(token, stop));
+      } catch (error) {
+        if (!needsToken(error)) throw isRefusal(error, DENIED) ? this.#lacksPermission(error) : error;
+        if (this.#credentials.user === undefined)
+          throw denied('etcd has users: give a user and a password', error);
+        if (this.#token === token) this.forgetToken();
+        if (count === MAX_TOKENS)
+          throw denied(`etcd refuses its own tokens: ${(error as Error).message}`, error);
+      }
+    }
+  }
+
+  /** Reads an answer to its end. @throws like `send`. */
+  async receive<Answer>(response: IncomingMessage): Promise<Answer> {
+    const wait = () =>
+      this.#runtime.setTimer(SILENCE_MS, () => response.destroy(new Error('its answer has stalled')));
+    let text = '';
+    let timer = wait();
+    try {
+      for await (const part of response) {
+        timer.cancel();
+        timer = wait();
+        text += part;
+      }
+    } finally {
+      timer.cancel();
+    }
+    return answerIn(response.statusCode ?? 0, text) as Answer;
+  }
+
+  /** Asks once, within a time limit. */
+  ask<Answer>(path: string, body: object): Promise<Answer> {
+    return this.#within(ANSWER_MS, async (stop) => this.receive(await this.send(path, body, stop)));
+  }
+
+  /** Needs no token, because a server without a majority gives none. Later versions of etcd refuse it then. */
+  isUp(): Promise<boolean> {
+    return this.#within(ANSWER_MS, async (stop) =>
+      this.receive(await this.#post('maintenance/status', {}, stop)),
+    ).then(() => true, needsToken);
+  }
+
+  /** Yields the values of a streamed answer, one per line, until `stop` aborts. `onBytes` reports progress. */
+  async *stream<Value>(
+    path: string,
+    body: object,
+    stop: AbortScope,
+    onBytes: () => void,
+  ): AsyncGenerator<Value, void, undefined> {
+    const timer = this.#runtime.setTimer(SILENCE_MS, () => stop.abort(undefined));
+    const response = await this.send(path, body, stop).finally(() => timer.cancel());
+    let rest = '';
+    for await (const part of response) {
+      onBytes();
+      const lines: string[] = part.split('\n');
+      lines[0] = rest + lines[0];
+      rest = lines.pop() ?? '';
+      for (const line of lines) if (line !== '') yield JSON.parse(line);
+    }
+  }
+
+  /** A server that was restored from a snapshot never answers a request with a later token. */
+  forgetToken(): void {
+    this.#token = undefined;
+  }
+
+  close(): void {
+    this.#closed.abort(undefined);
+    this.#agent.destroy();
+  }
+
+  #tokenNow(): Promise<string | undefined> {
+    if (this.#token !== undefined) return this.#token;
+    const token = this.#login();
+    this.#token = token;
+    token.catch(() => this.#token === token && this.forgetToken());
+    return token;
+  }
+
+  async #login(): Promise<string | undefined> {
+    const login = this.#credentials.login();
+    if (login === undefined) return undefined;
+    try {
+      const { token } = await this.#within(LOGIN_MS, async (stop) =>
+        this.receive<{ token?: string }>(await this.#post('auth/authenticate', login, stop)),
+      );
+      return token;
+    } catch (error) {
+      if (error instanceof EtcdRefusal && error.message.includes('authentication is not enabled'))
+        return undefined;
+      throw isRefusal(error, INVALID)
+        ? denied(`etcd refuses the user ${quote(login.name)} or its password`, error)
+        : error;
+    }
+  }
+
+  #lacksPermission(cause: unknown): DisgoverError {
+    const user = quote(this.#credentials.user ?? '');
+    return denied(
+      `the user ${user} of etcd needs a role with readwrite on all keys with the store's prefix`,
+      cause,
+    );
+  }
+
+  async #post(path: string, body: object, stop: Abortable, token?: string): Promise<IncomingMessage> {
+    if (this.#closed.aborted) throw new Error('the store is closed');
+    const agent = this.#agent;
+    const isTls = agent instanceof TlsAgent;
+    if (isTls && this.#needsCertificates) agent.options.secureContext = this.#credentials.secureContext();
+    this.#needsCertificates = false;
+    const headers = {
+      'content-type': 'application/json',
+      ...(token !== undefined && { authorization: token }),
+    };
+    const sent = request(`${this.endpoint}/v3/${path}`, { method: 'POST', headers, agent });
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      sent.on('response', resolve).on('error', (error) => {
+        if (!stop.aborted) {
+          this.#needsCertificates = true;
+          this.forgetToken();
+        }
+        reject(connectionError(error, isTls));
+      });
+      const end = () => sent.destroy(new Error('it has not answered in time'));
+      for (const signal of [stop, this.#closed]) sent.on('close', onAbort(signal, end));
+      sent.end(JSON.stringify(body));
+    });
+    // An answer that nobody reads any more still fails when it is stopped.
+    response.setEncoding('utf8').on('error', () => {});
+    // Throws the error that the answer holds.
+    if (response.statusCode !== 200) await this.receive(response);
+    return response;
+  }
+
+  async #within<Result>(ms: number, work: (stop: Abortable) => Promise<Result>): Promise<Result> {
+    const stop = new AbortScope();
+    const timer = this.#runtime.setTimer(ms, () => stop.abort(undefined));
+    try {
+      return await work(stop);
+    } finally {
+      timer.cancel();
+    }
+  }
+}
+
+const denied = (reason: string, cause: unknown) => new DisgoverError('CONTROL_DENIED', reason, { cause });
