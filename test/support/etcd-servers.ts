@@ -1,20 +1,23 @@
 // A cluster of real etcd servers on loopback, which can be killed, stopped and started again.
 
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { freePort } from './free-port.js';
 import { PeerRelay } from './peer-relay.js';
 
 const { NODE_V8_COVERAGE: _, ...env } = process.env;
 
 export const hasEtcd = spawnSync('etcd', ['--version'], { env }).status === 0;
+export const hasEtcdctl = hasEtcd && spawnSync('etcdctl', ['version'], { env }).status === 0;
 
 interface Server {
   readonly name: string;
   readonly endpoint: string;
+  readonly secure: string | undefined;
   readonly args: readonly string[];
   readonly relay: PeerRelay;
   process: ChildProcess;
@@ -24,17 +27,24 @@ export class EtcdServers {
   readonly folder = mkdtempSync(join(tmpdir(), 'disgover-etcd-'));
   #servers: readonly Server[] = [];
 
+  /** One server that starts fast. With `--cert-file` among the flags, it also listens at `secureEndpoint`. */
+  static async one(...flags: string[]): Promise<EtcdServers> {
+    const fast = ['--heartbeat-interval=10', '--election-timeout=100', '--bcrypt-cost=4'];
+    return await EtcdServers.start(1, [...fast, ...flags]);
+  }
+
   /** Resolves when they have a leader. */
-  static async start(count = 3): Promise<EtcdServers> {
+  static async start(count = 3, flags: readonly string[] = []): Promise<EtcdServers> {
     const cluster = new EtcdServers();
     const places = [];
     for (let i = 0; i < count; i++) {
       const port = await freePort();
       const client = `http://127.0.0.1:${await freePort()}`;
-      places.push({ name: `e${i}`, client, port, relay: await PeerRelay.before(port) });
+      const secure = flags.includes('--cert-file') ? `https://127.0.0.1:${await freePort()}` : undefined;
+      places.push({ name: `e${i}`, client, secure, port, relay: await PeerRelay.before(port) });
     }
     const all = places.map(({ name, relay }) => `${name}=${relay.url}`).join();
-    cluster.#servers = places.map(({ name, client, port, relay }) => {
+    cluster.#servers = places.map(({ name, client, secure, port, relay }) => {
       const args = [
         ...[
           '--name',
@@ -46,11 +56,17 @@ export class EtcdServers {
           '--log-level',
           'error',
         ],
-        ...['--listen-client-urls', client, '--advertise-client-urls', client],
+        ...[
+          '--listen-client-urls',
+          secure === undefined ? client : `${client},${secure}`,
+          '--advertise-client-urls',
+          client,
+        ],
         ...['--listen-peer-urls', `http://127.0.0.1:${port}`, '--initial-advertise-peer-urls', relay.url],
         ...['--initial-cluster', all, '--initial-cluster-state', 'new'],
+        ...flags,
       ];
-      return { name, endpoint: client, args, relay, process: run(args) };
+      return { name, endpoint: client, secure, args, relay, process: run(args) };
     });
     await cluster.ready();
     return cluster;
@@ -58,6 +74,45 @@ export class EtcdServers {
 
   get endpoints(): readonly string[] {
     return this.#servers.map(({ endpoint }) => endpoint);
+  }
+
+  get secureEndpoint(): string {
+    return this.#at(0).secure ?? '';
+  }
+
+  /** Runs etcdctl with the first server, and resolves to its output. The words are separated by blanks. */
+  async etcdctl(words: string): Promise<string> {
+    const args = [
+      '--endpoints',
+      this.#at(0).endpoint,
+      '--dial-timeout=10s',
+      '--command-timeout=20s',
+      ...words.split(' '),
+    ];
+    return (await promisify(execFile)('etcdctl', args, { env })).stdout;
+  }
+
+  /** The steps of docs/CONTROL-STORES.md. The password of `disgover` is `secret`, that of `root` is `root`. */
+  async addUsers(): Promise<void> {
+    for (const words of [
+      'user add root:root',
+      'role add disgover',
+      'role grant-permission disgover --prefix readwrite disgover/',
+      'user add disgover:secret',
+      'user grant-role disgover disgover',
+      'auth enable',
+    ])
+      await this.etcdctl(words);
+  }
+
+  /** Replaces the data of a killed server with a snapshot. */
+  async restore(i: number, snapshot: string): Promise<void> {
+    const { name, relay } = this.#at(i);
+    const all = this.#servers.map((server) => `${server.name}=${server.relay.url}`).join();
+    rmSync(join(this.folder, name), { recursive: true });
+    await this.etcdctl(
+      `snapshot restore ${snapshot} --name ${name} --data-dir ${join(this.folder, name)} --initial-advertise-peer-urls ${relay.url} --initial-cluster ${all}`,
+    );
   }
 
   /** Resolves when a majority answers. */
@@ -151,8 +206,9 @@ async function ask(endpoint: string, path: string, body: object): Promise<unknow
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(500),
   });
-  if (!response.ok) throw new Error(await response.text());
-  return response.json();
+  // Lower codes come from a running server that needs a user, or has no gateway.
+  if (response.status >= 500) throw new Error(await response.text());
+  return response.ok ? response.json() : response.text();
 }
 
 const answers = (endpoint: string) =>

@@ -4,21 +4,21 @@ import { DisgoverError, quote, typeName } from '../../errors.js';
 import type { ControlBackend } from './backend.js';
 import { type EtcdOptions, etcd } from './etcd.js';
 import { sqlite } from './sqlite.js';
+import { etcdOptionsOf, withoutPassword } from './store-url.js';
 
 /**
- * `sqlite:PATH`, or `etcd://HOST:PORT,HOST:PORT,…` with all servers. `etcds://` uses TLS. A path at the end is the prefix of the keys.
- * @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`.
+ * `sqlite:PATH`, or `etcd://HOST:PORT,HOST:PORT,…` with all servers. `etcds://` uses TLS. `USER:PASSWORD@` may
+ * precede the servers. A path after them is the prefix of the keys. The parameters `cacert`, `cert`, `key` and
+ * `password-file` name files.
+ * @throws DisgoverError `ERR_BAD_URL`, and the errors of `etcd`.
  */
 export function backendOfUrl(url: string, options: Pick<EtcdOptions, 'runtime'> = {}): ControlBackend {
-  const [, scheme, rest = ''] = /^(sqlite|etcds?):(.+)$/.exec(url) ?? [];
-  if (scheme === 'sqlite') return sqlite(rest, options);
-  const [, hosts = '', prefix] = /^\/\/([^/?#]+)(?:\/(.+))?$/.exec(rest) ?? [];
-  if (scheme === undefined || hosts === '')
-    throw new DisgoverError(
-      'BAD_URL',
-      `a store is written as sqlite:PATH or etcd://HOST:PORT,HOST:PORT, got ${typeof url === 'string' ? quote(url) : typeName(url)}`,
-    );
-  const protocol = scheme === 'etcds' ? 'https' : 'http';
-  const endpoints = hosts.split(',').map((host) => `${protocol}://${host}`);
-  return etcd({ endpoints, ...(prefix !== undefined && { prefix }), ...options });
+  const [, file] = /^sqlite:(.+)$/.exec(url) ?? [];
+  if (file !== undefined) return sqlite(file, options);
+  const ofUrl = typeof url === 'string' ? etcdOptionsOf(url) : undefined;
+  if (ofUrl !== undefined) return etcd({ ...ofUrl, ...options });
+  throw new DisgoverError(
+    'BAD_URL',
+    `a store is written as sqlite:PATH or etcd://HOST:PORT,HOST:PORT, got ${typeof url === 'string' ? quote(withoutPassword(url)) : typeName(url)}`,
+  );
 }

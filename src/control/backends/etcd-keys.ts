@@ -13,6 +13,12 @@ export interface KeyValue {
   readonly mod_revision?: string;
 }
 
+/** The answer to `kv/range`. */
+export interface Page extends Header {
+  readonly kvs?: readonly KeyValue[];
+  readonly more?: boolean;
+}
+
 export interface Event {
   readonly type?: 'DELETE';
   readonly kv: KeyValue;

@@ -55,10 +55,14 @@ export class EtcdServer {
   async send(path: string, body: object, stop: Abortable): Promise<IncomingMessage> {
     for (let count = 1; ; count++) {
       const token = this.#tokenNow();
+      const authorization = await abortable(token, stop);
       try {
-        return await this.#post(path, body, stop, await abortable(token, stop));
+        return await this.#post(path, body, stop, authorization);
       } catch (error) {
-        if (!needsToken(error)) throw isRefusal(error, DENIED) ? this.#lacksPermission(error) : error;
+        // Without a token, etcd takes the common name of its own certificate for the user, if there is one.
+        const isDenied = isRefusal(error, DENIED);
+        if (isDenied && authorization !== undefined) throw this.#lacksPermission(error);
+        if (!isDenied && !needsToken(error)) throw error;
         if (this.#credentials.user === undefined)
           throw denied('etcd has users: give a user and a password', error);
         if (this.#token === token) this.forgetToken();
@@ -88,7 +92,10 @@ export class EtcdServer {
 
   /** Asks once, within a time limit. */
   ask<Answer>(path: string, body: object): Promise<Answer> {
-    return this.#within(ANSWER_MS, async (stop) => this.receive(await this.send(path, body, stop)));
+    return this.#within(ANSWER_MS, async (stop) => {
+      onAbort(stop, () => this.forgetToken());
+      return this.receive(await this.send(path, body, stop));
+    });
   }
 
   /** Needs no token, because a server without a majority gives none. Later versions of etcd refuse it then. */

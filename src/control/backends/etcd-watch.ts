@@ -1,13 +1,16 @@
-// A watch that survives failures of servers. A server that is stopped or cut off leaves the stream open and silent, so it is also asked a question
-// regularly.
+// A watch that survives failures of servers. A server that is stopped or cut off leaves the stream open and
+// silent, so it is also asked a question regularly.
 
 import type { Runtime } from '../../contracts/runtime.js';
 import { DisgoverError } from '../../errors.js';
 import { AbortScope, onAbort } from '../../runtime/abort.js';
 import { sleep } from '../../runtime/sleep.js';
-import type { Change, Reading, Revision } from './backend.js';
+import type { Change, Entry, Revision } from './backend.js';
+import { isRefusal, OUT_OF_RANGE } from './etcd-errors.js';
 import type { EtcdGateway } from './etcd-gateway.js';
-import { type EtcdKeys, type Event, type Header, revisionOf } from './etcd-keys.js';
+import { type EtcdKeys, type Event, type Header, type Page, revisionOf } from './etcd-keys.js';
+import { readPages } from './etcd-read.js';
+import type { EtcdServer } from './etcd-server.js';
 
 const ASK_MS = 500;
 /** Pause before another server is tried. */
@@ -27,35 +30,42 @@ export class EtcdWatch {
   readonly #runtime: Runtime;
   readonly #keys: EtcdKeys;
   readonly #prefix: string;
-  readonly #read: () => Promise<Reading>;
   /** All changes up to this revision were yielded. 0: none yet, or some were lost. */
   #known: Revision;
+  /** The latest write that was yielded and not deleted since. A store that lacks it has another history. */
+  #latest: Entry | undefined;
+  /** Counts the arrivals of bytes in the stream. */
+  #arrivals = 0;
 
   constructor(
     gateway: EtcdGateway,
     runtime: Runtime,
     keys: EtcdKeys,
-    { prefix, after, read }: { prefix: string; after: Revision; read: () => Promise<Reading> },
+    { prefix, after }: { prefix: string; after: Revision },
   ) {
     this.#gateway = gateway;
     this.#runtime = runtime;
     this.#keys = keys;
     this.#prefix = prefix;
     this.#known = after;
-    this.#read = read;
   }
 
   async *changes(signal: AbortSignal): AsyncGenerator<Change, void, undefined> {
     while (!signal.aborted && !this.#gateway.isClosed) {
-      const { endpoint } = this.#gateway;
+      let server: EtcdServer | undefined;
       const stop = new AbortScope();
       const removeAbort = onAbort(signal, () => stop.abort(signal.reason));
       try {
-        if (this.#known === 0) yield this.#whole(await this.#read());
-        this.#askNowAndThen(endpoint, stop);
-        for await (const change of this.#stream(endpoint, stop)) {
+        if (!(await this.#canContinue())) {
+          const { revision, entries } = await readPages(this.#gateway, this.#keys, this.#prefix);
+          if (signal.aborted) return;
+          yield this.#note({ revision, isWhole: true, puts: entries, deletes: [] });
+        }
+        ({ server } = this.#gateway);
+        this.#askNowAndThen(server, stop);
+        for await (const change of this.#stream(server, stop)) {
           if (stop.aborted) break;
-          yield change;
+          yield this.#note(change);
         }
       } catch (fault) {
         if (fault instanceof DisgoverError && fault.fault === 'CONTROL_DENIED') throw fault;
@@ -63,54 +73,68 @@ export class EtcdWatch {
         removeAbort();
         stop.abort(undefined);
       }
-      if (this.#known === 0) continue;
-      this.#gateway.pass(endpoint);
+      if (server !== undefined) this.#gateway.pass(server);
       await sleep(this.#runtime, PAUSE_MS, signal);
     }
   }
 
-  /** Ends when the server fails or changes were lost. */
-  async *#stream(endpoint: string, stop: AbortScope): AsyncGenerator<Change, void, undefined> {
-    const request = { ...this.#keys.range(this.#prefix), start_revision: String(this.#known + 1) };
-    for await (const { result } of this.#gateway.stream<WatchAnswer>(
-      endpoint,
-      'watch',
-      { create_request: request },
-      stop,
-    )) {
-      if (result === undefined) return;
-      if (result.canceled) {
-        // etcd has deleted the history that was asked for.
-        if (result.compact_revision !== undefined) this.#known = 0;
-        return;
-      }
-      if (result.created && revisionOf(result) < this.#known) {
-        // Either only this server is behind, or all servers are, because a backup was restored.
-        const reading = await this.#read();
-        if (reading.revision < this.#known) {
-          yield this.#whole(reading);
-          return;
-        }
-      }
-      for (const change of this.#keys.changes(result.events ?? [])) {
-        this.#known = change.revision;
-        yield change;
-      }
+  /**
+   * Whether etcd still has the history that was yielded. It may be compacted, or a backup may have been restored
+   * and have passed the known revision since. The question also renews an expired token for the stream.
+   */
+  async #canContinue(): Promise<boolean> {
+    if (this.#known === 0) return false;
+    const latest = this.#latest;
+    const question = { key: this.#keys.encode(latest?.key ?? this.#prefix), revision: String(this.#known) };
+    try {
+      const { kvs: [kv] = [] } = await this.#gateway.call<Page>('kv/range', () => question);
+      if (latest === undefined) return true;
+      const found = kv && this.#keys.entry(kv);
+      return found?.modified === latest.modified && found.value === latest.value;
+    } catch (error) {
+      if (isRefusal(error, OUT_OF_RANGE)) return false;
+      throw error;
     }
   }
 
-  #whole({ revision, entries }: Reading): Change {
-    this.#known = revision;
-    return { revision, isWhole: true, puts: entries, deletes: [] };
+  /** Ends when the server fails or changes were lost. */
+  async *#stream(server: EtcdServer, stop: AbortScope): AsyncGenerator<Change, void, undefined> {
+    const request = {
+      create_request: { ...this.#keys.range(this.#prefix), start_revision: String(this.#known + 1) },
+    };
+    for await (const { result } of server.stream<WatchAnswer>(
+      'watch',
+      request,
+      stop,
+      () => this.#arrivals++,
+    )) {
+      // Without `compact_revision`, the token or the permission is gone. The next question finds out which.
+      if (result?.compact_revision !== undefined) this.#known = 0;
+      if (result === undefined || result.canceled) return;
+      // Either only this server is behind, or a backup was restored just now.
+      if (result.created && revisionOf(result) < this.#known) return;
+      yield* this.#keys.changes(result.events ?? []);
+    }
+  }
+
+  #note(change: Change): Change {
+    this.#known = change.revision;
+    if (change.isWhole || change.deletes.some((key) => key === this.#latest?.key)) this.#latest = undefined;
+    for (const put of change.puts) if (put.modified > (this.#latest?.modified ?? 0)) this.#latest = put;
+    return change;
   }
 
   /** Stops the stream if the server no longer answers or has lost its majority. */
-  async #askNowAndThen(endpoint: string, stop: AbortScope): Promise<void> {
-    const question = { ...this.#keys.range(this.#prefix), limit: 1, keys_only: true };
+  async #askNowAndThen(server: EtcdServer, stop: AbortScope): Promise<void> {
+    const question = { key: this.#keys.encode(this.#prefix), keys_only: true };
     while (!stop.aborted) {
       await sleep(this.#runtime, ASK_MS, stop);
       if (stop.aborted) return;
-      await this.#gateway.ask(endpoint, 'kv/range', question).catch((fault) => stop.abort(fault));
+      const arrivals = this.#arrivals;
+      // On a slow link, the answer waits behind the changes that the stream catches up with.
+      await server
+        .ask('kv/range', question)
+        .catch((error) => this.#arrivals === arrivals && stop.abort(error));
     }
   }
 }

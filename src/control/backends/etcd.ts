@@ -7,23 +7,39 @@ import { SystemRuntime } from '../../runtime/system-runtime.js';
 import type { Change, Commit, ControlBackend, Lease, Reading, Revision } from './backend.js';
 import { checkCommit } from './check-commit.js';
 import { EtcdCommits } from './etcd-commits.js';
-import { EtcdGateway, EtcdRefusal, NOT_FOUND } from './etcd-gateway.js';
-import { EtcdKeys, encode, type Header, type KeyValue, revisionOf } from './etcd-keys.js';
+import { CREDENTIALS, EtcdCredentials } from './etcd-credentials.js';
+import { EtcdRefusal, NOT_FOUND } from './etcd-errors.js';
+import { EtcdGateway } from './etcd-gateway.js';
+import { EtcdKeys, encode } from './etcd-keys.js';
+import { readPages } from './etcd-read.js';
+import { EtcdServer } from './etcd-server.js';
 import { EtcdWatch } from './etcd-watch.js';
+import { withoutPassword } from './store-url.js';
 
 export interface EtcdOptions {
   /** URLs of the servers, `http://10.0.0.1:2379`. One is enough, but all are better. */
   readonly endpoints: readonly string[];
   /** Prefix of all keys, so that several clusters can share the servers. Default `disgover`. */
   readonly prefix?: string;
+  /** A user of etcd. It needs `readwrite` on the keys that begin with `prefix` and a slash. */
+  readonly user?: string;
+  readonly password?: string;
+  /** A file whose first line is the password. */
+  readonly passwordFile?: string;
+  /** A PEM file with the authorities of the servers' certificates. Default: those that Node.js trusts. */
+  readonly caFile?: string;
+  /** A PEM file with a client certificate. If etcd has users, the certificate must have no common name. */
+  readonly certFile?: string;
+  /** A PEM file with the key of the client certificate. */
+  readonly keyFile?: string;
   readonly runtime?: Runtime;
 }
 
-const OPTIONS = ['endpoints', 'prefix', 'runtime'] satisfies (keyof EtcdOptions)[];
+const OPTIONS = ['endpoints', 'prefix', ...CREDENTIALS, 'runtime'] satisfies (keyof EtcdOptions)[];
 
 /**
- * Connects at the first call.
- * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_URL`.
+ * Checks the files at once, and connects at the first call.
+ * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_URL`, `ERR_KEY_FILE_UNREADABLE`, `ERR_TLS_KEY_MISMATCH`.
  */
 export function etcd(options: EtcdOptions): ControlBackend {
   checkOptionNames('etcd', options, OPTIONS);
@@ -35,16 +51,23 @@ export function etcd(options: EtcdOptions): ControlBackend {
       'BAD_OPTION',
       `etcd: prefix must be of letters, digits, _, . and -, with / between them, got ${shown(prefix)}`,
     );
-  return new EtcdBackend(endpoints.map(checkEndpoint), prefix, runtime);
+  const origins = endpoints.map(checkEndpoint);
+  const credentials = new EtcdCredentials(
+    options,
+    origins.every((origin) => origin.startsWith('https:')),
+  );
+  const servers = origins.map((origin) => new EtcdServer(origin, credentials, runtime));
+  return new EtcdBackend(servers, prefix, runtime);
 }
 
 function checkEndpoint(endpoint: unknown): string {
   const url = typeof endpoint === 'string' && URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   const isServer = url !== undefined && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
   if (isServer) return url.origin;
+  const advice = url?.username ? ', with the options user and password' : '';
   throw new DisgoverError(
     'BAD_URL',
-    `etcd: an endpoint is written as http://10.0.0.1:2379, got ${typeof endpoint === 'string' ? quote(endpoint) : shown(endpoint)}`,
+    `etcd: an endpoint is written as http://10.0.0.1:2379${advice}, got ${typeof endpoint === 'string' ? quote(withoutPassword(endpoint)) : shown(endpoint)}`,
   );
 }
 
@@ -60,17 +83,15 @@ class EtcdBackend implements ControlBackend {
   readonly #keys: EtcdKeys;
   readonly #commits: EtcdCommits;
 
-  constructor(endpoints: readonly string[], prefix: string, runtime: Runtime) {
+  constructor(servers: readonly EtcdServer[], prefix: string, runtime: Runtime) {
     this.#runtime = runtime;
-    this.#gateway = new EtcdGateway(endpoints, runtime);
+    this.#gateway = new EtcdGateway(servers, runtime);
     this.#keys = new EtcdKeys(`${prefix}/keys/`);
     this.#commits = new EtcdCommits(this.#gateway, runtime, `${prefix}/marks/`);
   }
 
-  async read(prefix: string): Promise<Reading> {
-    const range = this.#keys.range(prefix);
-    const answer = await this.#gateway.call<Header & { kvs?: readonly KeyValue[] }>('kv/range', () => range);
-    return { revision: revisionOf(answer), entries: (answer.kvs ?? []).map((kv) => this.#keys.entry(kv)) };
+  read(prefix: string): Promise<Reading> {
+    return readPages(this.#gateway, this.#keys, prefix);
   }
 
   async commit(change: Commit): Promise<Revision | undefined> {
@@ -115,15 +136,13 @@ class EtcdBackend implements ControlBackend {
     after: Revision,
     { signal }: { readonly signal: AbortSignal },
   ): AsyncIterable<Change> {
-    const read = () => this.read(prefix);
-    return new EtcdWatch(this.#gateway, this.#runtime, this.#keys, { prefix, after, read }).changes(signal);
+    return new EtcdWatch(this.#gateway, this.#runtime, this.#keys, { prefix, after }).changes(signal);
   }
 
   async status(): Promise<{ readonly servers: number; readonly up: number }> {
-    const { endpoints } = this.#gateway;
-    const ask = (endpoint: string) => this.#gateway.ask(endpoint, 'maintenance/status', {});
-    const answers = await Promise.allSettled(endpoints.map(ask));
-    return { servers: endpoints.length, up: answers.filter(({ status }) => status === 'fulfilled').length };
+    const { servers } = this.#gateway;
+    const answers = await Promise.all(servers.map((server) => server.isUp()));
+    return { servers: servers.length, up: answers.filter(Boolean).length };
   }
 
   async close(): Promise<void> {

@@ -7,7 +7,7 @@ import type { EtcdOptions } from './etcd.js';
 
 /** The user and the password end at the last `@` before the query, so a password may hold `@` and `/`. */
 const ETCD_URL =
-  /^etcd(?<tls>s?):\/\/(?:(?<user>[^:?]*)(?::(?<password>[^?]*))?@)?(?<hosts>[^/?#@]+)(?:\/(?<prefix>[^?@]+))?(?:\?(?<query>.+))?$/s;
+  /^etcd(?<tls>s?):\/\/(?:(?<user>[^:?]*)(?::(?<password>[^?]*))?@)?(?<hosts>[^/?#@]+)(?:\/(?<prefix>[^?@]+)?)?(?:\?(?<query>.+))?$/s;
 
 /** The parameters are named like the flags of etcdctl. */
 const parameters: ReadonlyMap<string, keyof EtcdOptions & `${string}File`> = new Map([
@@ -56,7 +56,7 @@ export function withoutPassword(url: string): string {
   const end = isQuery ? url.length - query.length : url.length;
   const hidden = url
     .slice(0, end)
-    .replace(/^((?:\w+:\/\/)?[^:]*):(?!\/\/).*@/s, '$1:***@')
+    .replace(/^((?:\w+:\/\/|(?!\w+:\/\/))[^:]*):.*@/s, '$1:***@')
     .replace(/([?&](?:password|user)=).*/is, '$1***');
   return hidden + url.slice(end);
 }

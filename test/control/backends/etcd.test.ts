@@ -1,45 +1,9 @@
 import { expect } from 'chai';
-import type { Change, ControlBackend } from '../../../src/control/backends/backend.js';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import { EtcdServers, hasEtcd } from '../../support/etcd-servers.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { type Fate, LossyProxy } from '../../support/lossy-proxy.js';
-
-/** What changes come to, and each as it came. */
-class Reader {
-  readonly changes: Change[] = [];
-  readonly #end = new AbortController();
-  #look = () => {};
-
-  constructor(backend: ControlBackend, after = 0) {
-    this.#read(backend, after);
-  }
-
-  /** Resolves when it is so; mocha ends what never is. */
-  until(isSo: (changes: readonly Change[]) => boolean): Promise<void> {
-    return new Promise((resolve) => {
-      this.#look = () => isSo(this.changes) && resolve();
-      this.#look();
-    });
-  }
-
-  has(value: string): Promise<void> {
-    return this.until((changes) => changes.some(({ puts }) => puts.some((put) => put.value === value)));
-  }
-
-  end(): void {
-    this.#end.abort();
-  }
-
-  async #read(backend: ControlBackend, after: number): Promise<void> {
-    for await (const change of backend.watch('', after, { signal: this.#end.signal })) {
-      this.changes.push(change);
-      this.#look();
-    }
-  }
-}
-
-const put = (value: string, key = 'a') => ({ puts: [{ key, value }] });
+import { put, Reader } from './reader.js';
 
 describe('etcd', function () {
   this.timeout(60_000);
@@ -172,30 +136,5 @@ describe('etcd', function () {
       expect((await backend.read('')).entries).to.deep.equal([]);
       await backend.close();
     });
-  });
-
-  it('tells a watch when a backup was restored', async function () {
-    if (!hasEtcd) this.skip();
-    const servers = await EtcdServers.start(1);
-    const backend = etcd({ endpoints: servers.endpoints });
-    await backend.commit(put('kept'));
-    await servers.kill(0);
-    const restore = servers.backUp(0);
-    servers.restart(0);
-    await servers.ready();
-    const reader = new Reader(backend);
-    for (let i = 0; i < 5; i++) await backend.commit(put(`${i}`));
-    await reader.has('4');
-    await servers.kill(0);
-    restore();
-    servers.restart(0);
-    await servers.ready();
-    await reader.until((changes) => changes.at(-1)?.puts[0]?.value === 'kept');
-    const [before, last] = reader.changes.slice(-2);
-    expect(last?.isWhole).to.equal(true);
-    expect(last?.revision).to.be.lessThan(before?.revision ?? 0);
-    reader.end();
-    await backend.close();
-    await servers.close();
   });
 });
