@@ -1,7 +1,7 @@
 // Combines all writes of one turn of the event loop into one transaction. They resolve when it is on the disk. The flush does not block the event
 // loop: SQLite's own flush (`synchronous = FULL`) would block it for 4 ms each time (bench: `agent --case writes`).
 
-import { type FileHandle, open } from 'node:fs/promises';
+import { type FileHandle, open, realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Database } from 'libsql';
 import type { Logger } from '../../contracts/logger.js';
@@ -60,8 +60,10 @@ export class GroupCommit {
 
   /** `path`: the file of the database. Its write-ahead log must exist. */
   static async on(database: Database, path: string, runtime: Runtime, logger: Logger): Promise<GroupCommit> {
-    const log = await open(`${path}-wal`, 'r+');
-    await syncFolder(dirname(path));
+    // SQLite keeps the log beside the target of a symbolic link.
+    const target = await realpath(path);
+    const log = await open(`${target}-wal`, 'r+');
+    await syncFolder(dirname(target));
     return new GroupCommit(database, runtime, logger, log);
   }
 

@@ -37,7 +37,8 @@ export function migrate(database: Database, all: readonly string[] = steps): voi
     database.exec(`PRAGMA user_version = ${all.length}`);
     database.exec('COMMIT');
   } catch (fault) {
-    database.exec('ROLLBACK');
+    // On a full disk SQLite has rolled back already.
+    if (database.inTransaction) database.exec('ROLLBACK');
     throw fault;
   }
 }

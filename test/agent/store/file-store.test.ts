@@ -1,4 +1,4 @@
-import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, renameSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -39,6 +39,19 @@ describe('FileStore', () => {
   beforeEach(() => {
     warnings.length = 0;
   });
+
+  it('follows a symbolic link to its file', () =>
+    withDataFolder(async (folder) => {
+      const before = await openStore(folder);
+      await keep(before, lamp);
+      await before.close();
+      renameSync(join(folder, FILE), join(folder, 'moved.db'));
+      symlinkSync('moved.db', join(folder, FILE));
+      const after = await openStore(folder);
+      await keep(after, printer);
+      expect(registrations(after)).to.have.length(2);
+      await after.close();
+    }));
 
   it('has after a restart what it was given', () =>
     withDataFolder(async (folder) => {

@@ -48,6 +48,13 @@ describe('the schema of the store', () => {
     expect(versionOf(database)).to.equal(3);
   });
 
+  it('fails with the cause on a full disk', () => {
+    const database = new Sqlite(':memory:');
+    database.exec('PRAGMA max_page_count = 3');
+    const fill = () => migrate(database, ['CREATE TABLE a (x); INSERT INTO a VALUES (zeroblob(100000))']);
+    expect(fill).to.throw().with.property('code', 'SQLITE_FULL');
+  });
+
   it('is left as it was where a step fails', () => {
     const database = new Sqlite(':memory:');
     migrate(database, ['CREATE TABLE a (x)']);
