@@ -5,7 +5,7 @@ import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import type { Runtime } from '../../contracts/runtime.js';
 import { DisgoverError, quote } from '../../errors.js';
-import { type Abortable, AbortScope, abortable, onAbort } from '../../runtime/abort.js';
+import { type Abortable, AbortScope, onAbort } from '../../runtime/abort.js';
 import type { EtcdCredentials } from './etcd-credentials.js';
 import {
   answerIn,
@@ -21,8 +21,6 @@ import {
 const ANSWER_MS = 1_000;
 /** Longest silence within an answer, or before a stream. The whole answer may take any time. */
 const SILENCE_MS = 1_500;
-/** etcd checks a password with bcrypt, which takes 100 ms on an idle server. */
-const LOGIN_MS = 3_000;
 /** Tokens for one request. A change of any user or role makes even a new one invalid. */
 const MAX_TOKENS = 3;
 
@@ -35,8 +33,8 @@ export class EtcdServer {
   readonly #closed = new AbortScope();
   /** Whether the next request reads the certificates. They may have been renewed after a failure. */
   #needsCertificates = true;
-  /** Shared by all requests. Resolves to undefined while etcd has no users. */
-  #token: Promise<string | undefined> | undefined;
+  /** The result of the last login. It has no token while etcd has no users, or we have none. */
+  #session: { readonly token?: string } | undefined;
 
   constructor(endpoint: string, credentials: EtcdCredentials, runtime: Runtime) {
     this.endpoint = endpoint;
@@ -54,18 +52,19 @@ export class EtcdServer {
    */
   async send(path: string, body: object, stop: Abortable): Promise<IncomingMessage> {
     for (let count = 1; ; count++) {
-      const token = this.#tokenNow();
-      const authorization = await abortable(token, stop);
+      // Requests do not wait for the login of another one: a login during an election may never be answered.
+      const session = this.#session ?? (await this.#login(stop));
+      this.#session = session;
       try {
-        return await this.#post(path, body, stop, authorization);
+        return await this.#post(path, body, stop, session.token);
       } catch (error) {
         // Without a token, etcd takes the common name of its own certificate for the user, if there is one.
         const isDenied = isRefusal(error, DENIED);
-        if (isDenied && authorization !== undefined) throw this.#lacksPermission(error);
+        if (isDenied && session.token !== undefined) throw this.#lacksPermission(error);
         if (!isDenied && !needsToken(error)) throw error;
         if (this.#credentials.user === undefined)
           throw denied('etcd has users: give a user and a password', error);
-        if (this.#token === token) this.forgetToken();
+        if (this.#session === session) this.forgetToken();
         if (count === MAX_TOKENS)
           throw denied(`etcd refuses its own tokens: ${(error as Error).message}`, error);
       }
@@ -92,7 +91,7 @@ export class EtcdServer {
 
   /** Asks once, within a time limit. */
   ask<Answer>(path: string, body: object): Promise<Answer> {
-    return this.#within(ANSWER_MS, async (stop) => {
+    return this.#inTime(async (stop) => {
       onAbort(stop, () => this.forgetToken());
       return this.receive(await this.send(path, body, stop));
     });
@@ -100,9 +99,10 @@ export class EtcdServer {
 
   /** Needs no token, because a server without a majority gives none. Later versions of etcd refuse it then. */
   isUp(): Promise<boolean> {
-    return this.#within(ANSWER_MS, async (stop) =>
-      this.receive(await this.#post('maintenance/status', {}, stop)),
-    ).then(() => true, needsToken);
+    return this.#inTime(async (stop) => this.receive(await this.#post('maintenance/status', {}, stop))).then(
+      () => true,
+      needsToken,
+    );
   }
 
   /** Yields the values of a streamed answer, one per line, until `stop` aborts. `onBytes` reports progress. */
@@ -126,7 +126,7 @@ export class EtcdServer {
 
   /** A server that was restored from a snapshot never answers a request with a later token. */
   forgetToken(): void {
-    this.#token = undefined;
+    this.#session = undefined;
   }
 
   close(): void {
@@ -134,25 +134,13 @@ export class EtcdServer {
     this.#agent.destroy();
   }
 
-  #tokenNow(): Promise<string | undefined> {
-    if (this.#token !== undefined) return this.#token;
-    const token = this.#login();
-    this.#token = token;
-    token.catch(() => this.#token === token && this.forgetToken());
-    return token;
-  }
-
-  async #login(): Promise<string | undefined> {
+  async #login(stop: Abortable): Promise<{ readonly token?: string }> {
     const login = this.#credentials.login();
-    if (login === undefined) return undefined;
+    if (login === undefined) return {};
     try {
-      const { token } = await this.#within(LOGIN_MS, async (stop) =>
-        this.receive<{ token?: string }>(await this.#post('auth/authenticate', login, stop)),
-      );
-      return token;
+      return await this.receive(await this.#post('auth/authenticate', login, stop));
     } catch (error) {
-      if (error instanceof EtcdRefusal && error.message.includes('authentication is not enabled'))
-        return undefined;
+      if (error instanceof EtcdRefusal && error.message.includes('authentication is not enabled')) return {};
       throw isRefusal(error, INVALID)
         ? denied(`etcd refuses the user ${quote(login.name)} or its password`, error)
         : error;
@@ -197,9 +185,9 @@ export class EtcdServer {
     return response;
   }
 
-  async #within<Result>(ms: number, work: (stop: Abortable) => Promise<Result>): Promise<Result> {
+  async #inTime<Result>(work: (stop: Abortable) => Promise<Result>): Promise<Result> {
     const stop = new AbortScope();
-    const timer = this.#runtime.setTimer(ms, () => stop.abort(undefined));
+    const timer = this.#runtime.setTimer(ANSWER_MS, () => stop.abort(undefined));
     try {
       return await work(stop);
     } finally {
