@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { Control, Decision, Member } from '../../src/client/index.js';
 import { built, Command, endAll, run } from '../support/command.js';
 import { withDataFolder } from '../support/data-folder.js';
-import { EtcdServers, hasEtcd } from '../support/etcd-servers.js';
+import { EtcdServers, hasEtcdctl } from '../support/etcd-servers.js';
 import { until } from '../support/until.js';
 
 class Agent extends Command {
@@ -102,19 +102,22 @@ describe('disgover with a control plane', function () {
     expect(stdout).to.match(/^warning CLUSTER_MISMATCH: the seeds lead to 2 systems/m);
   });
 
-  it('moves from a file to etcd', async function () {
-    if (!hasEtcd) this.skip();
-    const servers = await EtcdServers.start(1);
+  it('moves from a file to etcd with users, and prints no password', async function () {
+    if (!hasEtcdctl) this.skip();
+    const servers = await EtcdServers.one();
     try {
+      await servers.addUsers();
       await withDataFolder(async (folder) => {
-        const etcd = `etcd://${servers.endpoints.map((url) => new URL(url).host).join()}`;
+        const etcd = `etcd://disgover:secret@${servers.endpoints.map((url) => new URL(url).host).join()}`;
         const copy = ['control', 'copy', `sqlite:${folder}.db`, etcd];
         expect((await run(...copy)).stderr).to.match(/^FILE_NOT_FOUND/);
         const before = await Agent.start('--control', `sqlite:${folder}.db`, '--data', folder);
         await before.leads();
         before.signal('SIGTERM');
         await before.ended;
-        expect((await run(...copy)).code).to.equal(0);
+        const { code, stdout } = await run(...copy);
+        expect(code).to.equal(0);
+        expect(stdout).to.include('etcd://disgover:***@').and.not.include('secret');
         const after = await Agent.start('--control', etcd, '--data', folder);
         await after.leads();
         expect((await after.control()).epoch).to.equal(2);

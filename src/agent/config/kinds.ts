@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { resolveSeed } from '../../bootstrap/seed.js';
 import { isSourceUrl, seedOfUrl } from '../../bootstrap/source-of-url.js';
 import { backendOfUrl } from '../../control/backends/backend-of-url.js';
+import { resolvePaths } from '../../control/backends/store-url.js';
 import { parseDuration } from '../../duration.js';
 import { type Endpoint, parseEndpoint } from '../../endpoint.js';
 import { checkNotEmpty, DisgoverError, Refusal, shown, typeName } from '../../errors.js';
@@ -154,14 +155,14 @@ export const controlStore: Kind<string> = ofTexts(
   (value, { name, folder }) => {
     if (value === 'sqlite') return value;
     try {
-      // Checks the URL. The store is opened when the agent starts.
-      backendOfUrl(value);
+      const url = resolvePaths(value, folder);
+      // Checks the URL and its files. The store is opened when the agent starts.
+      backendOfUrl(url);
+      return url;
     } catch (fault) {
       const { fault: code } = fault as DisgoverError;
       throw new DisgoverError(code, `${name}: ${detailOf(fault as DisgoverError)}`);
     }
-    const isFile = value.startsWith('sqlite:') && value !== 'sqlite::memory:';
-    return isFile ? `sqlite:${resolve(folder, value.slice('sqlite:'.length))}` : value;
   },
 );
 

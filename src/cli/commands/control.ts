@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import type { AgentClient, Control, Member } from '../../client/index.js';
+import { withoutPassword } from '../../control/backends/store-url.js';
 import { DisgoverError, quote, Refusal } from '../../errors.js';
 import { type ContactId, checkContactId } from '../../id/contact-id.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
@@ -83,7 +84,8 @@ export function define(control: Command, context: Context): void {
       } finally {
         await Promise.all(stores.map((store) => store.close()));
       }
-      output.result({ from, to }, () => [`copied; start the controllers with --control ${to}`]);
+      const shown = { from: withoutPassword(from), to: withoutPassword(to) };
+      output.result(shown, () => [`copied; start the controllers with --control ${shown.to}`]);
     });
 }
 
