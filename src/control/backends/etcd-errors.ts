@@ -9,6 +9,7 @@ export const NOT_FOUND = 5;
 export const DENIED = 7;
 /** The revision of a read was compacted, or does not exist yet. */
 export const OUT_OF_RANGE = 11;
+const UNAVAILABLE = 14;
 const UNAUTHENTICATED = 16;
 
 /** A server has answered with an error. */
@@ -46,7 +47,13 @@ export function answerIn(status: number, text: string): unknown {
   if (answer === undefined) throw foreignAnswer(status, text.trim());
   const { error, code, message } = answer as { error?: unknown; code?: number; message?: string };
   if (status === 200 && error === undefined) return answer;
-  throw new EtcdRefusal(Number(code), quote(String(message ?? JSON.stringify(error)), 200));
+  const reason = quote(String(message ?? JSON.stringify(error)), 200);
+  if (Number(code) !== UNAVAILABLE || reason.includes('etcdserver:'))
+    throw new EtcdRefusal(Number(code), reason);
+  // The gateway is a client of its own server, and shows the server's certificate.
+  throw new Error(
+    `its JSON gateway cannot reach it (${reason}): with --client-cert-auth, the server's certificate needs the usage clientAuth and a trusted authority`,
+  );
 }
 
 function objectIn(text: string): object | undefined {

@@ -8,6 +8,7 @@ import { AbortScope } from '../../runtime/abort.js';
 import { sleep } from '../../runtime/sleep.js';
 import { EtcdMismatch, throwIfFinal } from './etcd-errors.js';
 import type { EtcdServer } from './etcd-server.js';
+import { pause } from './pause.js';
 
 /** Time until the next server is asked. When etcd's leader dies, it has a new one within 1 to 2 s. */
 const NEXT_MS = 500;
@@ -69,7 +70,7 @@ export class EtcdGateway {
           }
         }
         this.pass(server);
-        if (first !== undefined && count % this.servers.length === 0) await sleep(this.#runtime, PAUSE_MS);
+        if (first !== undefined && count % this.servers.length === 0) await pause(this.#runtime, PAUSE_MS);
       }
       for (const { server } of attempts) if (!errors.has(server)) server.forgetToken();
     } finally {

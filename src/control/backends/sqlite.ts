@@ -8,6 +8,7 @@ import { sleep } from '../../runtime/sleep.js';
 import { SystemRuntime } from '../../runtime/system-runtime.js';
 import type { Change, Commit, ControlBackend, Lease, Reading, Revision } from './backend.js';
 import { checkCommit } from './check-commit.js';
+import { pause } from './pause.js';
 import { SqliteFile } from './sqlite-file.js';
 import { type Position, SqliteStore, type StoredLease } from './sqlite-store.js';
 
@@ -177,7 +178,7 @@ class SqliteBackend implements ControlBackend {
         if (isFull(fault)) opened?.file.checkpoint();
         if (!isLocked(fault) || this.#runtime.now() >= giveUpAt) throw this.#explain(fault);
       }
-      await sleep(this.#runtime, AGAIN_MS);
+      await pause(this.#runtime, AGAIN_MS);
     }
   }
 

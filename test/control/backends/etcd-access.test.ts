@@ -49,6 +49,20 @@ describe('access to etcd', function () {
     await store.close();
   });
 
+  it('names a gateway that its own server does not trust', async function () {
+    if (!hasEtcdctl) this.skip();
+    const servers = await EtcdServers.one(
+      ...['--cert-file', tls('server.crt'), '--key-file', tls('server.key')],
+      ...['--client-cert-auth', '--trusted-ca-file', tls('other-ca.crt')],
+    );
+    const store = etcd({ endpoints: [servers.secureEndpoint], caFile, ...pair('other') });
+    const { message } = await expectCode(store.read(''), 'ERR_CONTROL_UNAVAILABLE').finally(() =>
+      servers.close(),
+    );
+    expect(message).to.include('clientAuth');
+    await store.close();
+  });
+
   context('with client certificates', () => {
     let servers: EtcdServers;
     const stores: ControlBackend[] = [];

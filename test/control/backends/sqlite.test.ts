@@ -25,6 +25,7 @@ import { SqliteFile } from '../../../src/control/backends/sqlite-file.js';
 import { controlLimits } from '../../../src/control/limits.js';
 import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { linesOf } from '../../support/programs.js';
 import { until } from '../../support/until.js';
 import { put, Reader } from './reader.js';
 
@@ -211,6 +212,20 @@ describe('sqlite', () => {
     await expectCode(commit(), 'ERR_CONTROL_UNAVAILABLE');
     other.exec('commit');
     other.close();
+  });
+
+  it('keeps a script alive while it waits for the lock', async function () {
+    this.timeout(30_000);
+    // The other connection ends its transaction at a timer that keeps no process alive.
+    const script = `
+      import Database from 'libsql';
+      import { sqlite } from 'disgover/control';
+      const [store, other] = [sqlite(process.argv[1]), new Database(process.argv[1])];
+      await store.read('');
+      other.exec('begin immediate');
+      setTimeout(() => other.close(), 100).unref();
+      console.log(await store.commit({ puts: [{ key: 'a', value: '1' }] }));`;
+    expect(await linesOf(['--input-type=module', '--eval', script, file])).to.deep.equal(['2']);
   });
 
   it('has no answer for readers while a lease has run out that it cannot end', async () => {
