@@ -4,6 +4,7 @@ import { constants } from 'node:os';
 import { CommanderError } from 'commander';
 import { ConfigurationFault, textOfProblem } from '../agent/config/problem.js';
 import { AgentError } from '../client/agent-error.js';
+import { withoutPassword } from '../control/backends/store-url.js';
 import { DisgoverError, type FaultCode, quote } from '../errors.js';
 import { exitCodeOf, exitCodes } from './exit-codes.js';
 import { inFlags } from './flag-names.js';
@@ -154,7 +155,10 @@ function usageFailure({ code, exitCode, message }: CommanderError): Failure {
   const [, given] = /'(.*)'/s.exec(message) ?? [];
   const [, listed] = /\(Did you mean (?:one of )?(.*)\?\)$/.exec(message) ?? [];
   const similar = meantBy(fault, given) ?? listed;
-  const what = given === undefined || fault === 'BAD_OPTION' ? message.replace(/^error: /, '') : quote(given);
+  const what =
+    given === undefined || fault === 'BAD_OPTION'
+      ? message.replace(/^error: /, '')
+      : quote(withoutPassword(given));
   return failure(
     exitCodes.usage,
     fault,

@@ -18,6 +18,8 @@ const here = ['--listen', 'tcp://127.0.0.1:0', '--http', '127.0.0.1:0', '--expec
 /** What is wrong with the command line: arguments → exit code, message. */
 const refused: [args: string[], code: number, message: RegExp][] = [
   [['--sed', 'a'], 64, /^UNKNOWN_FLAG: "--sed" \(did you mean "--seed"\)$/],
+  [['--store=etcd://u:secret@a:1'], 64, /^UNKNOWN_FLAG: "--store=etcd:\*\*\*@a:1"/],
+  [['--control', 'etcd://u:secret@a:1?x'], 64, /^BAD_URL: --control: .* got "etcd:\/\/u:\*\*\*@a:1\?x"$/],
   [['--data'], 64, /^MISSING_VALUE: "--data <folder>"$/],
   [['--name', 'a', '--name', 'b'], 64, /^DUPLICATE_FLAG: --name "a" and "b"$/],
   [['--http', '127.0.0.1:abc'], 64, /^BAD_PORT: --http: integer 0\.\.65535, got "abc"$/],
