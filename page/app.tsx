@@ -1,6 +1,7 @@
 // The frame of the page: the agent and its connection, the navigation, and the current view.
 
 import { useEffect } from 'preact/hooks';
+import { ControlView } from './control.js';
 import { Details } from './details.js';
 import { HealthView } from './health.js';
 import { ListView } from './list-view.js';
@@ -34,6 +35,7 @@ export function App({ live, place }: AppProps) {
   };
   const isTroubled = live.health !== undefined && live.health.status !== 'ok';
   const state = (isTroubled ? live.health?.status : live.health?.state) ?? '–';
+  const control = live.control?.state ?? 'none';
   const isOpen = isListed(view) && item !== undefined && type !== 'refused';
   return (
     <div class={`page ${type}${isOpen ? ' open' : ''}`}>
@@ -59,6 +61,9 @@ export function App({ live, place }: AppProps) {
               figure={grouped(found.failing.items.length)}
               warns={found.failing.items.some(({ health }) => health?.status === 'critical')}
             />
+            {control !== 'none' && (
+              <Tab view="control" route={route} figure={control} warns={control !== 'normal'} />
+            )}
             <Tab view="health" route={route} figure={state} warns={isTroubled || state === 'isolated'} />
             <a
               class="quiet"
@@ -69,6 +74,7 @@ export function App({ live, place }: AppProps) {
             </a>
           </nav>
           {isListed(view) && <ListView view={view} found={found} live={live} place={place} />}
+          {view === 'control' && <ControlView live={live} />}
           {view === 'trace' && <Trace live={live} target={item} />}
           {view === 'health' && <HealthView live={live} />}
           {isOpen && <Details lists={lists} route={route} />}

@@ -63,7 +63,7 @@ export function NothingFound({ name, found }: NothingFoundProps) {
 }
 
 /** Breaks lines only between words, and not within `--name`. */
-function Command({ text }: { readonly text: string }) {
+export function Command({ text }: { readonly text: string }) {
   return (
     <pre>
       {text.split(/(?<= )/).map((word) => (

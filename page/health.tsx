@@ -15,6 +15,8 @@ const states: Readonly<Record<BootstrapReport['state'], readonly [title: string,
   isolated: ['Isolated', 'No seed answers. The agent keeps trying.'],
 };
 
+const notAdmitted = ['Not admitted', 'This agent joins when the control plane admits it.'] as const;
+
 interface Report {
   readonly bootstrap: BootstrapReport;
   readonly routing: Routing;
@@ -44,13 +46,14 @@ export function HealthView({ live }: { readonly live: Live }) {
   if (report === undefined) return <main class="health" />;
   const { bootstrap, routing } = report;
   const { warnings } = routing.snapshot;
-  const [title, text] = states[bootstrap.state];
+  const { isOutside } = live;
+  const [title, text] = isOutside ? notAdmitted : states[bootstrap.state];
   return (
     <main class="health">
       <section>
         <h2>{title}</h2>
         <p>{text}</p>
-        {bootstrap.hint !== undefined && <p class="hint">{visible(bootstrap.hint)}</p>}
+        {bootstrap.hint !== undefined && !isOutside && <p class="hint">{visible(bootstrap.hint)}</p>}
         <Seeds report={bootstrap} />
       </section>
       {warnings.length > 0 && (

@@ -1,10 +1,12 @@
 // One of the three lists with its search, or a suggestion if the list is empty.
 
+import { summedUp } from '../src/cluster/member-states.js';
+import { Admission, Guests } from './control.js';
 import { Alone, NothingFound, NothingRegistered } from './empty.js';
 import type { ContactItem, MemberItem, News, ServiceItem } from './listing.js';
 import { ContactList, FailingList, Label, MemberList, ServiceList, State } from './lists.js';
 import type { Live } from './live.js';
-import type { Listed, Place } from './route.js';
+import { hrefOf, type Listed, type Place } from './route.js';
 import type { Findings } from './search.js';
 import { clock } from './text.js';
 
@@ -27,6 +29,12 @@ export function ListView({ view, found, live, place }: ListViewProps) {
   const { route } = place;
   const { items, isAlike } = found[view];
   const isEmpty = items.length === 0;
+  // A search shows all that it finds.
+  const isWhole = view !== 'members' || route.query.trim() !== '';
+  const { rows, rest } = isWhole
+    ? { rows: found.members.items, rest: undefined }
+    : summedUp(found.members.items, Date.now());
+  const { isOutside } = live;
   return (
     <main class="list">
       <input
@@ -44,9 +52,7 @@ export function ListView({ view, found, live, place }: ListViewProps) {
       )}
       {!live.isFilled ? null : !isEmpty ? (
         <>
-          {view === 'members' && (
-            <MemberList rows={found.members.items} lists={lists} route={route} me={live.health?.id} />
-          )}
+          {view === 'members' && <MemberList rows={rows} lists={lists} route={route} me={live.health?.id} />}
           {view === 'services' && <ServiceList rows={found.services.items} route={route} />}
           {view === 'contacts' && <ContactList rows={found.contacts.items} lists={lists} route={route} />}
           {view === 'failing' && <FailingList rows={found.failing.items} lists={lists} route={route} />}
@@ -58,11 +64,25 @@ export function ListView({ view, found, live, place }: ListViewProps) {
       ) : (
         <NothingRegistered isService={view === 'services'} />
       )}
-      {view === 'members' && lists.members.length === 1 && (
-        <Alone addresses={lists.members[0]?.addresses ?? []} />
-      )}
+      {rest !== undefined && <Ended rest={rest} />}
+      {view === 'members' && isOutside && <Admission live={live} />}
+      {view === 'members' && <Guests live={live} />}
+      {view === 'members' &&
+        lists.members.length === 1 &&
+        live.control?.guests.length === 0 &&
+        !isOutside && <Alone addresses={lists.members[0]?.addresses ?? []} />}
       {view === 'members' && <Lately news={news} />}
     </main>
+  );
+}
+
+function Ended({ rest }: { readonly rest: string }) {
+  const link = (state: string) => <a href={hrefOf({ view: 'members', query: state })}>{state}</a>;
+  return (
+    <p class="note">
+      … and {rest}. Show the {link('dead')} or the {link('left')}; <code>disgover members forget</code>{' '}
+      removes them.
+    </p>
   );
 }
 

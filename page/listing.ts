@@ -16,7 +16,7 @@ export interface Item extends Searchable {
   readonly called: string;
 }
 
-export interface MemberItem extends Item {
+export interface MemberItem extends Item, Pick<Member, 'state' | 'endedAt'> {
   readonly member: Member;
   /** Whether the member is alive or suspect. */
   readonly isHere: boolean;
@@ -162,7 +162,7 @@ function memberItem(member: Member): MemberItem {
   const text = folded(
     [id, ...roles, ...waitsFor, ...Object.entries(tags).flat(), ...addresses, state].join('\n'),
   );
-  return { id, label, isNamed, called: label, title: folded(label), text, member, isHere, addresses };
+  return { ...member, label, isNamed, called: label, title: folded(label), text, member, isHere, addresses };
 }
 
 export function contactItem(contact: Contact, health?: EntryHealth): ContactItem {

@@ -1,6 +1,6 @@
 // Follows the agent: applies its changes to the listing, and tracks whether the connection is up.
 
-import { AgentClient, AgentError, type Health } from '../src/client/index.js';
+import { AgentClient, AgentError, type Control, type Health } from '../src/client/index.js';
 import { inSight, whileInSight } from './attention.js';
 import { Listing } from './listing.js';
 
@@ -16,13 +16,14 @@ const RETRY_MS = 2_000;
 /** Least pause between two renderings. After a slow rendering, the pause is `PAUSE` times as long as the rendering took. */
 const PAUSE_MS = 200;
 const PAUSE = 4;
-const HEALTH_MS = 5_000;
+const HEALTH_MS = 3_000;
 
 export class Live {
   readonly listing = new Listing();
   connection: Connection = { type: 'connecting' };
   client: AgentClient;
   health: Health | undefined;
+  control: Control | undefined;
   /** Whether the lists have arrived. They may be empty. */
   isFilled = false;
   readonly #onChange: () => void;
@@ -48,6 +49,11 @@ export class Live {
     const { id, name } = this.health ?? {};
     const own = this.listing.lists.members.find((member) => member.id === id);
     return own?.isNamed ? own.label : (name ?? location.host);
+  }
+
+  /** Whether the agent is a guest or refused. */
+  get isOutside(): boolean {
+    return this.control?.state === 'guest' || this.control?.state === 'refused';
   }
 
   /** Stores the token until the tab is closed. */
@@ -79,6 +85,7 @@ export class Live {
           this.listing.apply(change);
           this.#last = change.number;
           this.isFilled = true;
+          if (change.type === 'control') this.#askHealth();
           this.#draw();
         }
         this.#leftAt = Date.now();
@@ -95,7 +102,10 @@ export class Live {
 
   async #askHealth(): Promise<void> {
     // A failure is reported by the connection that follows the changes.
-    this.health = await this.client.health().catch(() => this.health);
+    [this.health, this.control] = await Promise.all([
+      this.client.health().catch(() => this.health),
+      this.client.control().catch(() => this.control),
+    ]);
     this.#draw();
   }
 

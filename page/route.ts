@@ -2,7 +2,7 @@
 
 export const listed = ['members', 'services', 'contacts', 'failing'] as const;
 export type Listed = (typeof listed)[number];
-const views = [...listed, 'trace', 'health'] as const;
+const views = [...listed, 'control', 'trace', 'health'] as const;
 export type View = (typeof views)[number];
 
 export const isListed = (view: View): view is Listed => listed.some((name) => name === view);

@@ -48,22 +48,22 @@ export class AgentLog {
     this.#premature.length = 0;
     const isOutside = () => cluster.control.state === 'guest' || cluster.control.state === 'refused';
     this.#bulletin.watch(node, expect, isOutside);
-    void this.#watchControl(cluster);
+    void this.#watchControl(cluster, node.id);
   }
 
-  async #watchControl(cluster: Cluster): Promise<void> {
-    let { state } = cluster.control;
+  async #watchControl(cluster: Cluster, id: string): Promise<void> {
+    const isWell = () => cluster.control.state === 'normal' || cluster.control.state === 'none';
+    let told = isWell() ? controlText(cluster.control) : '';
     const tell = () => {
-      const isWell = state === 'normal' || state === 'none';
-      this[isWell ? 'info' : 'warn'](`control plane ${controlText(cluster.control)}`);
+      const text = controlText(cluster.control, id);
+      if (text !== told) this[isWell() ? 'info' : 'warn'](`control plane ${text}`);
+      told = text;
     };
     // A controller that has just begun a control plane leads it in a moment.
-    if (state === 'degraded') setTimeout(() => state === 'degraded' && tell(), DEGRADED_MS).unref();
-    for await (const { type } of cluster.watch({ after: cluster.changes.last })) {
-      if ((type !== 'control' && type !== 'all') || state === cluster.control.state) continue;
-      state = cluster.control.state;
-      tell();
-    }
+    if (cluster.control.state === 'degraded') setTimeout(tell, DEGRADED_MS).unref();
+    else tell();
+    for await (const { type } of cluster.watch({ after: cluster.changes.last }))
+      if (type === 'control' || type === 'all') tell();
   }
 
   info(text: string): void {

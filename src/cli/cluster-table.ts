@@ -16,6 +16,8 @@ export interface Table<Item extends { readonly id: string }> extends HealthFilte
   readonly head: readonly string[];
   items(state: ClusterState): readonly Item[];
   cells(item: Item): readonly string[];
+  /** Chooses the items that get a row at first, and sums up the others in a line. JSON has all items. */
+  shorten?(items: readonly Item[]): { readonly rows: readonly Item[]; readonly summary: readonly string[] };
 }
 
 export interface Listing<Item extends { readonly id: string }> extends Table<Item> {
@@ -130,13 +132,16 @@ class RowPrinter<Item extends { readonly id: string }> {
     this.#last = rows;
     const changed: (readonly string[])[] = [];
     if (before === undefined) changed.push(['time', ' ', ...this.#table.head]);
-    for (const [id, cells] of rows) {
+    const first = before === undefined ? this.#table.shorten?.(items) : undefined;
+    for (const { id } of first?.rows ?? items) {
+      const cells = rows.get(id) ?? [];
       const known = before?.get(id);
       if (known?.join('\n') === cells.join('\n')) continue;
       changed.push([time, before === undefined ? ' ' : known === undefined ? '+' : '~', ...cells]);
     }
     for (const [id, cells] of before ?? []) if (!rows.has(id)) changed.push([time, '-', ...cells]);
     for (const line of aligned(changed, [], this.#widths)) this.#output.line(this.#output.fitted(line));
+    for (const line of first?.summary ?? []) this.#output.line(line);
   }
 }
 
@@ -145,8 +150,9 @@ function linesOf<Item extends { readonly id: string }>(
   table: Table<Item>,
   items: readonly Item[],
 ): string[] {
-  const rows = items.map((item) => cellsOf(table, item));
-  return aligned([table.head, ...rows]).map((line) => output.fitted(line));
+  const { rows, summary } = table.shorten?.(items) ?? { rows: items, summary: [] };
+  const lines = aligned([table.head, ...rows.map((item) => cellsOf(table, item))]);
+  return [...lines.map((line) => output.fitted(line)), ...summary];
 }
 
 function cellsOf<Item extends { readonly id: string }>(table: Table<Item>, item: Item): string[] {

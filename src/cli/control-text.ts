@@ -1,18 +1,29 @@
 // The state of the control plane in words.
 
 import type { ControlView } from '../cluster/index.js';
+import { inFlags } from './flag-names.js';
 
-export function controlText({ state, cluster }: Pick<ControlView, 'state' | 'cluster'>): string {
-  if (state === 'degraded' && cluster === undefined)
-    return 'degraded: its store cannot be reached, so that there is none yet, and every node may join';
-  return texts[state];
+/** `id`: the node that has this state. */
+export function controlText(
+  { state, cluster, cause }: Pick<ControlView, 'state' | 'cluster'> & { readonly cause?: string },
+  id = 'ID',
+): string {
+  const why = cause === undefined ? undefined : inFlags(cause);
+  const approve = `"disgover control approve ${id}" at a controller admits it`;
+  switch (state) {
+    case 'none':
+      return 'none: every node of the group may join';
+    case 'normal':
+      return 'normal';
+    case 'guest':
+      return `guest: ${why ?? `this node waits for admission; ${approve}`}`;
+    case 'refused':
+      return `refused: ${why ?? `this node is not admitted, and goes on asking; ${approve}`}`;
+    case 'degraded':
+      return `degraded: ${why ?? (cluster === undefined ? NO_STORE : NO_LEADER)}`;
+  }
 }
 
-const texts: Readonly<Record<ControlView['state'], string>> = {
-  none: 'none: every node of the group may join',
-  guest:
-    'guest: this node waits until it is let in, by a rule or by "disgover control approve" at a controller',
-  refused: 'refused: this node is not let in; it goes on asking',
-  normal: 'normal',
-  degraded: 'degraded: nobody is let in until there is a majority and a leader; all else goes on',
-};
+// An agent of an earlier release names no cause.
+const NO_STORE = 'its store cannot be reached, so that there is none yet, and every node may join';
+const NO_LEADER = 'nobody is let in until there is a majority and a leader; all else goes on';

@@ -3,7 +3,9 @@
 import type { BootstrapReport } from '../bootstrap/report.js';
 import type { Member } from '../cluster/member.js';
 import type { ContactInput } from '../contracts/contact.js';
+import { DisgoverError, quote } from '../errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../id/contact-id.js';
+import { isWholeId } from '../id/whole-id.js';
 import type { LookupTrace } from '../lookup/trace.js';
 import type { RoutingHealth } from '../routing/health-report.js';
 import type { Snapshot } from '../snapshot.js';
@@ -74,6 +76,8 @@ export interface Health {
   readonly contacts: number;
   /** The `state` of `control()`. */
   readonly control: Control['state'];
+  /** Why `control` is not `normal`, and what mends it. */
+  readonly cause?: string;
   /** The release of disgover that the agent runs. */
   readonly version: string;
   /** Seconds. */
@@ -211,6 +215,17 @@ export class AgentClient {
     return this.#connection.json('members', { ...call, field: 'members' });
   }
 
+  /**
+   * Removes dead and left members from the lists of all members: those with this name, id or start of an id,
+   * by default all. Resolves to their ids. Needs a token with the scope `admin`.
+   * @throws AgentError `ERR_MEMBER_NOT_FOUND`, `ERR_AMBIGUOUS_NAME`.
+   */
+  async forget(name?: string, call: CallOptions = {}): Promise<readonly ContactId[]> {
+    const path = name === undefined ? 'members/forget' : `members/forget/${nameSegment(name)}`;
+    const request = { ...call, method: 'POST', field: 'forgotten' } as const;
+    return (await this.#connection.json<{ forgotten: readonly ContactId[] }>(path, request)).forgotten;
+  }
+
   /** How the agent's node has found other nodes, or why it has found none. */
   bootstrap(call: CallOptions = {}): Promise<BootstrapReport> {
     return this.#connection.json('bootstrap', { ...call, field: 'seeds' });
@@ -226,14 +241,15 @@ export class AgentClient {
     return this.#connection.json('control', { ...call, field: 'state' });
   }
 
-  /** Up to 1,000 decisions of the control plane, from the number `after` + 1 on. Only controllers answer. */
+  /** Up to 1,000 decisions of the control plane, from the number `after` + 1 on; with `latest`, at most so many from the end. Only controllers answer. */
   async log({
     after = 0,
+    latest,
     ...call
-  }: CallOptions & { readonly after?: number } = {}): Promise<readonly Decision[]> {
+  }: CallOptions & { readonly after?: number; readonly latest?: number } = {}): Promise<readonly Decision[]> {
     const { entries } = await this.#connection.json<{ entries: readonly Decision[] }>('log', {
       ...call,
-      query: { after, limit: 1_000 },
+      query: { after, limit: latest ?? 1_000, latest: latest === undefined ? undefined : true },
       field: 'entries',
     });
     return entries;
@@ -249,7 +265,11 @@ export class AgentClient {
     return this.#connection.json(`where/${segment(id)}`, { ...call, field: 'shard' });
   }
 
-  /** Admits a node. `approve`, `deny` and `remove` need a controller, and a token with the scope `admin`. */
+  /**
+   * Admits a node. `approve`, `deny` and `remove` need a controller, and a token with the scope `admin`. A text
+   * may also be the name of a member or guest, or the start of its id.
+   * @throws AgentError `ERR_MEMBER_NOT_FOUND`, `ERR_AMBIGUOUS_NAME`.
+   */
   approve(
     id: IdInput,
     call: CallOptions = {},
@@ -268,8 +288,11 @@ export class AgentClient {
   }
 
   #decide<Answer>(what: string, id: IdInput, call: CallOptions): Promise<Answer> {
-    return this.#connection.json(`control/${what}/${segment(id)}`, {
+    const isName = typeof id === 'string' && !isWholeId(id);
+    return this.#connection.json(`control/${what}/${isName ? nameSegment(id) : segment(id)}`, {
       ...call,
+      // An earlier release would take the name `web3` for an id. It refuses this parameter.
+      query: { known: isName || undefined },
       method: 'POST',
       field: 'node',
     });
@@ -310,6 +333,12 @@ export class AgentClient {
 
 /** @throws DisgoverError `ERR_BAD_ID`. */
 const segment = (id: IdInput) => encodeURIComponent(contactIdOf(id));
+
+/** A URL would lose these segments, and name another route. @throws DisgoverError `ERR_BAD_ID`. */
+function nameSegment(name: string): string {
+  if (!/^\.{0,2}$/.test(name)) return encodeURIComponent(name);
+  throw new DisgoverError('BAD_ID', `expected the name or id of a node, got ${quote(name)}`);
+}
 
 async function isFound(answer: Promise<unknown>): Promise<boolean> {
   return (await unlessUnknown(answer.then(() => true))) ?? false;

@@ -62,6 +62,17 @@ describe('agents with a control plane', () => {
     await until(async () => (await clientOf(other).control()).state === 'normal');
   });
 
+  it('take no empty name for all members, and keep forgetting and epochs for admins', async () => {
+    const token = 'a-token-that-only-writes';
+    const { http } = await start(undefined, {
+      http: { host: '127.0.0.1', port: 0, tokens: [{ token, scopes: ['write'] }] },
+    });
+    const client = new AgentClient({ url: http, token });
+    await expectCode(client.forget(''), 'ERR_BAD_ID');
+    for (const call of [() => client.forget(), () => client.forget('web3')])
+      await expectCode(call(), 'ERR_FORBIDDEN');
+  });
+
   it('refuse a node that was denied', async () => {
     const { leader, client } = await startLeader();
     const other = await start();

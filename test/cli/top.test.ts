@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import pc from 'picocolors';
 import { ClusterState } from '../../src/cli/cluster-state.js';
 import { Activity } from '../../src/cli/top/activity.js';
+import type { ControlPlane } from '../../src/cli/top/control-plane.js';
 import { view } from '../../src/cli/top/view.js';
 import type { Contact, Member } from '../../src/client/index.js';
 import { idOf } from '../../src/client/index.js';
@@ -32,6 +33,18 @@ function clusterOf(members: number, services: number): ClusterState {
   return state;
 }
 
+const plane: ControlPlane = {
+  id: idOf('node-000'),
+  control: {
+    state: 'normal',
+    cluster: '0123456789ab',
+    epoch: 2,
+    leader: idOf('node-000'),
+    guests: [{ id: idOf('web3'), state: 'guest', roles: [], tags: { name: 'web3' }, waitsMs: 0 }],
+  },
+  log: [{ number: 7, type: 'deny', epoch: 2, term: 1, at: 0, node: idOf('web') }],
+};
+
 describe('the view of disgover top', () => {
   for (const columns of [20, 30, 80, 200])
     for (const rows of [10, 24, 60]) {
@@ -42,7 +55,12 @@ describe('the view of disgover top', () => {
           [300, 200],
         ] as const) {
           const activity = { perSecond: 1.5, lastMinute: new Array(60).fill(2) };
-          const lines = view(clusterOf(members, services), { title: '', activity }, { columns, rows }, plain);
+          const lines = view(
+            clusterOf(members, services),
+            { title: '', activity, plane },
+            { columns, rows },
+            plain,
+          );
           expect(lines.length).to.be.at.most(rows);
           expect(Math.max(...lines.map((line) => [...line].length))).to.be.at.most(columns);
         }
@@ -63,6 +81,26 @@ describe('the view of disgover top', () => {
       'service              instances',
       'service-0\\u001b[31m          1',
       'service-1\\u001b[31m          1',
+      'q ends',
+    ]);
+  });
+
+  it('shows the control plane, its guests and its log, and sums up the long dead', () => {
+    const state = clusterOf(1, 0);
+    const member = { id: idOf('old'), state: 'dead', endedAt: 1_000, roles: [], tags: {} } as const;
+    state.apply({ type: 'member', number: 2, member });
+    expect(view(state, { title: '', plane }, { columns: 80, rows: 24 }, plain).slice(2)).to.deep.equal([
+      'control plane normal; leader node-000, epoch 2; 1 guest',
+      '',
+      'state    name      contacts  address              roles',
+      'suspect  node-000         0  tcp://10.0.0.7:7000',
+      'guest    web3             0  none',
+      '… and 1 dead',
+      '',
+      'service  instances',
+      '',
+      'log',
+      '7  1970-01-01T00:00:00Z  deny     node=d2Vi',
       'q ends',
     ]);
   });

@@ -58,7 +58,7 @@ describe('disgover with a control plane', function () {
     withDataFolder(async (folder) => {
       const leader = await Agent.start('--control', `sqlite:${folder}.db`, '--joins', 'manual');
       await leader.leads();
-      const guest = await Agent.start('--seed', leader.seed, '--role', 'host');
+      const guest = await Agent.start('--seed', leader.seed, '--role', 'host', '--name', 'web3');
       expect((await guest.ask('doctor').ended).code).to.equal(77);
       const members = await leader.json<readonly Member[]>('members');
       expect(members.map(({ id, state }) => [id, state])).to.deep.equal([
@@ -70,11 +70,19 @@ describe('disgover with a control plane', function () {
       expect(stdout).to.include(`${guest.id}, ${guest.seed}, `);
       const following = leader.ask('log', '--follow', '--json');
       await following.line(/"type":"join"/);
-      expect((await leader.ask('control', 'approve', guest.id).ended).code).to.equal(0);
+      expect((await leader.ask('top').ended).stdout).to.match(/normal; leader .*\nguest +web3 .*\nlog\n/s);
+      expect(await leader.json('members', '--state', 'guest,dead')).to.have.length(1);
+      expect((await leader.ask('control', 'approve', 'web4').ended).code).to.equal(1);
+      expect((await leader.ask('control', 'approve', 'web3').ended).stdout).to.equal(
+        `approved web3, ${guest.id}\n`,
+      );
       const joined = JSON.parse(await following.line(/"type":"join"/));
       expect(joined).to.include({ node: guest.id });
       await until(async () => (await guest.control()).state === 'normal');
       expect(await leader.log()).to.deep.equal(['found', 'lead', 'join', 'join']);
+      guest.signal('SIGTERM');
+      await until(() => leader.ask('members', 'forget', 'web3').ended.then(({ code }) => code === 0));
+      expect(await leader.json('members')).to.have.length(1);
     }));
 
   it('goes on with another controller of the same file when the one that leads is killed', () =>

@@ -16,6 +16,7 @@ import { type Route, routesOf } from './route.js';
 import { contactRoutes } from './routes/contacts.js';
 import { controlRoutes } from './routes/control.js';
 import { findRoutes } from './routes/finds.js';
+import { memberRoutes } from './routes/members.js';
 import { orderRoutes } from './routes/orders.js';
 import { serviceRoutes } from './routes/services.js';
 import { stateRoutes } from './routes/state.js';
@@ -26,6 +27,7 @@ export const table: readonly Route[] = [
   ...contactRoutes,
   ...serviceRoutes,
   ...findRoutes,
+  ...memberRoutes,
   ...stateRoutes,
   ...controlRoutes,
   ...orderRoutes,

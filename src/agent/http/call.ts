@@ -32,6 +32,11 @@ export class Call<Query extends Parameters = Parameters> {
     return contactIdOf(name === '' ? this.#context.req.param('id') : { name });
   }
 
+  /** The parameter `:id` of the path, decoded and not checked. */
+  get idText(): string {
+    return this.#context.req.param('id') ?? '';
+  }
+
   /** `name`: in lower case. */
   header(name: string): string | undefined {
     const value = this.#context.env.incoming.headers[name];
@@ -55,6 +60,11 @@ export class Call<Query extends Parameters = Parameters> {
   checkMayRegister(entity: Pick<ContactInput, 'id'> & { readonly service?: unknown }): void {
     const refusal = this.caller.refusalOf(entity);
     if (refusal !== undefined) throw DisgoverError.from(refusal);
+  }
+
+  /** @throws DisgoverError `ERR_FORBIDDEN`. */
+  checkIsAdmin(): void {
+    if (!this.caller.mayDecide) throw new DisgoverError('FORBIDDEN', 'needs admin');
   }
 
   /** The JSON object of the body. @throws as `readObject`. */

@@ -70,7 +70,7 @@ function documentOf(table: readonly Route[]): object {
   };
 }
 
-function operationOf({ method, path, summary, query = {}, body, answers }: Route): object {
+function operationOf({ method, path, summary, parameter, query = {}, body, answers }: Route): object {
   const responses = Object.entries(answers).map(([status, answer]) => [
     status,
     {
@@ -82,7 +82,7 @@ function operationOf({ method, path, summary, query = {}, body, answers }: Route
   return {
     operationId: operationIdOf(method, path),
     summary,
-    parameters: [...parametersInPath(path), ...parametersInQuery(query)],
+    parameters: [...parametersInPath(path, parameter), ...parametersInQuery(query)],
     ...(body && { requestBody: { required: true, ...contentOf({ description: '', schema: body }) } }),
     responses: { ...Object.fromEntries(responses), default: { $ref: '#/components/responses/Failure' } },
   };
@@ -97,12 +97,12 @@ function operationIdOf(method: string, path: string): string {
   return method.toLowerCase() + words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('');
 }
 
-function parametersInPath(path: string): object[] {
+function parametersInPath(path: string, schema: Schema | undefined): object[] {
   return Array.from(path.matchAll(/:(\w+)/g), ([, name]) => ({
     name,
     in: 'path',
     required: true,
-    schema: refer(name === 'id' ? id : text),
+    schema: refer(schema ?? (name === 'id' ? id : text)),
   }));
 }
 

@@ -116,17 +116,22 @@ export const where: Parameter<readonly Condition[]> = {
     }),
 };
 
-export const types: Parameter<readonly ChangeType[]> = {
-  description: `Only these types, with commas between them: ${changeTypes.join(',')}. Without \`all\`, the stream does not begin with the whole list, and the answer is 410 if changes were missed.`,
-  schema: { type: 'string' },
-  read: once(
-    (given) => {
-      const names = given.split(',') as ChangeType[];
-      return names.every((name) => changeTypes.includes(name)) ? names : undefined;
-    },
-    `of ${changeTypes.join(',')}`,
-  ),
-};
+/** Some of the names, with commas between them. */
+export function choices<Name extends string>(
+  description: string,
+  all: readonly Name[],
+): Parameter<readonly Name[]> {
+  const read = (given: string) => {
+    const names = given.split(',') as Name[];
+    return names.every((name) => all.includes(name)) ? names : undefined;
+  };
+  return { description, schema: { type: 'string' }, read: once(read, `of ${all.join(',')}`) };
+}
+
+export const types = choices<ChangeType>(
+  `Only these types, with commas between them: ${changeTypes.join(',')}. Without \`all\`, the stream does not begin with the whole list, and the answer is 410 if changes were missed.`,
+  changeTypes,
+);
 
 /** In a query, `+` means a blank. An id with a blank has an unencoded `+`. @throws DisgoverError `ERR_BAD_ID`. */
 function checkId(id: string): void {

@@ -25,6 +25,8 @@ export interface Route<Query extends Parameters = Parameters> {
   readonly path: string;
   /** One sentence. */
   readonly summary: string;
+  /** Schema of the parameter in the path. Default: an id for `:id`, otherwise a text. */
+  readonly parameter?: Schema;
   readonly query?: Query;
   /** Schema of the JSON body. Absent: the route reads no body. */
   readonly body?: Schema;

@@ -4,8 +4,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import type { AgentClient, Control, Member } from '../../client/index.js';
 import { withoutPassword } from '../../control/backends/store-url.js';
-import { DisgoverError, quote, Refusal } from '../../errors.js';
-import { type ContactId, checkContactId } from '../../id/contact-id.js';
+import { DisgoverError, quote } from '../../errors.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import type { Call } from '../client.js';
 import { transportText } from '../contact-text.js';
@@ -16,7 +15,7 @@ import { aligned, printable } from '../output.js';
 import { askAgent } from '../question.js';
 
 const NOTES = `
-approve, deny and remove need an agent that is a controller: name it with
+approve, deny, remove and epoch need an agent that is a controller: name it with
 --agent. If it has tokens, they also need a token with the scope admin.
 `;
 
@@ -29,26 +28,31 @@ export function define(control: Command, context: Context): void {
     .addHelpText('after', NOTES)
     .action(async (flags: AgentFlags) => {
       const ask = (agent: AgentClient, call: Call) => Promise.all([agent.control(call), agent.members(call)]);
-      const [state, { members }] = await askAgent(flags, context, ask, { isOnly: true });
-      output.result(state, () => linesOf(state, members));
+      const [state, { members, me }] = await askAgent(flags, context, ask, { isOnly: true });
+      output.result(state, () => linesOf(state, members, me));
     });
 
   const decides = (
     name: string,
     summary: string,
-    decide: (agent: AgentClient, id: string, call: Call) => Promise<unknown>,
+    decide: (agent: AgentClient, id: string, call: Call) => Promise<{ readonly node: string }>,
     done: string,
   ) =>
     asking(
-      control.command(name).summary(summary).description(`${summary}.`).argument('<id>', 'id of the node'),
+      control
+        .command(name)
+        .summary(summary)
+        .description(`${summary}.`)
+        .argument('<node>', 'name of a member or guest, its id, or the start of its id'),
     ).action(async (given: string, _flags: AgentFlags, command: Command) => {
       // `control` and its subcommand both accept these flags.
       const flags = command.optsWithGlobals<AgentFlags>();
-      const id = nodeOf(given);
-      const answer = await askAgent(flags, context, (agent, call) => decide(agent, id, call), {
+      const answer = await askAgent(flags, context, (agent, call) => decide(agent, given, call), {
         isOnly: true,
       });
-      output.result(answer, () => [`${done} ${id}`]);
+      output.result(answer, () => [
+        printable(`${done} ${given}${answer.node === given ? '' : `, ${answer.node}`}`),
+      ]);
     });
   decides(
     'approve',
@@ -95,21 +99,11 @@ function checkIsThere(url: string): void {
   if (path !== undefined && !existsSync(path)) throw new DisgoverError('FILE_NOT_FOUND', quote(path));
 }
 
-/** @throws DisgoverError `ERR_BAD_ID`. */
-function nodeOf(text: string): ContactId {
-  const id = checkContactId(text);
-  if (!(id instanceof Refusal)) return id;
-  throw new DisgoverError(
-    'BAD_ID',
-    `${quote(text)} is not the id of a node: "disgover members" lists the ids`,
-  );
-}
-
 const asking = (command: Command) => addAgentFlags(command.addOption(timeoutFlag()));
 
-function linesOf(control: Control, listed: readonly Member[]): string[] {
+function linesOf(control: Control, listed: readonly Member[], me: string): string[] {
   const { cluster, epoch, term, leader, member, members, guests } = control;
-  const lines = [controlText(control)];
+  const lines = [printable(controlText(control, me))];
   if (cluster === undefined) return lines;
   const rows = [
     ['cluster', `${cluster}, epoch ${epoch}`],

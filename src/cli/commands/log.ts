@@ -8,8 +8,9 @@ import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import type { Call } from '../client.js';
 import { checkEnd } from '../cluster-source.js';
 import type { Context } from '../context.js';
+import { decisionLine } from '../decision-text.js';
 import { timeoutFlag } from '../flags.js';
-import { cut, jsonText, printable } from '../output.js';
+import { jsonText } from '../output.js';
 import { askAgent } from '../question.js';
 
 interface Flags extends AgentFlags {
@@ -17,9 +18,6 @@ interface Flags extends AgentFlags {
 }
 
 const FOLLOW_MS = 1_000;
-/** Most characters of a field. `--json` prints the whole field. */
-const CELL = 60;
-const STAMPS = ['number', 'type', 'epoch', 'term', 'at'];
 
 export function define(command: Command, context: Context): void {
   const { output, interruption } = context;
@@ -32,11 +30,11 @@ export function define(command: Command, context: Context): void {
   addAgentFlags(command).action(async ({ follow, ...flags }: Flags) => {
     const read = (after: number) =>
       askAgent(flags, context, (agent, call) => decisionsAfter(agent, after, call), { isOnly: true });
-    if (!follow) return output.result(await read(0), (decisions) => decisions.map(lineOf));
+    if (!follow) return output.result(await read(0), (decisions) => decisions.map(decisionLine));
     let last = 0;
     while (!interruption.aborted) {
       for (const decision of await read(last)) {
-        output.line(output.isJson ? jsonText(decision) : lineOf(decision));
+        output.line(output.isJson ? jsonText(decision) : decisionLine(decision));
         last = decision.number;
       }
       await sleep(new SystemRuntime(), FOLLOW_MS, interruption).catch(() => {});
@@ -54,15 +52,4 @@ async function decisionsAfter(agent: AgentClient, after: number, call: Call): Pr
     if (end === undefined) return decisions;
     last = end.number;
   }
-}
-
-function lineOf(decision: Decision): string {
-  const { number, type, at } = decision;
-  const details = Object.entries(decision)
-    .filter(([name]) => !STAMPS.includes(name))
-    .map(
-      ([name, value]) => `${name}=${cut(typeof value === 'string' ? value : JSON.stringify(value), CELL)}`,
-    );
-  const time = new Date(at).toISOString().replace(/\.\d+Z$/, 'Z');
-  return printable([number, time, type.padEnd('arrange'.length), ...details].join('  '));
 }

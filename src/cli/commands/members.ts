@@ -1,12 +1,17 @@
-// `disgover members`: lists the members of the cluster.
+// `disgover members`: lists the members of the cluster, and forgets those that have ended.
 
 import type { Command } from 'commander';
+import type { AgentClient } from '../../client/index.js';
 import type { Guest, Member } from '../../cluster/index.js';
+import { memberStates, summedUp } from '../../cluster/member-states.js';
+import { DisgoverError, quote } from '../../errors.js';
+import { addAgentFlags } from '../agent-flags.js';
+import type { Call } from '../client.js';
 import { type Listing, printChanges, printList } from '../cluster-table.js';
 import { rolesText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { watchFlag } from '../flags.js';
-import { type AskFlags, addAskFlags } from '../question.js';
+import { listFlag, timeoutFlag, watchFlag } from '../flags.js';
+import { type AskFlags, addAskFlags, askAgent } from '../question.js';
 
 const members: Listing<Member | Guest> = {
   head: ['state', 'address', 'roles', 'tags', 'id'],
@@ -25,16 +30,80 @@ const members: Listing<Member | Guest> = {
     const [{ members }, { guests }] = await Promise.all([agent.members(call), agent.control(call)]);
     return [...members, ...guests];
   },
+  shorten: (items) => {
+    const { rows, rest } = summedUp(items, Date.now());
+    const advice = '--state dead,left lists them, "disgover members forget" removes them';
+    return { rows, summary: rest === undefined ? [] : [`… and ${rest}: ${advice}`] };
+  },
   none: 'no members',
 };
 
+const STATES: readonly string[] = [...memberStates, 'guest'];
+
+interface Flags extends AskFlags {
+  readonly watch?: boolean;
+  readonly state?: readonly (readonly string[])[];
+}
+
 export function define(command: Command, context: Context): void {
+  const stateFlag = listFlag(
+    '--state <state>',
+    'only members in this state, each in a row (repeatable)',
+    statesOf,
+  );
+  // For the help and the completions.
+  stateFlag.argChoices = [...STATES];
   command
     .description(
-      'Lists the members of the cluster: alive, suspect (not answering), and dead or left within the last day. Also lists guests, which wait for admission.',
+      'Lists the members of the cluster: alive, suspect (not answering), and dead or left. Members that ended long ago are summed up. Also lists guests, which wait for admission.',
     )
-    .addOption(watchFlag());
-  addAskFlags(command).action(async ({ watch, ...flags }: AskFlags & { readonly watch?: boolean }) => {
-    await (watch ? printChanges : printList)(flags, context, members);
+    .addOption(watchFlag())
+    .addOption(stateFlag);
+  addAskFlags(command).action(async ({ watch, state, ...flags }: Flags) => {
+    await (watch ? printChanges : printList)(flags, context, state ? membersIn(state.flat()) : members);
+  });
+  defineForget(command.command('forget'), context);
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`. */
+function statesOf(text: string): readonly string[] {
+  const states = text.split(',');
+  if (states.every((state) => STATES.includes(state))) return states;
+  throw new DisgoverError('BAD_OPTION', `--state takes ${STATES.join(', ')}, got ${quote(text)}`);
+}
+
+function membersIn(states: readonly string[]): Listing<Member | Guest> {
+  const { shorten: _, ...all } = members;
+  const isWanted = ({ state }: Member | Guest) => states.includes(state);
+  return {
+    ...all,
+    items: (state) => all.items(state).filter(isWanted),
+    ask: async (agent, call) => (await all.ask(agent, call)).filter(isWanted),
+    none: `no members in the state ${states.join(' or ')}`,
+  };
+}
+
+function defineForget(command: Command, context: Context): void {
+  command
+    .summary('remove dead and left members from all lists')
+    .description(
+      'Removes dead and left members from the lists of all members. If the agent has tokens, it needs one with the scope admin.',
+    )
+    .argument('[names...]', 'names, ids, or starts of ids (default: all dead and left members)');
+  addAgentFlags(command.addOption(timeoutFlag())).action(async (names: readonly string[]) => {
+    // `members` has read the flags that both commands accept, and also its own.
+    const { agent, tokenFile, timeout, ...others } = { ...command.parent?.opts(), ...command.opts() };
+    const stray = command.parent?.options.find((option) => option.attributeName() in others);
+    if (stray !== undefined)
+      throw new DisgoverError('BAD_OPTION', `members forget asks an agent, and takes no ${stray.long}`);
+    const ask = async (client: AgentClient, call: Call) => {
+      const ids: string[] = [];
+      for (const name of names.length > 0 ? new Set(names) : [undefined])
+        ids.push(...(await client.forget(name, call)));
+      return ids;
+    };
+    const forgotten = await askAgent({ agent, tokenFile, timeout }, context, ask, { isOnly: true });
+    const { length } = forgotten;
+    context.output.result({ forgotten }, () => [`forgot ${length} member${length === 1 ? '' : 's'}`]);
   });
 }

@@ -1,24 +1,29 @@
-// `disgover top`: a live view of members and services.
+// `disgover top`: a live view of members, services and the control plane.
 
 import type { Command } from 'commander';
 import type { ClusterChange } from '../../cluster/index.js';
+import { sleep } from '../../runtime/sleep.js';
+import { SystemRuntime } from '../../runtime/system-runtime.js';
 import { checkEnd, readCluster } from '../cluster-source.js';
 import { ClusterState } from '../cluster-state.js';
 import type { Context } from '../context.js';
 import { type AskFlags, addAskFlags } from '../question.js';
 import { Activity } from '../top/activity.js';
+import { askControlPlane, type ControlPlane } from '../top/control-plane.js';
 import { Screen } from '../top/screen.js';
 import { type Size, view } from '../top/view.js';
 
 /** Least time between two pictures, so that many changes are drawn together. */
 const LEAST_PAUSE_MS = 200;
 const SECOND_MS = 1_000;
+/** Time between two questions about the control plane. */
+const PLANE_MS = 2_000;
 /** The size without a terminal. */
 const PAPER: Size = { columns: 100, rows: Number.POSITIVE_INFINITY };
 
 export function define(command: Command, context: Context): void {
   command.description(
-    'Shows members and services as they change, until q or Ctrl-C. Without a terminal it prints them once.',
+    'Shows members, services and the control plane as they change, until q or Ctrl-C. Without a terminal it prints them once.',
   );
   addAskFlags(command).action(async (flags: AskFlags) => {
     const isLive = process.stdout.isTTY && !context.output.isJson;
@@ -34,8 +39,13 @@ async function printOnce(flags: AskFlags, context: Context): Promise<void> {
       state.apply(change);
       break;
     }
-    const lists = { members: [...state.members.values()], contacts: [...state.contacts.values()] };
-    output.result(lists, () => view(state, { title: '' }, PAPER, output.colors).slice(0, -1));
+    const plane = await askControlPlane(flags, context);
+    const lists = {
+      members: [...state.members.values()],
+      contacts: [...state.contacts.values()],
+      ...(plane && plane.control.state !== 'none' && { control: plane.control, log: plane.log }),
+    };
+    output.result(lists, () => view(state, { title: '', plane }, PAPER, output.colors).slice(0, -1));
   });
 }
 
@@ -44,13 +54,14 @@ async function showLive(flags: AskFlags, { output, interruption }: Context): Pro
   const state = new ClusterState();
   const activity = new Activity();
   let trouble = '';
+  let plane: ControlPlane | undefined;
   let screen: Screen | undefined;
   let next: NodeJS.Timeout | undefined;
   let drawnAt = Number.NEGATIVE_INFINITY;
   const draw = () => {
     drawnAt = performance.now();
     const time = new Date().toTimeString().slice(0, 8);
-    const situation = { activity: activity.at(drawnAt), title: `${time}  ${trouble}` };
+    const situation = { activity: activity.at(drawnAt), title: `${time}  ${trouble}`, plane };
     screen?.draw(view(state, situation, screen.size, output.colors));
     drawIn(SECOND_MS);
   };
@@ -75,9 +86,18 @@ async function showLive(flags: AskFlags, { output, interruption }: Context): Pro
     }
   };
   const signal = AbortSignal.any([interruption, quit.signal]);
+  const end = new AbortController();
+  const followPlane = async () => {
+    while (!end.signal.aborted) {
+      plane = await askControlPlane(flags, { output, interruption: end.signal });
+      await sleep(new SystemRuntime(), PLANE_MS, end.signal).catch(() => {});
+    }
+  };
+  void followPlane();
   try {
     await readCluster(flags, { output, interruption: signal }, read, notices);
   } finally {
+    end.abort();
     clearTimeout(next);
     screen?.close();
   }

@@ -1,9 +1,14 @@
 // Makes one picture of `disgover top`: lines that fit the terminal. The most important columns come first, because narrow terminals cut the others.
 
-import type { Contact, Member } from '../../client/index.js';
+import type { Contact, Decision, Member } from '../../client/index.js';
+import type { Guest } from '../../cluster/index.js';
+import { summedUp } from '../../cluster/member-states.js';
 import type { ClusterState } from '../cluster-state.js';
 import { rolesText, transportText } from '../contact-text.js';
+import { controlText } from '../control-text.js';
+import { decisionLine } from '../decision-text.js';
 import { aligned, type Colors, cut, printable } from '../output.js';
+import type { ControlPlane } from './control-plane.js';
 
 export interface Size {
   readonly columns: number;
@@ -14,19 +19,22 @@ export interface Situation {
   readonly title: string;
   /** The current rate of changes, and the counts of the last 60 seconds. Absent if the picture is printed once. */
   readonly activity?: { readonly perSecond: number; readonly lastMinute: readonly number[] };
+  /** Absent without an agent. */
+  readonly plane?: ControlPlane | undefined;
 }
 
 const BARS = '▁▂▃▄▅▆▇█';
 /** Members with problems come first. */
-const ORDER: readonly Member['state'][] = ['suspect', 'alive', 'dead', 'left'];
+const ORDER: readonly string[] = ['suspect', 'guest', 'alive', 'dead', 'left'];
 const LEAST_COLUMNS = 2;
 const CELL = 40;
+const MAX_PLANE_LINES = 4;
 /** Number of bars, one per second. */
 const BARS_SHOWN = 30;
 
 export function view(
   state: ClusterState,
-  { title, activity }: Situation,
+  { title, activity, plane }: Situation,
   { columns, rows }: Size,
   colors: Colors,
 ): string[] {
@@ -42,15 +50,27 @@ export function view(
   const top = [
     colors.bold(cut(`disgover top  ${printable(title)}`, columns)),
     ...filled(numbers, columns),
+    ...(plane === undefined ? [] : filled(planeTexts(plane, state), columns, ' ').slice(0, MAX_PLANE_LINES)),
     '',
   ];
   // Three lines for the heads of both tables and the blank line between them, one for the last line.
-  const space = rows - top.length - 3 - 1;
+  const free = rows - top.length - 3 - 1;
+  const log = logLines(plane?.log ?? [], Math.floor(free / 4), columns, colors);
+  const { rows: members, rest } = summedUp([...state.members.values()], Date.now());
+  const summary = rest === undefined ? [] : [cut(`… and ${rest}`, columns)];
+  const space = free - log.length - summary.length;
   // Services get at most half of the space, members the rest.
   const forServices = Math.min(services.length, Math.floor(space / 2));
   return [
     ...top,
-    ...section(membersOf(state), [2], space - forServices, columns, colors),
+    ...section(
+      membersOf([...(plane?.control.guests ?? []), ...members], state),
+      [2],
+      space - forServices,
+      columns,
+      colors,
+    ),
+    ...summary,
     '',
     ...section(
       [['service', 'instances'], ...services.map(([name, count]) => [name, `${count}`])],
@@ -59,13 +79,33 @@ export function view(
       columns,
       colors,
     ),
+    ...log,
     colors.dim('q ends'),
   ].slice(0, rows);
 }
 
-function membersOf({ members, contacts }: ClusterState): string[][] {
+/** The words of the state, the leader and the number of guests. */
+function planeTexts({ control, id }: ControlPlane, { members }: ClusterState): string[] {
+  const { state, leader, epoch, guests } = control;
+  if (state === 'none') return [];
+  const leading = leader === undefined ? undefined : nameOf(members.get(leader) ?? { id: leader, tags: {} });
+  const facts = [
+    controlText(control, id),
+    ...(leading === undefined ? [] : [`leader ${leading}, epoch ${epoch}`]),
+    ...(guests.length === 0 ? [] : [counted(guests.length, 'guest')]),
+  ];
+  return printable(`control plane ${facts.join('; ')}`).split(' ');
+}
+
+/** A blank line, a head and the latest decisions, in at most `space` lines. */
+function logLines(log: readonly Decision[], space: number, width: number, colors: Colors): string[] {
+  if (log.length === 0 || space < 3) return [];
+  return ['', colors.underline('log'), ...log.slice(2 - space).map((one) => cut(decisionLine(one), width))];
+}
+
+function membersOf(members: readonly (Member | Guest)[], { contacts }: ClusterState): string[][] {
   const hosted = new Map(countBy(contacts.values(), ({ transport }) => JSON.stringify(transport)));
-  const sorted = [...members.values()].sort(
+  const sorted = members.toSorted(
     (a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state) || compare(nameOf(a), nameOf(b)),
   );
   return [
@@ -109,10 +149,10 @@ function section(
 }
 
 /** Joins the texts into lines of at most `width`. */
-function filled(texts: readonly string[], width: number): string[] {
+function filled(texts: readonly string[], width: number, gap = '  '): string[] {
   const lines: string[] = [];
   for (const text of texts) {
-    const longer = `${lines.at(-1)}  ${text}`;
+    const longer = `${lines.at(-1)}${gap}${text}`;
     if (lines.length > 0 && longer.length <= width) lines[lines.length - 1] = longer;
     else lines.push(cut(text, width));
   }
@@ -120,7 +160,7 @@ function filled(texts: readonly string[], width: number): string[] {
 }
 
 /** The tag `name`, or the start of the id. */
-function nameOf({ id, tags }: Member): string {
+function nameOf({ id, tags }: Pick<Member, 'id' | 'tags'>): string {
   return tags.name ?? cut(id, 12);
 }
 

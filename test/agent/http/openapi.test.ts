@@ -36,6 +36,9 @@ const samples: readonly [request: string, body?: object][] = [
   ['GET /v1/names/printer'],
   [`GET /v1/trace/${printer}`],
   ['GET /v1/members'],
+  ['GET /v1/members?state=dead,left'],
+  ['POST /v1/members/forget/gone'],
+  ['POST /v1/members/forget'],
   ['GET /v1/routing'],
   ['GET /v1/bootstrap'],
   ['GET /v1/health'],
@@ -70,6 +73,10 @@ describe('/v1/openapi.json', () => {
     host = await start();
     agent = await start({ node: { seeds: [host.node.contact] }, control: 'sqlite::memory:' });
     await until(() => agent.cluster.orders().length > 0);
+    const gone = await start({ name: 'gone', node: { seeds: [agent.node.contact] } });
+    await until(() => agent.cluster.members().length === 3);
+    await gone.close();
+    await until(() => agent.cluster.members().some(({ endedAt }) => endedAt !== undefined));
     // Traces ask the network.
     await host.node.register({ name: 'printer' });
   });

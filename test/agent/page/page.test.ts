@@ -7,6 +7,7 @@ import type { Agent } from '../../../src/agent/index.js';
 import { idOf } from '../../../src/index.js';
 import { hasChromium, launchChromium } from '../../support/chromium.js';
 import { freePort } from '../../support/free-port.js';
+import { until } from '../../support/until.js';
 import { start } from '../http/running-agent.js';
 
 const built = fileURLToPath(new URL('../../../dist/page/assets/', import.meta.url));
@@ -65,6 +66,25 @@ describe('the page of an agent', function () {
   it('lists members with their states and roles', async () => {
     await row('north this agent alive').waitFor();
     await row('south alive dns').waitFor();
+  });
+
+  it('shows the leader, the guests and the log, and tells a guest what admits it', async () => {
+    const leader = await start({ name: 'west', control: 'sqlite::memory:', joins: 'manual' });
+    await until(() => leader.cluster.control.member !== undefined);
+    const guest = await start({ name: 'web3', node: { seeds: [leader.node.contact] } });
+    const command = `disgover control approve ${guest.id}`;
+    try {
+      await page.goto(guest.http);
+      await page.getByText(command).waitFor();
+      expect(await page.getByText('This agent is alone').count()).to.equal(0);
+      await page.goto(leader.http);
+      await page.getByRole('link', { name: 'normal control' }).click();
+      await page.getByText('west, term').waitFor();
+      await page.getByText(command).waitFor();
+      await row('join west').waitFor();
+    } finally {
+      await Promise.all([leader.close(), guest.close()]);
+    }
   });
 
   it('shows what is registered and withdrawn meanwhile', async () => {

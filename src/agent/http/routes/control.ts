@@ -2,11 +2,12 @@
 
 import type { Controller } from '../../../control/index.js';
 import { controlLimits } from '../../../control/limits.js';
-import { DisgoverError } from '../../../errors.js';
+import { DisgoverError, quote } from '../../../errors.js';
 import { json } from '../answer.js';
-import type { Call } from '../call.js';
+import { targetOf, type Verb } from '../decision-target.js';
+import { nodeParameter } from '../named-nodes.js';
 import type { HttpParts } from '../parts.js';
-import { integer } from '../query.js';
+import { integer, yes } from '../query.js';
 import { type Route, route } from '../route.js';
 import { controlDetails, controlFields, count, id, listOf, object, text, transport } from '../schemas.js';
 
@@ -38,12 +39,16 @@ export const controlRoutes: readonly Route[] = [
     query: {
       after: integer('Entries after this number.', 0, Number.MAX_SAFE_INTEGER, 0),
       limit: integer('Most entries.', 1, controlLimits.entries, 100),
+      latest: yes('The latest entries instead of the first ones.'),
     },
     answers: {
       200: { description: 'In the order of their numbers.', schema: object({ entries: listOf(entry) }) },
     },
-    run: async ({ query: { after = 0, limit = 100 } }, parts) =>
-      json({ entries: await controllerOf(parts).entries(after, limit) }),
+    run: async ({ query: { after = 0, limit = 100, latest } }, parts) => {
+      const controller = controllerOf(parts);
+      const from = latest ? Math.max(after, (controller.log?.decided.last ?? 0) - limit) : after;
+      return json({ entries: await controller.entries(from, limit) });
+    },
   }),
   decision('approve', 'Admits a node, whether it is waiting or joins later.', async (controller, node) => ({
     node,
@@ -60,14 +65,16 @@ export const controlRoutes: readonly Route[] = [
 ];
 
 function decision(
-  name: string,
+  verb: Verb,
   summary: string,
   decide: (controller: Controller, node: string) => Promise<object>,
 ): Route {
   return route({
     method: 'POST',
-    path: `/v1/control/${name}/:id`,
+    path: `/v1/control/${verb}/:id`,
     summary: `${summary} Only at controllers. Needs the scope \`admin\`.`,
+    parameter: nodeParameter,
+    query: { known: yes('Refuse also a whole id that this agent has never heard of.') },
     answers: {
       200: {
         description: 'The decision is in the log.',
@@ -75,21 +82,21 @@ function decision(
       },
     },
     run: async (call, parts) => {
-      checkMayDecide(call);
-      return json(await decide(controllerOf(parts), call.id));
+      call.checkIsAdmin();
+      const controller = controllerOf(parts);
+      const wanted = { verb, text: call.idText, mustBeKnown: call.query.known === true };
+      return json(await decide(controller, targetOf(wanted, parts.cluster, controller)));
     },
   });
-}
-
-function checkMayDecide({ caller }: Call): void {
-  if (!caller.mayDecide) throw new DisgoverError('FORBIDDEN', 'needs admin');
 }
 
 function controllerOf({ controller, cluster }: HttpParts): Controller {
   if (controller !== undefined) return controller;
   const { leader } = cluster.control;
+  const name = cluster.members().find(({ id }) => id === leader)?.tags.name;
+  const called = name === undefined ? leader : `${quote(name)} (${leader})`;
   throw new DisgoverError(
     'NOT_CONTROLLER',
-    leader === undefined ? 'start an agent with --control' : `ask ${leader}, which leads`,
+    leader === undefined ? 'start an agent with --control' : `ask ${called}, which leads`,
   );
 }

@@ -1,10 +1,10 @@
-// Routes that report the state of this agent: health, members, routing table, bootstrap.
+// Routes that report the state of this agent: health, routing table, bootstrap.
 
 import { statfs } from 'node:fs/promises';
 import { version } from '../../version.js';
 import { json } from '../answer.js';
 import { type Route, route } from '../route.js';
-import { controlState, count, id, listOf, member, object, text } from '../schemas.js';
+import { controlState, count, id, listOf, object, text } from '../schemas.js';
 
 const joinState = { type: 'string', enum: ['joining', 'joined', 'alone', 'isolated'] };
 const anyObject = { type: 'object' };
@@ -31,19 +31,6 @@ const health = object(
 );
 
 export const stateRoutes: readonly Route[] = [
-  route({
-    method: 'GET',
-    path: '/v1/members',
-    summary: 'The members of the cluster.',
-    answers: {
-      200: {
-        description:
-          'Current members, and members that ended within the last day. `me`: the id of this agent.',
-        schema: object({ members: listOf(member), me: id }),
-      },
-    },
-    run: (_call, { cluster, node }) => json({ members: cluster.members(), me: node.id }),
-  }),
   route({
     method: 'GET',
     path: '/v1/routing',

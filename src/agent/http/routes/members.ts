@@ -1,0 +1,62 @@
+// Routes of the members: their list, and forgetting those that have ended.
+
+import type { Cluster, Member } from '../../../cluster/index.js';
+import { hasEnded, memberStates } from '../../../cluster/member-states.js';
+import { json } from '../answer.js';
+import { nodeParameter, nodesCalled, notFound } from '../named-nodes.js';
+import { choices } from '../query.js';
+import { type Route, route } from '../route.js';
+import { id, listOf, member, object } from '../schemas.js';
+
+const answers = {
+  200: { description: 'The members that were forgotten.', schema: object({ forgotten: listOf(id) }) },
+};
+
+function forget(cluster: Cluster, members: readonly Pick<Member, 'id'>[]): Response {
+  return json({ forgotten: members.map(({ id }) => id).filter((id) => cluster.forget(id)) });
+}
+
+export const memberRoutes: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/v1/members',
+    summary: 'The members of the cluster.',
+    query: { state: choices('Only members in these states, with commas between them.', memberStates) },
+    answers: {
+      200: {
+        description:
+          'Current members, and members that ended within the last day. `me`: the id of this agent.',
+        schema: object({ members: listOf(member), me: id }),
+      },
+    },
+    run: ({ query: { state: wanted = memberStates } }, { cluster, node }) =>
+      json({ members: cluster.members().filter(({ state }) => wanted.includes(state)), me: node.id }),
+  }),
+  route({
+    method: 'POST',
+    path: '/v1/members/forget',
+    summary: 'Removes all dead and left members from the lists of all members. Needs the scope `admin`.',
+    answers,
+    run: (call, { cluster }) => {
+      call.checkIsAdmin();
+      return forget(cluster, cluster.members().filter(hasEnded));
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/v1/members/forget/:name',
+    summary: 'Removes the dead and left members of this name or id. Needs the scope `admin`.',
+    parameter: nodeParameter,
+    answers,
+    run: (call, { cluster }) => {
+      call.checkIsAdmin();
+      const ended = cluster
+        .members()
+        .filter(hasEnded)
+        .map(({ id, tags, state }) => ({ id, name: tags.name, state }));
+      const meant = nodesCalled(call.name, ended);
+      if (meant.length === 0) throw notFound(call.name, 'dead or left member', ended);
+      return forget(cluster, meant);
+    },
+  }),
+];

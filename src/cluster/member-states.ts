@@ -1,0 +1,35 @@
+// The states of members, and which ended members a table sums up. Commands and the page share this.
+
+import type { Member } from './member.js';
+
+export const memberStates: readonly Member['state'][] = ['alive', 'suspect', 'dead', 'left'];
+
+interface Stated {
+  readonly state: string;
+  readonly endedAt?: number;
+}
+
+/** An ended member has a row for this time, if it is among the latest `MAX_ENDED_ROWS`. */
+const RECENT_MS = 600_000;
+const MAX_ENDED_ROWS = 5;
+
+export const hasEnded = ({ state }: Stated): boolean => state === 'dead' || state === 'left';
+
+export interface SummedUp<Item> {
+  /** In the given order. */
+  readonly rows: readonly Item[];
+  /** `190 dead and 5 left`. Undefined if each member has a row. */
+  readonly rest: string | undefined;
+}
+
+/** `now`: milliseconds since the Unix epoch. An agent of an earlier release sends no `endedAt`. */
+export function summedUp<Item extends Stated>(members: readonly Item[], now: number): SummedUp<Item> {
+  const timeOf = ({ endedAt = now }: Stated) => endedAt;
+  const ended = members.filter(hasEnded).sort((a, b) => timeOf(b) - timeOf(a));
+  const rest = new Set(ended.filter((one, i) => i >= MAX_ENDED_ROWS || now - timeOf(one) > RECENT_MS));
+  const counts = memberStates.flatMap((name) => {
+    const count = [...rest].filter(({ state }) => state === name).length;
+    return count === 0 ? [] : [`${count} ${name}`];
+  });
+  return { rows: members.filter((one) => !rest.has(one)), rest: counts.join(' and ') || undefined };
+}
