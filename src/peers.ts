@@ -5,6 +5,7 @@ import { Arrivals } from './arrivals.js';
 import type { SeedAnswer } from './bootstrap/join.js';
 import type { TransportInfo } from './contracts/transport.js';
 import { DisgoverError, Refusal } from './errors.js';
+import type { ContactId } from './id/contact-id.js';
 import type { Key } from './id/key.js';
 import { limits } from './limits.js';
 import type { Walker } from './lookup/walker.js';
@@ -184,6 +185,12 @@ export class Peers {
     // Or else it is nobody to start from: another seed may be.
     if (session.reachedAt.length === 0) await this.pingAddress(peer);
     return { id: peer.id, named };
+  }
+
+  /** The peer of the open session at an address. */
+  idAt(target: DialTarget): ContactId | undefined {
+    const session = this.#parts.pool.get(target);
+    return session?.isProved ? session.peer?.id : undefined;
   }
 
   /**

@@ -73,6 +73,7 @@ export class Bootstrap implements BootstrapView {
       walkHome: (named) => peers.walkHome(named, true),
       hasNodes: () => routing.size > 0,
       isKnown: (seed, id) => this.#isKnown(seed, id),
+      idAt: (seed) => peers.idAt(seed),
       isNews: (named) => this.#isNews(named),
       sources: () => this.#sources,
       onState: (state) => {

@@ -32,6 +32,8 @@ export interface JoinDependencies {
   readonly hasNodes: () => boolean;
   /** Whether the table has the seed's node. `id`: that of the node that has answered there, if any. */
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
+  /** The node that has a session at the seed's address, even if it has refused the question. */
+  readonly idAt?: (seed: DialTarget) => ContactId | undefined;
   /** Whether one of them is a neighbour of ours that we have not met. */
   readonly isNews: (named: readonly EncodedContact[]) => boolean;
   /** Sources of seeds that have said nothing yet, and whether all is well with those that have. */
@@ -216,6 +218,7 @@ export class Join {
     if (this.#isClosed) return;
     const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.#lastFault = fault;
+    seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
     seed.nextAt = this.#retryAt(seed);

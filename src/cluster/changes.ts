@@ -2,7 +2,7 @@
 
 import type { Contact } from '../contracts/contact.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
-import type { ControlView } from './control/admissions.js';
+import type { ControlView } from './control/control-view.js';
 import type { Office, Order } from './control/orders.js';
 import type { Health } from './directory/row-state.js';
 import type { Unhealthy } from './health-list.js';

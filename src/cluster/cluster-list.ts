@@ -9,10 +9,11 @@ import { wallClock } from '../runtime/wall-clock.js';
 import { EncodedContact } from '../wire/contact-codec.js';
 import { type ClusterChange, type ClusterNews, replaced } from './changes.js';
 import { jsonOf } from './contact-json.js';
-import type { ControlView } from './control/admissions.js';
+import type { ControlView } from './control/control-view.js';
 import { Decisions } from './control/decisions.js';
 import { type Office, Orders } from './control/orders.js';
 import type { Row } from './directory/batch.js';
+import { CONTROL } from './directory/control-origin.js';
 import { Directory } from './directory/directory.js';
 import type { Listing, Change as RowChange } from './directory/merged-contacts.js';
 import type { DirectoryStore } from './directory/store.js';
@@ -66,7 +67,10 @@ export class ClusterList {
   readonly rules: RowRules;
   readonly runs: Runs;
   readonly health = new HealthList();
-  readonly decisions = new Decisions(() => this.#parts.host().runtime.now());
+  readonly decisions = new Decisions(
+    () => this.#parts.host().runtime.now(),
+    (): number => this.directory.upTo(CONTROL),
+  );
   readonly orders = new Orders({
     nodeOf: (member) => this.decisions.nodeOf(member),
     addressOf: (node) => this.#parts.known().get(node)?.contact.contact.transport,
@@ -269,10 +273,11 @@ export class ClusterList {
 
   /** Reports the control plane if it has changed. */
   onControl(control: ControlView): void {
-    const { state, epoch, leader, member } = this.#control;
+    const { state, cause, epoch, leader, member } = this.#control;
     this.#control = control;
     const isSame =
       state === control.state &&
+      cause === control.cause &&
       epoch === control.epoch &&
       leader === control.leader &&
       member === control.member;

@@ -50,6 +50,8 @@ export interface ComparisonParts {
   readonly members: KnownMembers;
   readonly directory: Directory;
   readonly rules: RowRules;
+  /** Whether the peer must not get or give lists, although it answers. */
+  readonly isGuest?: (peer: ContactId) => boolean;
   /** This node has all that another member had. */
   onCompared(): void;
   /** Applies claims and rows. Returns how many of them were new. */
@@ -221,7 +223,7 @@ export class Comparison {
         this.tombstones.digest(),
       );
       const theirs = answer?.find((item) => item.type === 'digest');
-      if (theirs === undefined) return undefined;
+      if (theirs === undefined || this.#parts.isGuest?.(contact.id)) return undefined;
       const isEqual = equalBytes(theirs.digest, this.#digest());
       if (!isEqual) await this.#compareMembers(contact, count);
       this.#settle();

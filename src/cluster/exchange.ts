@@ -11,7 +11,8 @@ import { EncodedContact } from '../wire/contact-codec.js';
 import type { ClusterList } from './cluster-list.js';
 import { type Item, isQuestion, itemBytes, Parcel, readItems } from './codec.js';
 import { Comparison } from './comparison.js';
-import { clusterIn, type Gate, VERSION } from './control/gate.js';
+import type { Gate } from './control/gate.js';
+import { VERSION } from './control/greeting.js';
 import { Outsiders } from './control/outsiders.js';
 import type { Batch } from './directory/batch.js';
 import { CONTROL } from './directory/control-origin.js';
@@ -136,6 +137,7 @@ export class Exchange implements Extension {
       members: this.members,
       directory,
       rules: list.rules,
+      isGuest: (peer) => parts.gate.isGuest(peer),
       onCompared: () => list.runs.onCompared(),
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered,
@@ -210,7 +212,8 @@ export class Exchange implements Extension {
     const encoded = EncodedContact.from(copy);
     const staleness = this.#list.vet(encoded, !this.#isQuiet);
     // A member that the control plane has removed would still confirm its contacts.
-    const isOfGuest = ({ origin, contact }: Listing) => this.#gate.isGuest(origin) && contact.equals(encoded);
+    const isOfGuest = ({ origin, contact }: Listing) =>
+      !this.#gate.isAdmitted(origin) && contact.equals(encoded);
     return staleness && this.#directory.listings(encoded.id).some(isOfGuest) ? 'ended' : staleness;
   }
 
@@ -233,7 +236,7 @@ export class Exchange implements Extension {
     budget: number,
   ): Uint8Array | undefined | Promise<Uint8Array | undefined> {
     const items = readItems(bytes);
-    if (this.#gate.isGuest(peer.id)) return isRequest ? this.#answerGuest(peer.id, items) : undefined;
+    if (!this.#mayRead(peer.id, items)) return isRequest ? this.#answerGuest(peer.id, items) : undefined;
     this.comparison.heard(peer.id, this.#learn(peer.id, items));
     // Answers only one question per message, so that a question costs the sender about as much as this node.
     const question = isRequest ? items.findLast(isQuestion) : undefined;
@@ -251,11 +254,12 @@ export class Exchange implements Extension {
   }
 
   opened(peer: Contact, greeting: Uint8Array | undefined): void {
+    const gate = this.#gate;
     this.#wake();
+    gate.onGreeting(peer.id, greeting);
     if (greeting?.[0] !== VERSION) return;
     // The peer has a pass: its cluster has a control plane, of which nothing is known here, or only what it was.
-    const isUnknown = this.#gate.isOpen || !this.#gate.isCurrent;
-    if (isUnknown && clusterIn(greeting) !== undefined) this.#onTurnedAway('ERR_GUEST');
+    if (!gate.hasCurrentDecisions && gate.passOf(peer.id) !== undefined) this.#onTurnedAway('ERR_GUEST');
     this.met(peer);
   }
 
@@ -323,6 +327,7 @@ export class Exchange implements Extension {
 
   /** Applies claims and rows. Returns how many of them were new. */
   #learn(peer: ContactId, items: readonly Item[]): number {
+    if (this.#gate.isGuest(peer)) return 0;
     let news = 0;
     for (const item of items) {
       if (item.type === 'claim') news += this.#hear(peer, item.claim);
@@ -382,6 +387,17 @@ export class Exchange implements Extension {
       return answer === undefined ? [] : [answer.then((contact) => ({ type: 'answer', contact }))];
     }
     return item.type === 'probe' ? [this.#probe(item.id)] : this.comparison.answer(peer, item);
+  }
+
+  /** Whether the peer gets answers about the lists. A reader that turns out to be joining has to ask for admission. */
+  #mayRead(peer: ContactId, items: readonly Item[]): boolean {
+    const gate = this.#gate;
+    if (!gate.isGuest(peer)) return true;
+    if (!gate.isReader(peer) || items.some(({ type }) => type === 'ask' || type === 'probe')) return false;
+    if (!items.some((item) => item.type === 'claim' && item.claim.contact.id === peer)) return true;
+    gate.onJoining(peer);
+    this.host.judge();
+    return false;
   }
 
   /** Answers a guest's question about its own admission, and nothing else. */

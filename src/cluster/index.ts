@@ -3,8 +3,8 @@
 export type { ClusterChange } from './changes.js';
 export type { Page, PageOptions, WatchOptions } from './cluster-list.js';
 export type { Compared } from './comparison.js';
-export type { ControlView } from './control/admissions.js';
 export type { Authority, AuthorityHost, ControlHealth, JoinRequest, Standing } from './control/authority.js';
+export type { ControlView } from './control/control-view.js';
 export type { Guest } from './control/guests.js';
 export type { Office, Order } from './control/orders.js';
 export type { Health } from './directory/row-state.js';

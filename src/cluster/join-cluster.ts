@@ -13,7 +13,8 @@ import type { ClusterChange } from './changes.js';
 import type { WatchOptions } from './cluster-list.js';
 import { type ChangeFeed, ClusterList, type Page, type PageOptions } from './cluster-list.js';
 import type { Compared } from './comparison.js';
-import { Admissions, type ControlView } from './control/admissions.js';
+import { Admissions } from './control/admissions.js';
+import type { ControlView } from './control/control-view.js';
 import { FOUNDING } from './control/founding.js';
 import type { Guest } from './control/guests.js';
 import type { Office, Order } from './control/orders.js';
@@ -60,9 +61,8 @@ export class Cluster {
       known: () => this.#exchange.members.list,
       store,
       onDecided: (ended) => {
-        // The exchange is missing while the directory loads stored decisions.
-        this.#exchange?.onDecided(ended);
-        if (this.#exchange !== undefined) this.#list.onControl(this.control);
+        this.#exchange.onDecided(ended);
+        this.#admissions.onDecided();
       },
       onRows: (changes, last) => {
         this.#serviceList.change(changes, last);
@@ -84,11 +84,12 @@ export class Cluster {
       decisions,
       authority: options.control,
       host: () => this.#exchange.host,
-      contactOf: (member) => this.#exchange.members.list.get(member)?.contact,
-      members: () => [...this.#exchange.members.list].map(memberOf),
+      requireControl: options.requireControl ?? false,
+      members: () => this.#exchange.members,
       publish: (batch) => this.#exchange.publish({ ...batch, origin: CONTROL }),
-      onStanding: () => this.#list.onControl(this.control),
-      living: () => this.#exchange.members.livingContacts(),
+      onView: () => this.#list.onControl(this.control),
+      judge: () => this.#exchange.onDecided([]),
+      isSeed: (peer) => node.bootstrap.explain().seeds.some(({ id }) => id === peer),
       describe: (fields) => this.#describe(fields),
       isAnswered: () =>
         node.bootstrap
@@ -102,7 +103,7 @@ export class Cluster {
     });
     this.#exchange = new Exchange({
       gate: this.#admissions.gate,
-      answer: (ask) => this.#admissions.answer(ask),
+      answer: (ask) => this.#admissions.porter.answer(ask),
       onTurnedAway: (code) => this.#admissions.turnedAway(code),
       contact,
       isQuiet: !automatic,
@@ -115,10 +116,7 @@ export class Cluster {
         if ((member ?? before)?.contact.id !== contact.id) this.#list.onMember(member, before);
         else if (member !== undefined && before !== undefined) this.#list.onOwn(member, before);
         this.#wantedRoles.onMember(member, before);
-        this.#admissions.onMember();
-        // The contacts of controllers contain the state of the control plane.
-        if ([member, before].some((one) => one?.contact.contact.control !== undefined))
-          this.#list.onControl(this.control);
+        this.#admissions.onMember(member, before);
       },
       onRemembered: (number) => this.#ownRows.listAll(number),
       onEnd: () => this.#onEnd(),
@@ -133,7 +131,7 @@ export class Cluster {
       isUnreachable: (instance) => this.#exchange.host.isUnreachable(instance),
     });
     directory.load();
-    this.#admissions.gate.isCurrent = decisions.system === undefined;
+    this.#admissions.start();
     this.#ownRows = new OwnRows({
       origin: contact.id,
       directory,

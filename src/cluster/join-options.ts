@@ -39,6 +39,11 @@ export interface ClusterOptions {
    * members.
    */
   readonly control?: Authority;
+  /**
+   * True: this member lets no node in until it has the decisions of a control plane, and waits as a guest. Without it, a
+   * member that restarts without a `store` admits every node until the decisions arrive. Default false.
+   */
+  readonly requireControl?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -53,6 +58,7 @@ const JOIN = [
   'store',
   'restore',
   'control',
+  'requireControl',
   'signal',
 ] satisfies (keyof ClusterOptions)[];
 
@@ -66,6 +72,7 @@ export function checkJoin(options: ClusterOptions): void {
     needs = [],
     tags = {},
     automatic = true,
+    requireControl = false,
     probeMs,
     compareMs,
     store,
@@ -76,7 +83,8 @@ export function checkJoin(options: ClusterOptions): void {
     for (const role of roles)
       if (typeof role !== 'string' || role === '') refuse(`${name} must hold texts`, role);
   }
-  if (typeof automatic !== 'boolean') refuse('automatic must be true or false', automatic);
+  for (const [name, value] of Object.entries({ automatic, requireControl }))
+    if (typeof value !== 'boolean') refuse(`${name} must be true or false`, value);
   checkMs('probeMs', probeMs, 100, 60_000);
   checkMs('compareMs', compareMs, 1_000, 3_600_000);
   if (store !== undefined && !STORE.every((name) => typeof Object(store)[name] === 'function'))

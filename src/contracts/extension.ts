@@ -10,10 +10,10 @@ import type { Runtime } from './runtime.js';
 export type SessionEnd = 'goodbye' | 'lost' | 'idle';
 
 /**
- * What a peer may do here. `'guest'`: ask extensions, by PINGs that carry bytes for them, and nothing else; it is in no table and holds nothing. A code:
- * the session ends with it.
+ * What a peer may do here. `'guest'`: ask extensions, by PINGs that carry bytes for them, and nothing else; it is in no table and holds nothing.
+ * `'reader'`: a guest that may also ping and find. A code: the session ends with it.
  */
-export type Admission = 'member' | 'guest' | FaultCode;
+export type Admission = 'member' | 'guest' | 'reader' | FaultCode;
 
 /** `ended`: finds leave the copy out. `doubtful`: they return it only if its host confirms it. */
 export type Staleness = 'ended' | 'doubtful';

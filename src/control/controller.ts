@@ -2,25 +2,29 @@
 
 import { warn } from '#platform';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
-import { asDisgoverError, DisgoverError, quote } from '../errors.js';
+import { certify, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
+import type { LogPosition } from '../cluster/control/decisions.js';
+import { asDisgoverError, DisgoverError, quote, shown } from '../errors.js';
 import { checkOptionNames } from '../option-names.js';
 import { Alarms } from '../runtime/alarms.js';
 import type { ControlBackend } from './backends/backend.js';
-import { rowsAfter, rowsOf } from './decided-rows.js';
+import { checkRows, rowsAfter } from './decided-rows.js';
+import { Departures } from './departures.js';
 import { ControlLog } from './log/control-log.js';
-import type { LogEntry } from './log/entry.js';
-import { memberOf } from './log/state.js';
+import type { Leave, LogEntry } from './log/entry.js';
+import { type ControlMember, memberOf } from './log/state.js';
 import { Arranger } from './orders/arranger.js';
+import { isArranged } from './orders/next-orders.js';
 import { checkSizes, defaultSizes, type OrderSizes } from './orders/order-sizes.js';
 import { checkPermissions, forbiddenRole, type Permissions } from './permissions.js';
+import { type Conflict, Succession } from './succession.js';
 import { Verdicts } from './verdicts.js';
-
-/** The entries before the first leader admits itself: the cluster, and the leader. */
-const FOUNDING_ENTRIES = 2;
 
 export interface ControllerOptions {
   /**
    * Decides whether to admit a node. Only the leading controller calls it. `'guest'`: not yet; the node asks again each second. By default every node is admitted.
+   * Approved nodes and controllers of this store are admitted without it. It is also called when a membership ends: a
+   * member that would have to wait is then approved, so that it can return.
    */
   readonly admit?: (request: JoinRequest) => boolean | 'guest' | Promise<boolean | 'guest'>;
   /**
@@ -30,6 +34,11 @@ export interface ControllerOptions {
   readonly permissions?: Permissions;
   /** Size and number of the replica groups. Give all controllers the same values. */
   readonly orders?: Partial<OrderSizes>;
+  /**
+   * True: nodes of the group that are not members may find entities and read the lists. They cannot register.
+   * Default false. Give all controllers the same value.
+   */
+  readonly readers?: boolean;
   /**
    * Called for errors in the background. `ERR_NOT_CONTROLLER`: the cluster has a control plane in another store. This store is then not used, and the
    * node is an ordinary member. By default, errors are process warnings.
@@ -42,48 +51,58 @@ export interface Controller extends Authority {
   /** The log of decisions. Undefined until the node has joined. */
   readonly log: ControlLog | undefined;
   readonly isLeader: boolean;
-  /** Admits a node, whether or not it has asked yet. Resolves to its member number. @throws as `append` of the log, `ERR_BAD_ID`. */
+  /** Admits a node now and whenever it returns, until it is denied. It need not have asked yet. Resolves to its member number. @throws as `append` of the log, `ERR_BAD_ID`. */
   approve(node: string): Promise<number>;
   /** Excludes a node, member or not, until it is approved. @throws as `approve`. */
   deny(node: string): Promise<void>;
   /** Like `deny`, but only for members. @throws as `approve`, `ERR_MEMBER_NOT_FOUND`. */
   remove(node: string): Promise<void>;
+  /**
+   * Begins an epoch above all that this node knows, and resolves to its number. The members then follow this
+   * controller's store, even if they had another one. @throws DisgoverError `ERR_CONTROL_UNAVAILABLE`.
+   */
+  newEpoch(): Promise<number>;
   /** `entries` of the log, or `known` while the store cannot be reached. */
   entries(after?: number, most?: number): Promise<readonly LogEntry[]>;
 }
 
 /** How often the leader checks for ended and forbidden members. */
 const LOOK_MS = 5_000;
-/** Time until an ended member loses its membership. A member that has left may be restarting; a dead one may be cut off. */
-const LEFT_MS = 10_000;
-const DEAD_MS = 600_000;
+/** Longest cause in the contact of a controller. */
+const CAUSE_LENGTH = 300;
 
 /** Makes a controller for `joinCluster(node, { control: controller(store) })`. The store is closed with the node. */
 export function controller(store: ControlBackend, options: ControllerOptions = {}): Controller {
-  checkOptionNames('controller', options, ['admit', 'permissions', 'orders', 'onFault']);
+  checkOptionNames('controller', options, ['admit', 'permissions', 'orders', 'readers', 'onFault']);
+  if (typeof (options.readers ?? false) !== 'boolean')
+    throw new DisgoverError(
+      'BAD_OPTION',
+      `controller: readers must be true or false, got ${shown(options.readers)}`,
+    );
   checkPermissions(options.permissions);
   checkSizes(options.orders);
   return new StoredController(store, options);
 }
 
+/** The parts of a controller that has started. */
+interface Running {
+  readonly host: AuthorityHost;
+  readonly log: ControlLog;
+  readonly alarms: Alarms;
+  readonly arranger: Arranger;
+  readonly departures: Departures;
+  readonly succession: Succession;
+  readonly verdicts: Verdicts;
+}
+
 class StoredController implements Controller {
   readonly #store: ControlBackend;
   readonly #options: ControllerOptions;
-  #host: AuthorityHost | undefined;
-  #log: ControlLog | undefined;
-  #alarms: Alarms | undefined;
-  #arranger: Arranger | undefined;
-  #verdicts: Verdicts | undefined;
-  #reported: ControlLog['state'] | undefined;
-  /** The cluster has a control plane in another store. */
-  #isUnused = false;
-  #lastForbidden = '';
-  /** That the store cannot be reached, and there is no control plane yet. */
-  #hasWarned = false;
-  /** The last entry that was published to the members, and its epoch. */
-  #told = { number: 0, epoch: 0 };
-  // When each ended member was first seen as ended. Bounded by the members.
-  readonly #goneSince = new Map<string, number>();
+  #running: Running | undefined;
+  #reported: string | undefined;
+  #lastFault = '';
+  #isOpening = false;
+  #isClosed = false;
 
   constructor(store: ControlBackend, options: ControllerOptions) {
     this.#store = store;
@@ -91,99 +110,138 @@ class StoredController implements Controller {
   }
 
   get log(): ControlLog | undefined {
-    return this.#log;
+    return this.#running?.log;
+  }
+
+  get isLeader(): boolean {
+    return this.log?.isLeader ?? false;
   }
 
   async start(host: AuthorityHost): Promise<void> {
-    this.#host = host;
     const { runtime, own, members } = host;
+    const { orders, readers } = this.#options;
+    const log = await ControlLog.open(this.#store, {
+      ...{ node: own.node, runtime, check: checkRows },
+      onFault: (fault) => this.#tell(fault),
+      settings: (secret) => ({ key: publicKeyOf(secret), ...(readers && { readers }) }),
+    });
+    if (this.#isClosed) return log.close();
     const alarms = new Alarms(runtime);
-    this.#alarms = alarms;
-    const onFault = (fault: DisgoverError) => this.#tell(fault);
-    const log = await ControlLog.open(this.#store, { node: own.node, runtime, onFault });
-    this.#log = log;
-    const sizes = { ...defaultSizes, ...this.#options.orders };
-    this.#arranger = new Arranger({ alarms, log, members, sizes });
+    const departures = new Departures(host, log);
+    const succession = new Succession({ alarms, host, log, onChange: () => this.#onChange() });
+    const arranger = new Arranger({
+      ...{ alarms, log, members, sizes: { ...defaultSizes, ...orders } },
+      lost: () => departures.lost(),
+      isHeld: () => !isArranged(log.decided) || (host.isCutOff() && log.decided.members.size > 2),
+      onFault: (fault) => this.#onFault(fault),
+    });
     const rolesOf = (node: string) => host.guests().find(({ id }) => id === node)?.roles ?? [];
-    this.#verdicts = new Verdicts({ log, rolesOf });
+    const verdicts = new Verdicts({ log, rolesOf });
+    this.#running = { host, log, alarms, arranger, departures, succession, verdicts };
     log.onChange(() => this.#onChange());
     this.#onChange();
     this.#look();
   }
 
   async isEmpty(): Promise<boolean> {
+    const { log } = this;
     // Reads the latest entries first, because the local copy may lag behind.
-    const entries = await this.#log?.entries().catch(() => undefined);
-    return entries?.length === 0 && this.#log?.cluster === '';
+    return log?.cluster === '' && (await log.entries().catch(() => undefined))?.length === 0;
   }
 
   async found(): Promise<void> {
-    if (this.#log?.cluster !== '') return;
+    if (this.log?.cluster !== '') return;
     try {
-      await this.#log.found();
+      await this.log.found();
     } catch (fault) {
-      // It is tried again each second.
-      if (!this.#hasWarned) this.#tell(unfounded(fault));
-      this.#hasWarned = true;
+      this.#tell(unfounded(fault));
       throw fault;
     }
   }
 
-  async decide(request: JoinRequest): Promise<Standing | undefined> {
-    if (!this.#log?.isLeader) return undefined;
-    const isDenied = this.#log.decided.denied.has(request.node);
-    if (isDenied || this.#isForbidden(request)) return { standing: 'refused' };
+  async decide(request: JoinRequest, certificate?: unknown): Promise<Standing | undefined> {
+    const { log } = this;
+    if (!log?.isLeader) return undefined;
+    const { denied, approved, leader } = log.decided;
+    const { node } = request;
+    if (denied.has(node) || this.#isForbidden(request)) return { standing: 'refused' };
     try {
-      const verdict = (await this.#options.admit?.(request)) ?? true;
+      const isKnown = approved.has(node) || isCertified(leader?.key, node, certificate);
+      const verdict = isKnown || ((await this.#options.admit?.(request)) ?? true);
       if (verdict === 'guest') return { standing: 'guest' };
       return verdict === true ? await this.#letIn(request) : { standing: 'refused' };
-    } catch {
-      // The node will ask again.
-      return { standing: 'guest' };
+    } catch (fault) {
+      const isUnfit = fault instanceof DisgoverError && fault.fault === 'BAD_ENTRY';
+      if (isUnfit) this.#tell(fault);
+      // A guest will ask again.
+      return { standing: isUnfit ? 'refused' : 'guest' };
     }
   }
 
-  onMember(): void {
-    this.#arranger?.look();
+  certificate(): string | undefined {
+    if (this.#running === undefined) return undefined;
+    const { log, host } = this.#running;
+    const isValid = log.state === 'normal' && !log.decided.denied.has(host.own.node);
+    return isValid && log.secret !== undefined ? certify(log.secret, host.own.node) : undefined;
   }
 
-  get isLeader(): boolean {
-    return this.#log?.isLeader ?? false;
+  async covers(position: LogPosition): Promise<boolean> {
+    return (await this.#running?.succession.covers(position).catch(() => false)) ?? false;
+  }
+
+  onMember(): void {
+    this.#running?.arranger.look();
+  }
+
+  onDecided(): void {
+    // The directory is in the middle of a change.
+    queueMicrotask(() => this.#onChange());
   }
 
   async approve(node: string): Promise<number> {
-    return this.#opened().verdicts.approve(node);
+    return this.#used().verdicts.approve(node);
   }
 
   async deny(node: string): Promise<void> {
-    await this.#opened().verdicts.deny(node);
+    await this.#used().verdicts.deny(node);
   }
 
   async remove(node: string): Promise<void> {
-    await this.#opened().verdicts.remove(node);
+    await this.#used().verdicts.remove(node);
+  }
+
+  async newEpoch(): Promise<number> {
+    const { log, succession } = this.#started();
+    await succession.force();
+    await log.until(() => isArranged(log.decided));
+    return log.epoch;
   }
 
   async entries(after?: number, most?: number): Promise<readonly LogEntry[]> {
-    const { log } = this.#opened();
+    const { log } = this.#used();
     if (log.cluster === '') throw new DisgoverError('CONTROL_UNAVAILABLE', 'the log was not read yet');
     return log.state === 'normal' ? log.entries(after, most) : log.known(after, most);
   }
 
-  #opened(): { readonly log: ControlLog; readonly verdicts: Verdicts } {
-    if (this.#isUnused) throw unused();
-    if (this.#log !== undefined && this.#verdicts !== undefined)
-      return { log: this.#log, verdicts: this.#verdicts };
-    throw new DisgoverError('CONTROL_UNAVAILABLE', 'the controller starts');
-  }
-
   async close(): Promise<void> {
-    this.#alarms?.clear();
-    await this.#log?.close();
+    this.#isClosed = true;
+    this.#running?.alarms.clear();
+    await this.log?.close();
     await this.#store.close();
   }
 
+  #started(): Running {
+    if (this.#running === undefined) throw new DisgoverError('CONTROL_UNAVAILABLE', 'the controller starts');
+    return this.#running;
+  }
+
+  #used(): Running {
+    if (this.#running?.succession.conflict === 'unused') throw unused();
+    return this.#started();
+  }
+
   async #letIn({ node, roles }: JoinRequest): Promise<Standing> {
-    const log = this.#log as ControlLog;
+    const { log } = this.#started();
     const entry = await log.append((state) =>
       // An operator may have denied the node meanwhile.
       memberOf(state, node) === undefined && !state.denied.has(node)
@@ -195,61 +253,103 @@ class StoredController implements Controller {
   }
 
   #onChange(): void {
-    const { decided, state } = this.#log as ControlLog;
-    const { publish, report } = this.#host as AuthorityHost;
-    if (decided.last === 0) return;
-    if (state !== this.#reported) report(state);
-    this.#reported = state;
-    void this.#letInOwn().catch(() => {});
-    // Members that heard of a control plane without members would take no further decision from its leader.
-    if (decided.epoch === 1 && decided.last <= FOUNDING_ENTRIES && decided.members.size === 0) return;
-    const isWhole = decided.epoch !== this.#told.epoch || decided.last < this.#told.number;
-    if (isWhole) publish(rowsOf(decided, this.#log?.known(0, Number.POSITIVE_INFINITY) ?? []));
-    else if (decided.last > this.#told.number)
-      publish(
-        rowsAfter(this.#told, decided, this.#log?.known(this.#told.number, Number.POSITIVE_INFINITY) ?? []),
-      );
-    this.#told = { number: decided.last, epoch: decided.epoch };
-    this.#arranger?.look();
-    void this.#verdicts?.look();
+    if (this.#running === undefined || this.#isClosed) return;
+    const { log, succession, arranger, verdicts } = this.#running;
+    const isIncluded = succession.look();
+    if (isIncluded && isArranged(log.decided)) this.#publish();
+    this.#report(isIncluded);
+    void this.#openEpoch().catch((fault) => this.#onFault(fault));
+    arranger.look();
+    void verdicts.look();
   }
 
-  /** Admits this node if it leads without being a member. The first leader also admits all present nodes. */
-  async #letInOwn(): Promise<void> {
-    const { own, members } = this.#host as AuthorityHost;
-    const log = this.#log as ControlLog;
-    if (!log.isLeader || memberOf(log.decided, own.node) !== undefined) return;
-    if (log.decided.denied.has(own.node)) return;
-    const others = members().filter(
-      ({ id, state }) => id !== own.node && (state === 'alive' || state === 'suspect'),
-    );
-    const isFirst = log.decided.members.size === 0;
-    await this.#letIn(own);
-    if (isFirst)
-      for (const { id, roles } of others) await this.#letIn({ node: id as JoinRequest['node'], roles });
+  /** Publishes the entries that this node's directory lacks. */
+  #publish(): void {
+    const { host, log } = this.#started();
+    const { decided } = log;
+    const position = host.position();
+    const isContinued = position?.epoch === decided.epoch && position.entry + 1 >= log.first;
+    const after = isContinued ? position.entry : 0;
+    if (after < decided.last)
+      host.publish(rowsAfter(after, decided, log.known(after, Number.POSITIVE_INFINITY)));
+  }
+
+  /** Tells the members whether this controller can decide. `isIncluded`: the log has all decisions that this node knows. */
+  #report(isIncluded: boolean): void {
+    const { host, log, succession } = this.#started();
+    const { conflict } = succession;
+    const isPublished = isIncluded && host.position()?.epoch === log.epoch;
+    const isKnown = log.cluster !== '' && (this.#reported !== undefined || isPublished);
+    const state = conflict ?? (isKnown && (isPublished || log.state === 'degraded') ? log.state : undefined);
+    const cause = conflict === undefined ? log.cause?.slice(0, CAUSE_LENGTH) : CONFLICTS[conflict];
+    if (state === undefined || state === this.#reported) return;
+    this.#reported = state;
+    host.report(conflict === undefined ? log.state : undefined, cause);
+    if (conflict === 'unused') this.#tell(unused());
+  }
+
+  /**
+   * The leader admits itself. At the beginning of an epoch it also admits the running members, and then arranges the
+   * orders. Members hear of the epoch only after that, so that none of them loses its place.
+   */
+  async #openEpoch(): Promise<void> {
+    const { host, log, arranger } = this.#started();
+    if (!log.isLeader || this.#isOpening) return;
+    this.#isOpening = true;
+    try {
+      if (memberOf(log.decided, host.own.node) === undefined) await this.#letIn(host.own);
+      for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided); ) {
+        epoch = log.epoch;
+        for (const { id, roles, state } of host.members())
+          if (state === 'alive' || state === 'suspect') await this.#letIn({ node: id, roles });
+        await arranger.arrange(epoch);
+      }
+    } finally {
+      this.#isOpening = false;
+    }
   }
 
   #look(): void {
-    this.#alarms?.after(LOOK_MS, () => {
+    const { alarms, log, departures } = this.#started();
+    alarms.after(LOOK_MS, () => {
       this.#look();
-      this.#arranger?.look();
-      void this.#endGone().catch(() => {});
-      void this.#endUnused().catch(() => {});
-      void this.#endForbidden().catch(() => {});
+      const gone = departures.look();
+      this.#onChange();
+      if (log.isLeader) this.#endMemberships(gone).catch((fault) => this.#onFault(fault));
     });
   }
 
-  /** Removes members with a forbidden role. They may have restarted with another role, or have joined before the control plane began. */
-  async #endForbidden(): Promise<void> {
-    const log = this.#log as ControlLog;
-    const { own, members } = this.#host as AuthorityHost;
-    for (const { id, roles, state } of members()) {
+  /** Ends members that are gone, and those with a forbidden role. They may have restarted with it, or have joined before the control plane began. */
+  async #endMemberships(gone: readonly ControlMember[]): Promise<void> {
+    const { host, log } = this.#started();
+    for (const { id, roles, state } of host.members()) {
+      if (id === host.own.node || state !== 'alive' || !this.#isForbidden({ node: id, roles })) continue;
       const member = memberOf(log.decided, id);
-      if (!log.isLeader || member === undefined || id === own.node || state !== 'alive') continue;
-      if (this.#isForbidden({ node: id, roles }))
-        await log.append(({ members }) =>
-          members.has(member.number) ? { type: 'remove', member: member.number } : undefined,
-        );
+      if (member !== undefined) await this.#end('remove', member);
+    }
+    // A leader may have ended between the two entries of a denial.
+    for (const member of [...log.decided.members.values()])
+      if (log.decided.denied.has(member.node)) await this.#end('remove', member);
+    for (const member of gone) await this.#end('leave', member);
+  }
+
+  async #end(type: Leave['type'], { number, node, roles, approved }: ControlMember): Promise<void> {
+    const { log } = this.#started();
+    // A member that the rule would keep waiting was admitted at the beginning of an epoch, or by an earlier release.
+    if (approved || (await this.#wouldWait({ node, roles })))
+      await log.append((state) =>
+        state.members.has(number) && !state.approved.has(node) && !state.denied.has(node)
+          ? { type: 'approve', node }
+          : undefined,
+      );
+    await log.append(({ members }) => (members.has(number) ? { type, member: number } : undefined));
+  }
+
+  async #wouldWait(request: JoinRequest): Promise<boolean> {
+    try {
+      return (await this.#options.admit?.(request)) === 'guest';
+    } catch {
+      return false;
     }
   }
 
@@ -258,49 +358,20 @@ class StoredController implements Controller {
     const role = permissions && forbiddenRole(permissions, request);
     if (role === undefined) return false;
     const message = `${request.node} takes the role ${quote(role)}, which the permissions do not let it`;
-    // The node keeps asking. Reports it only once.
-    if (message !== this.#lastForbidden) this.#tell(new DisgoverError('NOT_ADMITTED', message));
-    this.#lastForbidden = message;
+    this.#tell(new DisgoverError('NOT_ADMITTED', message));
     return true;
   }
 
-  /** Stops using this store if the cluster has a control plane in another one. */
-  async #endUnused(): Promise<void> {
-    const log = this.#log as ControlLog;
-    const { cluster, report } = this.#host as AuthorityHost;
-    if (cluster() === undefined || log.cluster !== '' || !(await this.isEmpty()) || this.#isUnused) return;
-    this.#isUnused = true;
-    this.#alarms?.clear();
-    report(undefined);
-    this.#tell(unused());
-    await log.close();
+  /** A write has failed. The next look tries again, and `state` tells of an unavailable store. */
+  #onFault(fault: unknown): undefined {
+    if (fault instanceof DisgoverError && fault.fault === 'BAD_ENTRY') this.#tell(fault);
   }
 
+  /** Most faults repeat each second, so a repeated message is reported once. */
   #tell(fault: DisgoverError): void {
     const { onFault = ({ message, code }) => warn(message, code, undefined) } = this.#options;
-    onFault(fault);
-  }
-
-  /** Ends the membership of members that have left or are dead for long. */
-  async #endGone(): Promise<void> {
-    const log = this.#log as ControlLog;
-    const { members, runtime } = this.#host as AuthorityHost;
-    const now = runtime.now();
-    const states = new Map(members().map(({ id, state }) => [id as string, state]));
-    for (const { node, number } of [...log.decided.members.values()]) {
-      const state = states.get(node);
-      if (state !== 'left' && state !== 'dead') {
-        this.#goneSince.delete(node);
-        continue;
-      }
-      const since = this.#goneSince.get(node) ?? now;
-      this.#goneSince.set(node, since);
-      if (!log.isLeader || now - since < (state === 'left' ? LEFT_MS : DEAD_MS)) continue;
-      this.#goneSince.delete(node);
-      await log.append(({ members }) =>
-        members.has(number) ? { type: 'leave', member: number } : undefined,
-      );
-    }
+    if (fault.message !== this.#lastFault) onFault(fault);
+    this.#lastFault = fault.message;
   }
 }
 
@@ -310,8 +381,11 @@ function unfounded(cause: unknown): DisgoverError {
   return new DisgoverError(fault, `no control plane yet, and every node may join: ${detail}`, { cause });
 }
 
-const unused = () =>
-  new DisgoverError(
-    'NOT_CONTROLLER',
-    'the control plane of this cluster is in another store, so that of this node is not used: give all controllers one store; if the other one is lost, start this controller before all other members',
-  );
+const CONFLICTS: Readonly<Record<Conflict, string>> = {
+  resolving:
+    'the store of a controller lacks decisions that members have; it begins a new epoch when no other controller works',
+  unused:
+    'the control plane of this cluster is in another store than that of a controller: give all controllers one store; if the other one is lost, run `disgover control epoch` at this controller',
+};
+
+const unused = () => new DisgoverError('NOT_CONTROLLER', CONFLICTS.unused);

@@ -1,60 +1,88 @@
 // Converts log entries to rows of the directory, which all members receive. Every controller makes the same rows from the same entries.
 
-import { admittedRow, endedRow, lastRowNumber, rowNumber, systemRow } from '../cluster/control/decisions.js';
-import { endedOrderRow, orderRow } from '../cluster/control/orders.js';
+import {
+  admittedRow,
+  endedRow,
+  lastRow,
+  lastRowNumber,
+  ROWS_OF_ONE,
+  rowNumber,
+  systemRow,
+} from '../cluster/control/decisions.js';
+import { idOfOrder, orderContacts } from '../cluster/control/orders.js';
 import type { Batch, Row } from '../cluster/directory/batch.js';
-import type { LogEntry } from './log/entry.js';
+import { DisgoverError } from '../errors.js';
+import type { Decision, LogEntry } from './log/entry.js';
 import type { ControlState } from './log/state.js';
 
-type Rows = Omit<Batch, 'origin'>;
-
-/** The whole current state. It replaces all earlier rows. */
-export function rowsOf(state: ControlState, entries: readonly LogEntry[]): Rows {
-  const rows = entries.flatMap((entry) => {
-    const isStanding = entry.type !== 'join' || state.members.has(entry.number);
-    return isStanding ? rowIn(entry, state) : [];
-  });
-  // Only the last row of each id counts.
-  const last = new Map(rows.map((row) => [row.id, row]));
-  const standing = rows.filter((row) => last.get(row.id) === row && row.contact !== undefined);
-  return { after: 0, upTo: lastRowNumber(state.epoch, state.last), rows: standing, part: 'last' };
-}
-
-/** The changes since an entry of the same epoch that members already know. */
+/**
+ * The rows of the entries after a number. After 0, this is the whole state, which replaces all earlier rows.
+ * All rows have numbers of the current epoch. So a new epoch outranks everything that members know.
+ */
 export function rowsAfter(
-  told: { readonly number: number; readonly epoch: number },
+  after: number,
   state: ControlState,
   entries: readonly LogEntry[],
-): Rows {
-  const rows = entries.flatMap((entry) => rowIn(entry, state));
-  const last = new Map(rows.map((row) => [row.id, row]));
-  return {
-    after: lastRowNumber(told.epoch, told.number),
-    upTo: lastRowNumber(state.epoch, state.last),
-    rows: rows.filter((row) => last.get(row.id) === row),
-  };
+): Omit<Batch, 'origin'> {
+  const { epoch, last } = state;
+  const all = entries.flatMap((entry) => rowsOf(entry, rowNumber(epoch, entry.number), state));
+  // Only the last row of each id counts.
+  const latest = new Map(all.map((row) => [row.id, row]));
+  const rows = all.filter((row) => latest.get(row.id) === row && (after > 0 || row.contact !== undefined));
+  rows.push(lastRow({ epoch, entry: last, at: (entries.at(-1) as LogEntry).at }));
+  const upTo = lastRowNumber(epoch, last);
+  return after > 0 ? { after: lastRowNumber(epoch, after), upTo, rows } : { after, upTo, rows, part: 'last' };
 }
 
-function rowIn(entry: LogEntry, { cluster, leader }: ControlState): Row[] {
-  const number = rowNumber(entry.epoch, entry.number);
-  switch (entry.type) {
+/** @throws DisgoverError `ERR_BAD_ENTRY` if members could not receive the entry. */
+export function checkRows(decision: Decision, state: ControlState): void {
+  let rows: readonly Row[];
+  try {
+    rows = encode(decision, Number.MAX_SAFE_INTEGER, 0, state);
+  } catch (cause) {
+    throw new DisgoverError('BAD_ENTRY', `members could not receive it: ${(cause as Error).message}`, {
+      cause,
+    });
+  }
+  if (rows.length >= ROWS_OF_ONE)
+    throw new DisgoverError(
+      'BAD_ENTRY',
+      `an entry makes at most ${ROWS_OF_ONE - 1} rows, got ${rows.length}`,
+    );
+}
+
+/** Earlier releases committed entries without a check. Such a member loses its roles here, and other entries are left out. */
+function rowsOf(entry: LogEntry, first: number, state: ControlState): readonly Row[] {
+  try {
+    return encode(entry, entry.number, first, state).slice(0, ROWS_OF_ONE - 1);
+  } catch {
+    return entry.type === 'join' ? encode({ ...entry, roles: [] }, entry.number, first, state) : [];
+  }
+}
+
+/** `number`: that of the entry. `first`: that of its first row. */
+function encode(decision: Decision, number: number, first: number, state: ControlState): readonly Row[] {
+  switch (decision.type) {
     case 'found':
     case 'epoch':
     case 'lead': {
-      const node = entry.type === 'lead' ? entry.node : leader?.node;
-      return [
-        systemRow(number, { cluster, epoch: entry.epoch, term: entry.term, ...(node && { leader: node }) }),
-      ];
+      const { cluster, epoch, former, leader } = state;
+      const { node, term = 0, key, readers } = leader ?? {};
+      return [systemRow(first, { cluster, epoch, former, term, leader: node, key, readers })];
     }
     case 'join':
-      return [admittedRow(number, { member: entry.number, node: entry.node, roles: entry.roles })];
+      return [admittedRow(first, { member: number, node: decision.node, roles: decision.roles })];
     case 'leave':
     case 'remove':
-      return [endedRow(number, entry.member)];
+      return [endedRow(first, decision.member)];
     case 'arrange':
-      return Object.entries(entry.orders).map(([name, order], i) =>
-        order === null ? endedOrderRow(number + i, name) : orderRow(number + i, { order: name, ...order }),
-      );
+      return Object.entries(decision.orders)
+        .flatMap(([order, arranged]): Omit<Row, 'number'>[] =>
+          arranged === null
+            ? [{ id: idOfOrder(order) }]
+            : orderContacts({ order, ...arranged }).map((contact) => ({ id: contact.id, contact })),
+        )
+        .map((row, part) => ({ ...row, number: first + part }));
     default:
       return [];
   }

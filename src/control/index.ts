@@ -17,7 +17,18 @@ export { type SqliteOptions, sqlite } from './backends/sqlite.js';
 export { type Controller, type ControllerOptions, controller } from './controller.js';
 export { ControlLog, type ControlLogOptions } from './log/control-log.js';
 export { copyLog } from './log/copy-log.js';
-export type { Deny, Draft, Found, Join, Lead, Leave, LogEntry, NextEpoch, Stamp } from './log/entry.js';
+export type {
+  Approve,
+  Deny,
+  Draft,
+  Found,
+  Join,
+  Lead,
+  Leave,
+  LogEntry,
+  NextEpoch,
+  Stamp,
+} from './log/entry.js';
 export type { ReadLogOptions } from './log/follower.js';
 export type { ControlMember, ControlState } from './log/state.js';
 export type { Permissions } from './permissions.js';

@@ -8,6 +8,12 @@ export const controlLimits = /* @__PURE__ */ Object.freeze({
   changes: 10_000,
   /** Largest log entry. etcd's default limit for a request is 1.5 MiB. */
   entryBytes: 65_536,
+  /** Largest entry of orders. Those of 10,000 members take about 80 KB. */
+  ordersBytes: 262_144,
+  /** The highest epoch. The numbers of rows must stay below 2^53. */
+  epochs: 32_767,
+  /** Clusters that an epoch names as its predecessors. As many fit into a member's pass. */
+  formerClusters: 8,
   /** Log entries that compaction keeps for readers that were away, in addition to those of the current members. About 300 B each. */
   entries: 10_000,
   /** Most waiting appends. */

@@ -4,7 +4,7 @@ import { DisgoverError } from '../errors.js';
 import { parseContactId } from '../id/contact-id.js';
 import type { ControlLog } from './log/control-log.js';
 import type { Verdict } from './log/replica.js';
-import { memberOf } from './log/state.js';
+import { isApproved, memberOf } from './log/state.js';
 
 export interface VerdictsParts {
   readonly log: ControlLog;
@@ -68,9 +68,13 @@ export class Verdicts {
         `${verdict.node} leads the control plane: first stop it, so that another controller does`,
       );
     if (log.isLeader) return this.#write(verdict);
+    // The local copy may lag behind an opposite decision.
+    await log.entries(log.decided.last);
     if (this.#isDone(verdict)) return;
     await log.propose(verdict);
     if (await log.until(() => this.#isDone(verdict))) return;
+    // A leader of an earlier release admits the node without recording the approval.
+    if (verdict.type === 'approve' && memberOf(log.decided, verdict.node) !== undefined) return;
     await log.withdraw(verdict);
     throw new DisgoverError('CONTROL_UNAVAILABLE', 'no controller leads that could decide it');
   }
@@ -83,15 +87,16 @@ export class Verdicts {
   #isDone({ type, node }: Verdict): boolean {
     const { decided } = this.#parts.log;
     const isMember = memberOf(decided, node) !== undefined;
-    return type === 'approve' ? isMember : decided.denied.has(node) && !isMember;
+    return type === 'approve' ? isApproved(decided, node) && isMember : decided.denied.has(node) && !isMember;
   }
 
   async #write({ type, node, roles }: Verdict): Promise<void> {
     const { log } = this.#parts;
     if (type === 'approve') {
-      await log.append((state) =>
-        memberOf(state, node) === undefined ? { type: 'join', node, roles } : undefined,
-      );
+      await log.append((state) => {
+        if (memberOf(state, node) === undefined) return { type: 'join', node, roles, approved: true };
+        return isApproved(state, node) ? undefined : { type: 'approve', node };
+      });
       return;
     }
     await log.append(({ denied }) => (denied.has(node) ? undefined : { type: 'deny', node }));

@@ -54,8 +54,8 @@ export class Extensions {
       const greeting = this.#greetingOf(session, extension);
       const ask = () => extension.admit?.(contact, greeting, session.hasProvedKey);
       const said = this.#guard(extension.tag, ask) ?? 'NOT_ADMITTED';
-      if (said !== 'member' && said !== 'guest') return said;
-      if (said === 'guest') admission = said;
+      if (said !== 'member' && said !== 'guest' && said !== 'reader') return said;
+      if (said !== 'member' && admission !== 'guest') admission = said;
     }
     return admission;
   }

@@ -74,9 +74,13 @@ function onRequest(
   // A stranger ends after a few frames.
   const excess = session.isProved ? deps.excess(request, session) : undefined;
   if (excess !== undefined) return void answerLater(session, requestId, excess, undefined, deps);
-  if (session.isGuest) {
+  const isRead = session.isReader && (request.type === 'ping' || !isAnnouncing(request));
+  if (session.isGuest && !isRead) {
     const isForExtensions = request.type === 'ping' && parts !== undefined;
-    const refusal = new Refusal('GUEST', 'a guest asks extensions alone');
+    const refusal = new Refusal(
+      'GUEST',
+      session.isReader ? 'a reader cannot register' : 'a guest asks extensions alone',
+    );
     return answer(session, requestId, isForExtensions ? { type: 'pong', requestId } : refusal, parts, deps);
   }
   try {

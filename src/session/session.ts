@@ -97,6 +97,8 @@ export class Session implements Asking {
   isProved = false;
   /** Whether the peer may ask extensions, and nothing else. */
   isGuest = false;
+  /** Whether the peer is a guest that may also ping and find. */
+  isReader = false;
   /** Whether the address in the peer's contact is known to be the peer's: we dialled it, or the link shows it. */
   isAddressProved = false;
   /** Addresses in the peer's contact at which it is known to answer: it was dialled there, or the link shows host and port. */
@@ -416,21 +418,26 @@ export class Session implements Asking {
   /** By the hook, if there is one. Extensions have the last word. */
   #admitted(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
-    if (admission !== 'member' && admission !== 'guest')
+    if (admission !== 'member' && admission !== 'guest' && admission !== 'reader')
       return this.#refuse(new Refusal(admission, reasons[admission] ?? 'by an extension'));
-    this.isGuest = admission === 'guest';
+    this.isGuest = admission !== 'member';
+    this.isReader = admission === 'reader';
     this.#open();
   }
 
   /** Extensions may have changed their minds. */
   judge(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
-    if (admission === (this.isGuest ? 'guest' : 'member')) return;
+    if (admission === (this.isReader ? 'reader' : this.isGuest ? 'guest' : 'member')) return;
     if (admission !== 'member')
       return this.#refuse(
-        new Refusal(admission === 'guest' ? 'NOT_ADMITTED' : admission, 'it is no member any more'),
+        new Refusal(
+          admission === 'guest' || admission === 'reader' ? 'NOT_ADMITTED' : admission,
+          'it is no member any more',
+        ),
       );
     this.isGuest = false;
+    this.isReader = false;
     this.#host.onMember(this);
   }
 

@@ -1,61 +1,48 @@
 // The control plane at one member: admits other nodes, asks for this node's own admission, and starts the controller.
 
+import type { Contact } from '../../contracts/contact.js';
 import type { ExtensionHost } from '../../contracts/extension.js';
 import type { ErrorCode } from '../../errors.js';
 import type { ContactId } from '../../id/contact-id.js';
 import { Alarms } from '../../runtime/alarms.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
 import type { Batch } from '../directory/batch.js';
-import type { Member } from '../member.js';
-import type { Authority, ControlHealth, Standing } from './authority.js';
+import { memberOf } from '../member.js';
+import { isOver } from '../members/claim.js';
+import type { Member } from '../members/member-list.js';
+import type { Members } from '../members/members.js';
+import type { Authority, AuthorityHost } from './authority.js';
 import { Candidacy } from './candidacy.js';
-import type { Decisions } from './decisions.js';
+import { isCertified } from './certificate.js';
+import { type ControlView, viewOf } from './control-view.js';
+import { areRelated, type Decisions, isLater, positionIn } from './decisions.js';
 import { Founding } from './founding.js';
-import { Gate } from './gate.js';
+import { Gate, TRUST_MS } from './gate.js';
 import type { Guest } from './guests.js';
+import { LeaderSearch } from './leader-search.js';
 import { Porter, requestIn } from './porter.js';
-
-/** The control plane, as far as this node knows. */
-export interface ControlView {
-  /**
-   * `none`: there is none, and every node may join. `guest`: it has not let this node in yet, which goes on asking; `refused`: people have said no, and
-   * may think again. `degraded`: nobody is let in at the moment, and all else goes on. The other fields come with `normal` and `degraded`; a
-   * controller that has not reached its store yet is `degraded` without them.
-   */
-  readonly state: 'none' | Exclude<Standing['standing'], 'member'> | ControlHealth;
-  /** The id of the cluster, 12 hexadecimal digits. */
-  readonly cluster?: string;
-  /** The generation of the log, from 1. */
-  readonly epoch?: number;
-  /** The node that leads the control plane. */
-  readonly leader?: ContactId;
-  /** The term of the leader. It only grows within an epoch. */
-  readonly term?: number;
-  /** The member number of this node. */
-  readonly member?: number;
-  /** Number of admitted nodes. */
-  readonly members?: number;
-}
 
 export interface AdmissionsParts {
   readonly contact: EncodedContact;
   readonly decisions: Decisions;
   readonly authority: Authority | undefined;
+  readonly requireControl: boolean;
   readonly host: () => ExtensionHost;
-  readonly contactOf: (member: ContactId) => EncodedContact | undefined;
-  readonly members: () => readonly Member[];
+  readonly members: () => Members;
   readonly publish: (batch: Omit<Batch, 'origin'>) => void;
-  /** Contacts of all living members, this node included. */
-  readonly living: () => Iterable<EncodedContact>;
   /** Changes fields of this node's contact. */
-  readonly describe: (fields: { readonly control: string | undefined }) => void;
+  readonly describe: (fields: { readonly control: string | undefined; readonly cause?: unknown }) => void;
   /** Whether any seed has answered, even with a refusal. */
   readonly isAnswered: () => boolean;
+  /** Whether the node has answered at the address of a seed. */
+  readonly isSeed: (node: ContactId) => boolean;
   /** Drops the registrations of other members and all decisions. */
   readonly forget: () => void;
   readonly forgetDecisions: () => void;
-  /** This node was admitted, or has lost its admission. */
-  readonly onStanding: () => void;
+  /** The gate may judge some peers differently now. */
+  readonly judge: () => void;
+  /** `view` may have changed. */
+  readonly onView: () => void;
   /** Dials the seeds again. Does not reject. */
   readonly retry: () => Promise<void>;
   /** Joins the members among the known nodes. Resolves to whether there is one. */
@@ -66,81 +53,197 @@ export interface AdmissionsParts {
 
 export class Admissions {
   readonly gate: Gate;
+  readonly porter: Porter;
   readonly #parts: AdmissionsParts;
-  #porter: Porter | undefined;
-  #candidacy: Candidacy | undefined;
+  // Living members that are or want to be controllers. Bounded by the members.
+  readonly #controllers = new Map<ContactId, Member>();
+  #running: Running | undefined;
   #founding: Founding | undefined;
   /** Whether the node has looked for members and knows whether it is admitted. */
   #hasLooked = false;
-  /** Whether this node is asking for admission again. */
-  #isAway = false;
+  #isAnswerLed: boolean | undefined;
 
   constructor(parts: AdmissionsParts) {
+    const { contact, decisions, authority, requireControl, host, members, isSeed } = parts;
     this.#parts = parts;
-    this.gate = new Gate(parts.contact.id, parts.decisions, () => parts.host().runtime.now());
+    const isLed = () => this.#deciding().length > 0;
+    const now = () => host().runtime.now();
+    const isController = authority !== undefined;
+    this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed });
+    this.porter = new Porter({
+      ...{ host, decisions, authority, isLed, isSeed, gate: this.gate },
+      contactOf: (member) => members().list.get(member)?.contact,
+      trust: (node) => this.#trust(node),
+    });
   }
 
   get view(): ControlView {
     const { decisions, contact, authority } = this.#parts;
-    const { system } = decisions;
-    const standing = this.#candidacy?.standing ?? 'member';
-    if (standing !== 'member') return { state: standing };
-    // A controller that has not reached its store yet.
-    if (system === undefined) return { state: authority === undefined ? 'none' : 'degraded' };
-    const own = decisions.admitted(contact.id);
-    return { state: this.#health, ...system, ...(own && { member: own.member }), members: decisions.size };
+    return viewOf({
+      own: contact.id,
+      decisions,
+      standing: this.#running?.candidacy.standing ?? 'member',
+      isAnswerLed: this.#isAnswerLed,
+      isController: authority !== undefined,
+      isOpen: this.gate.isOpen,
+      controllers: Array.from(this.#controllers.values(), ({ contact }) => contact),
+    });
   }
 
   /** Nodes that wait for admission and have asked this member. */
   get guests(): readonly Guest[] {
     const { decisions } = this.#parts;
-    return (this.#porter?.guests.list() ?? []).filter(({ id }) => decisions.admitted(id) === undefined);
+    return this.porter.guests.list().filter(({ id }) => decisions.admitted(id) === undefined);
   }
 
-  /** The answer to a node that asks for admission. `undefined`: there is no control plane, so it needs none. */
-  answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
-    const { decisions, host, authority, contactOf } = this.#parts;
-    if (decisions.system === undefined) return undefined;
-    this.#porter ??= new Porter({ host: host(), decisions, authority, contactOf });
-    return this.#porter.answer(ask);
+  /** Call it when the stored decisions are loaded, before the node looks for members. */
+  start(): void {
+    const { host, contact, decisions, authority, isSeed, retry, onView } = this.#parts;
+    this.gate.isCurrent = decisions.system === undefined;
+    const alarms = new Alarms(host().runtime);
+    const onAnswer = (peer: ContactId, answer: Contact) => this.#onAnswer(peer, answer);
+    const shared = { alarms, host: host(), meet: retry, onAnswer };
+    const candidacy = new Candidacy({
+      ...shared,
+      question: async () => {
+        const isFounder = (await authority?.isEmpty()) || undefined;
+        return EncodedContact.from({
+          ...contact.contact,
+          certificate: authority?.certificate?.(),
+          isFounder,
+        });
+      },
+      isControlled: () => this.#isControlled(),
+      onAdmitted: (leader) => this.#onAdmitted(leader),
+      onStanding: onView,
+    });
+    const controllers = () => this.#deciding();
+    const search = new LeaderSearch({
+      ...shared,
+      contact,
+      decisions,
+      gate: this.gate,
+      authority,
+      controllers,
+      isSeed,
+    });
+    this.#running = { alarms, candidacy, search };
+    search.look();
+    if (!this.gate.isOpen) host().judge();
   }
 
   /** Call it when the node has looked for members. Resolves when it knows whether it is admitted. */
   async join(hasJoined: boolean): Promise<void> {
-    const { authority, host, contact, publish, members, decisions, describe } = this.#parts;
-    const own = requestIn(contact);
-    const { runtime } = host();
-    const cluster = () => decisions.system?.cluster;
-    const report = (control: ControlHealth | undefined) => describe({ control });
-    await authority?.start({ own, runtime, members, cluster, publish, report, guests: () => this.guests });
+    const { authority } = this.#parts;
     this.gate.isCurrent ||= hasJoined;
-    if (!this.gate.isCurrent && authority !== undefined) {
-      // Nobody else knows of the control plane that this node remembers, and its store is gone.
-      if (await authority.isEmpty()) this.#parts.forgetDecisions();
-      this.gate.isCurrent = true;
-    }
+    await authority?.start(this.#authorityHost());
     const hasToWait = !hasJoined && (await this.#hasToAsk());
     this.#hasLooked = true;
+    this.onDecided();
     if (!hasToWait && authority !== undefined) await this.#found(authority);
+  }
+
+  /** A member has changed. `member` is absent if it was forgotten. */
+  onMember(member: Member | undefined, before: Member | undefined): void {
+    const { id } = (member ?? (before as Member)).contact;
+    const said = member?.contact.contact;
+    const wasController = this.#controllers.delete(id);
+    if (member !== undefined && !isOver(member.state) && (said?.control ?? said?.cause) !== undefined)
+      this.#controllers.set(id, member);
+    this.#parts.authority?.onMember();
+    if (this.#running === undefined || (!wasController && !this.#controllers.has(id))) return;
+    this.#running.search.look();
+    this.#parts.onView();
+  }
+
+  /** The decisions have changed. */
+  onDecided(): void {
+    const { contact, authority, onView } = this.#parts;
+    authority?.onDecided?.();
+    this.#running?.search.look();
+    if (this.#hasLooked && !this.gate.isAdmitted(contact.id)) this.#running?.candidacy.resume();
+    onView();
+  }
+
+  /** Another member refuses this node as not admitted. The node was away for long, or has just met members of a control plane. */
+  turnedAway(code: ErrorCode): void {
+    const { candidacy } = this.#running ?? {};
+    if (!this.#hasLooked || (code === 'ERR_NOT_ADMITTED' && this.gate.isOpen)) return;
+    if (code === 'ERR_EPOCH_MISMATCH') this.#parts.forget();
+    candidacy?.resume();
+  }
+
+  end(): Promise<void> | void {
+    this.#running?.alarms.clear();
+    this.#running?.candidacy.end();
+    this.#running?.search.end();
+    this.#founding?.end();
+    return this.#parts.authority?.close();
+  }
+
+  #deciding(): readonly EncodedContact[] {
+    const contacts = Array.from(this.#controllers.values(), ({ contact }) => contact);
+    return contacts.filter(({ contact }) => contact.control === 'normal');
+  }
+
+  #authorityHost(): AuthorityHost {
+    const { host, contact, members, decisions, publish, describe } = this.#parts;
+    return {
+      own: requestIn(contact),
+      runtime: host().runtime,
+      members: () => [...members().list].map(memberOf),
+      guests: () => this.guests,
+      cluster: () => decisions.system?.cluster,
+      position: () => decisions.position,
+      controllers: () =>
+        [...this.#controllers.values()].flatMap(
+          ({
+            contact: {
+              id,
+              contact: { control },
+            },
+            state,
+          }) =>
+            id !== contact.id && (control === 'normal' || control === 'degraded')
+              ? { health: control, isSuspect: state === 'suspect' }
+              : [],
+        ),
+      isCutOff: () => members().isCutOff,
+      publish,
+      report: (control, cause) => {
+        // The log confirms the decisions that this node has stored.
+        this.gate.isCurrent ||= control === 'normal';
+        describe({ control, cause });
+      },
+    };
   }
 
   /** Whether there is a control plane that decides about this node, which has asked then. @throws DisgoverError `ERR_NOT_ADMITTED`. */
   async #hasToAsk(): Promise<boolean> {
-    return this.#parts.isAnswered() && (await this.#candidate().begin()) !== undefined;
+    const { candidacy } = this.#running as Running;
+    return (this.#parts.isAnswered() || this.#isControlled()) && candidacy.begin();
+  }
+
+  /** Whether this node needs an admission although no member has answered its request. */
+  #isControlled(): boolean {
+    const { host, decisions, authority } = this.#parts;
+    if (decisions.system === undefined && authority === undefined && !this.gate.isOpen) return true;
+    return host()
+      .peers()
+      .some(({ id }) => this.gate.passOf(id as ContactId) !== undefined);
   }
 
   async #found(authority: Authority): Promise<void> {
-    const { host, contact, living, decisions, retry, meet, describe } = this.#parts;
-    let hasToWait = false;
+    const { host, contact, members, decisions, retry, meet, describe } = this.#parts;
+    const { candidacy } = this.#running as Running;
     this.#founding = new Founding({
       runtime: host().runtime,
       own: contact.id,
-      living,
-      isSettled: () => decisions.system !== undefined || hasToWait || this.#isAway,
+      living: () => members().livingContacts(),
+      isSettled: () => decisions.system !== undefined || candidacy.isAsking,
       meet: async () => {
         await retry();
-        hasToWait = await this.#hasToAsk();
-        if (!hasToWait) await meet();
+        if (!(await this.#hasToAsk())) await meet();
       },
       found: () => authority.found(),
       onFailed: () => describe({ control: undefined }),
@@ -148,52 +251,44 @@ export class Admissions {
     await this.#founding.begin();
   }
 
-  /** A member has changed. */
-  onMember(): void {
-    this.#parts.authority?.onMember();
+  async #onAdmitted(leader: ContactId | undefined): Promise<boolean> {
+    const { spare, forgetDecisions, retry, meet } = this.#parts;
+    spare(leader);
+    if (!this.gate.isCurrent) forgetDecisions();
+    await retry();
+    const hasJoined = await meet();
+    this.gate.isCurrent ||= hasJoined;
+    return hasJoined;
   }
 
-  /** Another member refuses this node as not admitted. The node was away for long, or has just met members of a control plane. */
-  turnedAway(code: ErrorCode): void {
-    const isControlled = code !== 'ERR_NOT_ADMITTED' || this.#parts.decisions.system !== undefined;
-    if (!this.#hasLooked || this.#isAway || !isControlled) return;
-    this.#isAway = true;
-    if (code === 'ERR_EPOCH_MISMATCH') this.#parts.forget();
-    void this.#candidate()
-      .resume()
-      .finally(() => {
-        this.#isAway = false;
-      });
+  /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
+  #onAnswer(peer: ContactId, answer: Contact): void {
+    const { decisions, isSeed, forgetDecisions, onView } = this.#parts;
+    const { gate } = this;
+    this.#isAnswerLed = answer.leader !== undefined;
+    onView();
+    // The stored decisions are those of a cluster that this node has left.
+    if (!gate.isCurrent && gate.isForeign(peer)) forgetDecisions();
+    const [own, theirs] = [decisions.position, positionIn(answer.position)];
+    if (!gate.isGuest(peer) || theirs === undefined) return;
+    const isLed = this.#deciding().some(({ id }) => id !== this.#parts.contact.id);
+    const isNewer = own === undefined || (!isLed && areRelated(own, theirs) && isLater(theirs, own));
+    const isController = !isLed && isCertified(decisions.system?.key, peer, answer.certificate);
+    if (!isController && !(isNewer && (isSeed(peer) || gate.isAdmitted(peer)))) return;
+    if (answer.standing === 'member') this.#trust(peer);
+    else this.turnedAway('ERR_GUEST');
   }
 
-  #candidate(): Candidacy {
-    const { host, contact, retry, meet, spare, forgetDecisions, onStanding } = this.#parts;
-    this.#candidacy ??= new Candidacy({
-      alarms: new Alarms(host().runtime),
-      host: host(),
-      contact,
-      meet: retry,
-      onStanding,
-      onAdmitted: async (leader) => {
-        spare(leader);
-        if (!this.gate.isCurrent) forgetDecisions();
-        await retry();
-        this.gate.isCurrent = await meet();
-        return this.gate.isCurrent;
-      },
-    });
-    return this.#candidacy;
+  #trust(peer: ContactId): void {
+    const { judge } = this.#parts;
+    this.gate.trust(peer);
+    judge();
+    this.#running?.alarms.after(TRUST_MS, judge);
   }
+}
 
-  /** The state is in the contacts of the controllers. */
-  get #health(): ControlHealth {
-    for (const { contact } of this.#parts.living()) if (contact.control === 'normal') return 'normal';
-    return 'degraded';
-  }
-
-  end(): Promise<void> | void {
-    this.#candidacy?.end();
-    this.#founding?.end();
-    return this.#parts.authority?.close();
-  }
+interface Running {
+  readonly alarms: Alarms;
+  readonly candidacy: Candidacy;
+  readonly search: LeaderSearch;
 }

@@ -4,6 +4,7 @@ import type { Runtime } from '../../contracts/runtime.js';
 import type { ContactId } from '../../id/contact-id.js';
 import type { Batch } from '../directory/batch.js';
 import type { Member } from '../member.js';
+import type { LogPosition } from './decisions.js';
 import type { Guest } from './guests.js';
 
 export interface JoinRequest {
@@ -30,10 +31,16 @@ export interface AuthorityHost {
   guests(): readonly Guest[];
   /** The id of the control plane's cluster, as far as this node knows. */
   cluster(): string | undefined;
+  /** The last decision that this node knows, from its controller, other members or its store. */
+  position(): LogPosition | undefined;
+  /** The states of the other controllers that are alive or suspect. */
+  controllers(): readonly { readonly health: ControlHealth; readonly isSuspect: boolean }[];
+  /** Whether this node's own probes suggest that it is cut off from the others. */
+  isCutOff(): boolean;
   /** Publishes rows of decisions to all members. All controllers publish the same rows. */
   publish(batch: Omit<Batch, 'origin'>): void;
-  /** Tells all members the state of the control plane. `undefined`: this node is not a controller. */
-  report(health: ControlHealth | undefined): void;
+  /** Tells all members the state of the control plane. `undefined`: this node does not speak for it. */
+  report(health: ControlHealth | undefined, cause?: string): void;
 }
 
 export interface Authority {
@@ -43,8 +50,17 @@ export interface Authority {
   isEmpty(): Promise<boolean>;
   /** Begins a control plane if the store has none. Rejects if the store cannot be reached. */
   found(): Promise<void>;
-  /** Decides about a request. Resolves to `undefined` if another controller leads. Does not reject. */
-  decide(request: JoinRequest): Promise<Standing | undefined>;
+  /**
+   * Decides about a request. Resolves to `undefined` if another controller leads. Does not reject.
+   * `certificate`: the node says that it is a controller.
+   */
+  decide(request: JoinRequest, certificate?: unknown): Promise<Standing | undefined>;
+  /** Proves to members that this node is a controller. Undefined while it cannot reach its store. */
+  certificate?(): string | undefined;
+  /** Resolves to whether the log includes a member's position. If not, an epoch above it begins. Does not reject. */
+  covers?(position: LogPosition): Promise<boolean>;
+  /** The result of `position` has changed. */
+  onDecided?(): void;
   /** The result of `members` has changed. */
   onMember(): void;
   close(): Promise<void>;

@@ -1,29 +1,29 @@
 // Asks for the admission of this node until it is admitted.
 
+import type { Contact } from '../../contracts/contact.js';
 import type { ExtensionHost } from '../../contracts/extension.js';
 import { DisgoverError } from '../../errors.js';
 import type { ContactId } from '../../id/contact-id.js';
-import type { Alarms } from '../../runtime/alarms.js';
+import type { Alarm, Alarms } from '../../runtime/alarms.js';
 import { jittered } from '../../runtime/random.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
-import { itemBytes } from '../codec.js';
 import type { Standing } from './authority.js';
-import { answerIn } from './porter.js';
+import { askPeer } from './porter.js';
 
-/** Time limit for an answer. It includes the time in which the asked member asks the leader. */
-const ANSWER_MS = 6_000;
 const AGAIN_MS = 1_000;
 /** Pause if no member answers or the node is refused. An operator may still approve it. */
 const LATER_MS = 5_000;
 
 export interface CandidacyParts {
-  /** Alarms of this object only. */
   readonly alarms: Alarms;
   readonly host: ExtensionHost;
-  /** The contact of this node, with its roles and tags. */
-  readonly contact: EncodedContact;
+  /** The contact of this node, with its roles and tags. Does not reject. */
+  readonly question: () => Promise<EncodedContact>;
   /** Dials the seeds again. Does not reject. */
   readonly meet: () => Promise<void>;
+  /** Whether the node needs an admission even if no member answers. */
+  readonly isControlled: () => boolean;
+  readonly onAnswer: (peer: ContactId, answer: Contact) => void;
   /** Joins the members after the admission. Resolves to whether it succeeded; the members may not know of the admission yet. */
   readonly onAdmitted: (leader: ContactId | undefined) => Promise<boolean>;
   /** `standing` has changed. */
@@ -33,9 +33,10 @@ export interface CandidacyParts {
 export class Candidacy {
   readonly #parts: CandidacyParts;
   #isEnded = false;
-  /** True from the first question until the node is admitted. */
   #isAsking = false;
-  #standing: Standing['standing'] = 'guest';
+  /** Set during a long pause. */
+  #later: Alarm | undefined;
+  #standing: Standing['standing'] = 'member';
 
   constructor(parts: CandidacyParts) {
     this.#parts = parts;
@@ -46,73 +47,85 @@ export class Candidacy {
     return this.#standing;
   }
 
+  /** True from the first question until the node is admitted. */
+  get isAsking(): boolean {
+    return this.#isAsking;
+  }
+
   /**
-   * Resolves to how the node stands; to `undefined` where nobody has to let it in. A guest goes on asking.
-   * @throws DisgoverError `ERR_NOT_ADMITTED` where it will not be let in.
+   * Resolves to whether a control plane decides about this node. A guest goes on asking.
+   * @throws DisgoverError `ERR_NOT_ADMITTED` if the node is refused.
    */
-  async begin(): Promise<Standing['standing'] | undefined> {
-    const { meet, host } = this.#parts;
+  async begin(): Promise<boolean> {
+    const { meet, host, isControlled } = this.#parts;
+    if (this.#isAsking) return true;
     await meet();
     // The seed may have refused an earlier greeting, from before this node announced that it wants to be a member.
     if (host.peers().length === 0) await meet();
     const answered = await this.#ask();
-    if (answered === undefined) {
-      this.#standing = 'member';
-      return undefined;
-    }
-    const standing = this.#stand(answered);
-    if (standing !== 'refused') return standing;
+    if (answered === undefined && !isControlled()) return false;
+    this.#stand(answered ?? 'guest');
+    if (answered !== 'refused') return true;
     throw new DisgoverError('NOT_ADMITTED', 'the control plane of the cluster does not let this node in');
   }
 
-  /** For a node that was a member. Resolves when it is admitted again or has to wait. Does not reject. */
-  async resume(): Promise<void> {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
-    await this.#parts.meet();
-    this.#stand(await this.#ask());
+  /** Asks again. Call it at each sign that the node is not a member. */
+  resume(): void {
+    if (!this.#isAsking) void this.#round();
+    else if (this.#later !== undefined && this.#standing !== 'refused') this.#askAfter(AGAIN_MS);
   }
 
   end(): void {
     this.#isEnded = true;
-    this.#parts.alarms.clear();
+  }
+
+  async #round(): Promise<void> {
+    if (this.#isEnded) return;
+    this.#isAsking = true;
+    this.#later = undefined;
+    await this.#parts.meet();
+    this.#stand(await this.#ask());
   }
 
   /** Applies an answer, and asks again later if the node is not admitted. */
-  #stand(answered: Standing['standing'] | undefined): Standing['standing'] {
-    const { alarms, host, meet, onStanding } = this.#parts;
-    if (answered !== undefined && answered !== this.#standing) {
-      this.#standing = answered;
-      onStanding();
-    }
+  #stand(answered: Standing['standing'] | undefined): void {
+    if (this.#isEnded) return;
     this.#isAsking = answered !== 'member';
-    if (!this.#isAsking || this.#isEnded) return this.#standing;
-    const ms = answered === 'guest' ? AGAIN_MS : LATER_MS;
-    alarms.after(jittered(host.runtime, ms, 0.5), async () => {
-      await meet();
-      this.#stand(await this.#ask());
-    });
-    return this.#standing;
+    if (this.#isAsking) this.#askAfter(answered === 'guest' ? AGAIN_MS : LATER_MS);
+    if (answered === undefined || answered === this.#standing) return;
+    this.#standing = answered;
+    this.#parts.onStanding();
+  }
+
+  #askAfter(ms: number): void {
+    const { alarms, host } = this.#parts;
+    this.#later?.cancel();
+    const alarm = alarms.after(jittered(host.runtime, ms, 0.5), () => void this.#round());
+    this.#later = ms === LATER_MS ? alarm : undefined;
   }
 
   /** Resolves to `undefined` if no member answers. Does not reject. */
   async #ask(): Promise<Standing['standing'] | undefined> {
-    // `host.ask` throws if the node has closed meanwhile.
+    // The host throws if the node has closed meanwhile.
     const answer = await this.#answer().catch(() => undefined);
     if (answer === undefined) return undefined;
-    const { standing, leader } = answer.contact;
+    const { standing, leader } = answer;
     if (standing !== 'member') return standing === 'refused' ? standing : 'guest';
     return (await this.#parts.onAdmitted(leader as ContactId | undefined)) ? 'member' : 'guest';
   }
 
-  async #answer(): Promise<EncodedContact | undefined> {
-    const { host, contact } = this.#parts;
-    const bytes = itemBytes({ type: 'ask', contact });
+  /** The first answer that decides. Members that have no leader can only tell the node to wait. */
+  async #answer(): Promise<Contact | undefined> {
+    const { host, question, onAnswer } = this.#parts;
+    const ask = await question();
+    let waiting: Contact | undefined;
     const answers = host.peers().map(async (peer) => {
-      const answer = answerIn(await host.ask(peer, bytes, { timeoutMs: ANSWER_MS }), contact.id);
-      if (answer === undefined) throw new Error('nobody to ask');
-      return answer;
+      const answer = await askPeer(host, peer, ask);
+      if (answer !== undefined) onAnswer(peer.id as ContactId, answer);
+      if (answer?.standing === 'member' || answer?.standing === 'refused') return answer;
+      waiting ??= answer;
+      throw new Error('no decision');
     });
-    return Promise.any(answers).catch(() => undefined);
+    return Promise.any(answers).catch(() => waiting);
   }
 }

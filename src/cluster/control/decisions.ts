@@ -6,15 +6,42 @@ import { type ContactId, checkContactId, idOf } from '../../id/contact-id.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
 
-export interface System {
+/** Most clusters that a control plane names as its predecessors. They must fit into a pass. */
+export const MAX_FORMER = 8;
+
+export interface Lineage {
   /** 12 hexadecimal digits. */
   readonly cluster: string;
   /** From 1 up. */
   readonly epoch: number;
-  /** The leading node. Absent before the first leader. */
-  readonly leader?: ContactId;
-  readonly term: number;
+  /** The clusters whose members this control plane has taken over, the latest first. */
+  readonly former: readonly string[];
 }
+
+/** Whether both are the same cluster, or one has taken over from the other. */
+export const areRelated = (a: Lineage, b: Lineage) =>
+  a.cluster === b.cluster || a.former.includes(b.cluster) || b.former.includes(a.cluster);
+
+export interface System extends Lineage {
+  /** The leading node. Absent before the first leader. */
+  readonly leader?: ContactId | undefined;
+  readonly term: number;
+  /** The public key that checks the certificates of controllers. */
+  readonly key?: string | undefined;
+  /** Whether nodes that are not members may read. */
+  readonly readers?: boolean | undefined;
+}
+
+/** The last decision that a node knows. */
+export interface LogPosition extends Lineage {
+  readonly entry: number;
+  /** The time of the entry. It tells apart two entries with one number, from before and after a restore. */
+  readonly at?: number;
+}
+
+/** Whether `a` has higher row numbers than `b`. */
+export const isLater = (a: LogPosition, b: LogPosition) =>
+  rowNumber(a.epoch, a.entry) > rowNumber(b.epoch, b.entry);
 
 /** An admitted node. */
 export interface Admitted {
@@ -25,6 +52,7 @@ export interface Admitted {
 }
 
 const SYSTEM = idOf('disgover cluster');
+const LAST = idOf('disgover last');
 const idOfMember = (member: number) => idOf(`disgover member ${member}`);
 
 /** Most rows of one decision. */
@@ -36,20 +64,45 @@ export const rowNumber = (epoch: number, entry: number, part = 0) =>
 export const lastRowNumber = (epoch: number, entry: number) => rowNumber(epoch, entry, ROWS_OF_ONE - 1);
 
 export const systemRow = (number: number, system: System): Row => rowOf(number, { id: SYSTEM, ...system });
+/** The last row of each batch. */
+export const lastRow = ({ epoch, entry, at }: Omit<LogPosition, 'cluster' | 'former'>): Row =>
+  rowOf(lastRowNumber(epoch, entry), { id: LAST, at });
 export const admittedRow = (number: number, admitted: Admitted): Row =>
   rowOf(number, { id: idOfMember(admitted.member), ...admitted });
 export const endedRow = (number: number, member: number): Row => ({ number, id: idOfMember(member) });
 
 export class Decisions {
   readonly #now: () => number;
+  readonly #upTo: () => number;
   #system: System | undefined;
+  #last: Row | undefined;
+  #wasControlled = false;
   #epochSince = 0;
   // By the ids of their rows, and by their nodes. Bounded by the rows of the directory.
   readonly #rows = new Map<ContactId, Admitted>();
   readonly #nodes = new Map<ContactId, Admitted>();
 
-  constructor(now: () => number) {
+  /** `upTo`: the number up to which the rows are known. */
+  constructor(now: () => number, upTo: () => number) {
     this.#now = now;
+    this.#upTo = upTo;
+  }
+
+  /** Whether this node has ever known a control plane. */
+  get wasControlled(): boolean {
+    return this.#wasControlled;
+  }
+
+  /** Undefined if no control plane is known. */
+  get position(): LogPosition | undefined {
+    if (this.#system === undefined) return undefined;
+    const { cluster, former } = this.#system;
+    const upTo = this.#upTo();
+    // An entry of which rows are missing does not count.
+    const whole = Math.floor((upTo + 1) / ROWS_OF_ONE) - 1;
+    const at = this.#last?.number === upTo ? this.#last.contact?.contact.at : undefined;
+    const [epoch, entry] = [Math.floor(whole / 2 ** 32), whole % 2 ** 32];
+    return { cluster, former, epoch, entry, ...(typeof at === 'number' && { at }) };
   }
 
   /** When this node first heard of the current epoch, in the time of `now`. */
@@ -79,9 +132,11 @@ export class Decisions {
   /** Applies changed rows. Returns the nodes that have lost their membership. */
   take(rows: readonly Row[]): readonly ContactId[] {
     const before = rows.flatMap(({ id }) => this.#rows.get(id)?.node ?? []);
-    for (const { id, contact } of rows) {
-      const said = contact?.contact;
+    for (const row of rows) {
+      const { id } = row;
+      const said = row.contact?.contact;
       if (id === SYSTEM) this.#decided(said && (systemIn(said) ?? this.#system));
+      else if (id === LAST) this.#last = row;
       else this.#take(id, said && admittedIn(said));
     }
     // Without a control plane, every node is a member.
@@ -91,6 +146,7 @@ export class Decisions {
   #decided(system: System | undefined): void {
     if (system?.epoch !== this.#system?.epoch) this.#epochSince = this.#now();
     this.#system = system;
+    this.#wasControlled ||= system !== undefined;
   }
 
   #take(id: ContactId, admitted: Admitted | undefined): void {
@@ -109,10 +165,33 @@ function rowOf(number: number, contact: Contact): Row {
 }
 
 /** Rows come through other members, so their fields are checked. */
-function systemIn({ cluster, epoch, leader, term }: Contact): System | undefined {
-  if (typeof cluster !== 'string' || !/^[0-9a-f]{12}$/.test(cluster)) return undefined;
-  if (!isCount(epoch) || !Number.isSafeInteger(term)) return undefined;
-  return { cluster, epoch, term: term as number, ...(isId(leader) && { leader }) };
+function systemIn(contact: Contact): System | undefined {
+  const { leader, term, key, readers } = contact;
+  const lineage = lineageIn(contact);
+  if (lineage === undefined || !Number.isSafeInteger(term)) return undefined;
+  return {
+    ...lineage,
+    term: term as number,
+    ...(isId(leader) && { leader }),
+    ...(typeof key === 'string' && { key }),
+    ...(readers === true && { readers }),
+  };
+}
+
+export function positionIn(value: unknown): LogPosition | undefined {
+  const { entry, at } = Object(value);
+  const lineage = lineageIn(Object(value));
+  if (lineage === undefined || !isCount(entry)) return undefined;
+  return { ...lineage, entry, ...(typeof at === 'number' && { at }) };
+}
+
+function lineageIn({ cluster, epoch, former }: Readonly<Record<string, unknown>>): Lineage | undefined {
+  if (!isCluster(cluster) || !isCount(epoch)) return undefined;
+  return {
+    cluster,
+    epoch,
+    former: Array.isArray(former) ? former.filter(isCluster).slice(0, MAX_FORMER) : [],
+  };
 }
 
 function admittedIn({ member, node, roles }: Contact): Admitted | undefined {
@@ -122,3 +201,5 @@ function admittedIn({ member, node, roles }: Contact): Admitted | undefined {
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
 const isId = (value: unknown): value is ContactId => !(checkContactId(value) instanceof Refusal);
+const isCluster = (value: unknown): value is string =>
+  typeof value === 'string' && /^[0-9a-f]{12}$/.test(value);

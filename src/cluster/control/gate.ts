@@ -1,64 +1,137 @@
-// Decides which peers a member accepts if there is a control plane. Nodes that are not admitted are guests, which can only ask for admission.
+// Decides which peers a member accepts if there is a control plane. Nodes that are not admitted are guests,
+// which can only ask for admission.
 
 import type { Admission } from '../../contracts/extension.js';
-import { textOf, utf8 } from '../../id/bytes.js';
 import type { ContactId } from '../../id/contact-id.js';
-import type { Decisions } from './decisions.js';
+import { limits } from '../../limits.js';
+import { LatestMap } from '../../runtime/latest-map.js';
+import { areRelated, type Decisions } from './decisions.js';
+import { greetingOf, type Pass, passIn, VERSION } from './greeting.js';
 
-/** Version of the cluster's messages, which a node sends in HELLO. */
-export const VERSION = 1;
 /** How long peers with the previous epoch are accepted, so that running members have time to learn the new one. */
 const GRACE_MS = 60_000;
+/** How long a trusted peer counts as a member without being admitted. */
+export const TRUST_MS = 15_000;
+/** Twice as many as there can be sessions. */
+const MAX_PEERS = 2 * limits.sessions;
 
-/** The pass: the id of the cluster, 12 hexadecimal digits, followed by the epoch. */
-const passIn = (greeting: Uint8Array) => textOf(greeting.subarray(1));
-
-/** The id of the cluster in a member's greeting. */
-export function clusterIn(greeting: Uint8Array): string | undefined {
-  return passIn(greeting).match(/^[0-9a-f]{12}(?=\d)/)?.[0];
+export interface GateParts {
+  readonly own: ContactId;
+  readonly decisions: Decisions;
+  readonly now: () => number;
+  readonly requireControl: boolean;
+  readonly isController: boolean;
+  /** Whether a living controller can decide. */
+  readonly isLed: () => boolean;
 }
 
 export class Gate {
-  readonly #own: ContactId;
-  readonly #decisions: Decisions;
-  readonly #now: () => number;
-  /** False while the control plane is known only from a store: another epoch may have begun since, and this node may be no member any more. */
-  isCurrent = true;
+  readonly #parts: GateParts;
+  /** What each peer has said last. `plain`: it has not greeted as a member. */
+  readonly #peers = new LatestMap<ContactId, Pass | 'plain' | undefined>(MAX_PEERS);
+  readonly #joining = new LatestMap<ContactId, true>(MAX_PEERS);
+  readonly #trustedUntil = new LatestMap<ContactId, number>(MAX_PEERS);
+  /** Greetings of open sessions. Their peers learn of later epochs through these sessions. */
+  readonly #accepted = new WeakSet<Uint8Array>();
+  /** False while the decisions are known only from a store: another epoch may have begun since. */
+  isCurrent = false;
 
-  constructor(own: ContactId, decisions: Decisions, now: () => number) {
-    this.#own = own;
-    this.#decisions = decisions;
-    this.#now = now;
+  constructor(parts: GateParts) {
+    this.#parts = parts;
   }
 
-  /** True without a control plane: every node is a member. */
+  /** True if no control plane is known or required: every node is a member. */
   get isOpen(): boolean {
-    return this.#decisions.system === undefined;
+    return !this.#parts.requireControl && !this.#parts.decisions.wasControlled;
   }
 
-  isGuest(node: ContactId): boolean {
-    return !this.isOpen && this.#decisions.admitted(node) === undefined;
+  get hasCurrentDecisions(): boolean {
+    return this.isCurrent && this.#parts.decisions.system !== undefined;
   }
 
-  /** The version, and for members the pass. The pass proves nothing; it lets nodes of separate clusters or epochs recognize each other early. */
+  /** Whether the node may be in the list of members. */
+  isAdmitted(node: ContactId): boolean {
+    const { decisions } = this.#parts;
+    return decisions.system === undefined || decisions.admitted(node) !== undefined || this.#isTrusted(node);
+  }
+
+  /** Whether no lists are exchanged with the peer. Without decisions, a closed gate lets in those with a pass. */
+  isGuest(peer: ContactId): boolean {
+    if (this.isOpen || this.#isTrusted(peer)) return false;
+    if (this.#parts.decisions.system === undefined) return this.passOf(peer) === undefined;
+    return !this.isAdmitted(peer) || this.isForeign(peer);
+  }
+
+  /** Whether the peer may read the lists without being a member. */
+  isReader(peer: ContactId): boolean {
+    const isPlain = this.#peers.get(peer) === 'plain' && !this.#joining.has(peer);
+    return isPlain && this.#parts.decisions.system?.readers === true;
+  }
+
+  /** A peer that has dialled as a plain node wants to be a member now. It is no reader from here on. */
+  onJoining(peer: ContactId): void {
+    this.#joining.set(peer, true);
+  }
+
+  /** Whether the peer belongs to another control plane. */
+  isForeign(peer: ContactId): boolean {
+    const { system } = this.#parts.decisions;
+    const pass = this.passOf(peer);
+    return system !== undefined && pass !== undefined && !areRelated(system, pass);
+  }
+
+  passOf(peer: ContactId): Pass | undefined {
+    const said = this.#peers.get(peer);
+    return said === 'plain' ? undefined : said;
+  }
+
+  /** Treats the peer as a member for a while, so that it can bring newer decisions. */
+  trust(peer: ContactId): void {
+    this.#trustedUntil.set(peer, this.#parts.now() + TRUST_MS);
+  }
+
   greeting(): Uint8Array {
-    const { system } = this.#decisions;
-    if (system === undefined || !this.isCurrent || this.isGuest(this.#own)) return Uint8Array.of(VERSION);
-    return Uint8Array.of(VERSION, ...utf8(`${system.cluster}${system.epoch}`));
+    const { own, decisions, isController, isLed } = this.#parts;
+    const { system } = decisions;
+    if (system === undefined || !this.isCurrent || !this.isAdmitted(own)) return greetingOf();
+    return greetingOf({ ...system, isController, isLeaderless: !isLed() });
+  }
+
+  /** Records the greeting of a session. */
+  onGreeting(peer: ContactId, greeting: Uint8Array | undefined): void {
+    if (greeting !== undefined) this.#joining.delete(peer);
+    this.#peers.set(peer, greeting?.[0] === VERSION ? passIn(greeting) : 'plain');
   }
 
   /** `hasKey`: the peer has proved that it has the key of its id. */
   admission(peer: ContactId, greeting: Uint8Array | undefined, hasKey: boolean): Admission {
-    const { system, epochSince } = this.#decisions;
-    if (system === undefined) return 'member';
     if (!hasKey) return 'KEY_REQUIRED';
-    const pass = greeting === undefined ? '' : passIn(greeting);
-    if (pass !== '' && !pass.startsWith(system.cluster))
-      return this.isCurrent ? 'CLUSTER_MISMATCH' : 'member';
-    const isOld = pass !== '' && Number(pass.slice(system.cluster.length)) < system.epoch;
-    if (isOld && this.#now() - epochSince >= GRACE_MS) return 'EPOCH_MISMATCH';
+    this.onGreeting(peer, greeting);
+    const refusal = greeting && this.#refusal(greeting);
+    if (refusal !== undefined && !this.#isTrusted(peer)) return refusal;
+    if (greeting !== undefined) this.#accepted.add(greeting);
     if (!this.isGuest(peer)) return 'member';
-    // Nodes of earlier releases and programs that are not members never ask for admission.
-    return greeting?.[0] === VERSION ? 'guest' : 'NOT_ADMITTED';
+    if (greeting?.[0] === VERSION) return 'guest';
+    // Nodes of the first release and programs that are not members never ask for admission.
+    return this.isReader(peer) ? 'reader' : 'NOT_ADMITTED';
+  }
+
+  #refusal(greeting: Uint8Array): Admission | undefined {
+    const { decisions, isController, isLed, now } = this.#parts;
+    const { system, epochSince } = decisions;
+    const pass = passIn(greeting);
+    if (system === undefined || pass === undefined || !this.isCurrent) return undefined;
+    if (pass.cluster === system.cluster) {
+      const isOld = pass.epoch < system.epoch && now() - epochSince >= GRACE_MS;
+      return isOld && !this.#accepted.has(greeting) ? 'EPOCH_MISMATCH' : undefined;
+    }
+    if (system.former.includes(pass.cluster) && pass.epoch < system.epoch) return undefined;
+    // Only members that have lost their controllers may follow another control plane.
+    const mayFollow = !isLed() && (pass.isController || pass.former.includes(system.cluster));
+    return mayFollow || (isController && pass.isLeaderless) ? undefined : 'CLUSTER_MISMATCH';
+  }
+
+  #isTrusted(node: ContactId): boolean {
+    return this.#parts.now() < (this.#trustedUntil.get(node) ?? Number.NEGATIVE_INFINITY);
   }
 }

@@ -3,8 +3,10 @@
 import type { Contact } from '../../contracts/contact.js';
 import { bytesOfContactId, type ContactId, idOf } from '../../id/contact-id.js';
 import { keyOf } from '../../id/key.js';
+import { limits } from '../../limits.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
+import { ROWS_OF_ONE } from './decisions.js';
 
 /** A replica group. */
 export interface Order {
@@ -13,7 +15,7 @@ export interface Order {
   readonly members: readonly string[];
   /** The leader of the order, with its address if that is known. */
   readonly herald?: Pick<Contact, 'id' | 'transport'>;
-  /** The term of the herald. Each new herald has a higher one. */
+  /** The term of the herald. It rises with each new herald, and when the order loses a shard. */
   readonly term: number;
   /** The parts of the key space that the order is responsible for, numbered from 1. */
   readonly shards: readonly number[];
@@ -35,14 +37,29 @@ export interface OrderFields {
   readonly term: number;
 }
 
-const idOfOrder = (name: string) => idOf(`disgover order ${name}`);
+export const idOfOrder = (name: string) => idOf(`disgover order ${name}`);
+const idOfPage = (name: string, page: number) => idOf(`disgover page ${page} ${name}`);
+/** Characters of a page. The rest of a contact is for the other fields. */
+const PAGE_LENGTH = limits.contactBytes - 256;
 
-export function orderRow(number: number, fields: OrderFields): Row {
-  const contact = EncodedContact.from({ id: idOfOrder(fields.order), ...fields });
-  return { number, id: contact.id, contact };
+/**
+ * The contacts of an order's rows. Lists that are too long for one contact become a text, which is cut into pages.
+ * The order's own row comes last, and has the last page.
+ */
+export function orderContacts(fields: OrderFields): readonly EncodedContact[] {
+  const { order, members, shards, herald, term } = fields;
+  const id = idOfOrder(order);
+  const text = `${members.join()};${shards.join()}`;
+  if (Math.max(members.length, shards.length) <= limits.jsonItems && text.length <= PAGE_LENGTH)
+    return [EncodedContact.from({ id, ...fields })];
+  const pages = Math.ceil(text.length / PAGE_LENGTH) - 1;
+  return Array.from({ length: pages + 1 }, (_, i) => {
+    const page = text.slice(i * PAGE_LENGTH, (i + 1) * PAGE_LENGTH);
+    return EncodedContact.from(
+      i < pages ? { id: idOfPage(order, i), page } : { id, order, herald, term, pages, page },
+    );
+  });
 }
-
-export const endedOrderRow = (number: number, name: string): Row => ({ number, id: idOfOrder(name) });
 
 /** The shard that contains an id, if the key space has this many. */
 function shardOf(id: ContactId, shards: number): number {
@@ -61,6 +78,8 @@ export class Orders {
   readonly #parts: OrdersParts;
   // By the ids of their rows. Bounded by the rows of the control plane.
   readonly #orders = new Map<ContactId, OrderFields>();
+  // Bounded likewise.
+  readonly #pages = new Map<ContactId, string>();
   // Order → highest term seen in requests. Bounded by the orders.
   readonly #terms = new Map<string, number>();
 
@@ -80,7 +99,10 @@ export class Orders {
     const ended: string[] = [];
     for (const { id, contact } of rows) {
       const before = this.#orders.get(id);
-      const fields = contact && fieldsIn(contact.contact);
+      const page = contact?.contact.page;
+      if (typeof page === 'string') this.#pages.set(id, page);
+      else this.#pages.delete(id);
+      const fields = contact && fieldsIn(this.#withPages(contact.contact));
       if (fields !== undefined) {
         this.#orders.set(id, fields);
         changed.push(fields);
@@ -117,6 +139,16 @@ export class Orders {
     const highest = Math.max(known.term, this.#terms.get(order) ?? 0);
     if (term > highest) this.#terms.set(order, term);
     return term >= highest;
+  }
+
+  #withPages(contact: Contact): Contact {
+    const { order, pages, page } = contact;
+    if (typeof order !== 'string' || typeof pages !== 'number' || pages >= ROWS_OF_ONE) return contact;
+    const earlier = Array.from({ length: pages }, (_, i) => this.#pages.get(idOfPage(order, i)) ?? '?');
+    const [members, shards] = `${earlier.join('')}${page}`
+      .split(';')
+      .map((list) => (list === '' ? [] : list.split(',').map(Number)));
+    return { ...contact, members, shards };
   }
 
   #orderOf({ order: name, members, herald, term, shards }: OrderFields): Order {

@@ -33,7 +33,7 @@ export class Outsiders {
     const { gate, members } = this.#parts;
     const known = members().list.get(id);
     const isNew = known === undefined || isOver(known.state);
-    if (!isNew || isOver(claim.state) || !gate.isGuest(id)) return false;
+    if (!isNew || isOver(claim.state) || gate.isAdmitted(id)) return false;
     if (this.#early.has(id) || this.#early.size < MOST) this.#early.set(id, { claim, from });
     return true;
   }
@@ -43,14 +43,14 @@ export class Outsiders {
     const { alarms, gate, members } = this.#parts;
     for (const id of ended) members().end(id);
     for (const [id, { claim, from }] of this.#early) {
-      if (gate.isGuest(id)) continue;
+      if (!gate.isAdmitted(id)) continue;
       this.#early.delete(id);
       members().heard(claim, from);
     }
     this.#alarm ??= alarms.after(PATIENCE_MS, () => {
       this.#alarm = undefined;
       for (const { contact, state } of [...members().list])
-        if (!isOver(state) && gate.isGuest(contact.id)) members().end(contact.id);
+        if (!isOver(state) && !gate.isAdmitted(contact.id)) members().end(contact.id);
     });
   }
 }

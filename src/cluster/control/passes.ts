@@ -4,7 +4,7 @@ import type { Contact } from '../../contracts/contact.js';
 import type { Disgover } from '../../disgover.js';
 import { attach } from '../attach.js';
 import { TAG } from '../exchange.js';
-import { clusterIn, VERSION } from './gate.js';
+import { greetingOf, passIn } from './greeting.js';
 
 export interface Pass {
   readonly peer: Contact;
@@ -18,11 +18,11 @@ export function readPasses(node: Disgover): ReadonlyMap<string, Pass> {
   const passes = new Map<string, Pass>();
   attach(node, {
     tag: TAG,
-    greeting: () => Uint8Array.of(VERSION),
+    greeting: () => greetingOf(),
     outgoing: () => undefined,
     incoming: () => undefined,
     opened: (peer, greeting) => {
-      const cluster = greeting && clusterIn(greeting);
+      const cluster = passIn(greeting)?.cluster;
       if (cluster !== undefined) passes.set(peer.id, { peer, cluster });
     },
   });

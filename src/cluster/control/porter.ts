@@ -1,22 +1,32 @@
 // Answers nodes that ask for admission. The leading controller decides; all other members pass the question on to it.
 
+import type { Contact } from '../../contracts/contact.js';
 import type { ExtensionHost } from '../../contracts/extension.js';
 import type { ContactId } from '../../id/contact-id.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import { itemBytes, readItems } from '../codec.js';
-import type { Authority, JoinRequest, Standing } from './authority.js';
-import type { Decisions } from './decisions.js';
+import type { Authority, JoinRequest } from './authority.js';
+import { isCertified } from './certificate.js';
+import { areRelated, type Decisions, positionIn } from './decisions.js';
+import type { Gate } from './gate.js';
 import { Guests } from './guests.js';
 
 /** Time limit for the leader, which writes to its log meanwhile. */
 const DECIDING_MS = 4_000;
+/** Time limit for an answer. It includes the time in which the asked member asks the leader. */
+const ANSWER_MS = 6_000;
 
 export interface PorterParts {
-  readonly host: ExtensionHost;
+  readonly host: () => ExtensionHost;
   readonly decisions: Decisions;
+  readonly gate: Gate;
   readonly authority: Authority | undefined;
   /** The contact of a living member. */
   readonly contactOf: (member: ContactId) => EncodedContact | undefined;
+  readonly isLed: () => boolean;
+  readonly isSeed: (node: ContactId) => boolean;
+  /** Treats a node as a member for a while. */
+  readonly trust: (node: ContactId) => void;
 }
 
 export class Porter {
@@ -25,53 +35,77 @@ export class Porter {
 
   constructor(parts: PorterParts) {
     this.#parts = parts;
-    this.guests = new Guests(() => parts.host.runtime.now());
+    this.guests = new Guests(() => parts.host().runtime.now());
   }
 
-  /** Resolves to the answer. If no controller can decide, the node waits as a guest. Does not reject. */
-  async answer(ask: EncodedContact): Promise<EncodedContact> {
-    const answer = await this.#answer(ask);
-    if (answer.contact.standing === 'guest') this.guests.add(ask);
-    else this.guests.delete(ask.id);
-    return answer;
+  /** `undefined`: this node knows no control plane that could admit the other one. The promise does not reject. */
+  answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
+    const { decisions, authority } = this.#parts;
+    const { system } = decisions;
+    const theirs = positionIn(ask.contact.position);
+    // Only a controller takes over the members of another cluster.
+    const isForeign = system && theirs && authority === undefined && !areRelated(system, theirs);
+    return system === undefined || isForeign ? undefined : this.#answer(ask);
   }
 
   async #answer(ask: EncodedContact): Promise<EncodedContact> {
-    const { authority, decisions } = this.#parts;
-    const known = decisions.admitted(ask.id);
+    const { host, decisions, gate, authority, trust } = this.#parts;
+    let answer = await this.#decide(ask);
+    if (answer.standing === 'guest' && this.#isNeededController(ask)) {
+      trust(ask.id);
+      answer = { id: ask.id, standing: 'member' };
+    }
+    if (answer.standing === 'guest') this.guests.add(ask);
+    else this.guests.delete(ask.id);
+    const theirs = answer.standing === 'member' ? positionIn(ask.contact.position) : undefined;
+    const isAhead = theirs !== undefined && (await authority?.covers?.(theirs)) === false;
+    const isMember = gate.isCurrent && gate.isAdmitted(host().contact.id as ContactId);
+    return EncodedContact.from({
+      ...answer,
+      ahead: isAhead || undefined,
+      position: isMember ? decisions.position : undefined,
+      certificate: authority?.certificate?.(),
+    });
+  }
+
+  /** If no controller can decide, the node waits as a guest. */
+  async #decide(ask: EncodedContact): Promise<Contact> {
+    const { host, authority, decisions, contactOf, isLed } = this.#parts;
+    const { id } = ask;
+    const known = decisions.admitted(id);
     const decided =
       known === undefined
-        ? await authority?.decide(requestIn(ask))
+        ? await authority?.decide(requestIn(ask), ask.contact.certificate)
         : ({ standing: 'member', member: known.member } as const);
-    return decided === undefined ? this.#passOn(ask) : answerOf(ask.id, decided, decisions.system?.leader);
+    const { leader } = decisions.system ?? {};
+    // The new member reads registrations from others than the leader first.
+    if (decided !== undefined) return { id, ...decided, leader: isLed() ? leader : undefined };
+    const contact = leader && leader !== host().contact.id ? contactOf(leader) : undefined;
+    const answer = contact && (await askPeer(host(), contact.contact, ask, DECIDING_MS));
+    return answer ?? { id, standing: 'guest' };
   }
 
-  async #passOn(ask: EncodedContact): Promise<EncodedContact> {
-    const { host, decisions, contactOf } = this.#parts;
-    const guest = answerOf(ask.id, { standing: 'guest' });
-    const { leader } = decisions.system ?? {};
-    const contact = leader && leader !== host.contact.id ? contactOf(leader) : undefined;
-    if (contact === undefined) return guest;
-    try {
-      const bytes = itemBytes({ type: 'ask', contact: ask });
-      const answer = await host.ask(contact.contact, bytes, { timeoutMs: DECIDING_MS });
-      return answerIn(answer, ask.id) ?? guest;
-    } catch {
-      return guest;
-    }
+  /** Without a leader, a member lets in a controller of its store, and a seed that can begin a new store. */
+  #isNeededController({ id, contact: { certificate, isFounder } }: EncodedContact): boolean {
+    const { decisions, isLed, isSeed } = this.#parts;
+    return (
+      !isLed() && ((isFounder === true && isSeed(id)) || isCertified(decisions.system?.key, id, certificate))
+    );
   }
 }
 
-/** Finds the answer for this node in a message. */
-export function answerIn(bytes: Uint8Array | undefined, node: ContactId): EncodedContact | undefined {
+/** Asks a peer to admit a node. Resolves to `undefined` if it gives no answer. Does not reject. */
+export async function askPeer(
+  host: ExtensionHost,
+  peer: Contact,
+  ask: EncodedContact,
+  timeoutMs = ANSWER_MS,
+): Promise<Contact | undefined> {
+  const bytes = await host.ask(peer, itemBytes({ type: 'ask', contact: ask }), { timeoutMs }).catch(() => {});
   for (const item of readItems(bytes ?? new Uint8Array()))
-    if (item.type === 'answer' && item.contact.id === node) return item.contact;
+    if (item.type === 'answer' && item.contact.id === ask.id) return item.contact.contact;
   return undefined;
 }
-
-/** `leader`: the new member reads registrations from other members first. */
-const answerOf = (id: ContactId, standing: Standing, leader?: ContactId) =>
-  EncodedContact.from({ id, ...standing, leader });
 
 export function requestIn({ id, contact: { roles } }: EncodedContact): JoinRequest {
   const names = Array.isArray(roles) ? roles.filter((role) => typeof role === 'string' && role !== '') : [];

@@ -29,6 +29,8 @@ const REFUTABLE = 2 ** 47;
 const NEW_MS = 10_000;
 /** Least time between two refutations of another process with the same id. Without it, both would answer each other endlessly. */
 const CONTESTED_MS = 1_000;
+/** The score of this node's health from which it counts as cut off. */
+const CUT_OFF_SCORE = 4;
 
 export interface MembersParts {
   /** The contact of this node, with its roles and tags. */
@@ -129,6 +131,11 @@ export class Members {
 
   *livingContacts(): Iterable<EncodedContact> {
     for (const { state, contact } of this.#list) if (!isOver(state)) yield contact;
+  }
+
+  /** Whether most recent probes have failed in all ways. The fault is then probably on this side. */
+  get isCutOff(): boolean {
+    return this.#health.score >= CUT_OFF_SCORE;
   }
 
   get hasNews(): boolean {

@@ -2,6 +2,7 @@
 
 import type { Runtime } from '../../contracts/runtime.js';
 import { asDisgoverError, DisgoverError, shown } from '../../errors.js';
+import { base64Of } from '../../id/base64.js';
 import { type ContactId, parseContactId } from '../../id/contact-id.js';
 import { checkOptionNames } from '../../option-names.js';
 import { AbortScope } from '../../runtime/abort.js';
@@ -9,12 +10,19 @@ import { sleep } from '../../runtime/sleep.js';
 import { Slots } from '../../runtime/slots.js';
 import { SystemRuntime } from '../../runtime/system-runtime.js';
 import { wallClock } from '../../runtime/wall-clock.js';
-import type { ControlBackend, Put } from '../backends/backend.js';
+import type { Commit, ControlBackend, Put } from '../backends/backend.js';
 import { controlLimits } from '../limits.js';
-import { checkDraft, type Decision, type Draft, encodeEntry, type LogEntry } from './entry.js';
+import {
+  checkDraft,
+  type Decision,
+  type Draft,
+  encodeEntry,
+  type LeaderSettings,
+  type LogEntry,
+} from './entry.js';
 import { Follower, type ReadLogOptions } from './follower.js';
 import { Office } from './office.js';
-import { clusterText, keys, type Verdict } from './replica.js';
+import { clusterText, type EpochRequest, keys, type Verdict } from './replica.js';
 import { type ControlState, isNeeded } from './state.js';
 
 /** Time between two renewals. The leader's lease lasts three times as long. */
@@ -30,15 +38,20 @@ export interface ControlLogOptions {
   readonly runtime?: Runtime;
   /** Called for errors in the background, except for an unreachable store. Repeated messages are reported once. */
   readonly onFault?: (fault: DisgoverError) => void;
+  /** Further fields of this node's `lead` entries. It gets the secret of the store. */
+  readonly settings?: (secret: string) => LeaderSettings;
+  /** Called for each entry before it is committed. It throws to refuse the entry. */
+  readonly check?: (draft: Draft, state: ControlState) => void;
 }
 
-const OPTIONS = ['node', 'runtime', 'onFault'] satisfies (keyof ControlLogOptions)[];
+const OPTIONS = ['node', 'runtime', 'onFault', 'settings', 'check'] satisfies (keyof ControlLogOptions)[];
 
 export class ControlLog {
   readonly #backend: ControlBackend;
   readonly #node: ContactId;
   readonly #runtime: Runtime;
   readonly #onFault: (fault: DisgoverError) => void;
+  readonly #hooks: Pick<ControlLogOptions, 'settings' | 'check'>;
   readonly #end = new AbortController();
   readonly #office: Office;
   readonly #follower: Follower;
@@ -51,9 +64,14 @@ export class ControlLog {
   #reachedAt = Number.NEGATIVE_INFINITY;
   #toldState: ControlLog['state'] = 'degraded';
   #lastFault = '';
+  /** Why the store was last unavailable. */
+  #cause: string | undefined;
+  /** Since when writes have failed. A full store still answers reads. */
+  #failingSince: number | undefined;
 
-  private constructor(backend: ControlBackend, { node, runtime, onFault }: ControlLogOptions) {
+  private constructor(backend: ControlBackend, { node, runtime, onFault, ...hooks }: ControlLogOptions) {
     this.#backend = backend;
+    this.#hooks = hooks;
     this.#node = node;
     this.#runtime = runtime ?? new SystemRuntime();
     this.#onFault = onFault ?? (() => {});
@@ -79,10 +97,28 @@ export class ControlLog {
     return log;
   }
 
-  /** `degraded`: for 3 s the store had no majority, or there was no leader. No decision is possible, but known entries can be read. */
+  /** `degraded`: for 3 s the store had no majority or took no writes, or there was no leader. No decision is possible, but known entries can be read. */
   get state(): 'normal' | 'degraded' {
-    const since = Math.min(this.#reachedAt, this.#follower.ledAt);
+    const since = Math.min(
+      this.#reachedAt,
+      this.#follower.ledAt,
+      this.#failingSince ?? Number.POSITIVE_INFINITY,
+    );
     return this.#runtime.now() - since < DEGRADED_MS ? 'normal' : 'degraded';
+  }
+
+  /** Why the log is degraded; `undefined` if it is not. */
+  get cause(): string | undefined {
+    if (this.state === 'normal') return undefined;
+    if (this.#cause !== undefined) return this.#cause;
+    if (this.#runtime.now() - this.#reachedAt >= DEGRADED_MS) return `${this.#backend.name} does not answer`;
+    if (this.#mayStand || this.cluster === '') return 'no controller leads';
+    return `no controller leads, and this one is denied: run \`disgover control approve ${this.#node}\` at it`;
+  }
+
+  /** Known only to those who can read the store. Undefined before the first leader. */
+  get secret(): string | undefined {
+    return this.#follower.replica.secret;
   }
 
   get leader(): { readonly node: ContactId; readonly term: number } | undefined {
@@ -131,13 +167,13 @@ export class ControlLog {
 
   /** Stores a decision of an operator for the leader, which writes it to the log. */
   async propose(verdict: Verdict): Promise<void> {
-    await this.#backend.commit({
+    await this.#commit({
       puts: [{ key: keys.verdict(verdict.node), value: JSON.stringify(verdict) }],
     });
   }
 
   async withdraw({ node }: Verdict): Promise<void> {
-    await this.#backend.commit({ deletes: [keys.verdict(node)] });
+    await this.#commit({ deletes: [keys.verdict(node)] });
   }
 
   /** Begins the log with a new cluster, if the store has none. Resolves to whether this call has created it. */
@@ -146,7 +182,7 @@ export class ControlLog {
       '',
     );
     const entry: LogEntry = { ...this.#stamp(1, 1, 0), type: 'found', cluster: id };
-    const revision = await this.#backend.commit({
+    const revision = await this.#commit({
       when: [{ key: keys.cluster, created: 0 }],
       puts: [{ key: keys.cluster, value: clusterText(id, 1) }, ...putsOf(entry)],
     });
@@ -163,7 +199,9 @@ export class ControlLog {
   append(decide: (state: ControlState) => Draft | undefined): Promise<LogEntry | undefined> {
     return this.#lead((state) => {
       const draft = decide(state);
-      if (draft !== undefined) checkDraft(draft);
+      if (draft === undefined) return undefined;
+      checkDraft(draft);
+      this.#hooks.check?.(draft, state);
       return draft;
     });
   }
@@ -203,7 +241,7 @@ export class ControlLog {
         .map(({ number }) => keys.entry(number));
       const most = controlLimits.changeKeys - 1;
       for (let done = 0; done === 0 || done < gone.length; done += most) {
-        const revision = await this.#backend.commit({
+        const revision = await this.#commit({
           when: [{ key: keys.leader, created: this.#term() }],
           puts: [{ key: keys.first, value: String(first) }],
           deletes: gone.slice(done, done + most),
@@ -215,7 +253,15 @@ export class ControlLog {
 
   /** Begins a new epoch. Nodes that were away drop their old state. @throws DisgoverError `ERR_NOT_LEADER`. */
   async newEpoch(reason = 'asked for'): Promise<void> {
-    await this.#lead(() => ({ type: 'epoch', reason }));
+    await this.#beginEpoch({ reason, above: this.epoch, former: [] });
+  }
+
+  /** As `newEpoch`, at any controller. Does nothing if the request is fulfilled. @throws DisgoverError `ERR_CONTROL_UNAVAILABLE`. */
+  async requestEpoch(request: EpochRequest): Promise<void> {
+    if (this.isLeader) return this.#beginEpoch(request);
+    await this.#commit({ puts: [{ key: keys.epochRequest, value: JSON.stringify(request) }] });
+    if (!(await this.until(() => this.#isFulfilled(request))))
+      throw new DisgoverError('CONTROL_UNAVAILABLE', 'no controller leads that could begin an epoch');
   }
 
   /** Gives up the leadership, so that another controller can lead at once. Takes at most 2 s. */
@@ -233,6 +279,7 @@ export class ControlLog {
       try {
         await this.#beat();
         this.#lastFault = '';
+        this.#cause = undefined;
       } catch (fault) {
         this.#tell(fault);
       }
@@ -247,41 +294,116 @@ export class ControlLog {
     const [{ entries }] = await Promise.all([this.#backend.read(keys.leader), this.#office.renew()]);
     this.#reachedAt = askedAt;
     if (this.#end.signal.aborted) return;
-    const mayStand = this.cluster !== '' && !this.decided.denied.has(this.#node);
-    if (entries.length === 0 && mayStand) await this.#stand();
+    if (this.#failingSince !== undefined) await this.#probe();
+    if (entries.length === 0 && this.#mayStand) await this.#stand();
     if (!this.isLeader) return;
-    if (this.#follower.wasRestored) await this.newEpoch('a backup was restored');
+    const { lostEpoch: above, replica } = this.#follower;
+    if (above !== undefined) await this.#beginEpoch({ reason: 'a backup was restored', above, former: [] });
+    const { epochRequest } = replica;
+    if (epochRequest !== undefined) {
+      await this.#beginEpoch(epochRequest);
+      const when = [{ key: keys.epochRequest, value: JSON.stringify(epochRequest) }];
+      await this.#commit({ when, deletes: [keys.epochRequest] });
+    }
     if (this.decided.last - this.first >= 2 * controlLimits.entries) await this.compact();
   }
 
-  async #stand(): Promise<void> {
-    if (!(await this.#office.stand())) return;
+  /** A leader that cannot write resigns. Other controllers then lead, or find out that they cannot write either. */
+  async #probe(): Promise<void> {
     try {
-      await this.#inTurn(() => this.#write(() => ({ type: 'lead', node: this.#node })));
+      await this.#commit({ puts: [{ key: keys.probe, value: this.#node }] });
+    } catch (fault) {
+      await this.#office.resign().catch(() => {});
+      throw fault;
+    }
+  }
+
+  /** A denied controller leads only to carry out its own approval. */
+  get #mayStand(): boolean {
+    const isApproved = this.verdicts.get(keys.verdict(this.#node))?.type === 'approve';
+    return this.cluster !== '' && (isApproved || !this.decided.denied.has(this.#node));
+  }
+
+  async #stand(): Promise<void> {
+    if (!(await this.#writing(this.#office.stand()))) return;
+    try {
+      const { settings } = this.#hooks;
+      const lead = { type: 'lead', node: this.#node, ...settings?.(await this.#ensureSecret()) } as const;
+      await this.#inTurn(() => this.#write(() => lead));
     } catch (fault) {
       await this.#office.resign();
       throw fault;
     }
   }
 
-  #lead(decide: (state: ControlState) => Decision | undefined): Promise<LogEntry | undefined> {
+  async #ensureSecret(): Promise<string> {
+    const [stored] = (await this.#backend.read(keys.secret)).entries;
+    if (stored !== undefined) return stored.value;
+    const value = base64Of(this.#runtime.randomBytes(32));
+    const when = [{ key: keys.secret, created: 0 }];
+    if (await this.#commit({ when, puts: [{ key: keys.secret, value }] })) return value;
+    throw this.#notLeader();
+  }
+
+  async #beginEpoch(request: EpochRequest): Promise<void> {
+    const { reason, above } = request;
+    await this.#lead((state) => {
+      if (this.#isFulfilled(request)) return undefined;
+      if (Math.max(above, state.epoch) >= controlLimits.epochs)
+        throw new DisgoverError('BAD_ENTRY', `a log has at most ${controlLimits.epochs} epochs`);
+      const all = new Set([...request.former, ...state.former]);
+      all.delete(state.cluster);
+      const former = [...all].slice(0, controlLimits.formerClusters);
+      return { type: 'epoch', reason, ...(former.length > 0 && { former }) };
+    }, above);
+  }
+
+  #isFulfilled({ above, former: [latest] }: EpochRequest): boolean {
+    const { epoch, cluster, former } = this.decided;
+    return epoch > above && (latest === undefined || latest === cluster || former.includes(latest));
+  }
+
+  #commit(change: Commit): Promise<number | undefined> {
+    return this.#writing(this.#backend.commit(change));
+  }
+
+  /** Records whether the store takes writes. */
+  async #writing<Result>(write: Promise<Result>): Promise<Result> {
+    try {
+      const result = await write;
+      this.#failingSince = undefined;
+      return result;
+    } catch (fault) {
+      if (asDisgoverError(fault).fault === 'CONTROL_UNAVAILABLE') this.#failingSince ??= this.#runtime.now();
+      throw fault;
+    }
+  }
+
+  #lead(decide: (state: ControlState) => Decision | undefined, above = 0): Promise<LogEntry | undefined> {
     return this.#inTurn(() => {
       if (!this.isLeader) throw this.#notLeader();
-      return this.#write(decide);
+      return this.#write(decide, above);
     });
   }
 
-  async #write(decide: (state: ControlState) => Decision | undefined): Promise<LogEntry | undefined> {
+  /** `above`: a new epoch must be higher than this. */
+  async #write(
+    decide: (state: ControlState) => Decision | undefined,
+    above = 0,
+  ): Promise<LogEntry | undefined> {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const term = this.#term();
       const { last, epoch, cluster } = this.decided;
       const decision = decide(this.decided);
       if (decision === undefined) return undefined;
       const isNext = decision.type === 'epoch';
-      const entry: LogEntry = { ...this.#stamp(last + 1, epoch + Number(isNext), term), ...decision };
+      const entry: LogEntry = {
+        ...this.#stamp(last + 1, isNext ? Math.max(epoch, above) + 1 : epoch, term),
+        ...decision,
+      };
       const puts = putsOf(entry);
       if (isNext) puts.push({ key: keys.cluster, value: clusterText(cluster, entry.epoch) });
-      const revision = await this.#backend.commit({
+      const revision = await this.#commit({
         when: [
           { key: keys.leader, created: term },
           { key: keys.cluster, value: clusterText(cluster, epoch) },
@@ -336,6 +458,8 @@ export class ControlLog {
 
   #tell(cause: unknown): void {
     const fault = asDisgoverError(cause);
+    if (!['NOT_LEADER', 'CLOSED'].includes(fault.fault))
+      this.#cause = fault.message.slice(fault.fault.length + 2);
     const isUsual = ['CONTROL_UNAVAILABLE', 'NOT_LEADER', 'CLOSED'].includes(fault.fault);
     if (isUsual || fault.message === this.#lastFault) return;
     this.#lastFault = fault.message;

@@ -44,6 +44,7 @@ export async function copyLog(
   const puts = [
     ...replica.after(0).map((entry) => ({ key: keys.entry(entry.number), value: encodeEntry(entry) })),
     { key: keys.entry(next.number), value: encodeEntry(next) },
+    ...(replica.secret === undefined ? [] : [{ key: keys.secret, value: replica.secret }]),
     { key: keys.first, value: String(replica.first) },
     { key: keys.last, value: String(next.number) },
   ];

@@ -23,9 +23,17 @@ export interface Found {
 }
 
 /** The controller of this node has become the leader. */
-export interface Lead {
+export interface Lead extends LeaderSettings {
   readonly type: 'lead';
   readonly node: ContactId;
+}
+
+/** What a leader tells all members. */
+export interface LeaderSettings {
+  /** The public key of the store, in base64. Members check the certificates of controllers with it. */
+  readonly key?: string;
+  /** Nodes that are not members may read. */
+  readonly readers?: boolean;
 }
 
 /** A node becomes a member. The number of the entry is its member number. */
@@ -33,6 +41,8 @@ export interface Join {
   readonly type: 'join';
   readonly node: ContactId;
   readonly roles: readonly string[];
+  /** An operator has approved the node. The leader writes `approve` before this membership ends. */
+  readonly approved?: true;
 }
 
 /** A member has left or is gone for long (`leave`), or was excluded (`remove`). */
@@ -41,7 +51,13 @@ export interface Leave {
   readonly member: number;
 }
 
-/** A node may not become a member until a later `join` of this node. */
+/** A node is admitted whenever it asks, until a later `deny` of this node. */
+export interface Approve {
+  readonly type: 'approve';
+  readonly node: ContactId;
+}
+
+/** A node may not become a member until a later `approve` or `join` of this node. */
 export interface Deny {
   readonly type: 'deny';
   readonly node: ContactId;
@@ -55,7 +71,7 @@ export interface Arranged {
   readonly shards: readonly number[];
   /** The member number of the herald. */
   readonly herald: number;
-  /** Grows with each new herald, also across epochs. */
+  /** Rises with each new herald, with the loss of a shard, and with each epoch. */
   readonly term: number;
 }
 
@@ -65,14 +81,16 @@ export interface Arrange {
   readonly orders: Readonly<Record<string, Arranged | null>>;
 }
 
-/** Begins a new epoch: `epoch` is one higher than in the previous entry. */
+/** Begins a new epoch: `epoch` is higher than in the previous entry, and than all that members are known to have. */
 export interface NextEpoch {
   readonly type: 'epoch';
   readonly reason: string;
+  /** The ids of clusters whose members this control plane has taken over. Absent if there are none. */
+  readonly former?: readonly string[];
 }
 
 /** The entries that `append` accepts. It also keeps unknown fields and types. */
-export type Draft = Join | Leave | Deny | Arrange;
+export type Draft = Join | Leave | Approve | Deny | Arrange;
 export type Decision = Draft | Found | Lead | NextEpoch;
 export type LogEntry = Stamp & Decision;
 
@@ -90,7 +108,7 @@ export function checkDraft(draft: Draft): void {
   if (typeof type !== 'string' || type === '') refuse(`type must be a name, got ${shown(type)}`);
   if (OWN.includes(type as string)) refuse(`entries of type ${type} are written by the log itself`);
   for (const name of STAMPS) if (name in draft) refuse(`${name} is set by the log`);
-  if (draft.type === 'join' || draft.type === 'deny') parseContactId(draft.node);
+  if (draft.type === 'join' || draft.type === 'approve' || draft.type === 'deny') parseContactId(draft.node);
   if (draft.type === 'join') {
     const isRoles =
       Array.isArray(draft.roles) && draft.roles.every((role) => typeof role === 'string' && role !== '');
@@ -99,13 +117,23 @@ export function checkDraft(draft: Draft): void {
     const { member } = draft;
     if (!Number.isSafeInteger(member) || member < 1)
       refuse(`member must be an integer from 1 up, got ${shown(member)}`);
+  } else if (draft.type === 'arrange') {
+    if (typeName(draft.orders) !== 'object' || !Object.values(draft.orders).every(isOrder))
+      refuse('orders must map names to null, or to members, shards, herald and term, all from 1 up');
   }
+}
+
+function isOrder(order: Arranged | null): boolean {
+  if (order === null) return true;
+  const { members, shards, herald, term } = Object(order) as Arranged;
+  const isCount = (value: number) => Number.isSafeInteger(value) && value > 0;
+  return [members, shards, [herald, term]].every((list) => Array.isArray(list) && list.every(isCount));
 }
 
 /** @throws DisgoverError `ERR_BAD_ENTRY` if the entry is too long. */
 export function encodeEntry(entry: LogEntry): string {
   const text = JSON.stringify(entry);
-  const most = controlLimits.entryBytes;
+  const most = entry.type === 'arrange' ? controlLimits.ordersBytes : controlLimits.entryBytes;
   // A UTF-16 unit takes at most three bytes in UTF-8, so short texts need not be encoded to measure them.
   if (text.length * 3 > most && new TextEncoder().encode(text).length > most)
     throw new DisgoverError('BAD_ENTRY', `an entry has at most ${most} bytes`);

@@ -29,7 +29,7 @@ export class Follower {
   readonly #listeners = new Set<() => void>();
   #isRead = false;
   #ledAt = Number.NEGATIVE_INFINITY;
-  #wasRestored = false;
+  #lost: { readonly cluster: string; readonly epoch: number } | undefined;
 
   /** `end` ends all waiting calls and readers. */
   constructor(
@@ -54,9 +54,10 @@ export class Follower {
     return this.replica.leader === undefined ? this.#ledAt : this.#runtime.now();
   }
 
-  /** Whether the store has lost entries that were known here, and no new epoch has begun since. */
-  get wasRestored(): boolean {
-    return this.#wasRestored;
+  /** The epoch of entries that were known here and that the store has lost, until a higher one begins. */
+  get lostEpoch(): number | undefined {
+    const { cluster, epoch } = this.replica.state;
+    return this.#lost?.cluster === cluster && epoch <= this.#lost.epoch ? this.#lost.epoch : undefined;
   }
 
   /** Resolves when `end` aborts. */
@@ -138,10 +139,10 @@ export class Follower {
     for await (const change of this.#backend.watch('', revision, { signal: this.#end })) {
       if (!replica.follows(change)) return 0;
       this.#ledAt = this.ledAt;
-      const { epoch } = replica.state;
+      const { cluster, epoch } = replica.state;
+      const before = { cluster, epoch: this.lostEpoch ?? epoch };
       const isContinued = replica.apply(change) && change.revision >= known;
-      if (!isContinued) this.#wasRestored = true;
-      else if (replica.state.epoch > epoch) this.#wasRestored = false;
+      if (!isContinued) this.#lost = before;
       known = change.revision;
       this.#isRead = true;
       this.changed();

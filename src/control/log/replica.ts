@@ -20,6 +20,12 @@ export const keys = {
   first: 'first',
   /** A decision that an operator has sent to a controller that does not lead. The leader writes it to the log and deletes the key. */
   verdict: (node: ContactId) => `${VERDICTS}${node}`,
+  /** An `EpochRequest` for the leader, which deletes the key. */
+  epochRequest: 'epoch-request',
+  /** 32 random bytes in base64, with which controllers prove that they can read the store. */
+  secret: 'secret',
+  /** Rewritten to find out whether the store takes writes again. */
+  probe: 'probe',
   entry: (number: number) => `${ENTRIES}${String(number).padStart(16, '0')}`,
 } as const;
 
@@ -31,7 +37,16 @@ export interface Verdict {
   readonly roles: readonly string[];
 }
 
+/** Asks for an epoch that is higher than `above`, and that names the clusters in `former`. */
+export interface EpochRequest {
+  readonly reason: string;
+  readonly above: number;
+  readonly former: readonly string[];
+}
+
 export class Replica {
+  epochRequest: EpochRequest | undefined;
+  secret: string | undefined;
   /** By key. Bounded by the decisions of operators within seconds. */
   readonly verdicts = new Map<string, Verdict>();
   // Bounded by the compaction of the log.
@@ -77,15 +92,20 @@ export class Replica {
       this.#state = new Fold();
       this.#first = 1;
       this.#leader = undefined;
+      this.epochRequest = undefined;
+      this.secret = undefined;
     }
     // Keys are sorted, so entries come in the order of their numbers.
     for (const { key, value, created } of puts) {
       if (key === keys.leader) this.#leader = { node: value as ContactId, term: created };
       else if (key === keys.first) this.#first = Number(value);
+      else if (key === keys.secret) this.secret = value;
+      else if (key === keys.epochRequest) this.epochRequest = JSON.parse(value);
       else if (key.startsWith(VERDICTS)) this.verdicts.set(key, JSON.parse(value));
       else if (key.startsWith(ENTRIES)) this.#add(JSON.parse(value));
     }
     if (deletes.includes(keys.leader)) this.#leader = undefined;
+    if (deletes.includes(keys.epochRequest)) this.epochRequest = undefined;
     const gone = new Set(deletes);
     for (const key of gone) this.verdicts.delete(key);
     if (gone.size > 0) this.#entries = this.#entries.filter(({ number }) => !gone.has(keys.entry(number)));

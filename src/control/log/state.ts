@@ -1,7 +1,7 @@
 // Computes the current state from the entries of a log. Pure: no clock, no store.
 
 import type { ContactId } from '../../id/contact-id.js';
-import type { Arranged, Join, LogEntry } from './entry.js';
+import type { Arranged, Join, LeaderSettings, LogEntry } from './entry.js';
 
 export interface ControlMember extends Omit<Join, 'type'> {
   /** From 1, and never reused. */
@@ -16,8 +16,14 @@ export interface ControlState {
   /** 0 before there is a cluster. */
   readonly epoch: number;
   /** `entry`: the number of its `lead` entry. */
-  readonly leader: { readonly node: ContactId; readonly term: number; readonly entry: number } | undefined;
+  readonly leader:
+    | (LeaderSettings & { readonly node: ContactId; readonly term: number; readonly entry: number })
+    | undefined;
+  /** The ids of clusters whose members this control plane has taken over, the latest first. */
+  readonly former: readonly string[];
   readonly members: ReadonlyMap<number, ControlMember>;
+  /** Nodes with an `approve` entry, and its number. Members may have their approval in their `join` instead. */
+  readonly approved: ReadonlyMap<ContactId, number>;
   /** Denied nodes, with the numbers of their `deny` entries. */
   readonly denied: ReadonlyMap<ContactId, number>;
   /** Orders by name. They may contain members that have left, until the leader has updated them. */
@@ -31,15 +37,22 @@ export function memberOf({ members }: ControlState, node: string): ControlMember
   return undefined;
 }
 
+/** Whether the node is admitted whenever it asks. */
+export function isApproved(state: ControlState, node: ContactId): boolean {
+  return state.approved.has(node) || (memberOf(state, node)?.approved === true && !state.denied.has(node));
+}
+
 /** Applies one entry after the other. */
 export class Fold implements ControlState {
   last = 0;
   cluster = '';
   epoch = 0;
   leader: ControlState['leader'];
+  former: readonly string[] = [];
   // Bounded by the members of the cluster.
   readonly members = new Map<number, ControlMember>();
-  // Bounded by the decisions of operators.
+  // Both are bounded by the decisions of operators.
+  readonly approved = new Map<ContactId, number>();
   readonly denied = new Map<ContactId, number>();
   // Bounded by the names that orders can have.
   readonly orders = new Map<string, Arranged>();
@@ -60,8 +73,13 @@ export class Fold implements ControlState {
       case 'found':
         this.cluster = entry.cluster;
         return;
-      case 'lead':
-        this.leader = { node: entry.node, term, entry: number };
+      case 'lead': {
+        const { node, key, readers } = entry;
+        this.leader = { node, term, entry: number, ...(key && { key }), ...(readers && { readers }) };
+        return;
+      }
+      case 'epoch':
+        this.former = entry.former ?? this.former;
         return;
       case 'join': {
         const { type: _type, epoch: _epoch, term: _term, at: _at, ...member } = entry;
@@ -69,8 +87,13 @@ export class Fold implements ControlState {
         this.denied.delete(entry.node);
         return;
       }
+      case 'approve':
+        this.approved.set(entry.node, number);
+        this.denied.delete(entry.node);
+        return;
       case 'deny':
         this.denied.set(entry.node, number);
+        this.approved.delete(entry.node);
         return;
       case 'leave':
       case 'remove':
@@ -91,21 +114,24 @@ export class Fold implements ControlState {
  * member's `join` is deleted before its `leave`, so that no ended member reappears in between.
  */
 export function isNeeded(entry: LogEntry, state: ControlState): boolean {
-  const { last, leader, members, denied, arranged } = state;
+  const { last, leader, members, approved, denied, arranged, former } = state;
   switch (entry.type) {
     case 'lead':
       return entry.number === leader?.entry || entry.number === last;
     case 'join':
       return members.has(entry.number) || entry.number === last;
+    case 'approve':
+      return approved.get(entry.node) === entry.number || entry.number === last;
     case 'deny':
       return denied.get(entry.node) === entry.number || entry.number === last;
     case 'arrange':
       return (
         Object.keys(entry.orders).some((name) => arranged.get(name) === entry.number) || entry.number === last
       );
+    case 'epoch':
+      return entry.former === former || entry.number === last;
     case 'leave':
     case 'remove':
-    case 'epoch':
       // The last entry also holds the current epoch.
       return entry.number === last;
     default:

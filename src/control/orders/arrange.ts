@@ -17,13 +17,15 @@ const NAMES = [
 
 /**
  * Returns the new orders. Their numbers of members differ by at most one, and so do their numbers of shards. As few members and shards as possible move.
- * `stays`: members that should move last, which are the heralds.
+ * `stays`: members that should move last, which are the heralds. `lost`: members that cannot be heralds. Each order gets
+ * at least one other member.
  */
 export function arrange(
   standing: readonly Order[],
   members: readonly number[],
   sizes: OrderSizes,
   stays: ReadonlySet<number> = new Set(),
+  lost: ReadonlySet<number> = new Set(),
 ): readonly Order[] {
   if (members.length === 0) return [];
   const known = new Set(members);
@@ -31,7 +33,8 @@ export function arrange(
     ...order,
     members: order.members.filter((member) => known.has(member)),
   }));
-  const orders = resized(left, ordersFor(members.length, standing.length, sizes));
+  const present = members.filter((member) => !lost.has(member)).length || members.length;
+  const orders = resized(left, Math.min(present, ordersFor(members.length, standing.length, sizes)), lost);
   const shardCount = standing.reduce((sum, { shards }) => sum + shards.length, 0) || sizes.shards;
   const inOrder = spread(
     orders.map((order) =>
@@ -39,6 +42,7 @@ export function arrange(
     ),
     members,
   );
+  replaceLost(inOrder, stays, lost);
   const shards = spread(
     orders.map((order) => order.shards),
     Array.from({ length: shardCount }, (_, i) => i + 1),
@@ -57,9 +61,27 @@ function ordersFor(members: number, standing: number, { size, most }: OrderSizes
   return Math.max(1, Math.min(most, Math.max(grown, Math.min(standing, shrunk))));
 }
 
-/** Dissolves the smallest orders, or adds empty ones. */
-function resized(orders: readonly Order[], count: number): readonly Order[] {
-  const bySize = [...orders].sort((a, b) => b.members.length - a.members.length);
+/** A group that has only lost members exchanges one of them with the group that can best spare a member. */
+function replaceLost(
+  groups: readonly number[][],
+  stays: ReadonlySet<number>,
+  lost: ReadonlySet<number>,
+): void {
+  const presentIn = (group: readonly number[]) => group.filter((member) => !lost.has(member));
+  for (const group of groups.filter((one) => presentIn(one).length === 0)) {
+    const giver = groups.reduce((a, b) => (presentIn(b).length > presentIn(a).length ? b : a));
+    const present = presentIn(giver);
+    if (present.length < 2) return;
+    const member = present.findLast((one) => !stays.has(one)) ?? (present.at(-1) as number);
+    giver[giver.indexOf(member)] = group.pop() as number;
+    group.push(member);
+  }
+}
+
+/** Dissolves the smallest orders, those with only lost members first, or adds empty ones. */
+function resized(orders: readonly Order[], count: number, lost: ReadonlySet<number>): readonly Order[] {
+  const size = ({ members }: Order) => (members.every((member) => lost.has(member)) ? 0 : members.length);
+  const bySize = [...orders].sort((a, b) => size(b) - size(a));
   const kept = new Set(bySize.slice(0, count));
   const names = new Set(orders.map(({ name }) => name));
   const result = orders.filter((order) => kept.has(order));

@@ -14,6 +14,11 @@ export interface ArrangerParts {
   readonly log: ControlLog;
   readonly members: () => readonly Member[];
   readonly sizes: OrderSizes;
+  /** The numbers of members that have been away for a while. */
+  readonly lost: () => ReadonlySet<number>;
+  /** Whether no order may change at the moment. */
+  readonly isHeld: () => boolean;
+  readonly onFault: (fault: unknown) => undefined;
 }
 
 export class Arranger {
@@ -27,26 +32,32 @@ export class Arranger {
 
   /** Call it when members or decisions may have changed. */
   look(): void {
-    const { log, alarms, sizes } = this.#parts;
-    if (!log.isLeader || this.#isWriting) return;
+    const { log, alarms, sizes, lost, isHeld } = this.#parts;
+    if (!log.isLeader || this.#isWriting || isHeld()) return;
     const isHere = this.#isHere();
     if (lacksHerald(log.decided, isHere)) void this.#write();
-    else if (this.#settling === undefined && nextOrders(log.decided, isHere, sizes) !== undefined)
+    else if (this.#settling === undefined && nextOrders(log.decided, isHere, sizes, lost()) !== undefined)
       this.#settling = alarms.after(SETTLE_MS, () => void this.#write());
+  }
+
+  /** Writes the next orders now. `epoch`: the epoch whose first orders these are. @throws as `append` of the log. */
+  async arrange(epoch?: number): Promise<boolean> {
+    const { log, sizes, lost, isHeld } = this.#parts;
+    const entry = await log.append((state) =>
+      state.epoch === epoch || !isHeld() ? nextOrders(state, this.#isHere(), sizes, lost()) : undefined,
+    );
+    return entry !== undefined;
   }
 
   async #write(): Promise<void> {
     this.#settling?.cancel();
     this.#settling = undefined;
     this.#isWriting = true;
-    const { log, sizes } = this.#parts;
     // After a fault, the controller tries again every few seconds.
-    const entry = await log
-      .append((state) => nextOrders(state, this.#isHere(), sizes))
-      .catch(() => undefined);
+    const isWritten = await this.arrange().catch(this.#parts.onFault);
     this.#isWriting = false;
     // Another herald may have died during the write.
-    if (entry !== undefined) this.look();
+    if (isWritten) this.look();
   }
 
   #isHere(): (member: number) => boolean {

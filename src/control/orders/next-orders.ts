@@ -8,18 +8,32 @@ import type { OrderSizes } from './order-sizes.js';
 /** Whether the member with this number is alive or suspect. */
 type IsHere = (member: number) => boolean;
 
-/** The next entry; `undefined` if no order has to change. */
-export function nextOrders(state: ControlState, isHere: IsHere, sizes: OrderSizes): Arrange | undefined {
+/** The next entry; `undefined` if no order has to change. `lost`: members that have been away for a while. */
+export function nextOrders(
+  state: ControlState,
+  isHere: IsHere,
+  sizes: OrderSizes,
+  lost: ReadonlySet<number> = new Set(),
+): Arrange | undefined {
   const { orders, members, epoch, last } = state;
   const standing = Array.from(orders, ([name, order]) => ({ name, ...order }));
   const heralds = new Set(standing.map(({ herald }) => herald));
   const changed: Record<string, Arranged | null> = Object.fromEntries(
     standing.map(({ name }) => [name, null]),
   );
-  for (const { name, members: inOrder, shards } of arrange(standing, [...members.keys()], sizes, heralds)) {
+  for (const { name, members: inOrder, shards } of arrange(
+    standing,
+    [...members.keys()],
+    sizes,
+    heralds,
+    lost,
+  )) {
     const before = orders.get(name);
     const herald = heraldOf(inOrder, before?.herald, isHere);
-    const term = before !== undefined && herald === before.herald ? before.term : termOf(epoch, last + 1);
+    // A herald that has not heard of the change must not be accepted for a shard that has moved.
+    const kept = new Set(shards);
+    const isSame = before?.herald === herald && before.shards.every((shard) => kept.has(shard));
+    const term = isSame && before.term > termOf(epoch, 0) ? before.term : termOf(epoch, last + 1);
     const order: Arranged = { members: inOrder, shards, herald, term };
     if (JSON.stringify(order) === JSON.stringify(before)) delete changed[name];
     else changed[name] = order;
@@ -29,6 +43,11 @@ export function nextOrders(state: ControlState, isHere: IsHere, sizes: OrderSize
 
 /** The term of a new herald, from the number of its entry. Terms of a new epoch are above all earlier ones, even after a backup was restored. */
 const termOf = (epoch: number, entry: number) => (epoch - 1) * 2 ** 32 + entry;
+
+/** Whether the orders were arranged in the current epoch. Until then, members hear nothing of the epoch. */
+export function isArranged({ orders, epoch }: ControlState): boolean {
+  return orders.size > 0 && [...orders.values()].every(({ term }) => term > termOf(epoch, 0));
+}
 
 /** Whether an order has a dead herald and a living member that could replace it. */
 export function lacksHerald({ orders }: ControlState, isHere: IsHere): boolean {

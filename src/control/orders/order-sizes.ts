@@ -15,7 +15,7 @@ export interface OrderSizes {
 
 export const defaultSizes: OrderSizes = Object.freeze({ size: 3, most: 16, shards: 64 });
 
-/** One decision can write `ROWS_OF_ONE` rows. In the worst case it ends all orders and begins as many new ones. */
+/** One decision has `ROWS_OF_ONE` rows. Half of them are left for the pages of large orders. */
 const MOST = ROWS_OF_ONE / 2;
 export const orderRanges = { size: [1, 1_000], most: [1, MOST], shards: [1, 1_024] } as const;
 

@@ -60,7 +60,7 @@ function answerWith(
 ): Nodes | Refusal | Promise<Nodes | Refusal> {
   if (before instanceof Refusal) return before;
   const { target } = request;
-  if (request.isJoining) deps.joined(session);
+  if (request.isJoining && !session.isGuest) deps.joined(session);
   if (request.handedOver !== undefined) deps.handedOver(request.handedOver);
   const answer = (exact: Exact | undefined) => nodesOf(request, session, deps, exact, before);
   if ('key' in target) return answer(undefined);

@@ -65,7 +65,9 @@ describe('the fold of a log', () => {
       epoch: 2,
       leader: { node: idOf('a'), term: 2, entry: 2 },
       members: [[4, { number: 4, node: idOf('y'), roles: [] }]],
+      approved: [],
       denied: [],
+      former: [],
       orders: [],
       arranged: [],
     });

@@ -1,0 +1,99 @@
+// Brings a member that has lost its leader back under a controller.
+//
+// The member keeps the position that it had at the loss, and shows it to the next controller. That controller
+// may have an older log, or a new one. It then begins an epoch above the position.
+
+import type { Contact } from '../../contracts/contact.js';
+import type { ExtensionHost } from '../../contracts/extension.js';
+import type { ContactId } from '../../id/contact-id.js';
+import type { Alarms } from '../../runtime/alarms.js';
+import { jittered, picked } from '../../runtime/random.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Authority } from './authority.js';
+import { areRelated, type Decisions, type LogPosition } from './decisions.js';
+import type { Gate } from './gate.js';
+import { askPeer } from './porter.js';
+
+const ROUND_MS = 3_000;
+
+export interface LeaderSearchParts {
+  readonly alarms: Alarms;
+  readonly host: ExtensionHost;
+  /** The contact of this node, with its roles and tags. */
+  readonly contact: EncodedContact;
+  readonly decisions: Decisions;
+  readonly gate: Gate;
+  readonly authority: Authority | undefined;
+  /** The living controllers that can decide. */
+  readonly controllers: () => readonly EncodedContact[];
+  readonly isSeed: (node: ContactId) => boolean;
+  /** Dials the seeds again. Does not reject. */
+  readonly meet: () => Promise<void>;
+  readonly onAnswer: (peer: ContactId, answer: Contact) => void;
+}
+
+export class LeaderSearch {
+  readonly #parts: LeaderSearchParts;
+  /** The position that no controller has confirmed yet. */
+  #unconfirmed: LogPosition | undefined;
+  #isRunning = false;
+  #isEnded = false;
+
+  constructor(parts: LeaderSearchParts) {
+    this.#parts = parts;
+  }
+
+  /** Call it when the controllers or the decisions have changed. */
+  look(): void {
+    const { alarms, host, decisions, controllers } = this.#parts;
+    if (this.#unconfirmed === undefined && controllers().length === 0) this.#unconfirmed = decisions.position;
+    if (this.#unconfirmed === undefined || this.#isRunning || this.#isEnded) return;
+    this.#isRunning = true;
+    alarms.after(jittered(host.runtime, ROUND_MS, 0.5), async () => {
+      // The host throws if the node has closed meanwhile.
+      if (await this.#confirm(this.#unconfirmed as LogPosition).catch(() => false))
+        this.#unconfirmed = undefined;
+      this.#isRunning = false;
+      this.look();
+    });
+  }
+
+  end(): void {
+    this.#isEnded = true;
+  }
+
+  /** Resolves to whether the position needs no further check. */
+  async #confirm(position: LogPosition): Promise<boolean> {
+    const { host, contact, decisions, authority, controllers } = this.#parts;
+    const { system } = decisions;
+    if (system === undefined) return false;
+    // This node has moved to another cluster.
+    if (!areRelated(system, position)) return true;
+    const [controller] = picked(host.runtime, controllers(), 1);
+    if (controller === undefined) return this.#askStrangers().then(() => false);
+    if (controller.id === contact.id) return (await authority?.covers?.(position)) !== false;
+    const answer = await askPeer(host, controller.contact, this.#question(position));
+    return answer !== undefined && answer.ahead !== true;
+  }
+
+  /** Asks peers that may have newer decisions, although those of this node do not list them. */
+  async #askStrangers(): Promise<void> {
+    const { host, decisions, gate, isSeed, meet, onAnswer } = this.#parts;
+    await meet();
+    const { position } = decisions;
+    // A node that knows its decisions only from its store asks like a newcomer.
+    if (position === undefined || !gate.isCurrent) return;
+    const asked = host.peers().map(async (peer) => {
+      const id = peer.id as ContactId;
+      const isCandidate = gate.isForeign(id) ? gate.isAdmitted(id) : gate.passOf(id)?.isController;
+      if (!gate.isGuest(id) || !(isCandidate || isSeed(id))) return;
+      const answer = await askPeer(host, peer, this.#question(position));
+      if (answer !== undefined) onAnswer(id, answer);
+    });
+    await Promise.all(asked);
+  }
+
+  #question(position: LogPosition): EncodedContact {
+    return EncodedContact.from({ ...this.#parts.contact.contact, position });
+  }
+}

@@ -1,0 +1,128 @@
+// Notices decisions at members that the log does not have, and begins an epoch above them. This happens after a
+// backup was restored, or the store was lost.
+
+import type { AuthorityHost } from '../cluster/control/authority.js';
+import type { LogPosition } from '../cluster/control/decisions.js';
+import type { Alarms } from '../runtime/alarms.js';
+import type { ControlLog } from './log/control-log.js';
+
+/** Time between two checks during a conflict. Usually the log has caught up before the first one. */
+const CHECK_MS = 1_000;
+/** Time after which a working controller beside this one must have another store. */
+const RIVAL_MS = 10_000;
+
+export interface SuccessionParts {
+  readonly alarms: Alarms;
+  readonly host: AuthorityHost;
+  readonly log: ControlLog;
+  /** `conflict` has changed. */
+  readonly onChange: () => void;
+}
+
+/** `resolving`: an epoch will begin. `unused`: the members follow another store, which this one must not displace. */
+export type Conflict = 'resolving' | 'unused';
+
+export class Succession {
+  readonly #parts: SuccessionParts;
+  #conflict: Conflict | undefined;
+  #since = 0;
+  #isChecking = false;
+
+  constructor(parts: SuccessionParts) {
+    this.#parts = parts;
+  }
+
+  /** Set if the store, freshly read, lacks decisions that this node knows. */
+  get conflict(): Conflict | undefined {
+    return this.#conflict;
+  }
+
+  /** Whether the log includes all decisions that this node knows. If not, checks the store soon. */
+  look(): boolean {
+    const { alarms, host } = this.#parts;
+    const position = host.position();
+    if (position === undefined || this.#includes(position)) {
+      this.#conflict = undefined;
+      return true;
+    }
+    if (!this.#isChecking && this.#conflict !== 'unused') {
+      this.#isChecking = true;
+      alarms.after(CHECK_MS, async () => {
+        // The next check tries again.
+        await this.#check().catch(() => {});
+        this.#isChecking = false;
+        this.#parts.onChange();
+      });
+    }
+    return false;
+  }
+
+  /** Resolves to whether the log includes the position of another member. If not, begins an epoch above it. */
+  async covers(position: LogPosition): Promise<boolean> {
+    if (this.#includes(position) || (await this.#hasCaughtUp(position))) return true;
+    if (this.#conflict === undefined && this.#parts.log.cluster !== '') await this.#outrank(position);
+    return false;
+  }
+
+  /** Begins an epoch because an operator asks for it, whether or not other controllers work. */
+  async force(): Promise<void> {
+    const { host, log } = this.#parts;
+    await log.entries(log.decided.last);
+    await this.#outrank(host.position(), 'asked for');
+  }
+
+  /** Begins an epoch above the log's own and that of the position, in an empty store too. */
+  async #outrank(position: LogPosition | undefined, reason = this.#reason(position)): Promise<void> {
+    const { log } = this.#parts;
+    const above = Math.max(log.epoch, position?.epoch ?? 1);
+    if (log.cluster === '') await log.found();
+    const former = position === undefined ? [] : [position.cluster, ...position.former];
+    await log.requestEpoch({ reason, above, former });
+  }
+
+  async #check(): Promise<void> {
+    const { host, log, onChange } = this.#parts;
+    const position = host.position();
+    if (position === undefined || (await this.#hasCaughtUp(position))) return;
+    const now = host.runtime.now();
+    if (this.#conflict === undefined) {
+      this.#conflict = 'resolving';
+      this.#since = now;
+      // Other controllers of this store need time to notice the conflict, and to say so.
+      return onChange();
+    }
+    // A degraded controller of the same cluster may only be cut off from this store.
+    const rivals = host
+      .controllers()
+      .filter(({ health }) => health === 'normal' || position.cluster !== log.cluster);
+    const isWorking = rivals.some(({ health, isSuspect }) => health === 'normal' && !isSuspect);
+    if (rivals.length === 0) await this.#outrank(position);
+    else if (isWorking && now - this.#since >= RIVAL_MS) this.#conflict = 'unused';
+  }
+
+  async #hasCaughtUp(position: LogPosition): Promise<boolean> {
+    const { log } = this.#parts;
+    await log.entries(log.decided.last);
+    return this.#includes(position);
+  }
+
+  #includes({ cluster, epoch, entry, at }: LogPosition): boolean {
+    const { log } = this.#parts;
+    const { decided } = log;
+    if (cluster !== decided.cluster) return decided.former.includes(cluster) && epoch < decided.epoch;
+    if (epoch !== decided.epoch) return epoch < decided.epoch;
+    const [known] = log.known(entry - 1, 1);
+    // Compaction may have deleted the entry.
+    return (
+      known !== undefined &&
+      (known.number > entry || (known.epoch === epoch && (at ?? known.at) === known.at))
+    );
+  }
+
+  #reason(position: LogPosition | undefined): string {
+    const isOwn = position?.cluster === this.#parts.log.cluster;
+    return isOwn
+      ? 'members were ahead of the log'
+      : `members of cluster ${position?.cluster} had lost their controllers`;
+  }
+}
