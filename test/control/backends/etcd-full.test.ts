@@ -1,0 +1,60 @@
+import { expect } from 'chai';
+import { etcd } from '../../../src/control/backends/etcd.js';
+import { ControlLog } from '../../../src/control/log/control-log.js';
+import { EtcdServers, hasEtcdctl } from '../../support/etcd-servers.js';
+import { expectCode } from '../../support/expect-code.js';
+import { idOf } from '../../support/ids.js';
+import { until } from '../../support/until.js';
+import { put } from './reader.js';
+
+describe('a full etcd', function () {
+  this.timeout(60_000);
+  const ends: (() => Promise<void>)[] = [];
+  after(async () => {
+    for (const end of ends.reverse()) await end();
+  });
+
+  it('makes its leader degraded, also after a restart, until the steps of the manual make room', async function () {
+    if (!hasEtcdctl) this.skip();
+    const servers = await EtcdServers.one('--quota-backend-bytes=1000000');
+    ends.push(() => servers.close());
+    const connect = (prefix = 'disgover') => {
+      const store = etcd({ endpoints: servers.endpoints, prefix });
+      ends.push(() => store.close());
+      return store;
+    };
+    const open = async () => {
+      const log = await ControlLog.open(connect(), { node: idOf('a'), onFault: () => {} });
+      ends.push(() => log.close());
+      return log;
+    };
+    const join = (log: ControlLog) => log.append(() => ({ type: 'join', node: idOf('b'), roles: [] }));
+    const first = await open();
+    await first.found();
+    await until(() => first.isLeader && first.state === 'normal');
+
+    // The history of one key fills it.
+    const filler = connect('filler');
+    await until(() =>
+      filler.commit(put('x'.repeat(100_000))).then(
+        () => false,
+        () => true,
+      ),
+    );
+    for (const write of [() => join(first), () => filler.lease(1_000)])
+      expect((await expectCode(write(), 'ERR_CONTROL_UNAVAILABLE')).message).to.include('NOSPACE');
+    await until(() => first.state === 'degraded');
+
+    await first.close();
+    const second = await open();
+    expect(second.cluster).to.equal(first.cluster);
+    await until(() => second.cause?.includes('NOSPACE') === true);
+    expect(second.state).to.equal('degraded');
+
+    const [{ Status: status }] = JSON.parse(await servers.etcdctl('endpoint status --write-out=json'));
+    for (const words of [`compact --physical ${status.header.revision}`, 'defrag --cluster', 'alarm disarm'])
+      await servers.etcdctl(words);
+    await until(() => second.isLeader && second.state === 'normal');
+    expect(await join(second)).to.include({ type: 'join' });
+  });
+});
