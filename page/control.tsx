@@ -26,13 +26,14 @@ interface Props {
 export function ControlView({ live }: Props) {
   const { control } = live;
   if (control === undefined) return <main class="health" />;
-  const { state, cluster, epoch, leader, term, members } = control;
+  const { state, cause, cluster, epoch, leader, term, members } = control;
   const [title, text] = states[state];
   return (
     <main class="health">
       <section>
         <h2>{title}</h2>
         {live.isOutside ? <Admission live={live} /> : <p>{text}</p>}
+        {cause !== undefined && !live.isOutside && <p class="hint">{visible(cause)}</p>}
         {cluster !== undefined && (
           <dl>
             <Fact name="Leader">
@@ -53,10 +54,17 @@ export function ControlView({ live }: Props) {
 
 /** For an agent that is a guest or refused. */
 export function Admission({ live: { control, health } }: Props) {
+  const { state = 'guest', cause } = control ?? {};
+  const command = `disgover control approve ${health?.id ?? 'ID'}`;
+  // An approval does not help a guest that reaches no controller.
+  const isDecided = cause === undefined || cause.includes(command);
   return (
     <div class="empty">
-      <p>{states[control?.state ?? 'guest'][1]} This command at a controller admits it:</p>
-      <Command text={`disgover control approve ${health?.id ?? 'ID'}`} />
+      <p>
+        {states[state][1]}{' '}
+        {isDecided ? 'This command at a controller admits it:' : `Cause: ${visible(cause)}.`}
+      </p>
+      {isDecided && <Command text={command} />}
     </div>
   );
 }

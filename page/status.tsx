@@ -1,12 +1,11 @@
 // The name of the agent, and whether the page is up to date.
 
-import type { Health } from '../src/client/index.js';
 import type { Connection, Live } from './live.js';
 import { clock } from './text.js';
 
 export function Status({ live }: { readonly live: Live }) {
   const { connection, name, isFilled, health } = live;
-  const control = connection.type === 'live' && health ? controlStates[health.control] : undefined;
+  const isDegraded = connection.type === 'live' && health?.control === 'degraded';
   const trouble = connection.type === 'live' && health ? troubles[health.status] : undefined;
   return (
     <p class="status" role="status">
@@ -17,7 +16,7 @@ export function Status({ live }: { readonly live: Live }) {
           {isFilled && ' The page shows the state of that time.'} Trying again.
         </>
       )}
-      {control !== undefined && ` ${control}`}
+      {isDegraded && ' The control plane is degraded.'}
       {trouble !== undefined && (
         <span class="trouble">
           {trouble} {health?.message}
@@ -30,13 +29,6 @@ export function Status({ live }: { readonly live: Live }) {
 const troubles: Readonly<Record<string, string>> = {
   waiting: 'This agent is not ready, and its lists may be incomplete.',
   'read-only': 'This agent cannot store, and refuses writes.',
-};
-
-/** Messages for the states of the control plane that need attention. */
-const controlStates: Partial<Readonly<Record<Health['control'], string>>> = {
-  degraded: 'The control plane is degraded.',
-  guest: 'This agent is a guest: it waits for admission.',
-  refused: 'The control plane refuses this agent.',
 };
 
 function wordFor(connection: Connection): string {

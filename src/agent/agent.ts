@@ -43,6 +43,8 @@ export interface AgentOptions {
   readonly needs?: readonly string[];
   /** The option of `joinCluster`. */
   readonly automatic?: boolean;
+  /** The option of `joinCluster`. */
+  readonly requireControl?: boolean;
   readonly probeMs?: number;
   readonly compareMs?: number;
   /** Milliseconds after which all seeds are asked again, also those that have answered. Default: only seeds that fail, after 1 to 60 seconds. */
@@ -55,6 +57,8 @@ export interface AgentOptions {
   readonly joins?: 'rule' | 'manual';
   /** The option of `controller`. */
   readonly permissions?: Permissions;
+  /** The option of `controller`. */
+  readonly readers?: boolean;
   /** The option of `controller`. */
   readonly orders?: ControllerOptions['orders'];
   readonly http: HttpOptions;
@@ -127,7 +131,14 @@ export async function startAgentOn(
   signal?: AbortSignal,
 ): Promise<Agent> {
   const call = signal === undefined ? {} : { signal };
-  const { roles = [], requires = [], needs = [], automatic = true, dataDir } = options;
+  const {
+    roles = [],
+    requires = [],
+    needs = [],
+    automatic = true,
+    requireControl = false,
+    dataDir,
+  } = options;
   const tags = { name: options.name ?? defaultName(options.http), ...options.tags };
   const { probeMs, compareMs, beaconMs } = options;
   const { runtime = new SystemRuntime(), logger: log = silent } = options.node;
@@ -165,6 +176,7 @@ export async function startAgentOn(
         needs,
         tags,
         automatic,
+        requireControl,
         ...(directory && { store: directory }),
         ...(control && { control }),
         ...(probeMs !== undefined && { probeMs }),
@@ -220,7 +232,7 @@ export async function startAgentOn(
 }
 
 function controllerOf(
-  { control, joins, permissions, orders }: AgentOptions,
+  { control, joins, permissions, readers, orders }: AgentOptions,
   openControl: typeof backendOfUrl,
   runtime: Runtime,
   log: Logger,
@@ -229,6 +241,7 @@ function controllerOf(
   return controller(openControl(control, { runtime }), {
     ...(joins === 'manual' && { admit: () => 'guest' }),
     ...(permissions && { permissions }),
+    ...(readers !== undefined && { readers }),
     ...(orders && { orders }),
     onFault: ({ code, message }) => log.warn({ code }, message),
   });

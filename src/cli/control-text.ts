@@ -5,7 +5,7 @@ import { inFlags } from './flag-names.js';
 
 /** `id`: the node that has this state. */
 export function controlText(
-  { state, cluster, cause }: Pick<ControlView, 'state' | 'cluster'> & { readonly cause?: string },
+  { state, cluster, cause }: Pick<ControlView, 'state' | 'cluster' | 'cause'>,
   id = 'ID',
 ): string {
   const why = cause === undefined ? undefined : inFlags(cause);

@@ -287,6 +287,12 @@ export class AgentClient {
     return this.#decide('remove', id, call);
   }
 
+  /** Begins a new epoch of the log, and resolves to its number. Needs a controller, and the scope `admin`. */
+  async newEpoch(call: CallOptions = {}): Promise<number> {
+    const request = { ...call, method: 'POST', field: 'epoch' } as const;
+    return (await this.#connection.json<{ epoch: number }>('control/epoch', request)).epoch;
+  }
+
   #decide<Answer>(what: string, id: IdInput, call: CallOptions): Promise<Answer> {
     const isName = typeof id === 'string' && !isWholeId(id);
     return this.#connection.json(`control/${what}/${isName ? nameSegment(id) : segment(id)}`, {

@@ -27,7 +27,9 @@ describe('agents with a control plane', () => {
     const { leader, client } = await startLeader({ joins: 'manual' });
     const guest = await start(leader, { roles: ['host'] });
     const { id } = guest.node;
-    expect(await clientOf(guest).control()).to.deep.equal({ state: 'guest', guests: [] });
+    const { cause, ...standing } = await clientOf(guest).control();
+    expect(standing).to.deep.equal({ state: 'guest', guests: [] });
+    expect(cause).to.include(`disgover control approve ${id}`);
     const { guests } = await client.control();
     expect(guests).to.have.length(1);
     expect(guests[0]).to.deep.include({ id, roles: ['host'], transport: guest.node.contact.transport });
@@ -69,7 +71,7 @@ describe('agents with a control plane', () => {
     });
     const client = new AgentClient({ url: http, token });
     await expectCode(client.forget(''), 'ERR_BAD_ID');
-    for (const call of [() => client.forget(), () => client.forget('web3')])
+    for (const call of [() => client.forget(), () => client.forget('web3'), () => client.newEpoch()])
       await expectCode(call(), 'ERR_FORBIDDEN');
   });
 
@@ -102,7 +104,9 @@ describe('agents with a control plane', () => {
   it('are controllers without a control plane, and say so, until the store can be reached', async () => {
     const agent = await start(undefined, { control: `etcd://127.0.0.1:${await freePort()}` });
     const client = clientOf(agent);
-    expect(await client.control()).to.deep.equal({ state: 'degraded', guests: [] });
+    expect(await client.control())
+      .to.include({ state: 'degraded' })
+      .and.have.keys('state', 'cause', 'guests');
     await expectCode(client.log(), 'ERR_CONTROL_UNAVAILABLE');
   });
 

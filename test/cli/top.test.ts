@@ -36,7 +36,8 @@ function clusterOf(members: number, services: number): ClusterState {
 const plane: ControlPlane = {
   id: idOf('node-000'),
   control: {
-    state: 'normal',
+    state: 'degraded',
+    cause: 'the store is full',
     cluster: '0123456789ab',
     epoch: 2,
     leader: idOf('node-000'),
@@ -90,7 +91,7 @@ describe('the view of disgover top', () => {
     const member = { id: idOf('old'), state: 'dead', endedAt: 1_000, roles: [], tags: {} } as const;
     state.apply({ type: 'member', number: 2, member });
     expect(view(state, { title: '', plane }, { columns: 80, rows: 24 }, plain).slice(2)).to.deep.equal([
-      'control plane normal; leader node-000, epoch 2; 1 guest',
+      'control plane degraded: the store is full; leader node-000, epoch 2; 1 guest',
       '',
       'state    name      contacts  address              roles',
       'suspect  node-000         0  tcp://10.0.0.7:7000',

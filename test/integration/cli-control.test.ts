@@ -80,10 +80,21 @@ describe('disgover with a control plane', function () {
       expect(joined).to.include({ node: guest.id });
       await until(async () => (await guest.control()).state === 'normal');
       expect(await leader.log()).to.deep.equal(['found', 'lead', 'join', 'join']);
+      expect(await leader.json('control', 'epoch')).to.deep.equal({ epoch: 2 });
       guest.signal('SIGTERM');
       await until(() => leader.ask('members', 'forget', 'web3').ended.then(({ code }) => code === 0));
       expect(await leader.json('members')).to.have.length(1);
     }));
+
+  it('answers commands with --seed if it admits readers, and otherwise names the ways', async () => {
+    const start = (...flags: string[]) => Agent.start('--control', 'sqlite::memory:', ...flags);
+    const [closed, open] = await Promise.all([start(), start('--readers')]);
+    await Promise.all([closed.leads(), open.leads()]);
+    const { code, stderr } = await run('members', '--seed', closed.seed);
+    expect(code).to.equal(77);
+    expect(stderr).to.match(/NOT_ADMITTED.*--agent.*--readers/);
+    expect((await run('members', '--seed', open.seed)).stdout).to.include(open.id);
+  });
 
   it('goes on with another controller of the same file when the one that leads is killed', () =>
     withDataFolder(async (folder) => {

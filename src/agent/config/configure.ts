@@ -69,7 +69,14 @@ async function readFile({ path, name }: NonNullable<Sources['file']>): Promise<C
   }
 }
 
-const ofControllers = ['joins', 'permissions', 'orders.size', 'orders.most', 'orders.shards'] as const;
+const ofControllers = [
+  'joins',
+  'readers',
+  'permissions',
+  'orders.size',
+  'orders.most',
+  'orders.shards',
+] as const;
 
 async function optionsOf(
   settings: Settings,
@@ -85,7 +92,7 @@ async function optionsOf(
     findings.refuse('control', 'BAD_OPTION', 'sqlite needs a data folder, --data, or a path: sqlite:PATH');
   if (control === undefined)
     for (const name of ofControllers)
-      if (settings[name] !== undefined)
+      if (settings[name] !== undefined && settings[name] !== false)
         findings.refuse(name, 'BAD_OPTION', 'only a controller has it, which --control makes of an agent');
   const orders = given({
     size: settings['orders.size'],
@@ -95,6 +102,8 @@ async function optionsOf(
   const options = {
     control: control === 'sqlite' ? `sqlite:${join(dataDir ?? '', 'control.db')}` : control,
     joins,
+    readers: settings.readers,
+    requireControl: settings.require_control,
     permissions,
     orders,
     node: await nodeOptions(settings, environment, findings),

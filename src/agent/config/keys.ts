@@ -169,6 +169,19 @@ export const keys = {
     default: '`rule`',
     example: '"manual"',
   }),
+  readers: one(boolean, {
+    flag: '--readers',
+    about: 'For a controller: nodes that are not members, and commands with `--seed`, may read the cluster.',
+    default: '`false`',
+    example: 'true',
+  }),
+  require_control: one(boolean, {
+    flag: '--require-control',
+    about:
+      'The cluster has a control plane. Until its decisions arrive, this agent is a guest and lets no node in.',
+    default: '`false`',
+    example: 'true',
+  }),
   permissions: table(nodeIds, {
     flag: '--permit <role=ids>',
     about:

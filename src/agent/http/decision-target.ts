@@ -26,6 +26,7 @@ export function targetOf(
   decidedNames.set(controller, names);
   const decided = controller.log?.decided;
   const admitted = new Set(Array.from(decided?.members.values() ?? [], ({ node }) => node));
+  for (const id of decided?.approved.keys() ?? []) admitted.add(id);
   const known = new Map<ContactId, NamedNode>();
   for (const id of admitted) known.set(id, { id, name: names.get(id), state: 'admitted' });
   for (const { id, tags, state } of [...cluster.members(), ...cluster.guests])

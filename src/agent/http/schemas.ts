@@ -56,6 +56,7 @@ export const controlState: Schema = { enum: ['none', 'guest', 'refused', 'normal
 /** The fields of `cluster.control`. Only `state` is always there. */
 export const controlFields = {
   state: controlState,
+  cause: { ...text, description: 'Why the control plane is not `normal`, and what mends it.' },
   cluster: text,
   epoch: count,
   term: count,
@@ -63,7 +64,7 @@ export const controlFields = {
   member: count,
   members: count,
 };
-export const controlDetails = ['cluster', 'epoch', 'term', 'leader', 'member', 'members'];
+export const controlDetails = ['cause', 'cluster', 'epoch', 'term', 'leader', 'member', 'members'];
 
 export const member = object(
   {

@@ -73,6 +73,17 @@ export function define(control: Command, context: Context): void {
     'removed',
   );
 
+  asking(control.command('epoch'))
+    .summary('begin a new epoch, after a restored backup')
+    .description(
+      'Begins a new epoch of the log. All members then replace their decisions by those of this log.',
+    )
+    .action(async (_flags: AgentFlags, command: Command) => {
+      const flags = command.optsWithGlobals<AgentFlags>();
+      const epoch = await askAgent(flags, context, (agent, call) => agent.newEpoch(call), { isOnly: true });
+      output.result({ epoch }, () => [`began epoch ${epoch}`]);
+    });
+
   control
     .command('copy')
     .summary('copy the log to another store')

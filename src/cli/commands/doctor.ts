@@ -60,7 +60,7 @@ export function define(command: Command, context: Context): void {
     });
 }
 
-type ControlState = Pick<Control, 'state' | 'cluster'>;
+type ControlState = Pick<Control, 'state' | 'cluster' | 'cause'>;
 
 interface Examination extends BootstrapReport {
   /** `guest`: the node would have to be let in. */
@@ -73,14 +73,14 @@ interface Examination extends BootstrapReport {
 
 /** The agent's report about itself. */
 async function reportOfAgent(agent: AgentClient, call: Call): Promise<Examination> {
-  const [report, { snapshot }, { state, cluster }, health] = await Promise.all([
+  const [report, { snapshot }, { state, cluster, cause }, health] = await Promise.all([
     agent.bootstrap(call),
     agent.routing(call),
     agent.control(call),
     // It rejects while the agent starts or ends.
     agent.health(call).catch(() => undefined),
   ]);
-  const control = { state, ...(cluster !== undefined && { cluster }) };
+  const control = { state, ...(cluster !== undefined && { cluster }), ...(cause && { cause }) };
   return { ...examination(report, control, snapshot.warnings), health };
 }
 
@@ -152,7 +152,7 @@ function linesOf({ state, hint, control, sources, seeds, warnings, health }: Exa
   return [
     ...(control.state === 'none' || control.state === 'normal'
       ? []
-      : [`control plane ${controlText(control)}`]),
+      : [`control plane ${controlText(control, health?.id)}`]),
     hint === undefined ? state : `${state}: ${hint}`,
     ...(health?.message === undefined ? [] : [`agent ${health.status}: ${health.message}`]),
     ...sources.flatMap(sourceLines),

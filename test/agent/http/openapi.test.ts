@@ -51,6 +51,7 @@ const samples: readonly [request: string, body?: object][] = [
   [`POST /v1/control/approve/${other}`],
   [`POST /v1/control/remove/${other}`],
   [`POST /v1/control/deny/${other}`],
+  ['POST /v1/control/epoch'],
   ['GET /v1/watch?wait=1s'],
   ['POST /registry/register_instance', instance],
   ['POST /register/register_instance', instance],

@@ -62,6 +62,16 @@ export const controlRoutes: readonly Route[] = [
     await controller.remove(node);
     return { node };
   }),
+  route({
+    method: 'POST',
+    path: '/v1/control/epoch',
+    summary: 'Begins a new epoch of the log. Only at controllers. Needs the scope `admin`.',
+    answers: { 200: { description: 'The epoch is in the log.', schema: object({ epoch: count }) } },
+    run: async (call, parts) => {
+      call.checkIsAdmin();
+      return json({ epoch: await controllerOf(parts).newEpoch() });
+    },
+  }),
 ];
 
 function decision(

@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { version } from '../../version.js';
 import { json } from '../answer.js';
 import { type Route, route } from '../route.js';
-import { controlState, count, id, listOf, object, text } from '../schemas.js';
+import { controlFields, controlState, count, id, listOf, object, text } from '../schemas.js';
 
 const joinState = { type: 'string', enum: ['joining', 'joined', 'alone', 'isolated'] };
 const anyObject = { type: 'object' };
@@ -20,6 +20,7 @@ const health = object(
     members: { ...count, description: 'Living members, this agent included.' },
     contacts: count,
     control: controlState,
+    cause: controlFields.cause,
     version: text,
     uptime: { ...count, description: 'Seconds.' },
     disk: {
@@ -27,7 +28,7 @@ const health = object(
       description: 'Bytes of the file system that holds the data folder.',
     },
   },
-  { optional: ['disk', 'code', 'message'] },
+  { optional: ['disk', 'code', 'message', 'cause'] },
 );
 
 export const stateRoutes: readonly Route[] = [
@@ -82,6 +83,7 @@ export const stateRoutes: readonly Route[] = [
         members: cluster.members().filter((one) => one.state === 'alive').length,
         contacts: cluster.size,
         control: cluster.control.state,
+        cause: cluster.control.cause,
         version,
         uptime: Math.round((runtime.now() - startedAt) / 1_000),
         ...(disk && { disk }),
