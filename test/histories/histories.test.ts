@@ -1,20 +1,34 @@
 import { expect } from 'chai';
 import { seed as first } from '../support/seed.js';
-import { arbiters, historyOf, shrink } from './history.js';
+import { arbiters, historyOf, shrink, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** About a minute. `npm run bench -- histories` runs thousands. */
 const HISTORIES = 6 * arbiters.length;
+/** With a control plane. Each takes about a second. */
+const CONTROL_HISTORIES = 0;
 
 describe('agents and programs under faults', function () {
   this.timeout(600_000);
 
-  for (let seed = first; seed < first + HISTORIES; seed++) {
-    const history = historyOf(seed);
-    it(`agree with the model in history ${seed} (${history.arbiter})`, async () => {
+  for (const history of [
+    ...Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i)),
+    ...Array.from({ length: CONTROL_HISTORIES }, (_, i) => historyOf(first + i, 40, true)),
+  ]) {
+    it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       if ((await run(history)) !== undefined) expect.fail(await explain(history));
     });
   }
+});
+
+describe('a history with a control plane', () => {
+  it('is right without steps, and tells the control state of each member', async function () {
+    this.timeout(60_000);
+    const lines: string[] = [];
+    const history = historyOf(1, 0, true);
+    expect(await run(history, (line) => lines.push(line))).to.equal(undefined);
+    expect(lines.join('\n')).to.match(/controller 0: normal, cluster \w{12}, epoch 1, leader #0/);
+  });
 });
 
 describe('a wrong history', () => {

@@ -32,7 +32,7 @@ async function watch(scene: Scene, machine: Machine): Promise<void> {
     scene.heardAt.set(machine, Math.max(scene.now, scene.heardAt.get(machine) ?? 0));
     if (change.type !== 'member' || change.member.state !== 'dead') continue;
     const other = scene.running.find(({ node }) => node.id === change.member.id);
-    if (other !== undefined && scene.control?.isRecent(LINKED_MS, machine, other)) continue;
+    if (other !== undefined && scene.control?.areMembersFor(LINKED_MS, machine, other) === false) continue;
     if (other !== undefined && scene.now > (scene.linkedSince.get(linkOf(machine, other)) ?? 0) + LINKED_MS)
       watched.set(cluster, {
         contacts,

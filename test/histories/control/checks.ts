@@ -129,10 +129,13 @@ function checkOutsider(machine: Machine): void {
   const { slot, cluster, agent } = machine;
   const { state } = cluster.control;
   assert(state === 'guest' || state === 'refused', `${slot} is no member in the log, and is ${state}`);
+  assert(cluster.office === undefined, `${slot} is ${state}, and acts as herald of ${cluster.office?.order}`);
   assert(agent === undefined || agent.whyNotReady() !== undefined, `${slot} is ${state}, and is ready`);
 }
 
 function checkHeralds(plane: ControlPlane, members: readonly Machine[]): void {
+  // A leader that is alone cannot tell whether it is cut off, and changes no order.
+  if (members.length < 2) return;
   const orders = members[0]?.cluster.orders() ?? [];
   for (const { name, herald, members: ids } of orders) {
     const isLiving = members.some(({ node }) => node.id === herald?.id);
@@ -141,8 +144,6 @@ function checkHeralds(plane: ControlPlane, members: readonly Machine[]): void {
       plane.named(`the herald of ${name} is ${herald?.id}, which does not run; members: ${ids}`),
     );
   }
-  // A single member needs no order.
-  if (members.length < 2 && orders.length === 0) return;
   for (let shard = 1; shard <= SHARDS; shard++) {
     const { length } = orders.filter(({ shards }) => shards.includes(shard));
     assert(length === 1, `shard ${shard} has ${length} heralds`);

@@ -18,6 +18,8 @@ export class ControlPlane {
   readonly decisions = new Decisions();
   /** Machines whose last start was refused. */
   readonly refused = new Set<Machine>();
+  /** When the cluster, the epoch or the admission of a machine may last have changed. */
+  readonly movedAt = new Map<Machine, number>();
   backup: { readonly content: Content; readonly verdicts: Verdicts } | undefined;
   /** When the store has last changed. */
   changedAt = 0;
@@ -26,15 +28,14 @@ export class ControlPlane {
   readonly #scene: Scene;
   /** The slot of each id, followed by one `'` for each new key. */
   readonly #names = new Map<string, string>();
-  /** When a member has last changed its cluster, its epoch or its admission. */
-  readonly #movedAt = new Map<Machine, number>();
 
   constructor(scene: Scene, options: Control) {
     this.#scene = scene;
     this.options = options;
     const { controllers, joins, size } = options;
     scene.world.agentOptions = (slot) =>
-      slot < controllers ? { control: 'simulated', joins, orders: { size } } : {};
+      slot < controllers ? { control: 'simulated', joins, orders: { size } } : { requireControl: true };
+    scene.world.programOptions = { requireControl: true };
     scene.world.controlStore.onChange = ({ puts, deletes }) => {
       this.changedAt = scene.now;
       const written = puts.filter(({ key }) => key !== 'last').map(({ key, value }) => `${key} = ${value}`);
@@ -57,9 +58,14 @@ export class ControlPlane {
     return [...this.#names].reduce((named, [id, name]) => named.replaceAll(id, name), text);
   }
 
-  /** Whether one of the machines is no member, or has become one within this time. */
-  isRecent(ms: number, ...machines: readonly Machine[]): boolean {
-    return machines.some((one) => !isAdmitted(one) || this.#scene.now < (this.#movedAt.get(one) ?? 0) + ms);
+  /** Whether both machines have been members of one cluster for this time, and nothing has excluded them. */
+  areMembersFor(ms: number, ...machines: readonly Machine[]): boolean {
+    return machines.every(
+      (one) =>
+        isAdmitted(one) &&
+        !this.decisions.of(one.node.id).includes('denied') &&
+        this.#scene.now > (this.movedAt.get(one) ?? 0) + ms,
+    );
   }
 
   /** Follows a machine after its first start. With manual joins, the operator approves it. */
@@ -111,7 +117,7 @@ export class ControlPlane {
         terms.set(`${id} ${name}`, term);
       }
       const now = [id, epoch, member].join();
-      if (now !== place) this.#movedAt.set(machine, scene.now);
+      if (now !== place) this.movedAt.set(machine, scene.now);
       place = now;
       const heralds = orders.map(({ name, herald, term }) => `; ${name}: ${herald?.id}, term ${term}`);
       const details = `, cluster ${id}, epoch ${epoch}, leader ${leader}, member ${member}`;

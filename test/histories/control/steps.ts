@@ -25,8 +25,10 @@ const planeOf = (scene: Scene) => scene.control ?? assert.fail('the history has 
 /** With manual joins, the operator leaves every third new key waiting. */
 export const isWanted = ({ slot, key }: Machine) => key === 0 || (slot + key) % 3 !== 0;
 
-async function decide(scene: Scene, controller: Machine, command: Command, node: string): Promise<void> {
+async function decide(scene: Scene, controller: Machine, command: Command, machine: Machine): Promise<void> {
   const plane = planeOf(scene);
+  const node = machine.identity.id;
+  plane.movedAt.set(machine, scene.now);
   const { status, json } = await controller.ask('POST', `/v1/control/${command}/${encodeURIComponent(node)}`);
   scene.note(controller, plane.named(`${command} ${node} → ${status} ${json.code ?? ''}`));
   if (REFUSALS.includes(json.code)) return;
@@ -40,8 +42,7 @@ function decision(command: Command): Action {
     const controller = choose(planeOf(scene).controllers);
     const outside = machines.filter((machine) => !machine.isUp || !isAdmitted(machine));
     const machine = choose(command === 'approve' ? choose([outside, outside, machines]) : machines);
-    if (controller !== undefined && machine !== undefined)
-      await decide(scene, controller, command, machine.identity.id);
+    if (controller !== undefined && machine !== undefined) await decide(scene, controller, command, machine);
   };
 }
 
@@ -59,10 +60,11 @@ async function whileOff(scene: Scene, choose: Choose, machines: readonly Machine
 
 /** Replaces the content of the store, while all run, or the controllers are off, or all are off. */
 function replace(scene: Scene, choose: Choose, backup: ControlPlane['backup']): Promise<void> {
-  const { controllers, decisions } = planeOf(scene);
+  const { controllers, decisions, movedAt } = planeOf(scene);
   const { controlStore } = scene.world;
   return whileOff(scene, choose, choose([[], [], controllers, controllers, scene.running]), () => {
     scene.note(undefined, backup === undefined ? 'the store is lost' : 'the store is restored');
+    for (const machine of scene.world.machines) movedAt.set(machine, scene.now);
     controlStore.restore(backup?.content);
     decisions.restore(backup?.verdicts ?? new Map(), controlStore.get('cluster') === undefined);
   });
@@ -119,7 +121,7 @@ export const controlSteps = {
     const machine = choose(planeOf(scene).controllers);
     if (machine === undefined) return;
     try {
-      await machine.agent.controller?.log?.newEpoch();
+      await machine.agent.controller?.newEpoch();
       scene.note(machine, 'begins a new epoch');
     } catch (error) {
       if (!(error instanceof DisgoverError && [...REFUSALS, ...UNKNOWN].includes(error.code))) throw error;
@@ -155,7 +157,7 @@ export async function operate(scene: Scene, plane: ControlPlane): Promise<number
       const needsApproval =
         !plane.isController(machine) && !decisions.staying.has(id) && decisions.of(id).includes('undecided');
       if (controller && needsApproval && isWanted(machine) && machine.cluster.control.state === 'guest')
-        await decide(scene, controller, 'approve', id);
+        await decide(scene, controller, 'approve', machine);
     }
   }
   for (const machine of refused)
