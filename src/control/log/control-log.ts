@@ -374,7 +374,8 @@ export class ControlLog {
       this.#failingSince = undefined;
       return result;
     } catch (fault) {
-      if (asDisgoverError(fault).fault === 'CONTROL_UNAVAILABLE') this.#failingSince ??= this.#runtime.now();
+      const isOfStore = ['CONTROL_UNAVAILABLE', 'CONTROL_DENIED'].includes(asDisgoverError(fault).fault);
+      if (isOfStore) this.#failingSince ??= this.#runtime.now();
       throw fault;
     }
   }

@@ -1,0 +1,106 @@
+// Who gets in besides admitted members: the options `requireControl` and `readers`.
+
+import { expect } from 'chai';
+import { joinCluster, observeCluster } from '../../src/cluster/index.js';
+import { controller } from '../../src/control/index.js';
+import { count, listed } from '../support/clusters.js';
+import { expectCode } from '../support/expect-code.js';
+import { idOf } from '../support/ids.js';
+import { MANUAL, recovering } from '../support/recovering-clusters.js';
+
+describe('a member with requireControl', () => {
+  it(
+    'lets no removed node in after a restart without a store, and is a member again',
+    recovering(async (world) => {
+      const control = await world.begin('abx', {}, (name) => [name === 'b' ? 'a' : 'b']);
+      world.get('a').setSeeds(['memory://b:1']);
+      await control.remove(world.idOf('x'));
+      await world.stop('bx');
+      const heal = world.network.partition(['a'], ['b', 'x']);
+      const b = await world.join('b', [], { requireControl: true });
+      await world.get('b').register({ id: idOf('inner') });
+      const x = await world.join('x', ['b']);
+      await world.get('x').register({ id: idOf('outer') });
+      await world.runtime.sleep(30_000);
+      expect([listed(b), listed(x)]).to.deep.equal([['inner'], ['outer']]);
+      expect(b.control.state).to.equal('guest');
+      expect(b.control.cause).to.include('check the seeds');
+      heal();
+      await world.expectOne('ab');
+      expect(listed(world.member('a'))).to.deep.equal(['inner']);
+    }),
+  );
+
+  it(
+    'waits for a control plane that begins later',
+    recovering(async (world) => {
+      await world.join('b', ['a'], { requireControl: true });
+      await world.join('c', ['a', 'b'], { requireControl: true });
+      await world.runtime.sleep(100_000);
+      expect(count(world.member('b'), 'alive')).to.equal(1);
+      await world.lead('a', [], {}, { requireControl: true });
+      await world.expectOne('abc', 10_000);
+    }),
+  );
+
+  it(
+    'must give true or false',
+    recovering(async (world) => {
+      await expectCode(world.join('a', [], { requireControl: 'yes' as never }), 'ERR_BAD_OPTION');
+    }),
+  );
+});
+
+describe('a control plane with readers', () => {
+  it(
+    'lets a plain node find and observe, but not register',
+    recovering(async (world) => {
+      await world.begin('ab', { ...MANUAL, readers: true });
+      await world.get('b').register({ id: idOf('printer') });
+      const reader = await world.start('r', ['b']);
+      expect((await reader.find(idOf('printer')))?.id).to.equal(idOf('printer'));
+      const observer = await observeCluster(reader);
+      expect(observer?.list().map(({ id }) => id)).to.deep.equal([idOf('printer')]);
+      await reader.register({ id: idOf('forged') }).catch(() => {});
+      await world.runtime.sleep(5_000);
+      expect(
+        await world
+          .get('a')
+          .find(idOf('forged'))
+          .catch(() => undefined),
+      ).to.equal(undefined);
+      expect(
+        world
+          .get('b')
+          .snapshot()
+          .nodes.map(({ id }) => id),
+      ).to.deep.equal([world.idOf('a')]);
+      await world.expectOne('ab');
+    }),
+  );
+
+  it(
+    'makes a reader that joins wait for its approval',
+    recovering(async (world) => {
+      const control = await world.begin('ab', { ...MANUAL, readers: true });
+      const node = await world.start('c', ['a', 'b']);
+      await world.runtime.sleep(5_000);
+      const cluster = await joinCluster(node);
+      expect(cluster.control.state).to.equal('guest');
+      await world.runtime.sleep(30_000);
+      await world.expectOne('ab');
+      await control.approve(node.id);
+      await world.until(['a', 'b'], (one) => count(one, 'alive') === 3, 5_000);
+      await world.runtime.sleep(2_000);
+      expect([cluster.control.state, count(cluster, 'alive')]).to.deep.equal(['normal', 3]);
+    }),
+  );
+
+  it(
+    'must be asked for with true or false',
+    recovering(async (world) => {
+      const make = async () => controller(world.store.connect('a', world.runtime), { readers: 1 as never });
+      await expectCode(make(), 'ERR_BAD_OPTION');
+    }),
+  );
+});

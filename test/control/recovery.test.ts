@@ -1,0 +1,361 @@
+// The recoveries of docs/CONTROL.md, step by step, in virtual time.
+
+import { expect } from 'chai';
+import type { Cluster } from '../../src/cluster/index.js';
+import { ControlStore } from '../histories/control/store.js';
+import { count } from '../support/clusters.js';
+import { StoreInMemory } from '../support/directory-members.js';
+import { expectCode } from '../support/expect-code.js';
+import { MANUAL, type Recovering, recovering } from '../support/recovering-clusters.js';
+
+/** No member has the controller as its seed. */
+const chained = (name: string) => [name === 'b' ? 'a' : 'b'];
+const termsOf = (cluster: Cluster) => cluster.orders().map(({ term }) => term);
+
+async function withoutSeedController(world: Recovering) {
+  await world.begin('abcd', MANUAL, chained);
+  world.get('b').setSeeds(['memory://c:1']);
+}
+
+describe('a controller that returns with a new key', () => {
+  it(
+    'is a member within 15 s, although it is no seed and joins are manual',
+    recovering(async (world) => {
+      await withoutSeedController(world);
+      await world.stop('a');
+      world.newKey('a');
+      await world.lead('a', ['c'], MANUAL);
+      await world.expectOne('abcd', 15_000);
+      expect(world.member('b').control.epoch).to.equal(1);
+    }),
+  );
+
+  it(
+    'is found within 15 s by members that have it as their seed, if it has no seeds',
+    recovering(async (world) => {
+      await world.begin('abc', MANUAL);
+      await world.stop('a');
+      await world.runtime.sleep(300_000);
+      world.newKey('a');
+      await world.lead('a', [], MANUAL);
+      await world.expectOne('abc', 15_000);
+    }),
+  );
+
+  it(
+    'needs no approval while another controller leads',
+    recovering(async (world) => {
+      await world.begin('ab', MANUAL);
+      await world.lead('c', ['b'], MANUAL);
+      await world.expectOne('abc');
+    }),
+  );
+});
+
+describe('a controller whose membership has ended', () => {
+  it(
+    'is a member again within 15 s, after the other controller has died',
+    recovering(async (world) => {
+      await world.begin('acd');
+      await world.lead('b', ['a']);
+      await world.get('a').close();
+      await world.until(['c'], ({ control }) => control.members === 3);
+      await world.stop('b');
+      await world.lead('a', ['c']);
+      await world.expectOne('acd', 15_000);
+    }),
+  );
+
+  it(
+    'stays out if it is denied, until it approves itself',
+    recovering(async (world) => {
+      const a = await world.begin('ac');
+      const b = await world.lead('b', ['c']);
+      await a.deny(world.idOf('b'));
+      await world.until(['b'], ({ control }) => control.state === 'refused');
+      await world.stop('a');
+      await world.runtime.sleep(60_000);
+      expect(count(world.member('c'), 'alive')).to.equal(1);
+      expect(b.log?.cause).to.include('disgover control approve');
+      await b.approve(world.idOf('b'));
+      await world.expectOne('bc');
+    }),
+  );
+});
+
+describe('an approval', () => {
+  it(
+    'outlasts the membership and a compaction, until the node is denied',
+    recovering(async (world) => {
+      const control = await world.begin('ab', MANUAL);
+      await world.get('b').close();
+      await world.runtime.sleep(20_000);
+      expect(world.member('a').control.members).to.equal(1);
+      await control.log?.compact(0);
+      await world.stop('a');
+      await world.lead('a', [], MANUAL);
+      await world.join('b', ['a']);
+      await world.expectOne('ab');
+      await world.controllers.get('a')?.deny(world.idOf('b'));
+      await world.until(['b'], ({ control }) => control.state === 'refused');
+      expect(world.member('b').control.cause).to.include(`disgover control approve ${world.idOf('b')}`);
+    }),
+  );
+
+  it(
+    'is had by the members that were present when the control plane began',
+    recovering(async (world) => {
+      await world.join('b');
+      await world.lead('a', ['b'], MANUAL);
+      await world.expectOne('ab');
+      await world.get('b').close();
+      await world.until(['a'], ({ control }) => control.members === 1);
+      await world.join('b', ['a']);
+      await world.expectOne('ab');
+    }),
+  );
+
+  it(
+    'is not had by a member that a rule has admitted',
+    recovering(async (world) => {
+      let isAllowed = true;
+      await world.lead('a', [], { admit: () => isAllowed });
+      await world.join('b', ['a']);
+      await world.expectOne('ab');
+      await world.get('b').close();
+      await world.until(['a'], ({ control }) => control.members === 1);
+      isAllowed = false;
+      await expectCode(world.join('b', ['a']), 'ERR_NOT_ADMITTED');
+    }),
+  );
+});
+
+describe('members that never return from a stop of the whole cluster', () => {
+  it(
+    'are no heralds after a minute, and no members after ten',
+    recovering(async (world) => {
+      await world.begin('abcdef');
+      await world.stop('abcdef');
+      for (const name of 'abc') world.newKey(name);
+      await world.lead('a');
+      for (const name of 'bc') await world.join(name, ['a']);
+      await world.runtime.sleep(60_000);
+      const running = [...'abc'].map((name) => world.idOf(name));
+      const orders = world.member('b').orders();
+      expect(running).to.include.members(orders.map(({ herald }) => herald?.id));
+      expect(orders.flatMap(({ shards }) => shards)).to.have.length(64);
+      await world.until([...'abc'], ({ control }) => control.members === 3, 600_000);
+    }),
+  );
+});
+
+describe('a controller that is cut off from all members', () => {
+  it(
+    'replaces no herald',
+    recovering(async (world) => {
+      await world.begin('abcdefghi');
+      const before = world.member('b').orders();
+      const heal = world.network.partition(['a'], [...'bcdefghi']);
+      await world.runtime.sleep(300_000);
+      expect(world.member('b').control.state).to.equal('degraded');
+      heal();
+      await world.expectOne('abcdefghi');
+      expect(world.member('b').orders()).to.deep.equal(before);
+    }),
+  );
+});
+
+describe('a restored backup', () => {
+  for (const how of ['under a running controller', 'while the controller is stopped', 'with a new key'])
+    it(
+      `begins a higher epoch each time, and keeps the running members: ${how}`,
+      recovering(async (world) => {
+        await world.begin('abc', MANUAL);
+        const backup = world.store.backup();
+        let names = 'abc';
+        for (const [i, name] of [...'de'].entries()) {
+          await world.controllers.get('a')?.approve(world.idOf(name));
+          await world.join(name, ['b']);
+          names += name;
+          await world.expectOne(names);
+          const highest = Math.max(...termsOf(world.member('b')));
+          if (!how.includes('running')) await world.stop('a');
+          world.store.restore(backup);
+          if (how.includes('key')) world.newKey('a');
+          if (!how.includes('running')) await world.lead('a', ['b'], MANUAL);
+          await world.until(['b'], ({ control }) => control.epoch === 2 + i, 30_000);
+          await world.expectOne(names);
+          expect(Math.min(...termsOf(world.member('b')))).to.be.above(highest);
+        }
+        await world.controllers.get('a')?.deny(world.idOf('c'));
+        await world.expectOne('abde');
+      }),
+    );
+
+  it(
+    'is noticed by members that were cut off until the log had grown past them',
+    recovering(async (world) => {
+      const first = await world.begin('abc');
+      const backup = world.store.backup();
+      await first.approve(world.idOf('lost'));
+      await world.until([...'bc'], ({ control }) => control.members === 4);
+      const heal = world.network.partition(['a'], ['b', 'c']);
+      await world.stop('a');
+      world.store.restore(backup);
+      const second = await world.lead('a');
+      await world.runtime.sleep(60_000);
+      for (const name of 'vwxyz') await second.deny(world.idOf(name));
+      heal();
+      await world.until(['b'], ({ control }) => control.epoch === 2);
+      await world.expectOne('abc');
+      expect(world.member('b').control.members).to.equal(3);
+    }),
+  );
+});
+
+describe('a lost store', () => {
+  for (const how of ['under running controllers', 'while the controllers are stopped'])
+    it(
+      `is followed by a new cluster with all running members: ${how}`,
+      recovering(async (world) => {
+        await world.begin('acd', MANUAL);
+        await world.lead('b', ['a'], MANUAL);
+        await world.expectOne('abcd');
+        const lost = world.member('c').control.cluster;
+        if (how.includes('stopped')) await world.stop('ab');
+        world.store.restore();
+        if (how.includes('stopped')) for (const name of 'ab') await world.lead(name, ['c'], MANUAL);
+        await world.until(['c'], ({ control }) => control.cluster !== lost, 30_000);
+        await world.expectOne('abcd');
+        expect(world.member('c').control.epoch).to.equal(2);
+      }),
+    );
+
+  it(
+    'is followed by a new cluster after a stop of all, in whichever order they start',
+    recovering(async (world) => {
+      const stores = new Map([...'abc'].map((name) => [name, new StoreInMemory()]));
+      const start = (name: string) => {
+        const [store, seeds] = [stores.get(name) as StoreInMemory, [...'abc'.replace(name, '')]];
+        return name === 'c' ? world.join(name, seeds, { store }) : world.lead(name, seeds, {}, { store });
+      };
+      for (const order of ['abc', 'abc', 'cba', 'bca']) {
+        world.store.restore();
+        for (const name of order) await start(name);
+        await world.expectOne('abc');
+        await world.stop('abc');
+      }
+      expect(world.member('c').control.epoch).to.equal(4);
+    }),
+  );
+
+  it(
+    'reaches a member that was cut off meanwhile',
+    recovering(async (world) => {
+      await world.begin('abc');
+      const heal = world.network.partition(['c'], ['a', 'b']);
+      world.store.restore();
+      await world.runtime.sleep(700_000);
+      heal();
+      await world.expectOne('abc');
+    }),
+  );
+
+  for (const seeds of [[], ['b']])
+    it(
+      `with the key of the controller is mended by a controller at a seed's address, whose seeds are [${seeds}]`,
+      recovering(async (world) => {
+        await world.begin('abc');
+        await world.stop('a');
+        await world.runtime.sleep(60_000);
+        world.store.restore();
+        world.newKey('a');
+        await world.lead('a', seeds);
+        await world.expectOne('abc');
+        expect(world.member('b').control.epoch).to.equal(2);
+      }),
+    );
+
+  it(
+    'with the key of the controller needs an operator if the new controller is no seed',
+    recovering(async (world) => {
+      await withoutSeedController(world);
+      await world.stop('a');
+      world.store.restore();
+      await world.lead('z', ['c'], MANUAL);
+      await world.runtime.sleep(60_000);
+      const views = [...'zc'].map((name) => world.member(name).control);
+      expect(views.map(({ state }) => state)).to.deep.equal(['guest', 'degraded']);
+      for (const { cause } of views) expect(cause).to.include('must be a seed of a member');
+      world.get('c').setSeeds(['memory://z:1']);
+      await world.expectOne('zbcd');
+    }),
+  );
+});
+
+describe('a controller with an empty store beside a working control plane', () => {
+  it(
+    'stays unused when that one ends, until an operator begins an epoch at it',
+    recovering(async (world) => {
+      await world.begin('ac');
+      const b = await world.lead('b', ['a'], {}, { on: new ControlStore(world.runtime) });
+      await world.runtime.sleep(15_000);
+      expect(world.faults).to.deep.equal(['ERR_NOT_CONTROLLER']);
+      await expectCode(b.deny(world.idOf('c')), 'ERR_NOT_CONTROLLER');
+      await world.stop('a');
+      await world.runtime.sleep(60_000);
+      expect(world.member('c').control).to.include({ state: 'degraded', epoch: 1 });
+      expect(world.member('c').control.cause).to.include('disgover control epoch');
+      expect(await b.newEpoch()).to.equal(2);
+      await world.expectOne('bc');
+    }),
+  );
+});
+
+describe('a controller with a copy of the store', () => {
+  it(
+    'does not fight with the original for ever',
+    recovering(async (world) => {
+      const a = await world.begin('ac');
+      const copy = new ControlStore(world.runtime);
+      copy.restore(world.store.backup());
+      await a.deny(world.idOf('x'));
+      await world.lead('b', ['a'], {}, { on: copy });
+      await world.runtime.sleep(120_000);
+      await world.expectOne('abc');
+      expect(a.log?.epoch).to.equal(1);
+      expect(world.faults).to.deep.equal(['ERR_NOT_CONTROLLER']);
+    }),
+  );
+});
+
+describe('newEpoch', () => {
+  it(
+    'works at a controller that does not lead',
+    recovering(async (world) => {
+      await world.begin('ac');
+      const b = await world.lead('b', ['a']);
+      expect([await b.newEpoch(), await b.newEpoch()]).to.deep.equal([2, 3]);
+      await world.expectOne('abc');
+    }),
+  );
+});
+
+describe('a full store', () => {
+  it(
+    'makes all members degraded with its cause, and a newcomer waits until there is room',
+    recovering(async (world) => {
+      await world.begin('ac');
+      await world.lead('b', ['a']);
+      await world.expectOne('abc');
+      world.store.isFull = true;
+      const d = await world.join('d', ['c']);
+      await world.runtime.sleep(15_000);
+      expect(world.member('c').control.state).to.equal('degraded');
+      expect(world.member('c').control.cause).to.match(/full|space/);
+      expect(d.control.state).to.equal('guest');
+      world.store.isFull = false;
+      await world.expectOne('abcd', 10_000);
+    }),
+  );
+});

@@ -1,0 +1,103 @@
+// Clusters whose keys, stores and processes can be lost, in virtual time.
+
+import { expect } from 'chai';
+import type { Cluster, ClusterOptions } from '../../src/cluster/index.js';
+import { type Controller, type ControllerOptions, controller } from '../../src/control/index.js';
+import { ControlStore } from '../histories/control/store.js';
+import { SimulatedClusters } from './clusters.js';
+import { identityOf } from './controlled-clusters.js';
+
+export const MANUAL: ControllerOptions = { admit: () => 'guest' };
+
+export class Recovering extends SimulatedClusters {
+  readonly store = new ControlStore(this.runtime);
+  readonly controllers = new Map<string, Controller>();
+  readonly faults: string[] = [];
+  readonly #keys = new Map<string, number>();
+
+  idOf(name: string) {
+    return this.#identityOf(name).id;
+  }
+
+  override start(name: string, seeds: readonly string[] = [], options: object = {}) {
+    const identity = this.#identityOf(name);
+    return super.start(name, seeds, { id: identity.id, identity, ...options });
+  }
+
+  /** Starts a controller. */
+  async lead(
+    name: string,
+    seeds: readonly string[] = [],
+    options: ControllerOptions = {},
+    { on = this.store, ...join }: ClusterOptions & { readonly on?: ControlStore } = {},
+  ): Promise<Controller> {
+    const onFault = ({ code }: { code: string }) => void this.faults.push(code);
+    const control = controller(on.connect(name, this.runtime), { onFault, ...options });
+    this.controllers.set(name, control);
+    await this.join(name, seeds, { ...join, control });
+    return control;
+  }
+
+  /** The controller `a` and approved members that have it as their seed, unless `seeds` says otherwise. */
+  async begin(names: string, options: ControllerOptions = {}, seeds = (_name: string) => ['a']) {
+    const control = await this.lead('a', [], options);
+    await this.until(['a'], ({ control }) => control.state === 'normal');
+    for (const name of names.slice(1)) {
+      if (options.admit !== undefined) await control.approve(this.idOf(name));
+      await this.join(name, seeds(name));
+    }
+    await this.expectOne(names);
+    return control;
+  }
+
+  /** Ends processes without a word to the others. */
+  async stop(names: string): Promise<void> {
+    for (const name of names) await this.get(name).close({ withdraw: false });
+  }
+
+  newKey(name: string): void {
+    this.#keys.set(name, (this.#keys.get(name) ?? 0) + 1);
+  }
+
+  member(name: string): Cluster {
+    return this.clusters([name])[0] as Cluster;
+  }
+
+  /** Waits until exactly these hosts are one normal cluster with the log of the first, and checks that it lasts. */
+  async expectOne(names: string, withinMs = 30_000): Promise<void> {
+    const hosts = [...names];
+    const { log } = this.controllers.get(names[0] as string) as Controller;
+    const ids = hosts.map((name) => this.idOf(name)).sort();
+    const seen = (cluster: Cluster) => {
+      const { state, cluster: id, epoch, member } = cluster.control;
+      const living = cluster.members().filter(({ state }) => state === 'alive');
+      const orders = cluster.orders().map(({ name, term }) => `${name} ${term}`);
+      return {
+        state,
+        id,
+        epoch,
+        isMember: member !== undefined,
+        living: living.map(({ id }) => id).sort(),
+        orders,
+      };
+    };
+    const right = () => {
+      const orders = Array.from(log?.decided.orders ?? [], ([name, { term }]) => `${name} ${term}`).sort();
+      return { state: 'normal', id: log?.cluster, epoch: log?.epoch, isMember: true, living: ids, orders };
+    };
+    const isRight = (cluster: Cluster) => JSON.stringify(seen(cluster)) === JSON.stringify(right());
+    const check = () => expect(this.clusters(hosts).map(seen)).to.deep.equal(hosts.map(right));
+    await this.until(hosts, isRight, withinMs).catch(check);
+    await this.runtime.sleep(8_000);
+    await this.until(hosts, isRight, 1_000).catch(check);
+  }
+
+  #identityOf(name: string) {
+    return identityOf(`${name}${this.#keys.get(name) ?? ''}`);
+  }
+}
+
+export const recovering = (scenario: (world: Recovering) => Promise<void>) => () => {
+  const world = new Recovering(1);
+  return world.run(() => scenario(world));
+};
