@@ -50,7 +50,7 @@ export const faults = {
   ARBITER_UNLAWFUL: 'The arbiter breaks a law that lets nodes agree.',
   ARBITER_MISMATCH: 'Only said: another node of the group decides by another arbiter.',
   NAME_WITHOUT_ID: 'Only said: a contact with a `name` and no `id` was registered under a random id.',
-  KEY_USED_TWICE: 'Only said: a key has signed two contacts with one `seq`.',
+  KEY_USED_TWICE: 'Only said: two members have one id, or a key has signed two contacts with one `seq`.',
   EXTENSION_FAILED:
     'Only said: an extension threw, or returned more than it may; the node went on without it.',
   LISTENER_THREW: 'Only said: a listener of an event threw.',

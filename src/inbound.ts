@@ -82,7 +82,7 @@ export class Inbound implements SessionHost, ReceiveDependencies {
       acquaintances,
       seenNonces,
       arbiter: options.arbiterText,
-      greeting: () => extensions.greeting(),
+      greeting: (isForTwin) => extensions.greeting(isForTwin),
       onArbiter: (peer, arbiter) => this.#compareArbiters(peer, arbiter),
       onSignature: (what) => reports.count(what === 'made' ? 'signatureMade' : 'signatureChecked'),
     };

@@ -22,7 +22,13 @@ export type {
   SharedArbiter,
   Verdict,
 } from './contracts/arbiter.js';
-export type { BootstrapSource, Seed, SeedUpdate, SourceContext } from './contracts/bootstrap-source.js';
+export type {
+  BootstrapSource,
+  Fallback,
+  Seed,
+  SeedUpdate,
+  SourceContext,
+} from './contracts/bootstrap-source.js';
 export type { Contact, ContactInput, GivenContact, Json } from './contracts/contact.js';
 export type { Admission, Extension, ExtensionHost, NodeExtensionHost } from './contracts/extension.js';
 export type { Logger } from './contracts/logger.js';

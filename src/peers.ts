@@ -3,6 +3,7 @@
 
 import { Arrivals } from './arrivals.js';
 import type { SeedAnswer } from './bootstrap/join.js';
+import type { Fallback } from './contracts/bootstrap-source.js';
 import type { TransportInfo } from './contracts/transport.js';
 import { DisgoverError, Refusal } from './errors.js';
 import type { ContactId } from './id/contact-id.js';
@@ -66,13 +67,11 @@ export class Peers {
 
   onSessionClosed(session: Session): void {
     this.#arrivals.end(session);
-    const { refusedPeer, isDialled, isProved, endedBy } = session;
+    const { isProved, endedBy } = session;
     if (session.isGoodbye) this.#left(session);
     // A node that ends a session, or closes, says so: this one was killed, or the way to it is gone.
     else if (isProved && endedBy?.code === 'LINK_LOST')
       this.#parts.routing.doubt(session.peer as EncodedContact);
-    // The address belongs to somebody else than we thought: that one is asked under its own name.
-    if (refusedPeer !== undefined && isDialled) this.#parts.routing.verify(refusedPeer);
   }
 
   onAnswered(target: DialTarget, session: Session): void {
@@ -101,6 +100,7 @@ export class Peers {
   }
 
   #met(session: Session): void {
+    if (session.isVisit) return;
     const { routing, dialPolicy, bridges, self } = this.#parts;
     const peer = session.peer as EncodedContact;
     // A link shows the host that has dialled, not that the peer answers there: a claim does not move an id that is known elsewhere.
@@ -173,9 +173,13 @@ export class Peers {
    * The nodes that the seed names. A seed that was dialled by a name, or at a mapped port, is known once it has answered at the address in its
    * contact. @throws as `pingAddress`.
    */
-  async askSeed(seed: DialTarget): Promise<SeedAnswer> {
+  async askSeed(seed: DialTarget, fallback?: Fallback): Promise<SeedAnswer> {
     const { self, dialPolicy, client } = this.#parts;
     dialPolicy.trust(seed);
+    if (fallback !== undefined && seed instanceof EncodedContact) {
+      const isOurs = await fallback.accepts((tag, bytes) => client.tell(seed, tag, bytes, { visit: true }));
+      if (!isOurs) throw new DisgoverError('CLUSTER_MISMATCH', 'the node has joined another cluster');
+    }
     const query = { target: { key: self.contact.key } };
     const { named, session } = await client.findNode(seed, query, {}, ({ contacts }, session) => ({
       named: contacts,

@@ -36,7 +36,13 @@ export type {
   SharedArbiter,
   Verdict,
 } from './contracts/arbiter.js';
-export type { BootstrapSource, Seed, SeedUpdate, SourceContext } from './contracts/bootstrap-source.js';
+export type {
+  BootstrapSource,
+  Fallback,
+  Seed,
+  SeedUpdate,
+  SourceContext,
+} from './contracts/bootstrap-source.js';
 export type { Contact, Json } from './contracts/contact.js';
 export type {
   Admission,

@@ -161,6 +161,11 @@ export class Reports {
     if (this.warnings.add(warning) && !this.#hasLogger) warnProcess(warning);
   }
 
+  /** A warning of an extension. */
+  warn(warning: DisgoverError): void {
+    this.#warn(warning, { code: warning.fault, detail: warning.message }, warning.message);
+  }
+
   #keyUsedTwice({ candidate: { id } }: DisgoverEvents['equivocation']): void {
     const detail = 'a key has signed two contacts with one seq: two processes use it, or it was stolen';
     this.#warn(new DisgoverError('KEY_USED_TWICE', detail), { id }, 'a key is used twice');

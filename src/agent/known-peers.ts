@@ -1,12 +1,14 @@
 // Stores the other members, so that the agent finds its cluster again after a restart even if no seed can be reached.
 
+import { recalling } from '../cluster/recall.js';
 import type { BootstrapSource } from '../contracts/bootstrap-source.js';
+import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { sleep } from '../runtime/sleep.js';
 import type { AgentParts } from './agent.js';
 import type { Store } from './store/store.js';
 
-/** How long after the start the former members are additional seeds. Later, only a node without contacts asks this source again. */
+/** How long after the start the former members may serve as seeds. Later, only a node without contacts asks this source again. */
 const ASKED_MS = 60_000;
 /** Delay before writing, so that members that come together are written together. */
 const GATHER_MS = 1_000;
@@ -17,6 +19,7 @@ export function formerPeers(store: Store): BootstrapSource | undefined {
   if (seeds.length === 0) return undefined;
   return {
     name: 'members of the last run',
+    fallback: recalling(seeds.map(({ id }) => id as ContactId)),
     async *seeds(signal, { runtime }) {
       yield { seeds };
       await sleep(runtime, ASKED_MS, signal);

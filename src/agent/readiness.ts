@@ -1,6 +1,7 @@
 // Whether the agent knows the list of its cluster. An empty answer would make load balancers drop all servers.
 
 import type { Cluster } from '../cluster/index.js';
+import { twinText } from '../cluster/twins/twins.js';
 import { DisgoverError, type Runtime } from '../index.js';
 
 /** After this time without another member, the agent takes its own list for the whole. */
@@ -24,6 +25,8 @@ export function readiness({
 }: ReadinessParts): () => DisgoverError | undefined {
   const aloneAt = runtime.now() + (mayBeAlone ? 0 : ALONE_MS);
   return () => {
+    const { twin } = cluster;
+    if (twin?.isFirst === false) return new DisgoverError('NOT_READY', twinText(twin));
     const { state } = cluster.control;
     if (state === 'guest')
       return new DisgoverError('NOT_READY', 'this agent waits for the control plane to admit it');

@@ -69,7 +69,7 @@ export class Bootstrap implements BootstrapView {
       runtime,
       alarms,
       expected,
-      ask: (seed) => peers.askSeed(seed),
+      ask: (seed, fallback) => peers.askSeed(seed, fallback),
       walkHome: (named) => peers.walkHome(named, true),
       hasNodes: () => routing.size > 0,
       isKnown: (seed, id) => this.#isKnown(seed, id),

@@ -1,6 +1,7 @@
 // From the first seed to a table, and on from there: asks the seeds, walks to ourselves so that our neighbours know us, and meets the
 // other seeds too, so that two networks which one node was told of become one. Seeds that fail are asked again, joined or not.
 
+import type { Fallback } from '../contracts/bootstrap-source.js';
 import type { Runtime } from '../contracts/runtime.js';
 import { asDisgoverError, type DisgoverError } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
@@ -12,7 +13,7 @@ import type { DialTarget } from '../session/dialler.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { JoinState } from './report.js';
 import { FIRST_RETRY_MS, retryMs } from './retry.js';
-import { type KnownSeed, type Namer, SeedList } from './seed-list.js';
+import { fallbackOf, type KnownSeed, type Namer, SeedList } from './seed-list.js';
 
 /** The answer of a seed: its id, and the nodes closest to us. */
 export interface SeedAnswer {
@@ -26,7 +27,7 @@ export interface JoinDependencies {
   /** How many nodes the group begins with, this one included. Absent: however many there are. */
   readonly expected: number | undefined;
   /** Rejects when the seed does not answer. */
-  readonly ask: (seed: DialTarget) => Promise<SeedAnswer>;
+  readonly ask: (seed: DialTarget, fallback: Fallback | undefined) => Promise<SeedAnswer>;
   /** Walks towards our own key, from those that a seed has named. Does not reject. */
   readonly walkHome: (named: readonly EncodedContact[]) => Promise<unknown>;
   readonly hasNodes: () => boolean;
@@ -56,9 +57,14 @@ const SPREAD_MS = 10_000;
 /** A seed that answered and has no place in our table is asked again after this, or up to twice as much. */
 const REVISIT_MS = 900_000;
 
+/** Codes of seeds that are there, and leave it to a control plane to let this node in. */
+const TURNED_AWAY: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
+
 export class Join {
   readonly #deps: JoinDependencies;
-  readonly #seeds = new SeedList();
+  readonly #seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
+  /** Whether a seed has answered that is no fallback. */
+  #isAnswered = false;
   #state: JoinState = 'joining';
   #round: { readonly over: Promise<void>; readonly end: () => void; readonly until: number } | undefined;
   #walk: Promise<unknown> | undefined;
@@ -119,7 +125,7 @@ export class Join {
 
   /** What is known of sources has changed. */
   onSource(): void {
-    this.#settle();
+    this.#turn();
   }
 
   /** A node has entered the routing table. */
@@ -148,6 +154,11 @@ export class Join {
 
   get #now(): number {
     return this.#deps.runtime.now();
+  }
+
+  /** Whether a source may still name its first seeds in this round. */
+  get #awaitsSources(): boolean {
+    return this.#round !== undefined && this.#now < this.#round.until && this.#deps.sources().waitedFor > 0;
   }
 
   get #startMs(): number {
@@ -186,8 +197,10 @@ export class Join {
   async #ask(seed: KnownSeed): Promise<void> {
     seed.isAsked = true;
     seed.triedAt = this.#now;
+    const fallback = fallbackOf(seed);
     try {
-      const { id, named } = await this.#deps.ask(seed.target);
+      const { id, named } = await this.#deps.ask(seed.target, fallback);
+      this.#isAnswered ||= fallback === undefined;
       seed.id = id;
       seed.fault = undefined;
       seed.failures = 0;
@@ -219,6 +232,7 @@ export class Join {
     const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.#lastFault = fault;
     seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
+    this.#isAnswered ||= TURNED_AWAY.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
     seed.nextAt = this.#retryAt(seed);
@@ -286,7 +300,7 @@ export class Join {
   }
 
   #settleAt(at: number): void {
-    this.#settleAlarm = this.#deps.alarms.at(at, () => this.#settle());
+    this.#settleAlarm = this.#deps.alarms.at(at, () => this.#turn());
   }
 
   #endRound(): void {

@@ -1,6 +1,7 @@
 // The seeds of all sources as one list, each once, with how each has fared. Decides nothing.
 
 import { isLiteral } from '../address/host.js';
+import type { Fallback } from '../contracts/bootstrap-source.js';
 import type { TransportInfo } from '../contracts/transport.js';
 import type { DisgoverError } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
@@ -12,6 +13,7 @@ import { overSockets } from './dialable.js';
 /** A source of seeds, or the options of the node. */
 export interface Namer {
   readonly name: string;
+  readonly fallback?: Fallback | undefined;
 }
 
 export interface KnownSeed {
@@ -36,10 +38,19 @@ export class SeedList {
   // By addresses. Bounded by limits.seedsPerSource for each source.
   readonly #byKey = new Map<string, KnownSeed>();
   #addresses: ReadonlySet<string> = new Set();
+  readonly #holdsFallback: () => boolean;
 
-  /** Those that are not this node itself. */
+  /** `holdsFallback`: whether the seeds of fallbacks have to wait, although all others have failed. */
+  constructor(holdsFallback: () => boolean = () => false) {
+    this.#holdsFallback = holdsFallback;
+  }
+
+  /** Those that may be asked: all but this node itself, and but those of a fallback while another seed may answer. */
   get others(): readonly KnownSeed[] {
-    return [...this.#byKey.values()].filter(({ isSelf }) => !isSelf);
+    const others = [...this.#byKey.values()].filter(({ isSelf }) => !isSelf);
+    const first = others.filter((seed) => fallbackOf(seed) === undefined);
+    if (first.length === others.length) return others;
+    return !this.#holdsFallback() && first.every(({ failures }) => failures > 0) ? others : first;
   }
 
   /**
@@ -73,7 +84,7 @@ export class SeedList {
     const before = new Set(this.#byKey.values());
     const named = new Set<KnownSeed>();
     for (const [rank, target] of targets.entries()) {
-      const seed = this.#seedOf(target, nextAt);
+      const seed = this.#seedOf(by, target, nextAt);
       if (!named.has(seed)) seed.namedBy.set(by, rank);
       named.add(seed);
     }
@@ -94,7 +105,7 @@ export class SeedList {
     return next;
   }
 
-  #seedOf(target: DialTarget, nextAt: number): KnownSeed {
+  #seedOf(by: Namer, target: DialTarget, nextAt: number): KnownSeed {
     const key = addressesOf(target).map(seedKey).sort().join();
     let seed = this.#byKey.get(key);
     if (seed === undefined) {
@@ -102,10 +113,23 @@ export class SeedList {
       seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, ...fresh };
       this.#byKey.set(key, seed);
     }
-    // Another node has this address by now.
-    if (target instanceof EncodedContact && idOf(seed.target) !== target.id) seed.target = target;
+    // Another node has this address by now. A fallback does not narrow what another source has named.
+    const isOutranked = by.fallback !== undefined && seed.namedBy.size > 0 && fallbackOf(seed) === undefined;
+    if (target instanceof EncodedContact && idOf(seed.target) !== target.id && !isOutranked)
+      seed.target = target;
+    if (by.fallback === undefined && fallbackOf(seed) !== undefined) seed.target = target;
     return seed;
   }
+}
+
+/** Present if only fallbacks name the seed. */
+export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
+  let found: Fallback | undefined;
+  for (const { fallback } of namedBy.keys()) {
+    if (fallback === undefined) return undefined;
+    found = fallback;
+  }
+  return found;
 }
 
 /** Names of hosts are the same in capitals. */

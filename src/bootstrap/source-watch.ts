@@ -43,6 +43,10 @@ export class SourceWatch {
     return this.#deps.source.name;
   }
 
+  get fallback(): BootstrapSource['fallback'] {
+    return this.#deps.source.fallback;
+  }
+
   /** How many seeds it has named last; absent before it has. */
   get seeds(): number | undefined {
     return this.#seeds;

@@ -28,4 +28,6 @@ export interface RowListener {
   onListings(id: ContactId, listings: readonly Listing[]): void;
   /** The id has a new tombstone, or one has expired. */
   onTombstone(id: ContactId): void;
+  /** Another member has changed. */
+  onMember(id: ContactId): void;
 }

@@ -20,6 +20,9 @@ import {
   writeTombstone,
 } from './row-codec.js';
 
+/** Tag of the cluster's data in messages. */
+export const TAG = 32;
+
 /** The number of the last known row of an origin. */
 export interface Position {
   readonly origin: ContactId;
@@ -49,6 +52,10 @@ export type Item =
   | { readonly type: 'probe'; readonly id: ContactId }
   /** The answer to `probe`. */
   | { readonly type: 'probed'; readonly id: ContactId; readonly hasAnswered: boolean }
+  /** Asks a member that is missing at the sender whether it still belongs to the sender's cluster. */
+  | { readonly type: 'recall' }
+  /** The answer to `recall`: some living members beside the sender. None if it knows the asking node. */
+  | { readonly type: 'company'; readonly ids: readonly ContactId[] }
   /** The node of the contact asks for admission. */
   | { readonly type: 'ask'; readonly contact: EncodedContact }
   /** The answer to `ask`. */
@@ -77,6 +84,8 @@ const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   tombstone: 14,
   tombstoneDigest: 15,
   tombstoneGroups: 16,
+  recall: 17,
+  company: 18,
 };
 
 const questions: ReadonlySet<Item['type']> = new Set([
@@ -234,6 +243,11 @@ function writeFields(item: Item): void {
     case 'probe':
       writeId(item.id);
       return;
+    case 'recall':
+      return;
+    case 'company':
+      for (const id of item.ids) writeId(id);
+      return;
     case 'probed':
       writeId(item.id);
       writer.u8(item.hasAnswered ? 1 : 0);
@@ -289,6 +303,13 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'has', position: readPosition(reader) };
     case kinds.probe:
       return { type: 'probe', id: readId(reader) };
+    case kinds.recall:
+      return { type: 'recall' };
+    case kinds.company: {
+      const ids: ContactId[] = [];
+      while (reader.at < length) ids.push(readId(reader));
+      return { type: 'company', ids };
+    }
     case kinds.probed:
       return { type: 'probed', id: readId(reader), hasAnswered: reader.u8('answered') === 1 };
     case kinds.ask:

@@ -41,7 +41,7 @@ export interface Compared {
 /** The known members, of a member or an observer. */
 export interface KnownMembers {
   readonly me: Pick<Member, 'contact'>;
-  readonly list: Pick<MemberList, 'get' | 'hashes' | 'differing' | typeof Symbol.iterator>;
+  readonly list: Pick<MemberList, 'get' | 'hashes' | 'differing' | 'standIn' | typeof Symbol.iterator>;
 }
 
 export interface ComparisonParts {
@@ -52,6 +52,8 @@ export interface ComparisonParts {
   readonly rules: RowRules;
   /** Whether the peer must not get or give lists, although it answers. */
   readonly isGuest?: (peer: ContactId) => boolean;
+  /** Called when both sides know the same members. Resolves to whether this process has a place among them. */
+  readonly place?: () => Promise<boolean>;
   /** This node has all that another member had. */
   onCompared(): void;
   /** Applies claims and rows. Returns how many of them were new. */
@@ -224,8 +226,15 @@ export class Comparison {
       );
       const theirs = answer?.find((item) => item.type === 'digest');
       if (theirs === undefined || this.#parts.isGuest?.(contact.id)) return undefined;
-      const isEqual = equalBytes(theirs.digest, this.#digest());
+      const { members, place } = this.#parts;
+      let isEqual = equalBytes(theirs.digest, this.#digest());
+      const wasWithheld = members.list.standIn !== undefined;
       if (!isEqual) await this.#compareMembers(contact, count);
+      if ((await place?.()) === false) return count;
+      if (wasWithheld) {
+        isEqual = false;
+        await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
+      }
       this.#settle();
       if (isEqual) this.#sources.hasAll();
       else {
@@ -250,10 +259,16 @@ export class Comparison {
     directory.settle((origin) => members.list.get(origin) !== undefined);
   }
 
-  async #compareMembers(contact: EncodedContact, count: { sent: number; received: number }): Promise<void> {
+  /** `first`: a claim that the other member is known to lack. */
+  async #compareMembers(
+    contact: EncodedContact,
+    count: { sent: number; received: number },
+    first?: Member,
+  ): Promise<void> {
     const { list } = this.#parts.members;
     const told = new Map<ContactId, number>();
-    let claims: Item[] = [];
+    let claims: Item[] = first === undefined ? [] : [{ type: 'claim', claim: first }];
+    count.sent += claims.length;
     let groups = list.hashes().length;
     for (let rounds = 0; rounds <= 4 * groups; rounds++) {
       const question: Item = { type: 'groups', hashes: list.hashes(groups) };

@@ -6,10 +6,11 @@ import type { ErrorCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { Alarms } from '../runtime/alarms.js';
+import { picked } from '../runtime/random.js';
 import { wallClock } from '../runtime/wall-clock.js';
 import { EncodedContact } from '../wire/contact-codec.js';
 import type { ClusterList } from './cluster-list.js';
-import { type Item, isQuestion, itemBytes, Parcel, readItems } from './codec.js';
+import { type Item, isQuestion, itemBytes, Parcel, readItems, TAG } from './codec.js';
 import { Comparison } from './comparison.js';
 import type { Gate } from './control/gate.js';
 import { VERSION } from './control/greeting.js';
@@ -23,11 +24,12 @@ import { type Claim, isOver } from './members/claim.js';
 import type { Member } from './members/member-list.js';
 import { Members } from './members/members.js';
 import { Pulse } from './pulse.js';
+import { NAMED } from './recall.js';
 import { RowNews } from './row-news.js';
 import { hasStates, runOf } from './runs.js';
+import { Challenges } from './twins/challenges.js';
+import { Twins } from './twins/twins.js';
 
-/** Tag of the cluster's data in messages. */
-export const TAG = 32;
 /** Share of a message that is reserved for rows if there is much news about members. */
 const ROWS_SHARE = 0.5;
 /** How long a leaving member tries to hand its last rows to another one. */
@@ -52,15 +54,20 @@ export interface ExchangeParts {
   readonly onMember: (member: Member | undefined, before: Member | undefined) => void;
   /** As `ComparisonParts.onRemembered`. */
   readonly onRemembered: (number: number) => void;
+  /** As `TwinsParts.onTakeOver`. */
+  readonly onTakeOver: () => void;
   /** This node has left the cluster. */
   readonly onEnd: () => Promise<void> | void;
 }
 
 export class Exchange implements Extension {
   readonly tag = TAG;
+  readonly shunsVisits = true;
   readonly host: NodeExtensionHost;
   readonly members: Members;
   readonly comparison: Comparison;
+  readonly twins: Twins;
+  readonly #challenges: Challenges;
   readonly #list: ClusterList;
   readonly #directory: Directory;
   readonly #gate: Gate;
@@ -98,6 +105,9 @@ export class Exchange implements Extension {
       host,
       hear,
       isMember,
+      claimOn: (id) => this.members.list.get(id),
+      isKnown: (id) => this.#isKnown(id),
+      isOutside: () => this.twins.isSecond,
       wake,
       onTurnedAway: parts.onTurnedAway,
       compareWith: (member) => void this.comparison.with(member),
@@ -141,6 +151,16 @@ export class Exchange implements Extension {
       onCompared: () => list.runs.onCompared(),
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered,
+      place: () => this.twins.place(),
+    });
+    this.#challenges = new Challenges({ host, members: this.members, hear });
+    this.twins = new Twins({
+      alarms: this.#alarms,
+      host,
+      members: this.members,
+      compareWith: async (member) => (await this.comparison.with(member)) !== undefined,
+      countAbove: onRemembered,
+      onTakeOver: parts.onTakeOver,
     });
   }
 
@@ -153,6 +173,8 @@ export class Exchange implements Extension {
   stop(): Promise<void> | void {
     this.members.stop();
     this.comparison.stop();
+    this.twins.stop();
+    this.#challenges.stop();
     this.#alarms.clear();
     this.host.detach();
     return this.#onEnd();
@@ -188,7 +210,16 @@ export class Exchange implements Extension {
     return this.#gate.greeting();
   }
 
+  twinGreeting(): Uint8Array {
+    return this.twins.greeting();
+  }
+
+  metTwin(twin: Contact, greeting: Uint8Array | undefined): void {
+    this.twins.met(twin, greeting);
+  }
+
   get admit(): Extension['admit'] {
+    if (this.twins.isSecond) return ({ id }) => this.twins.admission(id);
     if (this.#gate.isOpen) return undefined;
     return ({ id }, greeting, hasKey) => this.#gate.admission(id, greeting, hasKey);
   }
@@ -236,6 +267,9 @@ export class Exchange implements Extension {
     budget: number,
   ): Uint8Array | undefined | Promise<Uint8Array | undefined> {
     const items = readItems(bytes);
+    if (this.twins.isSecond) return undefined;
+    if (isRequest && items.some(({ type }) => type === 'recall'))
+      return this.#answerRecall(peer, items, budget);
     if (!this.#mayRead(peer.id, items)) return isRequest ? this.#answerGuest(peer.id, items) : undefined;
     this.comparison.heard(peer.id, this.#learn(peer.id, items));
     // Answers only one question per message, so that a question costs the sender about as much as this node.
@@ -257,7 +291,7 @@ export class Exchange implements Extension {
     const gate = this.#gate;
     this.#wake();
     gate.onGreeting(peer.id, greeting);
-    if (greeting?.[0] !== VERSION) return;
+    if (greeting?.[0] !== VERSION || this.twins.isSecond) return;
     // The peer has a pass: its cluster has a control plane, of which nothing is known here, or only what it was.
     if (!gate.hasCurrentDecisions && gate.passOf(peer.id) !== undefined) this.#onTurnedAway('ERR_GUEST');
     this.met(peer);
@@ -279,7 +313,7 @@ export class Exchange implements Extension {
 
   /** Tells the members with an open session, which tell the others. */
   async leave(): Promise<void> {
-    if (hasStates(this.members.me) && !this.#isQuiet) await this.#sendLastRows();
+    if (hasStates(this.members.me) && this.twins.isPlaced && !this.#isQuiet) await this.#sendLastRows();
     this.members.leave();
     const told = this.host.peers().filter(({ id }) => this.#isLiving(id));
     await Promise.all(told.map((peer) => this.#tell(peer.id)));
@@ -303,7 +337,7 @@ export class Exchange implements Extension {
   #news(peer: ContactId, budget: number): Parcel {
     const parcel = new Parcel(budget);
     const state = this.members.list.get(peer)?.state;
-    if (state === undefined || state === 'left') return parcel;
+    if (state === undefined || state === 'left' || !this.twins.isPlaced) return parcel;
     const ofMembers = this.#rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
     for (const claim of this.members.claimsFor(peer, ofMembers)) parcel.add({ type: 'claim', claim });
     this.#rows.put(parcel, peer);
@@ -342,8 +376,9 @@ export class Exchange implements Extension {
   }
 
   #hear(peer: ContactId, claim: Claim): number {
-    if (this.#outsiders.holds(claim, peer)) return 0;
-    const { list } = this.members;
+    if (this.#outsiders.holds(claim, peer) || this.#challenges.holds(claim, peer)) return 0;
+    const { list, me } = this.members;
+    if (claim.contact.id === me.contact.id) this.twins.heard(claim);
     const before = list.get(claim.contact.id);
     this.members.heard(claim, peer);
     return list.get(claim.contact.id) === before ? 0 : 1;
@@ -354,6 +389,7 @@ export class Exchange implements Extension {
     const { me, list } = this.members;
     // Otherwise rows of a forgotten member would circulate forever.
     if (origin !== CONTROL && list.get(origin) === undefined) return 0;
+    if (this.#challenges.has(origin) || this.#isOverruled(batch)) return 0;
     const before = this.#directory.upTo(origin);
     if (this.#lacksStates(batch)) {
       if (upTo > before) this.comparison.wantStates(origin);
@@ -367,6 +403,38 @@ export class Exchange implements Extension {
     // A whole table also removes rows, so it is forwarded as a whole table.
     if (outcome === 'applied') this.onRows(origin, part === undefined ? before : 0, peer);
     return rows.length;
+  }
+
+  /** Whether the rows are those of a process that the listed one has overruled by raising its run. */
+  #isOverruled({ origin, upTo }: Batch): boolean {
+    const member = this.members.list.get(origin);
+    if (member?.contact.contact.born === undefined || member === this.members.me) return false;
+    return upTo < (runOf(member) ?? 0) && this.#directory.origin(origin)?.isHidden === false;
+  }
+
+  /** Whether the node is or was a member of this cluster. */
+  #isKnown(id: ContactId): boolean {
+    const { list } = this.members;
+    return (list.get(id) ?? list.forgotten(id) ?? this.#list.decisions.admitted(id)) !== undefined;
+  }
+
+  /** Takes nothing from a node that it does not know, and names it only some ids. */
+  #answerRecall(peer: Contact, items: readonly Item[], budget: number): Uint8Array | undefined {
+    const { members } = this;
+    if (!this.twins.isPlaced) return undefined;
+    if (!this.#isKnown(peer.id)) {
+      const others = Array.from(members.livingContacts(), ({ id }) => id).filter(
+        (id) => id !== members.me.contact.id,
+      );
+      return itemBytes({ type: 'company', ids: picked(this.host.runtime, others, NAMED) });
+    }
+    const parcel = new Parcel(budget, { type: 'company', ids: [] });
+    if (this.#gate.isGuest(peer.id)) return parcel.bytes;
+    this.#learn(peer.id, items);
+    // A node that recalls its former peers has no cluster extension yet.
+    if (items.some(({ type }) => type === 'claim')) this.met(peer);
+    parcel.add({ type: 'claim', claim: members.me });
+    return parcel.bytes;
   }
 
   /** Whether a member of an earlier release has forwarded the rows of another agent without their states. */

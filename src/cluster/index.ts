@@ -23,3 +23,4 @@ export {
   service,
   type WaitOptions,
 } from './services.js';
+export type { Twin } from './twins/twins.js';

@@ -2,7 +2,7 @@
 
 import type { Contact } from '../contracts/contact.js';
 import type { Disgover } from '../disgover.js';
-import { DisgoverError, type ErrorCode } from '../errors.js';
+import { asDisgoverError, DisgoverError, type ErrorCode } from '../errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../id/contact-id.js';
 import { checkOptionNames } from '../option-names.js';
 import { abortable } from '../runtime/abort.js';
@@ -28,6 +28,8 @@ import { OwnRows } from './own-rows.js';
 import { runOf } from './runs.js';
 import { ServiceList } from './service-list.js';
 import { Services } from './services.js';
+import { startOf } from './twins/process.js';
+import type { Twin } from './twins/twins.js';
 import { WantedRoles } from './wanted-roles.js';
 
 /** Codes of seeds that accept only members. */
@@ -43,12 +45,15 @@ export class Cluster {
   readonly #admissions: Admissions;
   readonly #wantedRoles: WantedRoles;
   readonly #serviceList = new ServiceList();
+  readonly #node: Disgover;
+  #hasAsked = false;
   readonly #removeListeners: readonly (() => void)[];
 
   /** Not for applications: `joinCluster` makes one. */
   constructor(node: Disgover, options: ClusterOptions, agent?: (rows: AgentRows) => RowListener) {
     const { performs = [], requires = [], needs = [], tags = {}, automatic = true, store } = options;
     const { probeMs = 1_000, compareMs = 30_000 } = options;
+    this.#node = node;
     const control = options.control && FOUNDING;
     this.#wantedRoles = new WantedRoles({
       ...{ own: node.contact.id as ContactId, performs, requires, needs },
@@ -113,12 +118,15 @@ export class Cluster {
       hasStates: agent !== undefined,
       extend: (extension) => attach(node, extension),
       onMember: (member, before) => {
+        if (member !== undefined) this.#agent?.onMember(member.contact.id);
         if ((member ?? before)?.contact.id !== contact.id) this.#list.onMember(member, before);
         else if (member !== undefined && before !== undefined) this.#list.onOwn(member, before);
         this.#wantedRoles.onMember(member, before);
         this.#admissions.onMember(member, before);
       },
       onRemembered: (number) => this.#ownRows.listAll(number),
+      onTakeOver: () =>
+        void this.#takeOver().catch((error) => this.#exchange.host.warn(asDisgoverError(error))),
       onEnd: () => this.#onEnd(),
     });
     const { host, members, comparison } = this.#exchange;
@@ -142,7 +150,7 @@ export class Cluster {
         const listed = host.refusalOf && this.#list.get(own.id);
         return listed === undefined || host.refusalOf?.(own.contact, listed) !== 'ID_KEY_MISMATCH';
       },
-      onRun: (run) => this.#describe({ run }),
+      onRun: (run) => this.#describe({ run, born: startOf(members.me.contact) }),
       isHeld: options.restore !== undefined,
       onRows: (after) => this.#exchange.onRows(contact.id, after),
     });
@@ -168,7 +176,11 @@ export class Cluster {
   async join(nodes: readonly Contact[], { signal, restore }: ClusterOptions): Promise<void> {
     this.#exchange.start();
     const hasJoined = await this.#exchange.comparison.withAny(nodes, signal);
-    await abortable(this.#admissions.join(hasJoined), signal);
+    // A seed that has this node's id is refused like one with a wrong id. Only a member can tell them apart.
+    const { bootstrap } = this.#node;
+    if (!hasJoined && bootstrap.explain().seeds.some(({ fault }) => fault?.code === 'ERR_ID_MISMATCH'))
+      await abortable(bootstrap.retry(), signal);
+    if (await abortable(this.#exchange.twins.place(), signal)) await abortable(this.#ask(hasJoined), signal);
     await abortable(this.#wantedRoles.start(), signal);
     if (restore !== undefined) {
       await abortable(restore(this), signal);
@@ -180,6 +192,11 @@ export class Cluster {
   /** This node as a member. */
   get me(): Member {
     return memberOf(this.#exchange.members.me);
+  }
+
+  /** Present while another living process has the id of this member. */
+  get twin(): Twin | undefined {
+    return this.#exchange.twins.twin;
   }
 
   /** The control plane, as far as this node knows. `watch` reports its changes. */
@@ -300,6 +317,25 @@ export class Cluster {
   /** Leaves the cluster. The node keeps running, and the lists no longer change. */
   async leave(): Promise<void> {
     await this.#exchange.leave();
+  }
+
+  /** Asks for admission, once. */
+  async #ask(hasJoined: boolean): Promise<void> {
+    if (this.#hasAsked || this.#serviceList.isEnded) return;
+    this.#hasAsked = true;
+    await this.#admissions.join(hasJoined);
+  }
+
+  /** Joins after all: the first process with this id has ended. */
+  async #takeOver(): Promise<void> {
+    const { members, comparison } = this.#exchange;
+    const others = [...members.livingContacts()].filter(({ id }) => id !== members.me.contact.id);
+    const hasJoined = await comparison.withAny(
+      others.map(({ contact }) => contact),
+      undefined,
+    );
+    if (!this.#serviceList.isEnded) await this.#node.bootstrap.retry();
+    await this.#ask(hasJoined);
   }
 
   #describe(fields: object): void {

@@ -1,17 +1,26 @@
 // Connects the list of members to the network, through the extension of the node.
 
-import type { NodeExtensionHost } from '../contracts/extension.js';
+import type { AskOptions, NodeExtensionHost } from '../contracts/extension.js';
 import { DisgoverError, type ErrorCode, isRefused } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
+import { limits } from '../limits.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
-import { itemBytes, readItems } from './codec.js';
+import { itemBytes, Parcel, readItems } from './codec.js';
+import type { Claim } from './members/claim.js';
 import type { MemberNetwork } from './members/network.js';
+import { isOurs } from './recall.js';
 
 export interface MemberNetworkParts {
   readonly host: NodeExtensionHost;
   /** Receives the bytes that a member has sent with an answer. */
   hear(peer: ContactId, bytes: Uint8Array): void;
   isMember(id: ContactId): boolean;
+  /** The claim about a member, also one that has ended. */
+  claimOn(id: ContactId): Claim | undefined;
+  /** Whether the node is or was a member of this cluster. */
+  isKnown(id: ContactId): boolean;
+  /** Whether this process takes no part in the cluster at the moment, and so misses nobody. */
+  isOutside(): boolean;
   wake(): void;
   /** Another member does not accept this node as a member. */
   onTurnedAway(code: ErrorCode): void;
@@ -30,20 +39,40 @@ export class SessionNetwork implements MemberNetwork {
     { timeoutMs, isAnew }: { readonly timeoutMs: number; readonly isAnew: boolean },
     onEnd: (end: 'answered' | 'silent' | 'refused') => void,
   ): void {
+    const { claimOn, isOutside } = this.#parts;
+    if (isOutside()) return onEnd('answered');
+    const claim = claimOn(contact.id);
+    const how = { timeoutMs, anew: isAnew };
+    const isMissing = claim !== undefined && claim.state !== 'alive';
+    (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onEnd, (fault) => {
+      if (isTurnedAway(fault)) this.#parts.onTurnedAway(fault.code);
+      // This node cannot dial the member. The member counts as alive while it keeps a session open.
+      const isConnected = isCode(fault, 'ERR_NO_TRANSPORT_FOR') && this.peers().includes(contact.id);
+      if (isConnected) onEnd('answered');
+      else onEnd(isRefused(fault) ? 'refused' : 'silent');
+    });
+  }
+
+  async #ping(contact: EncodedContact, how: AskOptions): Promise<'answered'> {
     const { host, hear } = this.#parts;
-    host.ask(contact.contact, undefined, { timeoutMs, anew: isAnew }).then(
-      (bytes) => {
-        if (bytes !== undefined) hear(contact.id, bytes);
-        onEnd('answered');
-      },
-      (fault) => {
-        if (isTurnedAway(fault)) this.#parts.onTurnedAway(fault.code);
-        // This node cannot dial the member. The member counts as alive while it keeps a session open.
-        const isConnected = isCode(fault, 'ERR_NO_TRANSPORT_FOR') && this.peers().includes(contact.id);
-        if (isConnected) onEnd('answered');
-        else onEnd(isRefused(fault) ? 'refused' : 'silent');
-      },
-    );
+    const bytes = await host.ask(contact.contact, undefined, how);
+    if (bytes !== undefined) hear(contact.id, bytes);
+    return 'answered';
+  }
+
+  /** Pings a suspect or a dead member, with the claim that it has to refute. */
+  async #recall(claim: Claim, how: AskOptions): Promise<'answered' | 'refused'> {
+    const { host, hear, isKnown } = this.#parts;
+    const { contact } = claim;
+    const question = new Parcel(limits.partsBytes, { type: 'recall' });
+    question.add({ type: 'claim', claim });
+    const bytes = await host.ask(contact.contact, question.bytes, { ...how, visit: true });
+    if (bytes === undefined) return 'answered';
+    const answer = readItems(bytes);
+    if (isOurs(answer, isKnown) === false) return 'refused';
+    hear(contact.id, bytes);
+    // The member has restarted and does not know this one. An ordinary link introduces them.
+    return answer.some(({ type }) => type === 'claim') ? 'answered' : this.#ping(contact, how);
   }
 
   pingThrough(

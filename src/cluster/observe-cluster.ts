@@ -10,10 +10,9 @@ import { attach } from './attach.js';
 import type { ClusterChange } from './changes.js';
 import type { WatchOptions } from './cluster-list.js';
 import { ClusterList } from './cluster-list.js';
-import { type Item, readItems } from './codec.js';
+import { type Item, readItems, TAG } from './codec.js';
 import { Comparison } from './comparison.js';
 import { CONTROL } from './directory/control-origin.js';
-import { TAG } from './exchange.js';
 import type { Unhealthy } from './health-list.js';
 import type { Member } from './member.js';
 import { MemberList } from './members/member-list.js';
@@ -25,6 +24,7 @@ const PATIENCE_MS = 10_000;
 
 export class ClusterObserver implements Extension {
   readonly tag = TAG;
+  readonly shunsVisits = true;
   readonly #host: NodeExtensionHost;
   readonly #alarms: Alarms;
   readonly #members: MemberList;

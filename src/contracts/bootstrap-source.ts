@@ -33,9 +33,19 @@ export interface SourceContext {
   seal(bytes: Uint8Array): Uint8Array | undefined;
 }
 
+/** Makes a source the last resort: its seeds are asked only after all others have failed, and never after one has answered. */
+export interface Fallback {
+  /**
+   * Whether a seed with an id still belongs to this node's network. `ask` sends it the bytes of an extension, over a link that
+   * introduces neither node to the other.
+   */
+  accepts(ask: (tag: number, bytes: Uint8Array) => Promise<Uint8Array | undefined>): Promise<boolean>;
+}
+
 export interface BootstrapSource {
   /** As shown to people: `file /etc/disgover/seeds`, `dnssrv _disgover._tcp.example.net`. */
   readonly name: string;
+  readonly fallback?: Fallback;
   /**
    * Yields when the source is first read, and whenever it changes, until `signal` aborts; then it ends, and holds nothing any more. A source that cannot go on
    * throws; it is asked anew after a while, and what it said last stands meanwhile.

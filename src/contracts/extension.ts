@@ -1,7 +1,7 @@
 // What rides on the messages of a node: membership, a directory, a protocol of your own. The engine carries the bytes and does not know what
 // they mean. Without an extension nothing is added to any message.
 
-import type { FaultCode } from '../errors.js';
+import type { DisgoverError, FaultCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { Contact, ContactInput } from './contact.js';
 import type { Runtime } from './runtime.js';
@@ -25,6 +25,12 @@ export type Staleness = 'ended' | 'doubtful';
 export interface Extension {
   /** Of the optional part that carries the bytes: 64 to 127. disgover's own have 32 to 63. One extension of a node has a tag. */
   readonly tag: number;
+
+  /**
+   * A visit is a link to an address that a stranger may have by now, such as that of a contact's host. True: its peer is none of
+   * `host.peers()`, and it causes no call of `outgoing`, `opened` or `closed`.
+   */
+  readonly shunsVisits?: boolean;
 
   /** Bytes for the HELLO of each new session, at most 128. The peer may not have proved itself yet. */
   greeting?(): Uint8Array | undefined;
@@ -73,6 +79,11 @@ export interface Extension {
   opened?(peer: Contact, greeting: Uint8Array | undefined): void;
   closed?(peer: Contact, how: SessionEnd): void;
 
+  /** Replaces `greeting` in a HELLO to a node with this node's id. */
+  twinGreeting?(): Uint8Array | undefined;
+  /** Another process, at another address, has proved this node's id. Its link ends afterwards. */
+  metTwin?(twin: Contact, greeting: Uint8Array | undefined): void;
+
   /**
    * The node closes: timers must end. `isLeaving`: others may be told, since the node does not come back at once (`close({ withdraw })`).
    * Sessions stay open until the promise settles, for at most a second.
@@ -86,6 +97,8 @@ export interface AskOptions {
   readonly timeoutMs?: number;
   /** Over a new link, also where a session is open. Default false. */
   readonly anew?: boolean;
+  /** A new link ends with the answer, and introduces neither node to the other: the peer may be of another network by now. Default false. */
+  readonly visit?: boolean;
 }
 
 /** What an attached extension can ask of its node. */
@@ -127,6 +140,8 @@ export interface NodeExtensionHost extends ExtensionHost {
     | ((contact: Contact, known: Contact | undefined, isListed?: boolean) => FaultCode | undefined)
     | undefined;
   readonly versions: Versions;
+  /** Adds a warning of the node, which is logged once. */
+  warn(warning: DisgoverError): void;
 }
 
 /** The registrations of the node as a numbered list of changes. */

@@ -18,6 +18,7 @@ import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
+import type { Reports } from '../reports.js';
 import type { Quarantine } from '../routing/quarantine.js';
 import type { Routing } from '../routing/routing.js';
 import type { RpcClient } from '../rpc/client.js';
@@ -25,13 +26,14 @@ import { AbortScope, onAbort } from '../runtime/abort.js';
 import type { Alarms } from '../runtime/alarms.js';
 import type { SessionPool } from '../session/session-pool.js';
 import { EncodedContact } from '../wire/contact-codec.js';
-import type { Extensions } from './extensions.js';
+import { type Extensions, shuns } from './extensions.js';
 
 /** Parts of the node. */
 export interface PartsForExtensions {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
   readonly alarms: Alarms;
+  readonly reports: Pick<Reports, 'warn'>;
   readonly extensions: Extensions;
   readonly arbitration: Arbitration;
   readonly admission: Admission | undefined;
@@ -88,7 +90,7 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
   async ask(
     peer: Contact,
     bytes: Uint8Array | undefined,
-    { signal, timeoutMs, anew = false }: AskOptions = {},
+    { signal, timeoutMs, anew = false, visit = false }: AskOptions = {},
   ): Promise<Uint8Array | undefined> {
     const { tag } = this.#extension;
     if (bytes !== undefined && bytes.length > limits.partsBytes)
@@ -99,7 +101,7 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
     const late = () => stop.abort(new DisgoverError('TIMEOUT', `no answer in ${timeoutMs} ms`));
     const alarm = timeoutMs === undefined ? undefined : alarms.after(timeoutMs, late);
     try {
-      return await client.tell(EncodedContact.from(peer), tag, bytes, { signal: stop, anew });
+      return await client.tell(EncodedContact.from(peer), tag, bytes, { signal: stop, anew, visit });
     } finally {
       alarm?.cancel();
       removeAbort();
@@ -108,8 +110,15 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
 
   peers(): readonly Contact[] {
     const peers = new Map<ContactId, Contact>();
-    for (const { peer } of this.#parts.pool.open()) if (peer !== undefined) peers.set(peer.id, peer.contact);
+    for (const session of this.#parts.pool.open()) {
+      const { peer } = session;
+      if (peer !== undefined && !shuns(this.#extension, session)) peers.set(peer.id, peer.contact);
+    }
     return [...peers.values()];
+  }
+
+  warn(warning: DisgoverError): void {
+    this.#parts.reports.warn(warning);
   }
 
   judge(): void {

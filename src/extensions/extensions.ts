@@ -109,8 +109,20 @@ export class Extensions {
   }
 
   /** For HELLO. */
-  greeting(): readonly Part[] | undefined {
-    return this.#collect(limits.greetingBytes, (extension) => extension.greeting?.());
+  greeting(isForTwin = false): readonly Part[] | undefined {
+    return this.#collect(limits.greetingBytes, (extension) =>
+      isForTwin ? extension.twinGreeting?.() : extension.greeting?.(),
+    );
+  }
+
+  get meetsTwins(): boolean {
+    return this.#attached.some(({ metTwin }) => typeof metTwin === 'function');
+  }
+
+  metTwin(session: Session): void {
+    const { contact } = session.peer as EncodedContact;
+    for (const extension of this.#attached)
+      this.#guard(extension.tag, () => extension.metTwin?.(contact, this.#greetingOf(session, extension)));
   }
 
   greeted(session: Session, parts: readonly Part[]): void {
@@ -124,7 +136,9 @@ export class Extensions {
     const room = roomBeside(message as Carrier) - extra.reduce((sum, [, bytes]) => sum + bytes.length, 0);
     const peer = session.peer as EncodedContact;
     const others = this.#collect(Math.min(room, limits.extensionBytes), (extension, budget) =>
-      extra.some(([tag]) => tag === extension.tag) ? undefined : extension.outgoing(peer.contact, budget),
+      extra.some(([tag]) => tag === extension.tag) || shuns(extension, session)
+        ? undefined
+        : extension.outgoing(peer.contact, budget),
     );
     return others === undefined ? message : { ...message, extra: [...extra, ...others] };
   }
@@ -159,6 +173,7 @@ export class Extensions {
     const { contact } = session.peer as EncodedContact;
     queueMicrotask(() => {
       for (const extension of this.#attached) {
+        if (shuns(extension, session)) continue;
         const greeting = this.#greetingOf(session, extension);
         this.#guard(extension.tag, () => extension.opened?.(contact, greeting));
       }
@@ -172,7 +187,7 @@ export class Extensions {
     // Behind `opened`, also where both happen at once.
     queueMicrotask(() => {
       for (const extension of this.#attached)
-        this.#guard(extension.tag, () => extension.closed?.(contact, how));
+        if (!shuns(extension, session)) this.#guard(extension.tag, () => extension.closed?.(contact, how));
     });
   }
 
@@ -257,6 +272,10 @@ function roomBeside(message: Carrier): number {
       return Math.max(0, Math.min(room, limits.partsBytes));
     }
   }
+}
+
+export function shuns({ shunsVisits }: Extension, { isVisit }: Session): boolean {
+  return isVisit && shunsVisits === true;
 }
 
 function endOf({ isGoodbye, endedBy }: Session): SessionEnd {

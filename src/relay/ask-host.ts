@@ -33,7 +33,11 @@ export function askHost<Result>(
   const addresses = addressesOf(asked);
   for (const { type } of addresses) {
     if (!parts.self.speaks(type)) continue;
-    return parts.client.ping(addresses, asked.idBytes, { signal }, (pong) => read(contactIn(pong, asked)));
+    return parts.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
+      // The host is the node that was asked for, so it is no stranger.
+      if (isVisit && peer?.id === asked.id) parts.routing.verify(peer);
+      return read(contactIn(pong, asked));
+    });
   }
   return askRelays(asked, parts, signal).then(read);
 }

@@ -8,7 +8,7 @@ import type { EncodedContact } from '../wire/contact-codec.js';
 import type { Claim, HandedOver, Nodes, Part, Pong, Target } from '../wire/messages.js';
 import { type Asked, type AskOptions, type ClientEvents, TargetQuestion } from './question.js';
 
-export type RequestOptions = Pick<AskOptions, 'signal' | 'once'>;
+export type RequestOptions = Pick<AskOptions, 'signal' | 'once' | 'visit'>;
 
 /** What a FIND-NODE asks, and what travels with it. */
 export interface NodesQuery {
@@ -46,10 +46,10 @@ export class RpcClient {
   ping<Result = Pong>(
     target: DialTarget,
     id: Uint8Array,
-    { signal, once }: RequestOptions = NO_OPTIONS,
+    { signal, once, visit }: RequestOptions = NO_OPTIONS,
     read: (pong: Pong, session: Session) => Result = asItIs,
   ): Promise<Result> {
-    return this.#ask(target, { type: 'ping', id }, { signal, once, events: this.#events }, read);
+    return this.#ask(target, { type: 'ping', id }, { signal, once, visit, events: this.#events }, read);
   }
 
   /**
@@ -85,7 +85,8 @@ export class RpcClient {
     claims: readonly Claim[],
     read: (pong: Pong, session: Session) => Result,
   ): Promise<Result> {
-    return this.#ask(host, { type: 'ping', id: own, claims }, { once: true, events: this.#events }, read);
+    const options = { once: true, visit: true, events: this.#events };
+    return this.#ask(host, { type: 'ping', id: own, claims }, options, read);
   }
 
   /**
@@ -96,7 +97,7 @@ export class RpcClient {
     peer: EncodedContact,
     tag: number,
     bytes: Uint8Array | undefined,
-    { signal, anew }: Pick<AskOptions, 'signal' | 'anew'>,
+    { signal, anew, visit }: Pick<AskOptions, 'signal' | 'anew' | 'visit'>,
   ): Promise<Uint8Array | undefined> {
     const extra: readonly Part[] | undefined = bytes && [[tag, bytes]];
     const read = ({ extra }: Pong) => {
@@ -107,7 +108,7 @@ export class RpcClient {
     return this.#ask(
       peer,
       { type: 'ping', id: peer.idBytes, claims: [], extra },
-      { signal, anew, trustsCaller: true, events: this.#events },
+      { signal, anew, visit, once: visit, trustsCaller: true, events: visit ? undefined : this.#events },
       read,
     );
   }

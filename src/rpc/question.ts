@@ -40,6 +40,8 @@ export interface AskOptions extends PendingOptions {
   readonly trustsCaller?: boolean | undefined;
   /** Over a new link, also where a session is open. Default false. */
   readonly anew?: boolean | undefined;
+  /** A new link is a visit, as in `Session.isVisit`. Default false. */
+  readonly visit?: boolean | undefined;
   /** Told of what counts for or against the target. */
   readonly events?: ClientEvents | undefined;
 }
@@ -51,6 +53,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
   readonly #once: boolean;
   readonly #atAddress: boolean;
   readonly #anew: boolean;
+  readonly #isVisit: boolean;
   readonly #trustsCaller: boolean;
   readonly #pool: SessionPool;
   readonly #events: ClientEvents | undefined;
@@ -82,6 +85,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     this.#once = once;
     this.#atAddress = atAddress;
     this.#anew = options.anew ?? false;
+    this.#isVisit = options.visit ?? false;
     this.#trustsCaller = options.trustsCaller ?? false;
     this.#pool = pool;
     this.#events = events;
@@ -96,16 +100,16 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
   /** Asks over the open session, or dials. */
   start(): void {
     if (this.#anew) return void this.#dial();
-    const session = this.#atAddress
-      ? this.#pool.getAt(this.#target as EncodedContact)
-      : (this.#pool.get(this.#target) ?? this.#callerSession());
+    const session = this.#openSession() ?? (this.#isVisit ? this.#pool.visitTo(this.#target) : undefined);
     this.#isReused = session !== undefined;
     if (session === undefined) void this.#dial();
     else this.#askOver(session);
   }
 
-  #callerSession(): Session | undefined {
-    return this.#trustsCaller ? this.#pool.openedBy((this.#target as EncodedContact).id) : undefined;
+  #openSession(): Session | undefined {
+    if (this.#atAddress) return this.#pool.getAt(this.#target as EncodedContact);
+    if (this.#trustsCaller) return this.#pool.withProcess(this.#target as EncodedContact);
+    return this.#pool.get(this.#target);
   }
 
   message(requestId: number): Request {
@@ -165,7 +169,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     this.#isReused = false;
     this.#session = undefined;
     try {
-      this.#askOver(await this.#pool.dial(this.#target, this.signal, mostMs));
+      this.#askOver(await this.#pool.dial(this.#target, this.signal, mostMs, this.#isVisit));
     } catch (fault) {
       this.#fail(fault);
     }

@@ -26,13 +26,16 @@ export type Receive = (session: Session, frame: Uint8Array) => void;
 export function makeReceive(deps: ReceiveDependencies): Receive {
   // Of the frame at hand, what is for extensions.
   let extra: Part[] | undefined;
+  // A visitor may ask an extension that it does not have itself.
+  let isVisitor = false;
   const onUnknownPart = (tag: number, bytes: Uint8Array) => {
-    if (!deps.extensions?.has(tag)) return deps.onUnknownPart();
+    if (!isVisitor && !deps.extensions?.has(tag)) return deps.onUnknownPart();
     extra ??= [];
     extra.push([tag, bytes.slice()]);
   };
   return (session, frame) => {
     extra = undefined;
+    isVisitor = session.isVisit && session.isDialled;
     const message = decode(frame, onUnknownPart);
     const parts = session.isProved ? extra : undefined;
     switch (message.type) {

@@ -67,14 +67,14 @@ export class Dialler {
   }
 
   /** As `SessionPool.dial`. */
-  async dial(target: DialTarget, signal?: Abortable): Promise<Session> {
+  async dial(target: DialTarget, signal?: Abortable, isVisit = false): Promise<Session> {
     signal?.throwIfAborted();
     // By the addresses, too: a dial to a former address of the node must not decide over one to its new address.
-    const where = addressesOf(target).map(addressKey).join();
+    const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
     const named = target instanceof EncodedContact ? `id ${target.id} ${where}` : where;
     // What the application may dial is not denied it because a peer has named the same.
     const key = this.#deps.policy?.isGiven(target) ? `given ${named}` : named;
-    const dial = this.#dials.get(key) ?? this.#begin(key, target);
+    const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);
     dial.waiters++;
     try {
       return await abortable(dial.session, signal);
@@ -101,13 +101,13 @@ export class Dialler {
     for (const { stop } of this.#dials.values()) stop.abort(reason);
   }
 
-  #begin(key: string, target: DialTarget): Dial {
+  #begin(key: string, target: DialTarget, isVisit: boolean): Dial {
     const stop = new AbortController();
     const end = () => {
       dial.isOver = true;
       this.#forget(key, dial);
     };
-    const session = this.#dialInTurn(target, stop);
+    const session = this.#dialInTurn(target, stop, isVisit);
     session.then(end, end); // every waiter may have left
     const dial: Dial = { session, stop, waiters: 0, isOver: false };
     this.#dials.set(key, dial);
@@ -118,7 +118,7 @@ export class Dialler {
     if (this.#dials.get(key) === dial) this.#dials.delete(key);
   }
 
-  async #dialInTurn(target: DialTarget, stop: AbortController): Promise<Session> {
+  async #dialInTurn(target: DialTarget, stop: AbortController, isVisit: boolean): Promise<Session> {
     if (this.#closed !== undefined) throw this.#closed;
     const { signal } = stop;
     const leave = await this.#turn(stop);
@@ -129,7 +129,7 @@ export class Dialler {
         throw signal.reason;
       }
       const id = target instanceof EncodedContact ? target.id : undefined;
-      return this.#deps.start(link, { address, id });
+      return this.#deps.start(link, { address, id, ...(isVisit && { isVisit }) });
     } finally {
       leave();
     }

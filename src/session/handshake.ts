@@ -30,7 +30,7 @@ export interface HandshakeContext {
   /** What HELLO tells of the node's arbiter. Absent: nothing. */
   readonly arbiter?: string | undefined;
   /** What extensions say in HELLO. Absent: nothing. */
-  readonly greeting?: () => readonly Part[] | undefined;
+  readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
   /** A peer that was let in has said by which arbiter it decides. */
   readonly onArbiter?: (peer: EncodedContact, arbiter: string) => void;
   /** A signature was made, or checked: what a handshake costs. */
@@ -81,10 +81,10 @@ export class Handshake {
   }
 
   /** Our HELLO as a frame. The dialled side makes it after it has got the other's, which says whether it remembers this node. */
-  makeHello(): Uint8Array {
+  makeHello(isVisit = false): Uint8Array {
     const { identity, acquaintances, secrets, own, group, nonce, arbiter } = this.#context;
-    const extra = this.#context.greeting?.();
     const peerId = this.#peer?.hello.contact.id ?? this.#dialledId;
+    const extra = this.#context.greeting?.(peerId === own().id);
     const remembered = peerId && acquaintances.exchangeKeyOf(peerId);
     // The secret of now, also where another is put in its place before the PROOF: that must hold what HELLO has announced.
     this.#prove = secrets.prover();
@@ -93,6 +93,7 @@ export class Handshake {
       ...(identity && remembered && { remembered }),
       ...(this.#prove && { provesSecret: true }),
       ...(arbiter !== undefined && { arbiter }),
+      ...(isVisit && { isVisit }),
       ...(extra !== undefined && { extra }),
     };
     const hello = makeHello({ own: own(), group, dialledId: this.#dialledId }, nonce(), parts);
@@ -101,8 +102,8 @@ export class Handshake {
     return frame;
   }
 
-  /** Takes the peer's HELLO, with the bytes that it came in. */
-  receiveHello(hello: Hello, frame: Uint8Array): Refusal | undefined {
+  /** Takes the peer's HELLO, with the bytes that it came in. `mayBeTwin`: as in `HelloSide`. */
+  receiveHello(hello: Hello, frame: Uint8Array, mayBeTwin = false): Refusal | undefined {
     const { own, group, secrets, requiresIdentity, acquaintances, seenNonces } = this.#context;
     const refusal = judgeHello(hello, {
       own: own(),
@@ -110,6 +111,7 @@ export class Handshake {
       dialledId: this.#dialledId,
       requiresIdentity: requiresIdentity || acquaintances.exchangeKeyOf(hello.contact.id) !== undefined,
       requiresSecret: secrets.isRequired,
+      mayBeTwin,
     });
     if (refusal !== undefined) return refusal;
     if (!seenNonces.add(hello.nonce)) return new Refusal('REPLAYED_HELLO', 'its nonce was seen before');

@@ -16,10 +16,15 @@ export interface HelloSide {
   readonly requiresIdentity?: boolean;
   /** Refuses peers that do not prove the group's secret. */
   readonly requiresSecret?: boolean;
+  /** Lets a peer with the own id go on to its proof. */
+  readonly mayBeTwin?: boolean;
 }
 
 /** The optional parts of HELLO: what it says of the proof that follows, and of the arbiter. */
-export type HelloParts = Pick<Hello, 'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter'>;
+export type HelloParts = Pick<
+  Hello,
+  'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit'
+>;
 
 /** Our HELLO. `nonce`: 16 fresh random bytes. */
 export function makeHello(
@@ -54,7 +59,7 @@ export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   }
   if (hello.group !== group)
     return new Refusal('GROUP_MISMATCH', `the peer is of group ${quote(hello.group)}`);
-  if (equalBytes(hello.contact.idBytes, own.idBytes))
+  if (!side.mayBeTwin && equalBytes(hello.contact.idBytes, own.idBytes))
     return new Refusal('SELF_CONNECT', 'it is this node itself, or another with its key');
   const contact = hello.contact.parse();
   if (contact instanceof Refusal) return contact.within('HELLO');

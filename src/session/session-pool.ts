@@ -35,6 +35,8 @@ export class SessionPool {
   // Dialled sessions whose peer has not answered yet, by the id and the address that were dialled. Only requests to the same id at the
   // same address share them: another node may answer there, or none. Bounded as above.
   readonly #unanswered = new LazyMap<string, Session>();
+  // Dialled visits, by the id and the address that were dialled. They are in none of the three maps above. Bounded likewise.
+  readonly #visits = new LazyMap<string, Session>();
   #idleAlarm: Alarm | undefined;
   #isClosed = false;
 
@@ -90,9 +92,27 @@ export class SessionPool {
     return undefined;
   }
 
-  /** A session that the peer has opened, where no other is known to lead to it: the way to a node that nobody can dial. */
-  openedBy(id: ContactId): Session | undefined {
-    for (const session of this.open()) if (session.peer?.id === id) return session;
+  /** A visit to the target, if there is one. */
+  visitTo(target: DialTarget): Session | undefined {
+    if (this.#visits.size === 0) return undefined;
+    const id = target instanceof EncodedContact ? target.id : undefined;
+    for (const address of addressesOf(target)) {
+      const session = this.#visits.get(dialKey({ address, id }));
+      if (session !== undefined) return session;
+    }
+    return undefined;
+  }
+
+  /**
+   * As `get`, or else a session that the peer has opened: the way to a node that nobody can dial. A peer that
+   * names other addresses than the contact is another process with its id.
+   */
+  withProcess(contact: EncodedContact): Session | undefined {
+    const known = this.get(contact);
+    if (known !== undefined && (known.peer === undefined || isSameProcess(known, contact))) return known;
+    for (const session of this.open())
+      if (session.peer?.id === contact.id && !session.isVisit && isSameProcess(session, contact))
+        return session;
     return undefined;
   }
 
@@ -131,18 +151,18 @@ export class SessionPool {
   /**
    * Opens a session, which all callers share that dial the same target meanwhile. HELLO has left when it resolves, its answer may not have
    * come: a first request travels with it, and fails with the code of the refusal if another node answers. `mostMs`: how long the link
-   * may take, default limits.handshakeMs.
+   * may take, default limits.handshakeMs. `isVisit`: as in `Session`.
    * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_DIAL_FAILED`, `ERR_SELF_CONNECT`, `ERR_BUSY`, `ERR_CLOSED`, what the
    * transport says of the address; or the signal's reason.
    */
-  async dial(target: DialTarget, signal?: Abortable, mostMs?: number): Promise<Session> {
-    if (mostMs === undefined) return this.#dialler.dial(target, signal);
+  async dial(target: DialTarget, signal?: Abortable, mostMs?: number, isVisit = false): Promise<Session> {
+    if (mostMs === undefined) return this.#dialler.dial(target, signal, isVisit);
     const stop = new AbortScope();
     const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
     const late = new DisgoverError('DIAL_FAILED', `no link in ${mostMs} ms`);
     const alarm = this.#host.alarms.after(mostMs, () => stop.abort(late));
     try {
-      return await this.#dialler.dial(target, stop);
+      return await this.#dialler.dial(target, stop, isVisit);
     } finally {
       alarm.cancel();
       removeAbort();
@@ -165,7 +185,8 @@ export class SessionPool {
   #startDialled(link: Link, dialled: Dialled): Session {
     const session = new Session(link, dialled.address.type, this.#host, dialled);
     const key = dialKey(dialled);
-    if (!this.#unanswered.has(key)) this.#unanswered.set(key, session);
+    const index = session.isVisit ? this.#visits : this.#unanswered;
+    if (!index.has(key)) index.set(key, session);
     this.#start(session);
     // No fault of the peer.
     if (session.endedBy?.code === 'TOO_MANY_SESSIONS')
@@ -195,6 +216,8 @@ export class SessionPool {
     const { peer, dialledAddress } = session;
     if (peer !== undefined && forget(this.#byId, peer.id, session)) this.#useAnother(peer.id);
     if (dialledAddress !== undefined) forget(this.#byAddress, addressKey(dialledAddress), session);
+    if (dialledAddress !== undefined)
+      forget(this.#visits, dialKey({ address: dialledAddress, id: session.dialledId }), session);
     if (session.claimedNonce !== undefined) this.#findOurselves(session.claimedNonce);
     host.onClosed(session);
   }
@@ -202,6 +225,7 @@ export class SessionPool {
   /** The id of the peer is known: requests to it use this session, unless there is an earlier one. */
   #index(session: Session): void {
     const { peer, dialledId, dialledAddress, isAddressProved } = session;
+    if (session.isVisit) return;
     // A peer that came by itself, or was dialled by its address alone, may claim an id that belongs elsewhere.
     const isThePeer = isAddressProved || dialledId !== undefined;
     if (isThePeer && peer !== undefined && !this.#byId.has(peer.id)) this.#byId.set(peer.id, session);
@@ -275,6 +299,15 @@ function oldestOf(sessions: readonly Session[]): Session | undefined {
   for (const session of sessions)
     if (oldest !== undefined && session.lastUsedAt < oldest.lastUsedAt) oldest = session;
   return oldest;
+}
+
+/** Relays do not count, since a process changes them. */
+function isSameProcess({ peer, dialledAddress }: Session, contact: EncodedContact): boolean {
+  const [named, wanted] = [addressesOf(peer as EncodedContact), addressesOf(contact)];
+  const keys = [...named, ...(dialledAddress ? [dialledAddress] : [])].map(addressKey);
+  return wanted.length === 0
+    ? named.length === 0
+    : wanted.some((address) => keys.includes(addressKey(address)));
 }
 
 function dialKey({ address, id }: Dialled): string {

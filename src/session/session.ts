@@ -7,7 +7,7 @@ import { DisgoverError, type FaultCode, faultOfPeer, quoteThrown, Refusal, SAID_
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import type { Alarm, Alarms } from '../runtime/alarms.js';
-import { addressesOf, addressKey } from '../wire/addresses.js';
+import { addressesOf, addressKey, haveSameAddresses } from '../wire/addresses.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import { decode } from '../wire/decode.js';
 import { encode } from '../wire/encode.js';
@@ -37,6 +37,10 @@ export interface Riders {
   fill<Message extends Request | Reply>(message: Message, session: Session): Message;
   /** The peer's extensions have said this in HELLO. */
   greeted(session: Session, parts: readonly Part[]): void;
+  /** Whether an extension wants to know of other processes with this node's id. */
+  readonly meetsTwins?: boolean;
+  /** The peer has proved this node's id. */
+  metTwin?(session: Session): void;
 }
 
 /** What a session needs of the node that it belongs to. */
@@ -76,6 +80,8 @@ export interface Dialled {
   readonly address: TransportInfo;
   /** Absent for a seed that is known by its address only. */
   readonly id: ContactId | undefined;
+  /** As `Session.isVisit`. */
+  readonly isVisit?: boolean | undefined;
 }
 
 interface HeldFrame {
@@ -99,6 +105,8 @@ export class Session implements Asking {
   isGuest = false;
   /** Whether the peer is a guest that may also ping and find. */
   isReader = false;
+  /** The link serves questions to an address that a stranger may have by now. Neither node learns of the other by it. */
+  isVisit: boolean;
   /** Whether the address in the peer's contact is known to be the peer's: we dialled it, or the link shows it. */
   isAddressProved = false;
   /** Addresses in the peer's contact at which it is known to answer: it was dialled there, or the link shows host and port. */
@@ -109,8 +117,6 @@ export class Session implements Asking {
   isGoodbye = false;
   /** Whether it has answered a request. */
   hasAnswered = false;
-  /** What the peer said in HELLO when it was refused for its id: its true contact. */
-  refusedPeer: EncodedContact | undefined;
   /** The nonce of a HELLO that claims to be this node. It is, if that nonce is ours; otherwise somebody else has our id. */
   claimedNonce: Uint8Array | undefined;
   /** Whether the other end is an end of this node, too. Known before it refuses this one. */
@@ -135,6 +141,8 @@ export class Session implements Asking {
   #handshakeAlarm: Alarm | undefined;
   #frameAlarm: Alarm | undefined;
   #stuckAlarm: Alarm | undefined;
+  /** Whether the peer's HELLO has this node's id and another address. */
+  #isTwin = false;
   #pauses = 0;
   #sentEarly = 0;
   #receivedEarly = 0;
@@ -151,6 +159,7 @@ export class Session implements Asking {
     this.isDialled = dialled !== undefined;
     this.dialledAddress = dialled?.address;
     this.dialledId = dialled?.id;
+    this.isVisit = dialled?.isVisit === true;
     this.#handshake = new Handshake(host.handshake, this.isDialled, this.dialledId);
     this.lastUsedAt = host.now();
     this.pending = new PendingRequests(this, host);
@@ -232,7 +241,7 @@ export class Session implements Asking {
   /** Nothing is asked and nothing answered before both sides have proved themselves. */
   get #isStrict(): boolean {
     const { handshake, admit, extensions } = this.#host;
-    const isJudged = admit !== undefined || extensions?.isStrict === true;
+    const isJudged = admit !== undefined || extensions?.isStrict === true || this.#isTwin;
     return handshake.requiresIdentity || handshake.secrets.isRequired || isJudged;
   }
 
@@ -336,13 +345,14 @@ export class Session implements Asking {
   }
 
   #onHello(hello: Hello, frame: Uint8Array): void {
-    const refusal = this.#handshake.receiveHello(hello, frame);
+    const own = this.#host.handshake.own();
+    const isOwnId = hello.contact.id === own.id && this.#host.extensions?.meetsTwins === true;
+    this.#isTwin = isOwnId && !haveSameAddresses(hello.contact, own);
+    this.isVisit ||= !this.isDialled && hello.isVisit === true;
+    const refusal = this.#handshake.receiveHello(hello, frame, this.#isTwin);
     if (refusal !== undefined) {
-      // Both sides remember the true id: a node that dialled the wrong one learns ours before the link ends.
-      if (refusal.code === 'ID_MISMATCH') {
-        this.refusedPeer = hello.contact;
-        if (!this.isDialled) this.#sendHello();
-      }
+      // A node that dialled the wrong id can then say in its error which one is here.
+      if (refusal.code === 'ID_MISMATCH' && !this.isDialled) this.#sendHello();
       if (refusal.code === 'SELF_CONNECT') this.claimedNonce = hello.nonce;
       return this.#refuse(refusal);
     }
@@ -384,7 +394,11 @@ export class Session implements Asking {
   #onKnown(): void {
     this.#handshakeAlarm?.cancel();
     this.hasProvedKey = this.#handshake.hasProvedKey;
-    const { admit } = this.#host;
+    const { admit, extensions } = this.#host;
+    if (this.#isTwin) {
+      extensions?.metTwin?.(this);
+      return this.#refuse(new Refusal('SELF_CONNECT', 'it is another process with the key of this node'));
+    }
     if (admit === undefined) return this.#admitted();
     // Nothing is read meanwhile, so that nothing has to be kept; and nothing asked, so that the peer is not late.
     this.pause();
@@ -475,7 +489,7 @@ export class Session implements Asking {
 
   #sendHello(): void {
     this.#sentEarly++;
-    this.#link.send(this.#handshake.makeHello());
+    this.#link.send(this.#handshake.makeHello(this.isDialled && this.isVisit));
   }
 
   /** From the first byte of a frame to the last: bytes that trickle do not extend it. */

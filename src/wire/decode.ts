@@ -107,7 +107,7 @@ function readParts(reader: ByteReader, onPart: (tag: number, bytes: Uint8Array) 
 }
 
 type FindNodePartName = 'onBehalf' | 'exactWillDo' | 'isJoining' | 'handedOver' | 'afterMark';
-type HelloPartName = 'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter';
+type HelloPartName = 'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit';
 
 function readHello(reader: ByteReader, onUnknownPart?: OnUnknownPart): Hello {
   if (!equalBytes(reader.raw(MAGIC.length, 'magic'), MAGIC))
@@ -125,6 +125,7 @@ function readHello(reader: ByteReader, onUnknownPart?: OnUnknownPart): Hello {
     else if (tag === HelloPart.remembered) parts.remembered = keyPart(bytes, 'remembered key');
     else if (tag === HelloPart.secret) parts.provesSecret = true;
     else if (tag === HelloPart.arbiter) parts.arbiter = arbiterPart(bytes);
+    else if (tag === HelloPart.visit) parts.isVisit = true;
     else onUnknownPart?.(tag, bytes);
   });
   return {

@@ -60,7 +60,7 @@ export function encode(message: Message): Uint8Array {
 }
 
 function encodeHello(hello: Hello): Uint8Array {
-  const { key, exchangeKey, remembered, provesSecret, arbiter, extra } = hello;
+  const { key, exchangeKey, remembered, provesSecret, arbiter, isVisit, extra } = hello;
   writer.start(Kind.hello).raw(MAGIC).u32(hello.minVersion).u32(hello.maxVersion).raw(hello.nonce);
   writer
     .short(utf8(hello.group))
@@ -72,6 +72,7 @@ function encodeHello(hello: Hello): Uint8Array {
     [HelloPart.remembered, remembered],
     [HelloPart.secret, provesSecret ? EMPTY : undefined],
     [HelloPart.arbiter, arbiter === undefined ? undefined : utf8(arbiter)],
+    [HelloPart.visit, isVisit ? EMPTY : undefined],
   ];
   return writeParts(parts, extra).frame();
 }

@@ -25,7 +25,7 @@ export const Kind = {
 } as const;
 
 /** The optional parts of HELLO, by tag. */
-export const HelloPart = { key: 1, exchangeKey: 2, remembered: 3, secret: 4, arbiter: 5 } as const;
+export const HelloPart = { key: 1, exchangeKey: 2, remembered: 3, secret: 4, arbiter: 5, visit: 6 } as const;
 
 /** The optional parts of PING, and of PONG. */
 export const PingPart = { claims: 1 } as const;
@@ -77,6 +77,8 @@ export interface Hello {
   readonly provesSecret?: boolean;
   /** The arbiter by which the node decides, as `arbiterText` names it. Nodes of earlier releases do not say. */
   readonly arbiter?: string;
+  /** The dialler only asks who or what is at the address. The link introduces neither node to the other. */
+  readonly isVisit?: boolean;
   /** What extensions say. Decoders give it to their caller, here and in requests and replies. */
   readonly extra?: readonly Part[] | undefined;
 }

@@ -561,16 +561,16 @@ describe('hostile bytes', function () {
       await victim.expectSound();
     });
 
-    it('another id than was dialled is remembered under its own', async () => {
+    it('another id than was dialled stays out of the table', async () => {
       const other = await RawListener.listen();
       try {
         other.serve();
         await know(() => ({ contacts: [{ id: idOf('y'), transport: other.contact.transport }] }));
         expect(await victim.node.find(x)).to.equal(undefined);
         await victim.refusal('ID_MISMATCH', `dialled ${idOf('y')}, got ${other.id}`);
-        await victim.until(() => victim.node.routing.size === 2);
+        await victim.runtime.advance(1_000);
         const ids = victim.node.snapshot().nodes.map(({ id }) => id);
-        expect(ids).to.have.members([liar.id, other.id]);
+        expect(ids).to.have.members([liar.id]);
       } finally {
         await other.close();
       }

@@ -287,8 +287,6 @@ describe('SessionPool', () => {
       await expectCode(world.run(pingOver(session, wrong.id)), 'ERR_ID_MISMATCH');
       await world.runtime.advance(100);
       expect([a.ends, b.ends]).to.deep.equal([['ID_MISMATCH'], ['ID_MISMATCH']]);
-      expect(a.closed[0]?.refusedPeer?.equals(b.contact)).to.equal(true);
-      expect(b.closed[0]?.refusedPeer?.equals(a.contact)).to.equal(true);
       expect([a.opened, b.opened, a.pool.size, b.pool.size]).to.deep.equal([[], [], 0, 0]);
       expect(a.pool.get(wrong)).to.equal(undefined);
     });

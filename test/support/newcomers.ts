@@ -1,8 +1,7 @@
 // Counts the rows that the leader of the control plane sends to a newcomer, in virtual time.
 
-import { readItems } from '../../src/cluster/codec.js';
+import { readItems, TAG } from '../../src/cluster/codec.js';
 import { CONTROL } from '../../src/cluster/directory/control-origin.js';
-import { TAG } from '../../src/cluster/exchange.js';
 import { joinCluster } from '../../src/cluster/index.js';
 import type { Link, Transport } from '../../src/index.js';
 import { decode } from '../../src/wire/decode.js';

@@ -29,6 +29,7 @@ import { healthOf, isSameCheck, type RecordEvent, type RegistrationRecord } from
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { addressOf, HOST_MS, isLiving, Rivals } from './rivals.js';
+import { StoredTombstones } from './stored-tombstones.js';
 import { deleteByTakeOver } from './take-over.js';
 
 /** If one of the functions throws, the call ends with this error and has changed nothing. */
@@ -100,6 +101,7 @@ export class Registry implements RowListener {
   readonly #records: Records;
   readonly #rivals: Rivals;
   readonly #reconciler: Reconciler;
+  readonly #storedTombstones: StoredTombstones;
 
   constructor(parts: RegistryParts) {
     this.#parts = parts;
@@ -109,16 +111,12 @@ export class Registry implements RowListener {
       onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
     });
     this.#reconciler = new Reconciler({ ...parts, records: this.#records, rivals: this.#rivals });
-    const { tombstones } = parts.rows.rules;
-    for (const tombstone of parts.store.tombstones()) {
-      tombstones.add(tombstone);
-      // It has expired while the agent was stopped.
-      if (tombstones.lacks(tombstone)) this.onTombstone(tombstone.id);
-    }
+    this.#storedTombstones = new StoredTombstones({ ...parts, save: (id) => this.onTombstone(id) });
   }
 
   /** Lists the stored records again, except those that were deleted or have moved meanwhile. */
   restore(): Promise<void> {
+    this.#storedTombstones.settle();
     return restore({
       ...this.#parts,
       host: this.#parts.rows.host,
@@ -250,10 +248,15 @@ export class Registry implements RowListener {
   }
 
   onListings(id: ContactId, listings: readonly Listing[]): void {
+    if (listings.some(({ status }) => status !== 'hidden')) this.#storedTombstones.load(id);
     const record = this.#records.get(id);
     const isAlone =
       listings.length === 1 && listings[0]?.contact === record?.contact && listings[0]?.status !== 'deleted';
     if (record !== undefined && (record.isStandby || !isAlone)) this.#reconciler.review(id);
+  }
+
+  onMember(id: ContactId): void {
+    this.#storedTombstones.onMember(id);
   }
 
   onTombstone(id: ContactId): void {

@@ -44,7 +44,7 @@ export interface Store {
   onRecovered(listener: () => void): void;
   /** The store for the rows of other members. `own`: the id of this node. */
   directory(own: ContactId): DirectoryStore | undefined;
-  /** The members of the last run, as additional seeds. */
+  /** The members of the last run, as seeds if no other seed answers. */
   peers(): readonly Contact[];
   keepPeers(peers: readonly Contact[]): Promise<void>;
   /** Number of transactions written to the disk since the start. */

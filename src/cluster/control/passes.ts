@@ -3,7 +3,7 @@
 import type { Contact } from '../../contracts/contact.js';
 import type { Disgover } from '../../disgover.js';
 import { attach } from '../attach.js';
-import { TAG } from '../exchange.js';
+import { TAG } from '../codec.js';
 import { greetingOf, passIn } from './greeting.js';
 
 export interface Pass {

@@ -27,6 +27,8 @@ export class MemberList implements Iterable<Member> {
   /** Members that were forgotten on request. They are kept for a day, for peers that have missed the request. */
   readonly #forgotten = new LatestMap<ContactId, Member>(limits.members);
   #over = 0;
+  /** Set while comparisons show the others' claim about this member in the place of its own. */
+  standIn: { readonly id: ContactId; readonly member: Member | undefined } | undefined;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -90,7 +92,7 @@ export class MemberList implements Iterable<Member> {
   /** One hash per group of members. Equal hashes mean equal lists. */
   hashes(groups: number = Math.min(limits.memberGroups, Math.floor(this.size / GROUP) + 1)): Uint32Array {
     const hashes = new Uint32Array(groups);
-    for (const { contact, incarnation, state } of this) {
+    for (const { contact, incarnation, state } of this.#compared()) {
       const hash = hashOf(contact.id);
       const high = Math.floor(incarnation / 2 ** 32);
       const saying = mixed(incarnation ^ mixed(8 * high + stateNumbers[state]));
@@ -104,12 +106,19 @@ export class MemberList implements Iterable<Member> {
   differing(hashes: Uint32Array): Member[] {
     const own = this.hashes(hashes.length);
     const groups = new Map<number, Member[]>();
-    for (const member of this) {
+    for (const member of this.#compared()) {
       const group = groupOf(hashOf(member.contact.id), hashes.length);
       if (hashes[group] === own[group]) continue;
       groups.set(group, [...(groups.get(group) ?? []), member]);
     }
     return [...groups.values()].flatMap((members) => shuffled(this.#runtime, members));
+  }
+
+  #compared(): Iterable<Member> {
+    if (this.standIn === undefined) return this;
+    const { id, member } = this.standIn;
+    const others = [...this].filter(({ contact }) => contact.id !== id);
+    return member === undefined ? others : [...others, member];
   }
 
   #set(id: ContactId, member: Member): Member {

@@ -7,7 +7,7 @@ import { Alarms } from '../../runtime/alarms.js';
 import { picked, randomFraction } from '../../runtime/random.js';
 import { wallClock } from '../../runtime/wall-clock.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
-import { type Claim, claimBytes, isOver, LONG_AGO } from './claim.js';
+import { type Claim, claimBytes, isOver, joined, LONG_AGO } from './claim.js';
 import { type Member, MemberList } from './member-list.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
@@ -102,6 +102,26 @@ export class Members {
     this.#alarms.clear();
   }
 
+  /** Keeps this member out of comparisons, and collects claims about its id instead of refuting them. */
+  withhold(): void {
+    this.#list.standIn = { id: this.#id, member: undefined };
+  }
+
+  /** The collected claim: that of another process with this id. */
+  get predecessor(): Claim | undefined {
+    return this.#list.standIn?.member;
+  }
+
+  /** Ends `withhold`, and overrules the collected claim. */
+  announce(): void {
+    const { predecessor, me } = this;
+    this.#list.standIn = undefined;
+    const incarnation = Math.min((predecessor?.incarnation ?? 0) + 1, 2 * REFUTABLE - 1);
+    if (me.state === 'left') return;
+    if (!this.#take(alive(me.contact, incarnation))) this.#news.add(me);
+    this.#parts.network.wake();
+  }
+
   /** Marks this member as left. Send the news before `stop`. */
   leave(): void {
     this.#take({ ...this.me, state: 'left', endedAt: this.#seconds() });
@@ -125,7 +145,10 @@ export class Members {
     return this.#list.get(this.#id) as Member;
   }
 
-  get list(): Pick<MemberList, 'get' | 'living' | 'size' | 'hashes' | 'differing' | typeof Symbol.iterator> {
+  get list(): Pick<
+    MemberList,
+    'get' | 'forgotten' | 'living' | 'size' | 'hashes' | 'differing' | 'standIn' | typeof Symbol.iterator
+  > {
     return this.#list;
   }
 
@@ -152,7 +175,7 @@ export class Members {
   heard(claim: Claim, from: ContactId): void {
     const { id } = claim.contact;
     if (claim.state !== 'alive' && claim.incarnation > REFUTABLE) return;
-    if (id === this.#id) return this.#hearOfSelf(claim);
+    if (id === this.#id) return this.#hearOfSelf(claim, from);
     const known = this.#list.get(id);
     if (known !== undefined && claim.incarnation < known.incarnation) return this.#news.correct(from, known);
     const forgotten = this.#list.forgotten(id);
@@ -260,10 +283,16 @@ export class Members {
     }
   }
 
-  #hearOfSelf(claim: Claim): void {
-    const { me } = this;
-    if (me.state === 'left' || claim.incarnation < me.incarnation) return;
+  #hearOfSelf(claim: Claim, from: ContactId): void {
+    const { me, predecessor } = this;
     const { runtime } = this.#parts;
+    if (this.#list.standIn !== undefined) {
+      const member = { ...(predecessor ? joined(predecessor, claim) : claim), since: runtime.now() };
+      this.#list.standIn = { id: this.#id, member };
+      return;
+    }
+    if (me.state === 'left') return;
+    if (claim.incarnation < me.incarnation) return this.#news.correct(from, me);
     if (claim.state === 'alive') {
       const isMine = claim.incarnation === me.incarnation && claim.contact.equals(me.contact);
       if (isMine || runtime.now() - this.#contestedAt < CONTESTED_MS) return;

@@ -1,0 +1,59 @@
+// Loads the tombstones of the last run. An agent that has moved to another cluster must not bring them along,
+// so they wait until it meets a member of that run.
+
+import type { AgentRows } from '../../cluster/agent-rows.js';
+import type { Tombstone } from '../../cluster/directory/tombstones.js';
+import type { ContactId } from '../../id/contact-id.js';
+import type { Store } from '../store/store.js';
+
+export interface StoredTombstonesParts {
+  readonly store: Store;
+  readonly rows: AgentRows;
+  /** Stores the tombstones of the id as they are in memory. */
+  readonly save: (id: ContactId) => void;
+}
+
+export class StoredTombstones {
+  readonly #parts: StoredTombstonesParts;
+  readonly #formerPeers: ReadonlySet<unknown>;
+  // Bounded by the store.
+  readonly #waiting = new Map<ContactId, Tombstone[]>();
+
+  constructor(parts: StoredTombstonesParts) {
+    this.#parts = parts;
+    this.#formerPeers = new Set(parts.store.peers().map(({ id }) => id));
+    for (const tombstone of parts.store.tombstones())
+      this.#waiting.set(tombstone.id, [...(this.#waiting.get(tombstone.id) ?? []), tombstone]);
+    if (this.#formerPeers.size === 0) this.#loadAll();
+  }
+
+  onMember(id: ContactId): void {
+    if (this.#formerPeers.has(id)) this.#loadAll();
+  }
+
+  /** The id has a row, which one of its tombstones may end. */
+  load(id: ContactId): void {
+    const stored = this.#waiting.get(id);
+    if (stored === undefined) return;
+    this.#waiting.delete(id);
+    const { rows, save } = this.#parts;
+    for (const tombstone of stored) {
+      rows.rules.tombstones.add(tombstone);
+      // It has expired while the agent was stopped.
+      if (rows.rules.tombstones.lacks(tombstone)) save(id);
+    }
+  }
+
+  /** Call it when the agent has looked for its cluster. Among strangers, waiting tombstones stay in memory only. */
+  settle(): void {
+    const { store, rows, save } = this.#parts;
+    if (rows.members.living === 1) return this.#loadAll();
+    if (this.#waiting.size === 0) return;
+    for (const page of store.records()) for (const { contact } of page) this.load(contact.id);
+    for (const id of this.#waiting.keys()) save(id);
+  }
+
+  #loadAll(): void {
+    for (const id of this.#waiting.keys()) this.load(id);
+  }
+}

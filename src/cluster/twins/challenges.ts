@@ -1,0 +1,67 @@
+// Protects a living member from a later process with its id, which has taken its place beyond a partition.
+// The claim of that process waits until the member has had the chance to refute it.
+
+import type { ExtensionHost } from '../../contracts/extension.js';
+import type { ContactId } from '../../id/contact-id.js';
+import { wallClock } from '../../runtime/wall-clock.js';
+import { itemBytes } from '../codec.js';
+import type { Claim } from '../members/claim.js';
+import type { Members } from '../members/members.js';
+import { isDialable, mayBeTwins, startOf } from './process.js';
+import { ANSWER_MS } from './twins.js';
+
+/** A younger process has just looked for its predecessor itself, so its claim is taken at once. */
+const FRESH_MS = 3_000;
+
+export interface ChallengesParts {
+  readonly host: ExtensionHost;
+  readonly members: Members;
+  /** Receives the bytes that a member has sent with an answer. */
+  hear(peer: ContactId, bytes: Uint8Array): void;
+}
+
+export class Challenges {
+  readonly #parts: ChallengesParts;
+  // At most one for each member.
+  readonly #held = new Map<ContactId, { readonly claim: Claim; readonly from: ContactId }>();
+
+  constructor(parts: ChallengesParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether a claim about the member is held. Rows of its id may then be those of the other process. */
+  has(id: ContactId): boolean {
+    return this.#held.has(id);
+  }
+
+  /** Whether the claim has to wait. Then it is kept here. */
+  holds(claim: Claim, from: ContactId): boolean {
+    const { host, members, hear } = this.#parts;
+    const { id } = claim.contact;
+    const known = members.list.get(id);
+    if (known?.state !== 'alive' || known === members.me || claim.incarnation <= known.incarnation)
+      return false;
+    const start = startOf(claim.contact);
+    const isLater = start > startOf(known.contact) && start < wallClock(host.runtime) - FRESH_MS;
+    if (!isLater || !isDialable(known.contact) || !mayBeTwins(claim.contact, known.contact)) return false;
+    const held = this.#held.get(id);
+    if (held === undefined || held.claim.incarnation <= claim.incarnation)
+      this.#held.set(id, { claim, from });
+    if (held !== undefined) return true;
+    void host
+      .ask(known.contact.contact, itemBytes({ type: 'claim', claim }), { timeoutMs: ANSWER_MS })
+      .catch(() => undefined)
+      .then((answer) => {
+        const latest = this.#held.get(id);
+        if (latest === undefined) return;
+        if (answer !== undefined) hear(id, answer);
+        this.#held.delete(id);
+        members.heard(latest.claim, latest.from);
+      });
+    return true;
+  }
+
+  stop(): void {
+    this.#held.clear();
+  }
+}

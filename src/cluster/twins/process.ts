@@ -1,0 +1,29 @@
+// Tells the processes of one id apart, by the contacts in their claims.
+
+import { addressesOf, haveSameAddresses } from '../../wire/addresses.js';
+import type { EncodedContact } from '../../wire/contact-codec.js';
+
+/**
+ * When the process has started, in milliseconds since the Unix epoch. A contact has `born` where its run
+ * no longer tells this. Members of the first release tell neither, and get 0.
+ */
+export function startOf({ contact: { born, run } }: EncodedContact): number {
+  if (typeof born === 'number') return born;
+  return typeof run === 'number' ? Math.floor(run / 1_000) : 0;
+}
+
+export function isDialable(contact: EncodedContact): boolean {
+  return addressesOf(contact).length > 0;
+}
+
+/** Whether two processes may live at the same time. A process at the address of another one has replaced it. */
+export function mayBeTwins(a: EncodedContact, b: EncodedContact): boolean {
+  if (startOf(a) === 0 || startOf(b) === 0) return false;
+  return isDialable(a) || isDialable(b) ? !haveSameAddresses(a, b) : startOf(a) !== startOf(b);
+}
+
+export function whereIs(contact: EncodedContact): string {
+  const [{ type, host, port } = {}] = addressesOf(contact);
+  if (typeof host !== 'string' || typeof port !== 'number') return 'no address';
+  return `${type}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+}

@@ -1,0 +1,270 @@
+// Twins are two living processes with one id. The first keeps its place in the cluster. The second refuses
+// its peers and waits until the first has ended.
+//
+// A new process withholds its claim until it has the cluster's claim about its id. If that names another
+// address, it asks there. Twins that can dial each other compare their ranks in the handshake. Others learn
+// of each other by their claims.
+
+import type { Contact } from '../../contracts/contact.js';
+import type { Admission, NodeExtensionHost } from '../../contracts/extension.js';
+import { DisgoverError } from '../../errors.js';
+import type { ContactId } from '../../id/contact-id.js';
+import type { Alarms } from '../../runtime/alarms.js';
+import { picked } from '../../runtime/random.js';
+import { wallClock } from '../../runtime/wall-clock.js';
+import { placeOf } from '../../wire/addresses.js';
+import { EncodedContact } from '../../wire/contact-codec.js';
+import { type Claim, isOver } from '../members/claim.js';
+import type { Members } from '../members/members.js';
+import { runOf } from '../runs.js';
+import { isDialable, mayBeTwins, startOf, whereIs } from './process.js';
+
+/** Time for the answer of a process that may have ended without a word. */
+export const ANSWER_MS = 500;
+/** Time between two questions of the second process to the first. */
+const POLL_MS = 1_000;
+/** Silence of the first process after which the second asks the cluster. A quick restart keeps the place. */
+const SILENT_MS = 5_000;
+/** Time after which the second process goes on alone, if no member answers either. */
+const ALONE_MS = 60_000;
+/** How long the first process reports a twin that it no longer hears of. */
+const REPORTED_MS = 10_000;
+/** More than the rows that a twin writes in a run. */
+const ROWS_OF_TWIN = 10_000_000;
+
+/** In the order of their rank. The position is the number in a greeting. */
+const standings = ['placed', 'new', 'second'] as const;
+const GREETING_BYTES = 10;
+
+/** Another living process has the id of this member. */
+export interface Twin {
+  readonly id: ContactId;
+  /** Whether this process keeps its place. Otherwise it waits outside the cluster until the other one ends. */
+  readonly isFirst: boolean;
+  /** The address of this process. */
+  readonly transport?: Contact['transport'];
+  readonly otherTransport?: Contact['transport'];
+}
+
+export interface TwinsParts {
+  readonly alarms: Alarms;
+  readonly host: NodeExtensionHost;
+  readonly members: Members;
+  /** Compares the lists with a member. Resolves to whether it has answered. */
+  compareWith(member: EncodedContact): Promise<boolean>;
+  /** Makes this process count its rows from above the number, and write them all again. */
+  countAbove(number: number): void;
+  /** This process has waited as the second, and has its place now. */
+  onTakeOver(): void;
+}
+
+export class Twins {
+  readonly #parts: TwinsParts;
+  #standing: (typeof standings)[number] = 'new';
+  #other: { readonly contact: EncodedContact; readonly heardAt: number } | undefined;
+  #placing: Promise<void> | undefined;
+  /** The member that the second process asks at the moment. */
+  #asked: ContactId | undefined;
+  /** The process that this one has last overruled, and the incarnation that it had. */
+  #overruled: { readonly start: number; readonly incarnation: number } | undefined;
+  #checkedAt = Number.NEGATIVE_INFINITY;
+  #isStopped = false;
+
+  constructor(parts: TwinsParts) {
+    this.#parts = parts;
+    parts.members.withhold();
+  }
+
+  get isPlaced(): boolean {
+    return this.#standing === 'placed';
+  }
+
+  get isSecond(): boolean {
+    return this.#standing === 'second';
+  }
+
+  get twin(): Twin | undefined {
+    const other = this.#other;
+    if (other === undefined || (!this.isSecond && this.#now - other.heardAt > REPORTED_MS)) return undefined;
+    const { id, transport } = this.#own.contact;
+    const { transport: otherTransport } = other.contact.contact;
+    const isFirst = !this.isSecond;
+    return { id, isFirst, ...(transport && { transport }), ...(otherTransport && { otherTransport }) };
+  }
+
+  /** The second process talks only to the member that it asks, and keeps it out of its routing table. */
+  admission(peer: ContactId): Admission {
+    return peer === this.#asked ? 'guest' : 'ID_MISMATCH';
+  }
+
+  /** Call it when the cluster's claim about this id is known, or there is no cluster. Resolves to `isPlaced`. */
+  async place(): Promise<boolean> {
+    if (this.#standing === 'new') {
+      this.#placing ??= this.#place();
+      await this.#placing;
+    }
+    return this.isPlaced;
+  }
+
+  /** Zero, which is no version of a member's greeting, then the standing and the start. */
+  greeting(): Uint8Array {
+    const bytes = new Uint8Array(GREETING_BYTES);
+    bytes[1] = standings.indexOf(this.#standing);
+    new DataView(bytes.buffer).setFloat64(2, startOf(this.#own));
+    return bytes;
+  }
+
+  /** A twin has proved this id. One that has dialled by chance has no such greeting, and dials again. */
+  met(twin: Contact, greeting: Uint8Array | undefined): void {
+    if (greeting?.length !== GREETING_BYTES || greeting[0] !== 0) return;
+    const born = new DataView(greeting.buffer, greeting.byteOffset).getFloat64(2);
+    if (!Number.isSafeInteger(born)) return;
+    const other = EncodedContact.from({ id: twin.id, transport: twin.transport, born } as Contact);
+    const rank =
+      standings.indexOf(this.#standing) - (greeting[1] as number) ||
+      startOf(this.#own) - born ||
+      (placeOf(this.#own) < placeOf(other) ? -1 : 1);
+    if (rank > 0) return this.#yieldTo(other);
+    if (this.isSecond) return;
+    if (this.twin === undefined) void this.#check(other);
+    this.#report(other);
+  }
+
+  /** Call it with each claim about this id, before the members hear it. */
+  heard(claim: Claim): void {
+    const { members, host, countAbove } = this.#parts;
+    const { contact, incarnation, state } = claim;
+    if (!this.isPlaced || !mayBeTwins(contact, this.#own)) return;
+    if (!isOver(state) && this.#now - this.#checkedAt >= POLL_MS) void this.#check(contact);
+    if (incarnation < members.me.incarnation) return;
+    const start = startOf(contact);
+    if (start < startOf(this.#own)) {
+      // Only a living process answers the claim that has overruled it.
+      const hasAnswered = this.#overruled?.start === start && incarnation > this.#overruled.incarnation;
+      if (hasAnswered && !isOver(state)) this.#yieldTo(contact);
+      else this.#overruled = { start, incarnation };
+      return;
+    }
+    const isLiving = !isOver(state) && start <= wallClock(host.runtime);
+    if (isLiving && !isDialable(contact)) this.#report(contact);
+    // The rows of the later process have higher numbers, and would replace those of this one.
+    const run = runOf(claim) ?? 0;
+    if (run >= (runOf(members.me) ?? 0)) countAbove(Math.max(run + ROWS_OF_TWIN, this.#newRun));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  get #own(): EncodedContact {
+    return this.#parts.members.me.contact;
+  }
+
+  get #now(): number {
+    return this.#parts.host.runtime.now();
+  }
+
+  get #newRun(): number {
+    return Math.floor(wallClock(this.#parts.host.runtime)) * 1_000;
+  }
+
+  async #place(): Promise<void> {
+    const { members } = this.#parts;
+    const former = members.predecessor;
+    if (former !== undefined && former.state !== 'left' && mayBeTwins(former.contact, this.#own)) {
+      this.#follow(former.contact);
+      this.#overruled = { start: startOf(former.contact), incarnation: former.incarnation };
+      const checked = this.#check(former.contact);
+      // A restart does not wait for a process that the cluster already misses.
+      if (former.state === 'alive') await checked;
+    }
+    if (this.#standing !== 'new' || this.#isStopped) return;
+    this.#standing = 'placed';
+    members.announce();
+  }
+
+  /** Dials the address. If a twin is there, `met` is called. Its refusal is the only answer. */
+  async #check(twin: EncodedContact): Promise<void> {
+    if (!isDialable(twin)) return;
+    this.#checkedAt = this.#now;
+    await this.#parts.host.ask(twin.contact, undefined, { timeoutMs: ANSWER_MS, anew: true }).catch(() => {});
+  }
+
+  /** Makes this process the later one, whatever its clock says. */
+  #follow(earlier: EncodedContact): void {
+    const born = startOf(earlier) + 1;
+    if (born > startOf(this.#own))
+      this.#parts.members.describe(EncodedContact.from({ ...this.#own.contact, born }));
+  }
+
+  #yieldTo(first: EncodedContact): void {
+    const { members, host, alarms } = this.#parts;
+    const wasSecond = this.isSecond;
+    this.#standing = 'second';
+    this.#other = { contact: first, heardAt: this.#now };
+    if (wasSecond) return;
+    members.withhold();
+    this.#follow(first);
+    this.#report(first);
+    host.judge();
+    alarms.after(0, () => void this.#wait(this.#now));
+  }
+
+  #report(other: EncodedContact): void {
+    this.#other = { contact: other, heardAt: this.#now };
+    this.#parts.host.warn(new DisgoverError('KEY_USED_TWICE', twinText(this.twin as Twin)));
+  }
+
+  /** `askedAt`: when a member has last answered. */
+  async #wait(askedAt: number): Promise<void> {
+    const first = this.#other?.contact as EncodedContact;
+    await this.#check(first);
+    let lastAt = Math.max(askedAt, this.#other?.heardAt ?? 0);
+    if (this.#now - lastAt >= SILENT_MS && !this.#isStopped) {
+      const isTaken = await this.#isTaken();
+      if (this.#isStopped) return;
+      if (isTaken) lastAt = this.#now;
+      else if (isTaken === false || this.#now - lastAt >= ALONE_MS) return this.#takeOver();
+    }
+    if (!this.#isStopped) this.#parts.alarms.after(POLL_MS, () => void this.#wait(lastAt));
+  }
+
+  /** Whether the cluster has another living process of this id. `undefined` if the asked member does not answer. */
+  async #isTaken(): Promise<boolean | undefined> {
+    const { members, host, compareWith } = this.#parts;
+    const others = [...members.livingContacts()].filter(({ id }) => id !== this.#own.id);
+    const [member] = picked(host.runtime, others, 1);
+    if (member === undefined) return false;
+    this.#asked = member.id;
+    const hasAnswered = await compareWith(member);
+    this.#asked = undefined;
+    if (this.#isStopped) return undefined;
+    host.judge();
+    const holder = members.predecessor;
+    if (!hasAnswered) return undefined;
+    if (holder === undefined || isOver(holder.state) || !mayBeTwins(holder.contact, this.#own)) return false;
+    this.#other = { contact: holder.contact, heardAt: this.#now };
+    return true;
+  }
+
+  #takeOver(): void {
+    const { members, countAbove, onTakeOver } = this.#parts;
+    const run = Math.max(runOf(members.predecessor) ?? 0, runOf(members.me) ?? 0);
+    this.#standing = 'placed';
+    this.#other = undefined;
+    members.announce();
+    countAbove(Math.max(run + ROWS_OF_TWIN, this.#newRun));
+    onTakeOver();
+  }
+}
+
+/** Names the id and both addresses, and says which process has the place. */
+export function twinText({ id, isFirst, transport, otherTransport }: Twin): string {
+  const [own, other] = [transport, otherTransport].map((transport) =>
+    whereIs(EncodedContact.from({ id, transport } as Contact)),
+  );
+  const outcome = isFirst
+    ? 'This one keeps its place; give the other one a key of its own'
+    : 'This one waits outside the cluster until the other one ends; give it a key of its own';
+  return `two processes have the id ${id}: this one at ${own}, and another at ${other}. ${outcome}`;
+}

@@ -1,0 +1,215 @@
+// Two living processes with one key, in virtual time.
+
+import { expect } from 'chai';
+import type { ClusterChange } from '../../src/cluster/index.js';
+import type { DisgoverOptions } from '../../src/index.js';
+import { memory } from '../../transports/memory/index.js';
+import { identityOf, Machine, World } from '../histories/machine.js';
+import { put } from '../support/simulated-agents.js';
+
+interface Scene {
+  readonly world: World;
+  readonly a: Machine;
+  readonly b: Machine;
+  /** Has registered `on-first`. */
+  readonly first: Machine;
+  /** Has the key of `first`, and has not started. */
+  readonly second: Machine;
+  sleep(ms: number): Promise<void>;
+}
+
+const addressOf = ({ host, port }: Machine) => `memory://${host}:${port}`;
+const namesAt = ({ cluster }: Machine) => cluster.list().map(({ data }) => data);
+const isReady = async (machine: Machine) => (await machine.ask('GET', '/v1/health')).status === 200;
+const warningsOf = ({ node }: Machine) =>
+  node.snapshot().warnings.filter(({ code }) => code === 'ERR_KEY_USED_TWICE');
+
+function record({ cluster }: Machine): ClusterChange[] {
+  const changes: ClusterChange[] = [];
+  void (async () => {
+    for await (const change of cluster.watch({ after: cluster.changes.last })) changes.push(change);
+  })();
+  return changes;
+}
+
+/** `options`: of the nodes of the twins, which have the slots 2 and 3. */
+function scene(
+  play: (scene: Scene) => Promise<void>,
+  options: (slot: number, world: World) => Partial<DisgoverOptions> = () => ({}),
+) {
+  return () => {
+    const world: World = new World(1, (slot) => ({
+      seeds: slot === 0 ? [] : [addressOf(world.machines[0] as Machine)],
+      ...(slot >= 2 && { identity: identityOf('twin'), ...options(slot, world) }),
+    }));
+    const sleep = (ms: number) => world.runtime.sleep(ms);
+    return world.runtime.run(async () => {
+      const [a, b, first] = [await world.add(), await world.add(), await world.add()];
+      await put(first, 'on-first', { data: 'first' });
+      await sleep(15_000);
+      await play({ world, a, b, first, second: new Machine(world, 3, 'agent'), sleep });
+    });
+  };
+}
+
+async function expectFirstInPlace({ a, b, first, second }: Scene): Promise<void> {
+  for (const member of [a, b, first]) {
+    expect(namesAt(member)).to.eql(['first']);
+    expect(member.cluster.members().find(({ id }) => id === first.node.id)).to.eql(first.cluster.me);
+    expect(await member.node.find({ name: 'on-second' }, { fresh: true })).to.equal(undefined);
+  }
+  expect([await isReady(first), await isReady(second)]).to.eql([true, false]);
+  expect(second.cluster.twin?.isFirst).to.equal(false);
+}
+
+describe('a second process with the key of a member', () => {
+  const staysOutside = (clockMs: number) => async (given: Scene) => {
+    const { a, b, first, second, sleep } = given;
+    const changes = [a, b, first].map(record);
+    second.clockMs = clockMs;
+    await second.start();
+    expect(await isReady(second)).to.equal(false);
+    await put(second, 'on-second', { data: 'second' });
+    await sleep(120_000);
+    await expectFirstInPlace(given);
+    expect(changes.flat()).to.eql([]);
+    const { id, transport } = first.cluster.me;
+    const otherTransport = second.cluster.me.transport;
+    expect(first.cluster.twin).to.eql({ id, isFirst: true, transport, otherTransport });
+    for (const twin of [first, second]) {
+      expect(warningsOf(twin)).to.have.length(1);
+      for (const fact of [id, addressOf(first), addressOf(second)])
+        expect(warningsOf(twin)[0]?.message).to.include(fact);
+    }
+  };
+
+  it('stays outside, and both warn of the id and the addresses', scene(staysOutside(0)));
+  it('stays outside if its clock is behind', scene(staysOutside(-3_600_000)));
+  it(
+    'stays outside if the first is its only seed',
+    scene(staysOutside(0), (slot, { machines }) =>
+      slot === 3 ? { seeds: [addressOf(machines[2] as Machine)] } : {},
+    ),
+  );
+
+  it(
+    'ends without a trace',
+    scene(async ({ a, first, second, sleep }) => {
+      const changes = record(a);
+      await second.start();
+      await sleep(5_000);
+      await second.stop('close');
+      await sleep(15_000);
+      expect([changes, first.cluster.twin]).to.eql([[], undefined]);
+    }),
+  );
+
+  it(
+    'becomes a member with a new key',
+    scene(async ({ world, a, second, sleep }) => {
+      await second.start();
+      await put(second, 'on-second', { data: 'second' });
+      await second.stop('close');
+      await second.start({
+        node: {
+          transport: memory({ network: world.network, host: second.host, port: second.port }),
+          seeds: [addressOf(a)],
+          identity: identityOf('new'),
+          runtime: a.agent.runtime,
+        },
+      });
+      await sleep(2_000);
+      expect(await isReady(second)).to.equal(true);
+      expect(namesAt(a)).to.have.members(['first', 'second']);
+    }),
+  );
+
+  for (const how of ['close', 'kill'] as const)
+    it(
+      `takes over after a ${how} of the first`,
+      scene(async ({ a, first, second, sleep }) => {
+        await second.start();
+        await put(second, 'on-second', { data: 'second' });
+        await sleep(5_000);
+        await first.stop(how);
+        await sleep(10_000);
+        expect([namesAt(a), second.cluster.twin, await isReady(second)]).to.eql([
+          ['second'],
+          undefined,
+          true,
+        ]);
+        expect(await a.node.find({ name: 'on-second' }, { fresh: true })).to.include({ data: 'second' });
+      }),
+    );
+
+  it(
+    'leaves the place to the first through a quick restart',
+    scene(async (given) => {
+      const { first, second, sleep } = given;
+      await second.start();
+      await first.stop('close');
+      await sleep(2_000);
+      await first.start();
+      await sleep(30_000);
+      await expectFirstInPlace(given);
+    }),
+  );
+
+  it(
+    'gives the place back to a first that was cut off, whose side notices nothing',
+    scene(async (given) => {
+      const { world, a, b, first, second, sleep } = given;
+      const heal = world.partition([a, second], [b, first]);
+      await sleep(30_000);
+      await second.start();
+      await put(second, 'on-second', { data: 'second' });
+      await sleep(30_000);
+      expect(namesAt(a)).to.eql(['second']);
+      const changes = [b, first].map(record);
+      heal();
+      await sleep(60_000);
+      await expectFirstInPlace(given);
+      expect(changes.flat().filter(({ type }) => type !== 'member')).to.eql([]);
+    }),
+  );
+
+  it(
+    'gives way to a first that nobody can dial, and takes over when it ends',
+    scene(
+      async (given) => {
+        const { a, first, second, sleep } = given;
+        await second.start();
+        await sleep(60_000);
+        expect([namesAt(a), await isReady(first), await isReady(second)]).to.eql([['first'], true, false]);
+        await first.stop('close');
+        await sleep(15_000);
+        expect([namesAt(a), await isReady(second)]).to.eql([[], true]);
+      },
+      (slot, { network }) => ({
+        transport: memory({ network, host: `127.1.0.${slot + 1}`, port: 7_000, listen: false }),
+      }),
+    ),
+  );
+});
+
+describe('a restart at another address', () => {
+  for (const [clock, clockMs] of [
+    ['right', 0],
+    ['behind', -3_600_000],
+  ] as const)
+    for (const end of ['kill', 'silence'] as const)
+      it(
+        `is no twin after a ${end}, with a clock that is ${clock}`,
+        scene(async ({ world, a, b, first, second, sleep }) => {
+          if (end === 'silence') world.partition([first], [a, b, second]);
+          await first.stop();
+          second.clockMs = clockMs;
+          await second.start();
+          await put(second, 'on-second', { data: 'second' });
+          await sleep(1_000);
+          expect([namesAt(a), namesAt(b), await isReady(second)]).to.eql([['second'], ['second'], true]);
+          await sleep(30_000);
+          expect([namesAt(a), second.cluster.twin, warningsOf(second)]).to.eql([['second'], undefined, []]);
+        }),
+      );
+});
