@@ -68,8 +68,6 @@ export interface Controller extends Authority {
 
 /** How often the leader checks for ended and forbidden members. */
 const LOOK_MS = 5_000;
-/** Longest cause in the contact of a controller. */
-const CAUSE_LENGTH = 300;
 
 /** Makes a controller for `joinCluster(node, { control: controller(store) })`. The store is closed with the node. */
 export function controller(store: ControlBackend, options: ControllerOptions = {}): Controller {
@@ -279,12 +277,14 @@ class StoredController implements Controller {
     const { host, log, succession } = this.#started();
     const { conflict } = succession;
     const isPublished = isIncluded && host.position()?.epoch === log.epoch;
-    const isKnown = log.cluster !== '' && (this.#reported !== undefined || isPublished);
-    const state = conflict ?? (isKnown && (isPublished || log.state === 'degraded') ? log.state : undefined);
-    const cause = conflict === undefined ? log.cause?.slice(0, CAUSE_LENGTH) : CONFLICTS[conflict];
-    if (state === undefined || state === this.#reported) return;
-    this.#reported = state;
-    host.report(conflict === undefined ? log.state : undefined, cause);
+    // Every log is degraded until its first leader stands.
+    const isFailing =
+      log.state === 'degraded' && (this.#reported !== undefined || log.storeError !== undefined);
+    if (conflict === undefined && !isPublished && !isFailing) return;
+    const health = conflict === undefined && log.cluster !== '' ? log.state : undefined;
+    if (`${conflict} ${health}` === this.#reported) return;
+    this.#reported = `${conflict} ${health}`;
+    host.report(health, conflict === undefined ? log.cause : CONFLICTS[conflict]);
     if (conflict === 'unused') this.#tell(unused());
   }
 

@@ -11,7 +11,7 @@ import { memberOf } from '../member.js';
 import { isOver } from '../members/claim.js';
 import type { Member } from '../members/member-list.js';
 import type { Members } from '../members/members.js';
-import type { Authority, AuthorityHost } from './authority.js';
+import type { Authority, AuthorityHost, ControlHealth } from './authority.js';
 import { Candidacy } from './candidacy.js';
 import { isCertified } from './certificate.js';
 import { type ControlView, viewOf } from './control-view.js';
@@ -22,6 +22,9 @@ import type { Guest } from './guests.js';
 import { LeaderSearch } from './leader-search.js';
 import { Porter, requestIn } from './porter.js';
 
+/** The cause must leave room in the contact of a controller. */
+const MAX_CAUSE_LENGTH = 400;
+
 export interface AdmissionsParts {
   readonly contact: EncodedContact;
   readonly decisions: Decisions;
@@ -31,7 +34,10 @@ export interface AdmissionsParts {
   readonly members: () => Members;
   readonly publish: (batch: Omit<Batch, 'origin'>) => void;
   /** Changes fields of this node's contact. */
-  readonly describe: (fields: { readonly control: string | undefined; readonly cause?: unknown }) => void;
+  readonly describe: (fields: {
+    readonly control: string | undefined;
+    readonly cause: string | undefined;
+  }) => void;
   /** Whether any seed has answered, even with a refusal. */
   readonly isAnswered: () => boolean;
   /** Whether the node has answered at the address of a seed. */
@@ -187,7 +193,7 @@ export class Admissions {
   }
 
   #authorityHost(): AuthorityHost {
-    const { host, contact, members, decisions, publish, describe } = this.#parts;
+    const { host, contact, members, decisions, publish } = this.#parts;
     return {
       own: requestIn(contact),
       runtime: host().runtime,
@@ -210,12 +216,17 @@ export class Admissions {
         ),
       isCutOff: () => members().isCutOff,
       publish,
-      report: (control, cause) => {
-        // The log confirms the decisions that this node has stored.
-        this.gate.isCurrent ||= control === 'normal';
-        describe({ control, cause });
-      },
+      report: (health, cause) => this.#report(health, cause),
     };
+  }
+
+  /** Puts the state of this node's controller into its contact. */
+  #report(health: ControlHealth | undefined, cause: string | undefined): void {
+    // The log confirms the decisions that this node has stored.
+    this.gate.isCurrent ||= health === 'normal';
+    const { contact } = this.#parts.members().me.contact;
+    const fields = { control: health, cause: cause?.slice(0, MAX_CAUSE_LENGTH) };
+    if (contact.control !== health || contact.cause !== fields.cause) this.#parts.describe(fields);
   }
 
   /** Whether there is a control plane that decides about this node, which has asked then. @throws DisgoverError `ERR_NOT_ADMITTED`. */
@@ -234,7 +245,7 @@ export class Admissions {
   }
 
   async #found(authority: Authority): Promise<void> {
-    const { host, contact, members, decisions, retry, meet, describe } = this.#parts;
+    const { host, contact, members, decisions, retry, meet } = this.#parts;
     const { candidacy } = this.#running as Running;
     this.#founding = new Founding({
       runtime: host().runtime,
@@ -246,7 +257,7 @@ export class Admissions {
         if (!(await this.#hasToAsk())) await meet();
       },
       found: () => authority.found(),
-      onFailed: () => describe({ control: undefined }),
+      onFailed: (cause) => this.#report(undefined, cause),
     });
     await this.#founding.begin();
   }

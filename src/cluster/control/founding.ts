@@ -29,7 +29,7 @@ export interface FoundingParts {
   /** Begins the control plane. Rejects with `ERR_CONTROL_UNAVAILABLE` where the store cannot be reached. */
   readonly found: () => Promise<void>;
   /** Called if `found` fails, so that other controllers do not wait for this node. */
-  readonly onFailed: () => void;
+  readonly onFailed: (cause: string) => void;
 }
 
 export class Founding {
@@ -68,7 +68,7 @@ export class Founding {
       await found();
     } catch (fault) {
       if (!(fault instanceof DisgoverError) || fault.fault !== 'CONTROL_UNAVAILABLE') throw fault;
-      onFailed();
+      onFailed(fault.message.slice(fault.fault.length + 2));
       void sleep(runtime, AGAIN_MS, this.#end)
         .then(() => this.#found())
         // The controller tells of its store, and `standing` of another control plane that does not let this node in.

@@ -65,7 +65,7 @@ export class ControlLog {
   #toldState: ControlLog['state'] = 'degraded';
   #lastFault = '';
   /** Why the store was last unavailable. */
-  #cause: string | undefined;
+  #storeError: string | undefined;
   /** Since when writes have failed. A full store still answers reads. */
   #failingSince: number | undefined;
 
@@ -107,10 +107,15 @@ export class ControlLog {
     return this.#runtime.now() - since < DEGRADED_MS ? 'normal' : 'degraded';
   }
 
+  /** The last error of the store, until it works again. */
+  get storeError(): string | undefined {
+    return this.#storeError;
+  }
+
   /** Why the log is degraded; `undefined` if it is not. */
   get cause(): string | undefined {
     if (this.state === 'normal') return undefined;
-    if (this.#cause !== undefined) return this.#cause;
+    if (this.#storeError !== undefined) return this.#storeError;
     if (this.#runtime.now() - this.#reachedAt >= DEGRADED_MS) return `${this.#backend.name} does not answer`;
     if (this.#mayStand || this.cluster === '') return 'no controller leads';
     return `no controller leads, and this one is denied: run \`disgover control approve ${this.#node}\` at it`;
@@ -279,7 +284,7 @@ export class ControlLog {
       try {
         await this.#beat();
         this.#lastFault = '';
-        this.#cause = undefined;
+        this.#storeError = undefined;
       } catch (fault) {
         this.#tell(fault);
       }
@@ -460,7 +465,7 @@ export class ControlLog {
   #tell(cause: unknown): void {
     const fault = asDisgoverError(cause);
     if (!['NOT_LEADER', 'CLOSED'].includes(fault.fault))
-      this.#cause = fault.message.slice(fault.fault.length + 2);
+      this.#storeError = fault.message.slice(fault.fault.length + 2);
     const isUsual = ['CONTROL_UNAVAILABLE', 'NOT_LEADER', 'CLOSED'].includes(fault.fault);
     if (isUsual || fault.message === this.#lastFault) return;
     this.#lastFault = fault.message;
