@@ -45,6 +45,8 @@ export interface PartsForPeers {
 
 export class Peers {
   readonly #parts: PartsForPeers;
+  /** Sessions on which this node was a guest. Their peers enter the table again when they answer. */
+  readonly #turnedAway = new WeakSet<Session>();
   readonly #arrivals: Arrivals;
 
   constructor(parts: PartsForPeers) {
@@ -75,7 +77,8 @@ export class Peers {
   }
 
   onAnswered(target: DialTarget, session: Session): void {
-    if (session.isProved && session.isDialled && !session.hasAnswered) {
+    const isFirst = this.#turnedAway.delete(session) || (session.isDialled && !session.hasAnswered);
+    if (session.isProved && !session.isGuest && isFirst) {
       session.hasAnswered = true;
       this.#met(session);
     }
@@ -83,6 +86,8 @@ export class Peers {
   }
 
   onFailed(target: DialTarget, fault: DisgoverError, askedAt: number): void {
+    const session = fault.code === 'ERR_GUEST' ? this.#parts.pool.get(target) : undefined;
+    if (session !== undefined) this.#turnedAway.add(session);
     if (!(target instanceof EncodedContact)) return;
     const { bridges, routing } = this.#parts;
     bridges.failed(target.id);

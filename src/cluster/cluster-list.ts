@@ -254,7 +254,7 @@ export class ClusterList {
     const orders = this.orders.take(rows);
     for (const order of orders.changed) this.#tell({ type: 'order', order });
     for (const name of orders.ended) this.#tell({ type: 'disbanded', name });
-    this.#onOffice(this.orders.officeOf(this.#parts.host().contact.id as ContactId));
+    this.#onOffice();
     this.#parts.onDecided?.(ended);
   }
 
@@ -263,7 +263,10 @@ export class ClusterList {
     return this.#office;
   }
 
-  #onOffice(office: Office | undefined): void {
+  #onOffice(): void {
+    // A removed member does not hear of its successor.
+    const isOutside = this.#control.state === 'guest' || this.#control.state === 'refused';
+    const office = isOutside ? undefined : this.orders.officeOf(this.#parts.host().contact.id as ContactId);
     const before = this.#office;
     if (office?.order === before?.order && office?.term === before?.term) return;
     this.#office = office;
@@ -282,6 +285,7 @@ export class ClusterList {
       leader === control.leader &&
       member === control.member;
     if (!isSame) this.#tell({ type: 'control', control });
+    this.#onOffice();
   }
 
   #onRows(changes: readonly RowChange[]): void {

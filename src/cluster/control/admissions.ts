@@ -104,7 +104,7 @@ export class Admissions {
 
   /** Call it when the stored decisions are loaded, before the node looks for members. */
   start(): void {
-    const { host, contact, decisions, authority, isSeed, retry, onView } = this.#parts;
+    const { host, contact, decisions, authority, members, isSeed, retry, onView } = this.#parts;
     this.gate.isCurrent = decisions.system === undefined;
     const alarms = new Alarms(host().runtime);
     const onAnswer = (peer: ContactId, answer: Contact) => this.#onAnswer(peer, answer);
@@ -131,6 +131,7 @@ export class Admissions {
       gate: this.gate,
       authority,
       controllers,
+      isMember: (id) => members().list.get(id)?.state === 'alive' && !this.gate.isGuest(id),
       isSeed,
     });
     this.#running = { alarms, candidacy, search };
@@ -274,20 +275,21 @@ export class Admissions {
 
   /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
   #onAnswer(peer: ContactId, answer: Contact): void {
-    const { decisions, isSeed, forgetDecisions, onView } = this.#parts;
+    const { decisions, isSeed, forgetDecisions, judge, onView } = this.#parts;
     const { gate } = this;
     this.#isAnswerLed = answer.leader !== undefined;
     onView();
     // The stored decisions are those of a cluster that this node has left.
     if (!gate.isCurrent && gate.isForeign(peer)) forgetDecisions();
     const [own, theirs] = [decisions.position, positionIn(answer.position)];
-    if (!gate.isGuest(peer) || theirs === undefined) return;
+    if (theirs === undefined) return;
     const isLed = this.#deciding().some(({ id }) => id !== this.#parts.contact.id);
     const isNewer = own === undefined || (!isLed && areRelated(own, theirs) && isLater(theirs, own));
     const isController = !isLed && isCertified(decisions.system?.key, peer, answer.certificate);
     if (!isController && !(isNewer && (isSeed(peer) || gate.isAdmitted(peer)))) return;
-    if (answer.standing === 'member') this.#trust(peer);
-    else this.turnedAway('ERR_GUEST');
+    if (answer.standing !== 'member') this.turnedAway('ERR_GUEST');
+    else if (gate.isGuest(peer)) this.#trust(peer);
+    else judge();
   }
 
   #trust(peer: ContactId): void {

@@ -8,6 +8,7 @@ import type { Alarm, Alarms } from '../../runtime/alarms.js';
 import { jittered } from '../../runtime/random.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
 import type { Standing } from './authority.js';
+import { areRelated, isLater, positionIn } from './decisions.js';
 import { askPeer } from './porter.js';
 
 const AGAIN_MS = 1_000;
@@ -36,6 +37,8 @@ export class Candidacy {
   #isAsking = false;
   /** Set during a long pause. */
   #later: Alarm | undefined;
+  /** The best informed answer that has not admitted this node. */
+  #lastNo: Contact | undefined;
   #standing: Standing['standing'] = 'member';
 
   constructor(parts: CandidacyParts) {
@@ -92,6 +95,7 @@ export class Candidacy {
     if (this.#isEnded) return;
     this.#isAsking = answered !== 'member';
     if (this.#isAsking) this.#askAfter(answered === 'guest' ? AGAIN_MS : LATER_MS);
+    else this.#lastNo = undefined;
     if (answered === undefined || answered === this.#standing) return;
     this.#standing = answered;
     this.#parts.onStanding();
@@ -114,18 +118,36 @@ export class Candidacy {
     return (await this.#parts.onAdmitted(leader as ContactId | undefined)) ? 'member' : 'guest';
   }
 
-  /** The first answer that decides. Members that have no leader can only tell the node to wait. */
+  /**
+   * The first answer of a member with a leader. Otherwise the answer with the latest decisions: members
+   * that are cut off or removed themselves may still have this node in theirs.
+   */
   async #answer(): Promise<Contact | undefined> {
     const { host, question, onAnswer } = this.#parts;
     const ask = await question();
-    let waiting: Contact | undefined;
+    let best: Contact | undefined;
     const answers = host.peers().map(async (peer) => {
       const answer = await askPeer(host, peer, ask);
-      if (answer !== undefined) onAnswer(peer.id as ContactId, answer);
-      if (answer?.standing === 'member' || answer?.standing === 'refused') return answer;
-      waiting ??= answer;
+      if (answer === undefined) throw new Error('no answer');
+      onAnswer(peer.id as ContactId, answer);
+      if (answer.standing !== 'member' && outranks(answer, this.#lastNo)) this.#lastNo = answer;
+      if (answer.leader !== undefined) return answer;
+      if (answer.standing === 'member' && outranks(this.#lastNo, answer)) throw new Error('outdated');
+      if (
+        best === undefined ||
+        outranks(answer, best) ||
+        (answer.standing === 'member' && !outranks(best, answer))
+      )
+        best = answer;
       throw new Error('no decision');
     });
-    return Promise.any(answers).catch(() => waiting);
+    return Promise.any(answers).catch(() => best);
   }
+}
+
+/** Whether the sender of `a` knows later decisions than that of `b`. One that is no member, or has them only from its store, names none. */
+function outranks(a: Contact | undefined, b: Contact | undefined): boolean {
+  const [first, second] = [positionIn(a?.position), positionIn(b?.position)];
+  if (first === undefined || second === undefined) return first !== undefined;
+  return areRelated(first, second) && isLater(first, second);
 }

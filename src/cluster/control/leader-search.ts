@@ -26,6 +26,8 @@ export interface LeaderSearchParts {
   readonly authority: Authority | undefined;
   /** The living controllers that can decide. */
   readonly controllers: () => readonly EncodedContact[];
+  /** Whether the node is alive in the list of this node. */
+  readonly isMember: (node: ContactId) => boolean;
   readonly isSeed: (node: ContactId) => boolean;
   /** Dials the seeds again. Does not reject. */
   readonly meet: () => Promise<void>;
@@ -76,17 +78,17 @@ export class LeaderSearch {
     return answer !== undefined && answer.ahead !== true;
   }
 
-  /** Asks peers that may have newer decisions, although those of this node do not list them. */
+  /** Asks peers that may have newer decisions, and that this node exchanges no lists with. */
   async #askStrangers(): Promise<void> {
-    const { host, decisions, gate, isSeed, meet, onAnswer } = this.#parts;
+    const { host, decisions, gate, isMember, isSeed, meet, onAnswer } = this.#parts;
     await meet();
     const { position } = decisions;
     // A node that knows its decisions only from its store asks like a newcomer.
     if (position === undefined || !gate.isCurrent) return;
     const asked = host.peers().map(async (peer) => {
       const id = peer.id as ContactId;
-      const isCandidate = gate.isForeign(id) ? gate.isAdmitted(id) : gate.passOf(id)?.isController;
-      if (!gate.isGuest(id) || !(isCandidate || isSeed(id))) return;
+      const isCandidate = gate.isAdmitted(id) || (!gate.isForeign(id) && gate.passOf(id)?.isController);
+      if (isMember(id) || !(isCandidate || isSeed(id))) return;
       const answer = await askPeer(host, peer, this.#question(position));
       if (answer !== undefined) onAnswer(id, answer);
     });
