@@ -100,7 +100,6 @@ export class Cluster {
         node.bootstrap
           .explain()
           .seeds.some(({ state, fault }) => state === 'known' || TURNED_AWAY.has(fault?.code)),
-      forget: () => directory.forgetOthers(contact.id),
       forgetDecisions: () => directory.forget(CONTROL),
       retry: () => node.bootstrap.retry(),
       meet: () => this.#exchange.comparison.withAny(node.snapshot().nodes, undefined),

@@ -136,8 +136,11 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
   }
 
   onAnswer(answer: Answer): void {
+    const session = this.#session as Session;
+    // Only extensions listen to guests. Their pings ask for no claim.
+    if (session.isGuest && !(this.#asked.type === 'ping' && this.#asked.claims?.length === 0))
+      return this.#fail(new DisgoverError('GUEST', 'the peer is only a guest at this node'));
     try {
-      const session = this.#session as Session;
       this.#events?.onAnswered(this.#target, session);
       this.#resolve(this.#read(answer, session));
     } catch (fault) {

@@ -15,7 +15,7 @@ import type { Authority, AuthorityHost, ControlHealth } from './authority.js';
 import { Candidacy } from './candidacy.js';
 import { isCertified } from './certificate.js';
 import { type ControlView, viewOf } from './control-view.js';
-import { areRelated, type Decisions, isLater, positionIn } from './decisions.js';
+import { areRelated, type Decisions, isLater, type LogPosition, positionIn } from './decisions.js';
 import { Founding } from './founding.js';
 import { Gate, TRUST_MS } from './gate.js';
 import type { Guest } from './guests.js';
@@ -42,8 +42,6 @@ export interface AdmissionsParts {
   readonly isAnswered: () => boolean;
   /** Whether the node has answered at the address of a seed. */
   readonly isSeed: (node: ContactId) => boolean;
-  /** Drops the registrations of other members and all decisions. */
-  readonly forget: () => void;
   readonly forgetDecisions: () => void;
   /** The gate may judge some peers differently now. */
   readonly judge: () => void;
@@ -154,11 +152,14 @@ export class Admissions {
   onMember(member: Member | undefined, before: Member | undefined): void {
     const { id } = (member ?? (before as Member)).contact;
     const said = member?.contact.contact;
+    const wasLed = this.#deciding().length > 0;
     const wasController = this.#controllers.delete(id);
     if (member !== undefined && !isOver(member.state) && (said?.control ?? said?.cause) !== undefined)
       this.#controllers.set(id, member);
     this.#parts.authority?.onMember();
     if (this.#running === undefined || (!wasController && !this.#controllers.has(id))) return;
+    // A controller that has become a member here confirms or replaces the stored decisions.
+    this.gate.isCurrent ||= !wasLed && this.#deciding().length > 0;
     this.#running.search.look();
     this.#parts.onView();
   }
@@ -176,7 +177,8 @@ export class Admissions {
   turnedAway(code: ErrorCode): void {
     const { candidacy } = this.#running ?? {};
     if (!this.#hasLooked || (code === 'ERR_NOT_ADMITTED' && this.gate.isOpen)) return;
-    if (code === 'ERR_EPOCH_MISMATCH') this.#parts.forget();
+    // Without a pass, the node gets sessions again, and with them the new epoch.
+    if (code === 'ERR_EPOCH_MISMATCH') this.gate.isCurrent = false;
     candidacy?.resume();
   }
 
@@ -223,8 +225,6 @@ export class Admissions {
 
   /** Puts the state of this node's controller into its contact. */
   #report(health: ControlHealth | undefined, cause: string | undefined): void {
-    // The log confirms the decisions that this node has stored.
-    this.gate.isCurrent ||= health === 'normal';
     const { contact } = this.#parts.members().me.contact;
     const fields = { control: health, cause: cause?.slice(0, MAX_CAUSE_LENGTH) };
     if (contact.control !== health || contact.cause !== fields.cause) this.#parts.describe(fields);
@@ -264,9 +264,8 @@ export class Admissions {
   }
 
   async #onAdmitted(leader: ContactId | undefined): Promise<boolean> {
-    const { spare, forgetDecisions, retry, meet } = this.#parts;
+    const { spare, retry, meet } = this.#parts;
     spare(leader);
-    if (!this.gate.isCurrent) forgetDecisions();
     await retry();
     const hasJoined = await meet();
     this.gate.isCurrent ||= hasJoined;
@@ -275,21 +274,29 @@ export class Admissions {
 
   /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
   #onAnswer(peer: ContactId, answer: Contact): void {
-    const { decisions, isSeed, forgetDecisions, judge, onView } = this.#parts;
+    const { decisions, forgetDecisions, judge, onView } = this.#parts;
     const { gate } = this;
     this.#isAnswerLed = answer.leader !== undefined;
     onView();
+    const theirs = positionIn(answer.position);
+    const lineage = theirs ?? gate.passOf(peer);
+    if (lineage === undefined) return;
     // The stored decisions are those of a cluster that this node has left.
-    if (!gate.isCurrent && gate.isForeign(peer)) forgetDecisions();
-    const [own, theirs] = [decisions.position, positionIn(answer.position)];
-    if (theirs === undefined) return;
-    const isLed = this.#deciding().some(({ id }) => id !== this.#parts.contact.id);
-    const isNewer = own === undefined || (!isLed && areRelated(own, theirs) && isLater(theirs, own));
-    const isController = !isLed && isCertified(decisions.system?.key, peer, answer.certificate);
-    if (!isController && !(isNewer && (isSeed(peer) || gate.isAdmitted(peer)))) return;
+    if (!gate.isCurrent && decisions.system && !areRelated(decisions.system, lineage)) forgetDecisions();
+    if (gate.hasCurrentDecisions && !this.#isAhead(peer, theirs, answer.certificate)) return;
     if (answer.standing !== 'member') this.turnedAway('ERR_GUEST');
     else if (gate.isGuest(peer)) this.#trust(peer);
-    else judge();
+    else if (!gate.isOpen) judge();
+  }
+
+  /** Whether to believe that the peer has later decisions. A node that has a leader gets them from there. */
+  #isAhead(peer: ContactId, theirs: LogPosition | undefined, certificate: unknown): boolean {
+    const { contact, decisions, isSeed } = this.#parts;
+    const own = decisions.position;
+    if (own === undefined || theirs === undefined || this.#deciding().some(({ id }) => id !== contact.id))
+      return false;
+    if (isCertified(decisions.system?.key, peer, certificate)) return true;
+    return areRelated(own, theirs) && isLater(theirs, own) && (isSeed(peer) || this.gate.isAdmitted(peer));
   }
 
   #trust(peer: ContactId): void {

@@ -188,11 +188,6 @@ export class Directory {
         this.forget(oldest);
   }
 
-  /** Removes all origins except this node. */
-  forgetOthers(own: ContactId): void {
-    for (const id of [...this.#origins.keys()]) if (id !== own) this.forget(id);
-  }
-
   /** Removes an origin with all its rows. */
   forget(id: ContactId): void {
     const origin = this.#origins.get(id);

@@ -256,7 +256,7 @@ export class ControlLog {
     });
   }
 
-  /** Begins a new epoch. Nodes that were away drop their old state. @throws DisgoverError `ERR_NOT_LEADER`. */
+  /** Begins a new epoch, in which all members get the whole state again. @throws DisgoverError `ERR_NOT_LEADER`. */
   async newEpoch(reason = 'asked for'): Promise<void> {
     await this.#beginEpoch({ reason, above: this.epoch, former: [] });
   }
