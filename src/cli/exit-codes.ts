@@ -113,6 +113,7 @@ const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = 
     'HOSTED_ELSEWHERE',
     'BAD_SECRET',
     'NOT_ADMITTED',
+    'KEY_USED_TWICE',
     'GUEST',
     'CLUSTER_MISMATCH',
     'EPOCH_MISMATCH',

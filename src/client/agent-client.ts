@@ -1,6 +1,7 @@
 // The client of an agent: one method for each request of its HTTP interface.
 
 import type { BootstrapReport } from '../bootstrap/report.js';
+import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
 import type { ContactInput } from '../contracts/contact.js';
 import { DisgoverError, quote } from '../errors.js';
@@ -78,6 +79,8 @@ export interface Health {
   readonly control: Control['state'];
   /** Why `control` is not `normal`, and what mends it. */
   readonly cause?: string;
+  /** Present while another process has the key of the agent. */
+  readonly twin?: Twin;
   /** The release of disgover that the agent runs. */
   readonly version: string;
   /** Seconds. */

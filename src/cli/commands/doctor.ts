@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import type { AgentClient, Control, Health } from '../../client/index.js';
 import { type Pass, readPasses } from '../../cluster/control/passes.js';
+import type { Twin } from '../../cluster/index.js';
 import { DisgoverError } from '../../errors.js';
 import type {
   BootstrapFault,
@@ -35,8 +36,9 @@ registers nothing, so it can run beside the node.
 
 It reads each source, asks each seed, and prints the results and what to do.
 Exits with 0 if a seed accepts the node; 77 if all seeds that fail refuse it, or
-if it waits for admission by a control plane; 76 if the seeds speak another
-protocol; 69 if none answers, or if the agent cannot store.
+if it waits for admission by a control plane, or for another process with its
+key; 76 if the seeds speak another protocol; 69 if none answers, or if the agent
+cannot store.
 `;
 
 export function define(command: Command, context: Context): void {
@@ -51,6 +53,8 @@ export function define(command: Command, context: Context): void {
         ? await (await import('../client.js')).withClient(flags, context, examine)
         : await askAgent(flags, context, reportOfAgent);
       output.result(report, linesOf);
+      if (report.health?.twin?.isFirst === false)
+        throw new DisgoverError('KEY_USED_TWICE', 'another process has the key of this agent');
       const { state } = report.control;
       if (state === 'guest' || state === 'refused')
         throw new DisgoverError('GUEST', 'the control plane has not admitted this node');
@@ -150,6 +154,7 @@ function translated({ sources, seeds, ...report }: BootstrapReport): BootstrapRe
 
 function linesOf({ state, hint, control, sources, seeds, warnings, health }: Examination): string[] {
   return [
+    ...(health?.twin === undefined ? [] : twinLines(health.twin)),
     ...(control.state === 'none' || control.state === 'normal'
       ? []
       : [`control plane ${controlText(control, health?.id)}`]),
@@ -158,6 +163,16 @@ function linesOf({ state, hint, control, sources, seeds, warnings, health }: Exa
     ...sources.flatMap(sourceLines),
     ...seeds.flatMap(seedLines),
     ...warnings.map(({ message }) => `warning ${message}`),
+  ];
+}
+
+function twinLines({ id, isFirst, transport, otherTransport }: Twin): string[] {
+  const [own, other] = [transportText(transport), transportText(otherTransport)];
+  const [first, second] = isFirst ? [own, other] : [other, own];
+  return [
+    `two processes have the key of ${id}: ${first} keeps its place, and ${second} waits`,
+    `  to give ${second} a new identity: stop it, delete its data folder and its --key-file, if any, and start it`,
+    "  a new key alone is not enough: a copied data folder holds the other's registrations",
   ];
 }
 

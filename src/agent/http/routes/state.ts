@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { version } from '../../version.js';
 import { json } from '../answer.js';
 import { type Route, route } from '../route.js';
-import { controlFields, controlState, count, id, listOf, object, text } from '../schemas.js';
+import { controlFields, controlState, count, id, listOf, object, text, transport } from '../schemas.js';
 
 const joinState = { type: 'string', enum: ['joining', 'joined', 'alone', 'isolated'] };
 const anyObject = { type: 'object' };
@@ -21,6 +21,13 @@ const health = object(
     contacts: count,
     control: controlState,
     cause: controlFields.cause,
+    twin: {
+      ...object(
+        { id, isFirst: { type: 'boolean' }, transport, otherTransport: transport },
+        { optional: ['transport', 'otherTransport'] },
+      ),
+      description: 'Another process has the key of this agent. The first one keeps its place.',
+    },
     version: text,
     uptime: { ...count, description: 'Seconds.' },
     disk: {
@@ -28,7 +35,7 @@ const health = object(
       description: 'Bytes of the file system that holds the data folder.',
     },
   },
-  { optional: ['disk', 'code', 'message', 'cause'] },
+  { optional: ['disk', 'code', 'message', 'cause', 'twin'] },
 );
 
 export const stateRoutes: readonly Route[] = [
@@ -84,6 +91,7 @@ export const stateRoutes: readonly Route[] = [
         contacts: cluster.size,
         control: cluster.control.state,
         cause: cluster.control.cause,
+        twin: cluster.twin,
         version,
         uptime: Math.round((runtime.now() - startedAt) / 1_000),
         ...(disk && { disk }),
