@@ -25,6 +25,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   simulate: () => import('./simulate.js'),
   churn: () => import('./churn.js'),
   members: () => import('./members.js'),
+  partitions: () => import('./partitions.js'),
   cluster: () => import('./cluster.js'),
   control: () => import('./control.js'),
   orders: () => import('./orders.js'),

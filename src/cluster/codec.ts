@@ -56,6 +56,10 @@ export type Item =
   | { readonly type: 'recall' }
   /** The answer to `recall`: some living members beside the sender. None if it knows the asking node. */
   | { readonly type: 'company'; readonly ids: readonly ContactId[] }
+  /** The sender has a claim with this fingerprint. */
+  | { readonly type: 'offer'; readonly fingerprint: number }
+  /** Asks for offered claims. */
+  | { readonly type: 'wantClaims'; readonly fingerprints: readonly number[] }
   /** The node of the contact asks for admission. */
   | { readonly type: 'ask'; readonly contact: EncodedContact }
   /** The answer to `ask`. */
@@ -86,6 +90,8 @@ const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   tombstoneGroups: 16,
   recall: 17,
   company: 18,
+  offer: 19,
+  wantClaims: 20,
 };
 
 const questions: ReadonlySet<Item['type']> = new Set([
@@ -93,6 +99,7 @@ const questions: ReadonlySet<Item['type']> = new Set([
   'groups',
   'positions',
   'want',
+  'wantClaims',
   'probe',
   'ask',
   'tombstoneGroups',
@@ -243,6 +250,12 @@ function writeFields(item: Item): void {
     case 'probe':
       writeId(item.id);
       return;
+    case 'offer':
+      writer.u32(item.fingerprint);
+      return;
+    case 'wantClaims':
+      for (const fingerprint of item.fingerprints) writer.u32(fingerprint);
+      return;
     case 'recall':
       return;
     case 'company':
@@ -303,6 +316,12 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
       return { type: 'has', position: readPosition(reader) };
     case kinds.probe:
       return { type: 'probe', id: readId(reader) };
+    case kinds.offer:
+      return { type: 'offer', fingerprint: reader.u32('fingerprint') };
+    case kinds.wantClaims: {
+      const fingerprints = Array.from({ length: Math.ceil(length / 4) }, () => reader.u32('fingerprint'));
+      return { type: 'wantClaims', fingerprints };
+    }
     case kinds.recall:
       return { type: 'recall' };
     case kinds.company: {

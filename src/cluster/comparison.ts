@@ -31,6 +31,8 @@ const POSITIONS = 60;
 const DIGEST_GROUPS = 4;
 /** Number of nodes that are asked at the same time whether they are members. */
 const ASKED_AT_ONCE = 8;
+/** Lists up to this size are so short that comparisons need not spare each other. */
+export const FEW = 16;
 
 /** The result of a comparison: claims and rows that were new to the other member, and to this one. */
 export interface Compared {
@@ -41,7 +43,10 @@ export interface Compared {
 /** The known members, of a member or an observer. */
 export interface KnownMembers {
   readonly me: Pick<Member, 'contact'>;
-  readonly list: Pick<MemberList, 'get' | 'hashes' | 'differing' | 'standIn' | typeof Symbol.iterator>;
+  readonly list: Pick<
+    MemberList,
+    'get' | 'hashes' | 'differing' | 'standIn' | 'size' | typeof Symbol.iterator
+  >;
 }
 
 export interface ComparisonParts {
@@ -75,7 +80,11 @@ export class Comparison {
   readonly #rowCounts = new Map<ContactId, { sent: number; received: number }>();
   /** Rows are compared with one member at a time. Otherwise each of them would send all rows. */
   #rowsCompared: Promise<void> = Promise.resolve();
+  /** Long lists of members are compared with one member at a time, for the same reason. */
+  #levelled: Promise<unknown> = Promise.resolve();
   readonly #partners: ProbeOrder;
+  /** Whether this node has once had the members and rows of another one. */
+  #hasLists = false;
   #turn: Alarm | undefined;
 
   constructor(parts: ComparisonParts) {
@@ -116,12 +125,15 @@ export class Comparison {
     return member !== undefined && !isOver(member.state) && id !== me.contact.id;
   }
 
-  /** Compares the lists with a node. Resolves when both are equal, or to `undefined` if the node is not a member or does not answer. */
-  with(contact: EncodedContact): Promise<Compared | undefined> {
+  /**
+   * Compares the lists with a node. Resolves when both are equal, or to `undefined` if the node is not a member or does not answer.
+   * `isOptional`: a long list is left as it is if another comparison has listed the node meanwhile.
+   */
+  with(contact: EncodedContact, isOptional = false): Promise<Compared | undefined> {
     const { id } = contact;
     const underWay = this.#underWay.get(id);
     if (underWay !== undefined) return underWay;
-    const comparison = this.#compare(contact).finally(() => this.#underWay.delete(id));
+    const comparison = this.#compare(contact, isOptional).finally(() => this.#underWay.delete(id));
     this.#underWay.set(id, comparison);
     return comparison;
   }
@@ -157,7 +169,7 @@ export class Comparison {
     const left = [...known.values()];
     while (left.length > 0) {
       const asked = left.splice(0, ASKED_AT_ONCE);
-      const compared = asked.map((contact) => this.with(EncodedContact.from(contact)));
+      const compared = asked.map((contact) => this.with(EncodedContact.from(contact), !this.hasCompared));
       if (await abortable(firstOf(compared), signal)) return true;
     }
     return false;
@@ -215,7 +227,7 @@ export class Comparison {
     }
   }
 
-  async #compare(contact: EncodedContact): Promise<Compared | undefined> {
+  async #compare(contact: EncodedContact, isOptional: boolean): Promise<Compared | undefined> {
     const count = { sent: 0, received: 0 };
     try {
       const answer = await this.#ask(
@@ -226,22 +238,11 @@ export class Comparison {
       );
       const theirs = answer?.find((item) => item.type === 'digest');
       if (theirs === undefined || this.#parts.isGuest?.(contact.id)) return undefined;
-      const { members, place } = this.#parts;
-      let isEqual = equalBytes(theirs.digest, this.#digest());
-      const wasWithheld = members.list.standIn !== undefined;
-      if (!isEqual) await this.#compareMembers(contact, count);
-      if ((await place?.()) === false) return count;
-      if (wasWithheld) {
-        isEqual = false;
-        await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
-      }
-      this.#settle();
-      if (isEqual) this.#sources.hasAll();
-      else {
-        const compared = this.#rowsCompared.then(() => this.#takeRows(contact, count));
-        this.#rowsCompared = compared.catch(() => {});
-        await compared;
-      }
+      const isEqual = equalBytes(theirs.digest, this.#digest());
+      const isLong = this.#parts.members.list.size > FEW || !this.hasCompared;
+      const level = () => this.#level(contact, theirs.digest, count, isOptional);
+      const isPlaced = await (isEqual || !isLong ? level() : this.#inTurn(level));
+      if (!isPlaced) return count;
       const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
       if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
       this.hasCompared = true;
@@ -251,6 +252,36 @@ export class Comparison {
       // The prober will detect whether the member has ended.
       return undefined;
     }
+  }
+
+  #inTurn(level: () => Promise<boolean>): Promise<boolean> {
+    const levelled = this.#levelled.then(level);
+    this.#levelled = levelled.catch(() => {});
+    return levelled;
+  }
+
+  /** Exchanges what the digests show to differ. Resolves to false if this process has no place in the cluster. */
+  async #level(
+    contact: EncodedContact,
+    digest: Uint8Array,
+    count: { sent: number; received: number },
+    isOptional: boolean,
+  ): Promise<boolean> {
+    const { members, directory, place } = this.#parts;
+    if (isOptional && this.#hasLists && members.list.size > FEW && this.#isPartner(contact.id)) return true;
+    const wasWithheld = members.list.standIn !== undefined;
+    if (!equalBytes(digest, this.#digest())) await this.#compareMembers(contact, count);
+    if ((await place?.()) === false) return false;
+    if (wasWithheld) await this.#compareMembers(contact, count, members.list.get(members.me.contact.id));
+    this.#settle();
+    if (equalBytes(digest.subarray(4 * DIGEST_GROUPS), directory.digest)) this.#sources.hasAll();
+    else {
+      const compared = this.#rowsCompared.then(() => this.#takeRows(contact, count));
+      this.#rowsCompared = compared.catch(() => {});
+      await compared;
+    }
+    this.#hasLists = true;
+    return true;
   }
 
   /** Call it when both sides know the same members, including those that ended within the last day. */

@@ -9,6 +9,7 @@ import { Alarms } from '../runtime/alarms.js';
 import { picked } from '../runtime/random.js';
 import { wallClock } from '../runtime/wall-clock.js';
 import { EncodedContact } from '../wire/contact-codec.js';
+import { ClaimOffers, TAKES_OFFERS } from './claim-offers.js';
 import type { ClusterList } from './cluster-list.js';
 import { type Item, isQuestion, itemBytes, Parcel, readItems, TAG } from './codec.js';
 import { Comparison } from './comparison.js';
@@ -19,6 +20,7 @@ import type { Batch } from './directory/batch.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
 import type { Listing } from './directory/merged-contacts.js';
+import { Meetings } from './meetings.js';
 import { SessionNetwork } from './member-network.js';
 import { type Claim, isOver } from './members/claim.js';
 import type { Member } from './members/member-list.js';
@@ -68,6 +70,8 @@ export class Exchange implements Extension {
   readonly comparison: Comparison;
   readonly twins: Twins;
   readonly #challenges: Challenges;
+  readonly #offers: ClaimOffers;
+  readonly #meetings: Meetings;
   readonly #list: ClusterList;
   readonly #directory: Directory;
   readonly #gate: Gate;
@@ -110,7 +114,7 @@ export class Exchange implements Extension {
       isOutside: () => this.twins.isSecond,
       wake,
       onTurnedAway: parts.onTurnedAway,
-      compareWith: (member) => void this.comparison.with(member),
+      compareWith: (member) => void this.#meetings.returned(member),
     });
     this.#pulse = new Pulse({
       alarms: this.#alarms,
@@ -139,7 +143,12 @@ export class Exchange implements Extension {
         void this.comparison.with(member.contact);
     };
     const run = Math.floor(wallClock(runtime)) * 1_000;
-    const claimed = EncodedContact.from({ ...contact.contact, run, states: parts.hasStates || undefined });
+    const claimed = EncodedContact.from({
+      ...contact.contact,
+      ...TAKES_OFFERS,
+      run,
+      states: parts.hasStates || undefined,
+    });
     this.members = new Members({ contact: claimed, runtime, network, probeMs: parts.probeMs, onChange });
     this.comparison = new Comparison({
       alarms: this.#alarms,
@@ -152,6 +161,13 @@ export class Exchange implements Extension {
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered,
       place: () => this.twins.place(),
+    });
+    this.#offers = new ClaimOffers({ host, list: this.members.list, hear });
+    this.#meetings = new Meetings({
+      alarms: this.#alarms,
+      comparison: this.comparison,
+      living: () => this.members.list.living,
+      isStranger: (id) => this.#isStranger(id),
     });
     this.#challenges = new Challenges({ host, members: this.members, hear });
     this.twins = new Twins({
@@ -299,8 +315,11 @@ export class Exchange implements Extension {
 
   /** Compares the lists with a node that may be an unknown member. */
   met(node: Contact): void {
-    if (!this.#isQuiet && !this.#isLiving(node.id) && !this.#gate.isGuest(node.id))
-      void this.comparison.with(EncodedContact.from(node));
+    if (!this.#isQuiet && this.#isStranger(node.id)) this.#meetings.met(EncodedContact.from(node));
+  }
+
+  #isStranger(id: ContactId): boolean {
+    return !this.#isLiving(id) && !this.#gate.isGuest(id);
   }
 
   closed({ id }: Contact, how: SessionEnd): void {
@@ -339,7 +358,8 @@ export class Exchange implements Extension {
     const state = this.members.list.get(peer)?.state;
     if (state === undefined || state === 'left' || !this.twins.isPlaced) return parcel;
     const ofMembers = this.#rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
-    for (const claim of this.members.claimsFor(peer, ofMembers)) parcel.add({ type: 'claim', claim });
+    for (const claim of this.members.claimsFor(peer, ofMembers))
+      parcel.add(this.#offers.itemFor(claim, peer));
     this.#rows.put(parcel, peer);
     if (state !== 'dead') this.comparison.tombstones.put(parcel, peer, this.members.list.living);
     return parcel;
@@ -363,7 +383,9 @@ export class Exchange implements Extension {
   #learn(peer: ContactId, items: readonly Item[]): number {
     if (this.#gate.isGuest(peer)) return 0;
     let news = 0;
+    const offered: number[] = [];
     for (const item of items) {
+      if (item.type === 'offer') offered.push(item.fingerprint);
       if (item.type === 'claim') news += this.#hear(peer, item.claim);
       if (item.type === 'batch') news += this.#apply(peer, item.batch);
       if (item.type === 'has') this.comparison.has(peer, item.position);
@@ -372,6 +394,7 @@ export class Exchange implements Extension {
         if (member !== undefined) void this.comparison.tombstones.fetch(member.contact, item.digest);
       }
     }
+    if (offered.length > 0 && !this.#isQuiet) this.#offers.take(peer, offered);
     return news;
   }
 
@@ -381,6 +404,7 @@ export class Exchange implements Extension {
     if (claim.contact.id === me.contact.id) this.twins.heard(claim);
     const before = list.get(claim.contact.id);
     this.members.heard(claim, peer);
+    this.#offers.note(claim);
     return list.get(claim.contact.id) === before ? 0 : 1;
   }
 
@@ -454,6 +478,7 @@ export class Exchange implements Extension {
       const answer = this.#answerAsk(item.contact);
       return answer === undefined ? [] : [answer.then((contact) => ({ type: 'answer', contact }))];
     }
+    if (item.type === 'wantClaims') return this.#offers.answer(item.fingerprints);
     return item.type === 'probe' ? [this.#probe(item.id)] : this.comparison.answer(peer, item);
   }
 

@@ -3,6 +3,7 @@
 import type { ContactId } from '../../id/contact-id.js';
 import { limits } from '../../limits.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
+import { hashOf, mixed } from './neighbours.js';
 
 export type MemberState = 'alive' | 'suspect' | 'dead' | 'left';
 
@@ -44,6 +45,12 @@ export function joined(known: Claim, heard: Claim): Claim {
 
 export function isOver(state: MemberState): boolean {
   return state === 'dead' || state === 'left';
+}
+
+/** A 32-bit hash of the id, the incarnation and the state. `hash`: that of the id. */
+export function fingerprintOf({ contact, incarnation, state }: Claim, hash = hashOf(contact.id)): number {
+  const high = Math.floor(incarnation / 2 ** 32);
+  return mixed(hash ^ mixed(incarnation ^ mixed(8 * high + stateNumbers[state])));
 }
 
 /** Size of the claim in a message. */

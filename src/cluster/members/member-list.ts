@@ -6,7 +6,7 @@ import { limits } from '../../limits.js';
 import { LatestMap } from '../../runtime/latest-map.js';
 import { shuffled } from '../../runtime/random.js';
 import { wallClock } from '../../runtime/wall-clock.js';
-import { type Claim, isOver, joined, LONG_AGO, stateNumbers } from './claim.js';
+import { type Claim, fingerprintOf, isOver, joined, LONG_AGO } from './claim.js';
 import { hashOf, mixed } from './neighbours.js';
 
 /** How long ended members are remembered, so that an old claim cannot revive them. */
@@ -92,12 +92,10 @@ export class MemberList implements Iterable<Member> {
   /** One hash per group of members. Equal hashes mean equal lists. */
   hashes(groups: number = Math.min(limits.memberGroups, Math.floor(this.size / GROUP) + 1)): Uint32Array {
     const hashes = new Uint32Array(groups);
-    for (const { contact, incarnation, state } of this.#compared()) {
-      const hash = hashOf(contact.id);
-      const high = Math.floor(incarnation / 2 ** 32);
-      const saying = mixed(incarnation ^ mixed(8 * high + stateNumbers[state]));
+    for (const member of this.#compared()) {
+      const hash = hashOfMember(member);
       const group = groupOf(hash, groups);
-      hashes[group] = (hashes[group] as number) + mixed(hash ^ saying);
+      hashes[group] = (hashes[group] as number) + fingerprintOf(member, hash);
     }
     return hashes;
   }
@@ -107,9 +105,10 @@ export class MemberList implements Iterable<Member> {
     const own = this.hashes(hashes.length);
     const groups = new Map<number, Member[]>();
     for (const member of this.#compared()) {
-      const group = groupOf(hashOf(member.contact.id), hashes.length);
+      const group = groupOf(hashOfMember(member), hashes.length);
       if (hashes[group] === own[group]) continue;
-      groups.set(group, [...(groups.get(group) ?? []), member]);
+      if (!groups.has(group)) groups.set(group, []);
+      groups.get(group)?.push(member);
     }
     return [...groups.values()].flatMap((members) => shuffled(this.#runtime, members));
   }
@@ -132,6 +131,18 @@ export class MemberList implements Iterable<Member> {
     if (!isOver(state)) return false;
     return endedAt === LONG_AGO || wallClock(this.#runtime) / 1_000 - endedAt >= REMEMBERED_SECONDS;
   }
+}
+
+const idHashes = new WeakMap<Claim['contact'], number>();
+
+/** Comparisons read the hashes of all members several times. */
+function hashOfMember({ contact }: Claim): number {
+  let hash = idHashes.get(contact);
+  if (hash === undefined) {
+    hash = hashOf(contact.id);
+    idHashes.set(contact, hash);
+  }
+  return hash;
 }
 
 /** The group of an id, from its hash. */

@@ -1,0 +1,43 @@
+// Returns from partitions, in virtual time. `npm run bench -- partitions` runs more and larger ones.
+
+import { expect } from 'chai';
+import type { ClusterChange } from '../../src/cluster/index.js';
+import { count, listed, names, SimulatedClusters } from '../support/clusters.js';
+import { idOf } from '../support/ids.js';
+import { splitAndHeal } from '../support/partitions.js';
+
+describe('members that return from a partition', () => {
+  for (const [away, seconds] of [
+    [1, 60],
+    [3, 3],
+    [4, 30],
+  ] as const)
+    it(`end no instance and dismiss no herald: ${away} of 8, after ${seconds} s`, async () => {
+      const outcome = await splitAndHeal({ members: 8, away, seconds, seed: 1, control: true });
+      expect(outcome).to.include({ ended: 0, dismissed: 0 });
+      expect(outcome.healedMs).to.be.below(15_000);
+    });
+
+  it('do no harm through a newcomer that has only their word of the others', () => {
+    const world = new SimulatedClusters(1);
+    return world.run(async () => {
+      await world.joinMany(4);
+      for (const name of names(3)) await world.get(name).register({ id: idOf(`at ${name}`) });
+      const heal = world.network.partition(names(3), ['node-3', 'newcomer']);
+      await world.runtime.sleep(60_000);
+      const newcomer = await world.join('newcomer', ['node-3']);
+      expect(count(newcomer, 'dead')).to.equal(3);
+      const changes: ClusterChange[] = [];
+      for (const cluster of world.clusters(names(3)))
+        void (async () => {
+          for await (const change of cluster.watch()) changes.push(change);
+        })();
+      heal();
+      await world.until(
+        [...names(4), 'newcomer'],
+        (one) => count(one, 'alive') === 5 && listed(one).length === 3,
+      );
+      expect(changes.filter(({ type }) => type === 'ended')).to.eql([]);
+    });
+  });
+});

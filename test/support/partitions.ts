@@ -1,0 +1,108 @@
+// Whole clusters that are split and healed, in virtual time. Tests and benchmarks share these runs.
+
+import type { Cluster, ClusterChange } from '../../src/cluster/index.js';
+import { count, names } from './clusters.js';
+import { Controlled } from './controlled-clusters.js';
+
+/** Time between two looks at all lists. */
+const LOOK_MS = 250;
+const PATIENCE_MS = 300_000;
+/** Time after the heal in which events still count. */
+const AFTERMATH_MS = 30_000;
+/** The last members join one by one, and the others in waves. */
+const MEASURED_JOINS = 10;
+const WAVE = 20;
+const MAX_INSTANCES = 100;
+
+export interface Split {
+  readonly members: number;
+  /** Members that are cut off together. */
+  readonly away: number;
+  readonly seconds: number;
+  readonly seed: number;
+  /** Whether the first member is a controller. It is never among those that are cut off. */
+  readonly control: boolean;
+}
+
+export interface Outcome {
+  /** All bytes from the start of a member until that of the next one, for the last 10. One starts each 2 seconds. */
+  readonly bytesOfJoin: number;
+  /** `ended` events about instances on the reader's own side. */
+  readonly ended: number;
+  /** `dismissed` events on the controller's side. */
+  readonly dismissed: number;
+  /** From the heal until all members list all members as alive, and all instances. */
+  readonly healedMs: number;
+}
+
+/** Up to 100 members register an instance each. Then some are cut off, and return. */
+export async function splitAndHeal(split: Split): Promise<Outcome> {
+  const world = new Controlled(split.seed);
+  await world.store.read('');
+  let outcome: Outcome | undefined;
+  await world.run(async () => {
+    const bytesOfJoin = await grow(world, split);
+    outcome = { bytesOfJoin, ...(await cut(world, split)) };
+  });
+  return outcome as Outcome;
+}
+
+async function grow(world: Controlled, { members, control }: Split): Promise<number> {
+  const { runtime, network } = world;
+  const join = (name: string) => world.join(name, ['node-0']);
+  await world.join('node-0', [], control ? { control: world.controller() } : {});
+  const early = names(members - 1, 1);
+  const late = early.slice(-MEASURED_JOINS);
+  for (let i = 0; i < early.length - late.length; i += WAVE)
+    await Promise.all(early.slice(i, Math.min(i + WAVE, early.length - late.length)).map(join));
+  await runtime.sleep(15_000);
+  const before = network.counts.bytes;
+  for (const name of late) await Promise.all([join(name), runtime.sleep(2_000)]);
+  const bytes = (network.counts.bytes - before) / late.length;
+  const hosts = Math.min(members, MAX_INSTANCES);
+  for (let i = 0; i < hosts; i++) {
+    const name = `node-${Math.ceil(((i + 1) * members) / hosts) - 1}`;
+    await world.clusters([name])[0]?.services.register('web', { data: name });
+  }
+  await untilWhole(world, members);
+  await runtime.sleep(5_000);
+  return bytes;
+}
+
+async function cut(world: Controlled, { members, away, seconds }: Split) {
+  const sides = [names(members - away), names(away, members - away)] as const;
+  const counts = { ended: 0, dismissed: 0 };
+  const stop = new AbortController();
+  for (const side of sides) {
+    const own = new Set<unknown>(side);
+    const note = (change: ClusterChange) => {
+      if (change.type === 'ended' && own.has(change.contact.data)) counts.ended++;
+      if (change.type === 'dismissed' && side === sides[0]) counts.dismissed++;
+    };
+    for (const cluster of world.clusters(side)) void follow(cluster, stop.signal, note);
+  }
+  const heal = world.network.partition(...sides);
+  await world.runtime.sleep(seconds * 1_000);
+  heal();
+  const healedMs = await untilWhole(world, members);
+  await world.runtime.sleep(AFTERMATH_MS);
+  stop.abort();
+  return { ...counts, healedMs };
+}
+
+async function follow(cluster: Cluster, signal: AbortSignal, note: (change: ClusterChange) => void) {
+  for await (const change of cluster.watch({ after: cluster.changes.last, signal })) note(change);
+}
+
+/** Resolves to the time until all lists are whole; infinite if they do not become so. */
+async function untilWhole(world: Controlled, members: number): Promise<number> {
+  const { runtime } = world;
+  const from = runtime.now();
+  const instances = Math.min(members, MAX_INSTANCES);
+  const isWhole = (cluster: Cluster) => cluster.size === instances && count(cluster, 'alive') === members;
+  while (!world.clusters().every(isWhole)) {
+    if (runtime.now() - from > PATIENCE_MS) return Number.POSITIVE_INFINITY;
+    await runtime.sleep(LOOK_MS);
+  }
+  return runtime.now() - from;
+}
