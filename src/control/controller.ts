@@ -55,7 +55,7 @@ export interface Controller extends Authority {
   approve(node: string): Promise<number>;
   /** Excludes a node, member or not, until it is approved. @throws as `approve`. */
   deny(node: string): Promise<void>;
-  /** Like `deny`, but only for members. @throws as `approve`, `ERR_MEMBER_NOT_FOUND`. */
+  /** Like `deny`, but only for members and approved nodes. @throws as `approve`, `ERR_MEMBER_NOT_FOUND`. */
   remove(node: string): Promise<void>;
   /**
    * Begins an epoch above all that this node knows, and resolves to its number. The members then follow this
@@ -282,8 +282,9 @@ class StoredController implements Controller {
       log.state === 'degraded' && (this.#reported !== undefined || log.storeError !== undefined);
     if (conflict === undefined && !isPublished && !isFailing) return;
     const health = conflict === undefined && log.cluster !== '' ? log.state : undefined;
-    if (`${conflict} ${health}` === this.#reported) return;
-    this.#reported = `${conflict} ${health}`;
+    const report = `${conflict} ${health} ${host.cluster()}`;
+    if (report === this.#reported) return;
+    this.#reported = report;
     host.report(health, conflict === undefined ? log.cause : CONFLICTS[conflict]);
     if (conflict === 'unused') this.#tell(unused());
   }

@@ -45,6 +45,8 @@ export class Succession {
       this.#conflict = undefined;
       return true;
     }
+    // Another controller of this store may have begun an epoch, or a backup may be restored.
+    if (this.#conflict === 'unused' && this.#parts.log.supersededIn === undefined) this.#conflict = undefined;
     if (!this.#isChecking && this.#conflict !== 'unused') {
       this.#isChecking = true;
       alarms.after(CHECK_MS, async () => {
@@ -60,7 +62,9 @@ export class Succession {
   /** Resolves to whether the log includes the position of another member. If not, begins an epoch above it. */
   async covers(position: LogPosition): Promise<boolean> {
     if (this.#includes(position) || (await this.#hasCaughtUp(position))) return true;
-    if (this.#conflict === undefined && this.#parts.log.cluster !== '') await this.#outrank(position);
+    const { cluster, supersededIn } = this.#parts.log;
+    if (this.#conflict === undefined && cluster !== '' && supersededIn === undefined)
+      await this.#outrank(position);
     return false;
   }
 
@@ -74,7 +78,7 @@ export class Succession {
   /** Begins an epoch above the log's own and that of the position, in an empty store too. */
   async #outrank(position: LogPosition | undefined, reason = this.#reason(position)): Promise<void> {
     const { log } = this.#parts;
-    const above = Math.max(log.epoch, position?.epoch ?? 1);
+    const above = Math.max(log.epoch, log.supersededIn ?? 1, position?.epoch ?? 1);
     if (log.cluster === '') await log.found();
     const former = position === undefined ? [] : [position.cluster, ...position.former];
     await log.requestEpoch({ reason, above, former });
@@ -96,8 +100,10 @@ export class Succession {
       .controllers()
       .filter(({ health }) => health === 'normal' || position.cluster !== log.cluster);
     const isWorking = rivals.some(({ health, isSuspect }) => health === 'normal' && !isSuspect);
-    if (rivals.length === 0) await this.#outrank(position);
-    else if (isWorking && now - this.#since >= RIVAL_MS) this.#conflict = 'unused';
+    if (log.supersededIn !== undefined) this.#conflict = 'unused';
+    else if (rivals.length === 0) await this.#outrank(position);
+    else if (isWorking && now - this.#since >= RIVAL_MS)
+      await log.markSuperseded(Math.max(position.epoch, log.epoch));
   }
 
   async #hasCaughtUp(position: LogPosition): Promise<boolean> {

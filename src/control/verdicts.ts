@@ -36,7 +36,8 @@ export class Verdicts {
 
   async remove(node: string): Promise<void> {
     const { log } = this.#parts;
-    if (memberOf(log.decided, parseContactId(node)) === undefined)
+    const id = parseContactId(node);
+    if (memberOf(log.decided, id) === undefined && !log.decided.approved.has(id))
       throw new DisgoverError('MEMBER_NOT_FOUND', `${node} is no member`);
     await this.deny(node);
   }

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import type { Cluster } from '../../src/cluster/index.js';
+import { type ControlBackend, copyLog } from '../../src/control/index.js';
 import { ControlStore } from '../histories/control/store.js';
 import { count } from '../support/clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
@@ -312,6 +313,49 @@ describe('a controller with an empty store beside a working control plane', () =
   );
 });
 
+describe('a controller that was cut off while another one took over with an empty store', () => {
+  it(
+    'joins the new cluster, refuses decisions, and does not take over after a restart',
+    recovering(async (world) => {
+      const old = await world.begin('acd', {}, () => ['a', 'b']);
+      const heal = world.network.partition(['a'], [...'bcd']);
+      await world.runtime.sleep(30_000);
+      await world.lead('b', ['c'], {}, { on: new ControlStore(world.runtime) });
+      await world.expectOne('bcd');
+      heal();
+      await world.expectOne('bacd');
+      await world.runtime.sleep(10_000);
+      await expectCode(old.deny(world.idOf('c')), 'ERR_NOT_CONTROLLER');
+      expect(world.member('a').control.cause).to.include('another store');
+      const { cluster } = world.member('c').control;
+      await world.stop('ab');
+      await world.lead('a', ['c']);
+      await world.runtime.sleep(60_000);
+      expect(world.member('c').control).to.include({ state: 'degraded', cluster });
+    }),
+  );
+});
+
+describe('the store that a log was copied from', () => {
+  it(
+    'does not displace the copy',
+    recovering(async (world) => {
+      await world.begin('abc');
+      await world.stop('a');
+      const copy = new ControlStore(world.runtime);
+      const [from, to] = [world.store, copy].map((store) => store.connect('a', world.runtime));
+      await copyLog(from as ControlBackend, to as ControlBackend, world);
+      await world.lead('a', ['b'], {}, { on: copy });
+      await world.expectOne('abc');
+      await world.stop('a');
+      await world.lead('a', ['b']);
+      await world.runtime.sleep(60_000);
+      expect(world.member('c').control).to.include({ state: 'degraded', epoch: 2 });
+      expect(world.faults).to.deep.equal(['ERR_NOT_CONTROLLER']);
+    }),
+  );
+});
+
 describe('a controller with a copy of the store', () => {
   it(
     'does not fight with the original for ever',
@@ -353,7 +397,7 @@ describe('a full store', () => {
       await world.runtime.sleep(15_000);
       expect(world.member('c').control.state).to.equal('degraded');
       expect(world.member('c').control.cause).to.match(/full|space/);
-      expect(d.control.state).to.equal('guest');
+      expect(d.control).to.deep.equal({ state: 'guest', cause: world.member('c').control.cause });
       world.store.isFull = false;
       await world.expectOne('abcd', 10_000);
     }),

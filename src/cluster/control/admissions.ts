@@ -8,13 +8,13 @@ import { Alarms } from '../../runtime/alarms.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import type { Batch } from '../directory/batch.js';
 import { memberOf } from '../member.js';
-import { isOver } from '../members/claim.js';
 import type { Member } from '../members/member-list.js';
 import type { Members } from '../members/members.js';
 import type { Authority, AuthorityHost, ControlHealth } from './authority.js';
 import { Candidacy } from './candidacy.js';
 import { isCertified } from './certificate.js';
 import { type ControlView, viewOf } from './control-view.js';
+import { Controllers } from './controllers.js';
 import { areRelated, type Decisions, isLater, type LogPosition, positionIn } from './decisions.js';
 import { Founding } from './founding.js';
 import { Gate, TRUST_MS } from './gate.js';
@@ -34,10 +34,7 @@ export interface AdmissionsParts {
   readonly members: () => Members;
   readonly publish: (batch: Omit<Batch, 'origin'>) => void;
   /** Changes fields of this node's contact. */
-  readonly describe: (fields: {
-    readonly control: string | undefined;
-    readonly cause: string | undefined;
-  }) => void;
+  readonly describe: (fields: object) => void;
   /** Whether any seed has answered, even with a refusal. */
   readonly isAnswered: () => boolean;
   /** Whether the node has answered at the address of a seed. */
@@ -59,24 +56,24 @@ export class Admissions {
   readonly gate: Gate;
   readonly porter: Porter;
   readonly #parts: AdmissionsParts;
-  // Living members that are or want to be controllers. Bounded by the members.
-  readonly #controllers = new Map<ContactId, Member>();
+  readonly #controllers: Controllers;
   #running: Running | undefined;
   #founding: Founding | undefined;
   /** Whether the node has looked for members and knows whether it is admitted. */
   #hasLooked = false;
-  #isAnswerLed: boolean | undefined;
 
   constructor(parts: AdmissionsParts) {
     const { contact, decisions, authority, requireControl, host, members, isSeed } = parts;
     this.#parts = parts;
-    const isLed = () => this.#deciding().length > 0;
+    this.#controllers = new Controllers(decisions);
+    const isLed = () => this.#controllers.isLed;
     const now = () => host().runtime.now();
     const isController = authority !== undefined;
     this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed });
     this.porter = new Porter({
       ...{ host, decisions, authority, isLed, isSeed, gate: this.gate },
       contactOf: (member) => members().list.get(member)?.contact,
+      cause: () => this.#controllers.cause,
       trust: (node) => this.#trust(node),
     });
   }
@@ -87,10 +84,11 @@ export class Admissions {
       own: contact.id,
       decisions,
       standing: this.#running?.candidacy.standing ?? 'member',
-      isAnswerLed: this.#isAnswerLed,
+      answer: this.#running?.candidacy.answer,
       isController: authority !== undefined,
+      unused: this.#controllers.unusedCause(contact.id),
       isOpen: this.gate.isOpen,
-      controllers: Array.from(this.#controllers.values(), ({ contact }) => contact),
+      controllers: this.#controllers,
     });
   }
 
@@ -121,7 +119,7 @@ export class Admissions {
       onAdmitted: (leader) => this.#onAdmitted(leader),
       onStanding: onView,
     });
-    const controllers = () => this.#deciding();
+    const controllers = () => this.#controllers.deciding;
     const search = new LeaderSearch({
       ...shared,
       contact,
@@ -150,16 +148,12 @@ export class Admissions {
 
   /** A member has changed. `member` is absent if it was forgotten. */
   onMember(member: Member | undefined, before: Member | undefined): void {
-    const { id } = (member ?? (before as Member)).contact;
-    const said = member?.contact.contact;
-    const wasLed = this.#deciding().length > 0;
-    const wasController = this.#controllers.delete(id);
-    if (member !== undefined && !isOver(member.state) && (said?.control ?? said?.cause) !== undefined)
-      this.#controllers.set(id, member);
+    const { isLed: wasLed } = this.#controllers;
+    const isController = this.#controllers.onMember(member, before);
     this.#parts.authority?.onMember();
-    if (this.#running === undefined || (!wasController && !this.#controllers.has(id))) return;
+    if (this.#running === undefined || !isController) return;
     // A controller that has become a member here confirms or replaces the stored decisions.
-    this.gate.isCurrent ||= !wasLed && this.#deciding().length > 0;
+    this.gate.isCurrent ||= !wasLed && this.#controllers.isLed;
     this.#running.search.look();
     this.#parts.onView();
   }
@@ -190,11 +184,6 @@ export class Admissions {
     return this.#parts.authority?.close();
   }
 
-  #deciding(): readonly EncodedContact[] {
-    const contacts = Array.from(this.#controllers.values(), ({ contact }) => contact);
-    return contacts.filter(({ contact }) => contact.control === 'normal');
-  }
-
   #authorityHost(): AuthorityHost {
     const { host, contact, members, decisions, publish } = this.#parts;
     return {
@@ -204,19 +193,7 @@ export class Admissions {
       guests: () => this.guests,
       cluster: () => decisions.system?.cluster,
       position: () => decisions.position,
-      controllers: () =>
-        [...this.#controllers.values()].flatMap(
-          ({
-            contact: {
-              id,
-              contact: { control },
-            },
-            state,
-          }) =>
-            id !== contact.id && (control === 'normal' || control === 'degraded')
-              ? { health: control, isSuspect: state === 'suspect' }
-              : [],
-        ),
+      controllers: () => this.#controllers.others(contact.id),
       isCutOff: () => members().isCutOff,
       publish,
       report: (health, cause) => this.#report(health, cause),
@@ -225,9 +202,11 @@ export class Admissions {
 
   /** Puts the state of this node's controller into its contact. */
   #report(health: ControlHealth | undefined, cause: string | undefined): void {
-    const { contact } = this.#parts.members().me.contact;
-    const fields = { control: health, cause: cause?.slice(0, MAX_CAUSE_LENGTH) };
-    if (contact.control !== health || contact.cause !== fields.cause) this.#parts.describe(fields);
+    const { members, decisions, describe } = this.#parts;
+    const { contact } = members().me.contact;
+    const cluster = health && decisions.system?.cluster;
+    const fields = { control: health, cluster, cause: cause?.slice(0, MAX_CAUSE_LENGTH) };
+    if (Object.entries(fields).some(([name, value]) => contact[name] !== value)) describe(fields);
   }
 
   /** Whether there is a control plane that decides about this node, which has asked then. @throws DisgoverError `ERR_NOT_ADMITTED`. */
@@ -274,10 +253,8 @@ export class Admissions {
 
   /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
   #onAnswer(peer: ContactId, answer: Contact): void {
-    const { decisions, forgetDecisions, judge, onView } = this.#parts;
+    const { decisions, forgetDecisions, judge } = this.#parts;
     const { gate } = this;
-    this.#isAnswerLed = answer.leader !== undefined;
-    onView();
     const theirs = positionIn(answer.position);
     const lineage = theirs ?? gate.passOf(peer);
     if (lineage === undefined) return;
@@ -293,7 +270,11 @@ export class Admissions {
   #isAhead(peer: ContactId, theirs: LogPosition | undefined, certificate: unknown): boolean {
     const { contact, decisions, isSeed } = this.#parts;
     const own = decisions.position;
-    if (own === undefined || theirs === undefined || this.#deciding().some(({ id }) => id !== contact.id))
+    if (
+      own === undefined ||
+      theirs === undefined ||
+      this.#controllers.deciding.some(({ id }) => id !== contact.id)
+    )
       return false;
     if (isCertified(decisions.system?.key, peer, certificate)) return true;
     return areRelated(own, theirs) && isLater(theirs, own) && (isSeed(peer) || this.gate.isAdmitted(peer));

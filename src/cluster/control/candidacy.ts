@@ -27,7 +27,7 @@ export interface CandidacyParts {
   readonly onAnswer: (peer: ContactId, answer: Contact) => void;
   /** Joins the members after the admission. Resolves to whether it succeeded; the members may not know of the admission yet. */
   readonly onAdmitted: (leader: ContactId | undefined) => Promise<boolean>;
-  /** `standing` has changed. */
+  /** `standing` or `answer` may have changed. */
   readonly onStanding: () => void;
 }
 
@@ -39,15 +39,20 @@ export class Candidacy {
   #later: Alarm | undefined;
   /** The best informed answer that has not admitted this node. */
   #lastNo: Contact | undefined;
+  #last: Contact | undefined;
   #standing: Standing['standing'] = 'member';
 
   constructor(parts: CandidacyParts) {
     this.#parts = parts;
   }
 
-  /** The last answer. */
   get standing(): Standing['standing'] {
     return this.#standing;
+  }
+
+  /** Undefined if no member has answered the last question. */
+  get answer(): Contact | undefined {
+    return this.#last;
   }
 
   /** True from the first question until the node is admitted. */
@@ -96,8 +101,10 @@ export class Candidacy {
     this.#isAsking = answered !== 'member';
     if (this.#isAsking) this.#askAfter(answered === 'guest' ? AGAIN_MS : LATER_MS);
     else this.#lastNo = undefined;
-    if (answered === undefined || answered === this.#standing) return;
-    this.#standing = answered;
+    // Only a leader takes a refusal back.
+    const isStillRefused =
+      this.#standing === 'refused' && answered === 'guest' && this.#last?.leader === undefined;
+    if (answered !== undefined && !isStillRefused) this.#standing = answered;
     this.#parts.onStanding();
   }
 
@@ -112,6 +119,7 @@ export class Candidacy {
   async #ask(): Promise<Standing['standing'] | undefined> {
     // The host throws if the node has closed meanwhile.
     const answer = await this.#answer().catch(() => undefined);
+    this.#last = answer;
     if (answer === undefined) return undefined;
     const { standing, leader } = answer;
     if (standing !== 'member') return standing === 'refused' ? standing : 'guest';

@@ -1,8 +1,9 @@
 // The state of the control plane at one node, with the cause and the remedy if it is not normal.
 
+import type { Contact } from '../../contracts/contact.js';
 import type { ContactId } from '../../id/contact-id.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
 import type { ControlHealth, Standing } from './authority.js';
+import type { Controllers } from './controllers.js';
 import type { Decisions } from './decisions.js';
 
 /** The control plane, as far as this node knows. */
@@ -13,7 +14,7 @@ export interface ControlView {
    * else works. The fields after `cause` come with `normal` and `degraded`, once the decisions are known.
    */
   readonly state: 'none' | Exclude<Standing['standing'], 'member'> | ControlHealth;
-  /** Why the state is `guest`, `refused` or `degraded`, and what mends it. */
+  /** Why the state is `guest`, `refused` or `degraded`, and what mends it. With `normal`: why this node's controller is not used. */
   readonly cause?: string;
   /** The id of the cluster, 12 hexadecimal digits. */
   readonly cluster?: string;
@@ -32,14 +33,14 @@ export interface ControlView {
 export interface ControlFacts {
   readonly own: ContactId;
   readonly decisions: Decisions;
-  /** The last answer to this node's request for admission. */
   readonly standing: Standing['standing'];
-  /** Whether the member that gave this answer had a leader. Undefined if none has answered. */
-  readonly isAnswerLed: boolean | undefined;
+  /** The last answer to this node's request for admission. */
+  readonly answer: Contact | undefined;
+  /** Why this node's own controller does not speak for the control plane. */
+  readonly unused: string | undefined;
   readonly isController: boolean;
   readonly isOpen: boolean;
-  /** Living members that are or want to be controllers, this node included. */
-  readonly controllers: readonly EncodedContact[];
+  readonly controllers: Controllers;
 }
 
 const NO_CONTROLLER =
@@ -62,16 +63,17 @@ export function viewOf(facts: ControlFacts): ControlView {
     ...(member && { member }),
     members: decisions.size,
   };
-  const contacts = controllers.map(({ contact }) => contact);
-  if (known && contacts.some(({ control }) => control === 'normal')) return { state: 'normal', ...known };
-  const reported = contacts.find(({ cause }) => typeof cause === 'string')?.cause as string | undefined;
+  if (known && controllers.isLed)
+    return { state: 'normal', ...(facts.unused && { cause: facts.unused }), ...known };
   const otherwise =
-    contacts.length === 0 ? NO_CONTROLLER : 'no controller has reached the store and leads yet';
-  return { state: 'degraded', cause: reported ?? otherwise, ...known };
+    controllers.size === 0 ? NO_CONTROLLER : 'no controller has reached the store and leads yet';
+  return { state: 'degraded', cause: controllers.cause ?? otherwise, ...known };
 }
 
-function whyWaiting({ own, isAnswerLed }: ControlFacts): string {
-  if (isAnswerLed === undefined)
+function whyWaiting({ own, answer }: ControlFacts): string {
+  if (answer === undefined)
     return 'no member of a cluster with a control plane has answered: check the seeds, and start a controller';
-  return isAnswerLed ? `this node waits for \`disgover control approve ${own}\`` : NO_CONTROLLER;
+  if (answer.standing === 'member') return 'this node is admitted, and fetches the lists';
+  if (answer.leader !== undefined) return `this node waits for \`disgover control approve ${own}\``;
+  return typeof answer.cause === 'string' ? answer.cause : NO_CONTROLLER;
 }

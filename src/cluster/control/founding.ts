@@ -15,6 +15,8 @@ export const FOUNDING = 'founding';
 /** How long a controller waits for others that start at the same time. */
 const WAIT_MS = 2_000;
 const LOOK_MS = 200;
+/** The start of the node does not wait longer than this for another controller. */
+const MAX_LOOKS = 50;
 const AGAIN_MS = 1_000;
 
 export interface FoundingParts {
@@ -62,18 +64,25 @@ export class Founding {
   async #found(): Promise<void> {
     const { runtime, meet, found, onFailed } = this.#parts;
     if (!this.#isOver) await meet();
-    while (!this.#isOver && this.#isPreceded()) await sleep(runtime, LOOK_MS, this.#end);
+    for (let looks = 0; !this.#isOver && this.#isPreceded(); looks++) {
+      if (looks === MAX_LOOKS) return this.#foundLater();
+      await sleep(runtime, LOOK_MS, this.#end);
+    }
     if (this.#isOver) return;
     try {
       await found();
     } catch (fault) {
       if (!(fault instanceof DisgoverError) || fault.fault !== 'CONTROL_UNAVAILABLE') throw fault;
       onFailed(fault.message.slice(fault.fault.length + 2));
-      void sleep(runtime, AGAIN_MS, this.#end)
-        .then(() => this.#found())
-        // The controller tells of its store, and `standing` of another control plane that does not let this node in.
-        .catch(() => {});
+      this.#foundLater();
     }
+  }
+
+  #foundLater(): void {
+    void sleep(this.#parts.runtime, AGAIN_MS, this.#end)
+      .then(() => this.#found())
+      // The controller tells of its store, and `standing` of another control plane that does not let this node in.
+      .catch(() => {});
   }
 
   /** Another controller has a control plane, which this node will hear of, or has the right to begin one. */

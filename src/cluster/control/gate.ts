@@ -125,10 +125,9 @@ export class Gate {
       const isOld = pass.epoch < system.epoch && now() - epochSince >= GRACE_MS;
       return isOld && !this.#accepted.has(greeting) ? 'EPOCH_MISMATCH' : undefined;
     }
-    if (system.former.includes(pass.cluster) && pass.epoch < system.epoch) return undefined;
-    // Only members that have lost their controllers may follow another control plane.
-    const mayFollow = !isLed() && (pass.isController || pass.former.includes(system.cluster));
-    return mayFollow || (isController && pass.isLeaderless) ? undefined : 'CLUSTER_MISMATCH';
+    // A controller may take over members that have lost theirs.
+    const mayTakeOver = (pass.isController && !isLed()) || (isController && pass.isLeaderless);
+    return mayTakeOver || areRelated(system, pass) ? undefined : 'CLUSTER_MISMATCH';
   }
 
   #isTrusted(node: ContactId): boolean {

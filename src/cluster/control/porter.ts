@@ -24,6 +24,8 @@ export interface PorterParts {
   /** The contact of a living member. */
   readonly contactOf: (member: ContactId) => EncodedContact | undefined;
   readonly isLed: () => boolean;
+  /** Why a controller cannot decide. */
+  readonly cause: () => string | undefined;
   readonly isSeed: (node: ContactId) => boolean;
   /** Treats a node as a member for a while. */
   readonly trust: (node: ContactId) => void;
@@ -63,6 +65,7 @@ export class Porter {
     return EncodedContact.from({
       ...answer,
       ahead: isAhead || undefined,
+      cause: answer.standing === 'guest' && answer.leader === undefined ? this.#parts.cause() : undefined,
       position: isMember ? decisions.position : undefined,
       certificate: authority?.certificate?.(),
     });

@@ -121,6 +121,16 @@ export class ControlLog {
     return `no controller leads, and this one is denied: run \`disgover control approve ${this.#node}\` at it`;
   }
 
+  /** The epoch in which members have followed another store, unless this log has a higher one. */
+  get supersededIn(): number | undefined {
+    const { superseded = -1 } = this.#follower.replica;
+    return superseded >= this.epoch ? superseded : undefined;
+  }
+
+  async markSuperseded(epoch: number): Promise<void> {
+    await this.#commit({ puts: [{ key: keys.superseded, value: String(epoch) }] });
+  }
+
   /** Known only to those who can read the store. Undefined before the first leader. */
   get secret(): string | undefined {
     return this.#follower.replica.secret;
@@ -300,6 +310,9 @@ export class ControlLog {
     this.#reachedAt = askedAt;
     if (this.#end.signal.aborted) return;
     if (this.#failingSince !== undefined) await this.#probe();
+    // A restored store may have bound its former leader to a lease with the id of this one.
+    const { term } = this.#office;
+    if (term > 0 && (entries[0]?.created !== term || !this.isLeader)) await this.#office.resign();
     if (entries.length === 0 && this.#mayStand) await this.#stand();
     if (!this.isLeader) return;
     const { lostEpoch: above, replica } = this.#follower;

@@ -56,6 +56,8 @@ export async function copyLog(
     puts: [{ key: keys.cluster, value: clusterText(cluster, next.epoch) }],
   });
   if (isMade === undefined) throw refuse('another cluster was founded in the new store meanwhile');
+  // The copy is valid even if the old store cannot be written.
+  await from.commit({ puts: [{ key: keys.superseded, value: String(next.epoch) }] }).catch(() => {});
   return replica.after(0).length + 1;
 }
 

@@ -24,6 +24,8 @@ export const keys = {
   epochRequest: 'epoch-request',
   /** 32 random bytes in base64, with which controllers prove that they can read the store. */
   secret: 'secret',
+  /** An epoch that members have followed in another store. This log must not displace it by itself. */
+  superseded: 'superseded',
   /** Rewritten to find out whether the store takes writes again. */
   probe: 'probe',
   entry: (number: number) => `${ENTRIES}${String(number).padStart(16, '0')}`,
@@ -47,6 +49,7 @@ export interface EpochRequest {
 export class Replica {
   epochRequest: EpochRequest | undefined;
   secret: string | undefined;
+  superseded: number | undefined;
   /** By key. Bounded by the decisions of operators within seconds. */
   readonly verdicts = new Map<string, Verdict>();
   // Bounded by the compaction of the log.
@@ -94,12 +97,14 @@ export class Replica {
       this.#leader = undefined;
       this.epochRequest = undefined;
       this.secret = undefined;
+      this.superseded = undefined;
     }
     // Keys are sorted, so entries come in the order of their numbers.
     for (const { key, value, created } of puts) {
       if (key === keys.leader) this.#leader = { node: value as ContactId, term: created };
       else if (key === keys.first) this.#first = Number(value);
       else if (key === keys.secret) this.secret = value;
+      else if (key === keys.superseded) this.superseded = Number(value);
       else if (key === keys.epochRequest) this.epochRequest = JSON.parse(value);
       else if (key.startsWith(VERDICTS)) this.verdicts.set(key, JSON.parse(value));
       else if (key.startsWith(ENTRIES)) this.#add(JSON.parse(value));
