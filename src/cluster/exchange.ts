@@ -356,7 +356,8 @@ export class Exchange implements Extension {
   #news(peer: ContactId, budget: number): Parcel {
     const parcel = new Parcel(budget);
     const state = this.members.list.get(peer)?.state;
-    if (state === undefined || state === 'left' || !this.twins.isPlaced) return parcel;
+    if (state === undefined || state === 'left' || !this.twins.isPlaced || this.#gate.isGuest(peer))
+      return parcel;
     const ofMembers = this.#rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
     for (const claim of this.members.claimsFor(peer, ofMembers))
       parcel.add(this.#offers.itemFor(claim, peer));

@@ -187,6 +187,11 @@ class StoredController implements Controller {
     return (await this.#running?.succession.covers(position).catch(() => false)) ?? false;
   }
 
+  maySucceed({ at = Number.NEGATIVE_INFINITY }: LogPosition): boolean {
+    // A control plane that has run beside the other one is no replacement.
+    return (this.log?.known(0, 1)[0]?.at ?? Number.NEGATIVE_INFINITY) > at;
+  }
+
   onMember(): void {
     this.#running?.arranger.look();
   }

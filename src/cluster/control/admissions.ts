@@ -113,6 +113,8 @@ export class Admissions {
           ...contact.contact,
           certificate: authority?.certificate?.(),
           isFounder,
+          // Another cluster must not admit a node that already belongs to one.
+          belongsTo: this.gate.hasCurrentDecisions ? decisions.position : undefined,
         });
       },
       isControlled: () => this.#isControlled(),

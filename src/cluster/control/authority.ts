@@ -59,6 +59,8 @@ export interface Authority {
   certificate?(): string | undefined;
   /** Resolves to whether the log includes a member's position. If not, an epoch above it begins. Does not reject. */
   covers?(position: LogPosition): Promise<boolean>;
+  /** Whether this control plane may be the replacement of another cluster's, whose members have asked for one. */
+  maySucceed?(position: LogPosition): boolean;
   /** The result of `position` has changed. */
   onDecided?(): void;
   /** The result of `members` has changed. */

@@ -44,10 +44,12 @@ export class Porter {
   answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
     const { decisions, authority } = this.#parts;
     const { system } = decisions;
-    const theirs = positionIn(ask.contact.position);
-    // Only a controller takes over the members of another cluster.
-    const isForeign = system && theirs && authority === undefined && !areRelated(system, theirs);
-    return system === undefined || isForeign ? undefined : this.#answer(ask);
+    if (system === undefined) return undefined;
+    const [belongsTo, position] = [ask.contact.belongsTo, ask.contact.position].map(positionIn);
+    const theirs = belongsTo ?? position;
+    const isForeign = theirs !== undefined && !areRelated(system, theirs);
+    // Only a controller takes over the members of another cluster, and only those that ask for it.
+    return isForeign && !(position && authority?.maySucceed?.(position)) ? undefined : this.#answer(ask);
   }
 
   async #answer(ask: EncodedContact): Promise<EncodedContact> {
