@@ -316,12 +316,15 @@ class StoredController implements Controller {
   }
 
   #look(): void {
-    const { alarms, log, departures } = this.#started();
+    const { alarms, host, log, departures } = this.#started();
     alarms.after(LOOK_MS, () => {
       this.#look();
       const gone = departures.look();
       this.#onChange();
-      if (log.isLeader) this.#endMemberships(gone).catch((fault) => this.#onFault(fault));
+      if (!log.isLeader) return;
+      // Another controller may have found the store full.
+      if (host.controllers().some(({ health }) => health === 'degraded')) log.checkWrites();
+      this.#endMemberships(gone).catch((fault) => this.#onFault(fault));
     });
   }
 

@@ -100,10 +100,19 @@ export class Succession {
       .controllers()
       .filter(({ health }) => health === 'normal' || position.cluster !== log.cluster);
     const isWorking = rivals.some(({ health, isSuspect }) => health === 'normal' && !isSuspect);
-    if (log.supersededIn !== undefined) this.#conflict = 'unused';
+    if (log.supersededIn !== undefined) this.#giveWay();
     else if (rivals.length === 0) await this.#outrank(position);
     else if (isWorking && now - this.#since >= RIVAL_MS)
       await log.markSuperseded(Math.max(position.epoch, log.epoch));
+  }
+
+  /** Members may have rows from this log among those of the other one. A new epoch there replaces them all. */
+  #giveWay(): void {
+    const { host, log } = this.#parts;
+    const { cluster, former, epoch, last } = log.decided;
+    const [entry] = log.known(last - 1);
+    this.#conflict = 'unused';
+    if (entry !== undefined) host.show({ cluster, former, epoch, entry: last, at: entry.at });
   }
 
   async #hasCaughtUp(position: LogPosition): Promise<boolean> {

@@ -194,6 +194,25 @@ describe('a restored backup', () => {
     );
 
   it(
+    'is noticed by members that never missed the controller, which has no seeds',
+    recovering(async (world) => {
+      await world.begin('abc');
+      await world.stop('a');
+      const backup = world.store.backup();
+      await (await world.lead('a', ['b'])).approve(world.idOf('lost'));
+      await world.expectOne('abc');
+      await world.stop('a');
+      world.store.restore(backup);
+      const second = await world.lead('a');
+      await world.runtime.sleep(100);
+      for (const name of 'vwxyz') void second.deny(world.idOf(name));
+      await world.until(['b'], ({ control }) => control.epoch === 2, 15_000);
+      await world.expectOne('abc');
+      expect(world.member('b').control.members).to.equal(3);
+    }),
+  );
+
+  it(
     'is noticed by members that were cut off until the log had grown past them',
     recovering(async (world) => {
       const first = await world.begin('abc');
@@ -357,6 +376,32 @@ describe('the store that a log was copied from', () => {
 });
 
 describe('a controller with a copy of the store', () => {
+  for (const decisions of [0, 1, 9])
+    it(
+      `and the original agree on one log when the original returns with ${decisions} decisions of its own`,
+      recovering(async (world) => {
+        const a = await world.begin('acd');
+        const copy = new ControlStore(world.runtime);
+        copy.restore(world.store.backup());
+        const heal = world.network.partition(['a'], [...'bcd']);
+        await world.runtime.sleep(30_000);
+        const b = await world.lead('b', ['c'], {}, { on: copy });
+        await world.expectOne('bcd');
+        await b.approve(world.idOf('x'));
+        for (let i = 0; i < decisions; i++) await a.approve(world.idOf(`y${i}`));
+        heal();
+        await world.runtime.sleep(60_000);
+        expect(world.faults).to.deep.equal(['ERR_NOT_CONTROLLER']);
+        const used = world.member('a').control.cause === undefined ? a : b;
+        await world.expectOne(used === a ? 'abcd' : 'bacd');
+        for (const { control } of world.clusters())
+          expect([control.leader, control.members]).to.deep.equal([
+            used.log?.leader?.node,
+            used.log?.decided.members.size,
+          ]);
+      }),
+    );
+
   it(
     'does not fight with the original for ever',
     recovering(async (world) => {
@@ -367,7 +412,7 @@ describe('a controller with a copy of the store', () => {
       await world.lead('b', ['a'], {}, { on: copy });
       await world.runtime.sleep(120_000);
       await world.expectOne('abc');
-      expect(a.log?.epoch).to.equal(1);
+      expect(a.log?.epoch).to.equal(2);
       expect(world.faults).to.deep.equal(['ERR_NOT_CONTROLLER']);
     }),
   );
@@ -419,6 +464,18 @@ describe('newEpoch', () => {
 });
 
 describe('a full store', () => {
+  it(
+    'is noticed by the leader when a write of another controller fails',
+    recovering(async (world) => {
+      await world.begin('ac');
+      const b = await world.lead('b', ['a']);
+      await world.expectOne('abc');
+      world.store.isFull = true;
+      await expectCode(b.deny(world.idOf('x')), 'ERR_CONTROL_UNAVAILABLE');
+      await world.until(['c'], ({ control }) => control.state === 'degraded', 12_000);
+    }),
+  );
+
   it(
     'makes all members degraded with its cause, and a newcomer waits until there is room',
     recovering(async (world) => {

@@ -10,6 +10,7 @@ import type { Batch } from '../directory/batch.js';
 import { memberOf } from '../member.js';
 import type { Member } from '../members/member-list.js';
 import type { Members } from '../members/members.js';
+import { runOf } from '../runs.js';
 import type { Authority, AuthorityHost, ControlHealth } from './authority.js';
 import { Candidacy } from './candidacy.js';
 import { isCertified } from './certificate.js';
@@ -156,7 +157,7 @@ export class Admissions {
     if (this.#running === undefined || !isController) return;
     // A controller that has become a member here confirms or replaces the stored decisions.
     this.gate.isCurrent ||= !wasLed && this.#controllers.isLed;
-    this.#running.search.look();
+    this.#running.search.look(runOf(member) !== runOf(before));
     this.#parts.onView();
   }
 
@@ -196,6 +197,7 @@ export class Admissions {
       cluster: () => decisions.system?.cluster,
       position: () => decisions.position,
       controllers: () => this.#controllers.others(contact.id),
+      show: (position) => this.#running?.search.show(position),
       isCutOff: () => members().isCutOff,
       publish,
       report: (health, cause) => this.#report(health, cause),

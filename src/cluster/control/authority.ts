@@ -33,6 +33,8 @@ export interface AuthorityHost {
   cluster(): string | undefined;
   /** The last decision that this node knows, from its controller, other members or its store. */
   position(): LogPosition | undefined;
+  /** Shows a position to a working controller, which begins an epoch if its log lacks it. */
+  show(position: LogPosition): void;
   /** The states of the other controllers that are alive or suspect. */
   controllers(): readonly { readonly health: ControlHealth; readonly isSuspect: boolean }[];
   /** Whether this node's own probes suggest that it is cut off from the others. */

@@ -45,19 +45,26 @@ export class LeaderSearch {
     this.#parts = parts;
   }
 
-  /** Call it when the controllers or the decisions have changed. */
-  look(): void {
+  /** Call it when the controllers or the decisions have changed. `isNew`: a controller has started, perhaps with another log. */
+  look(isNew = false): void {
     const { alarms, host, decisions, controllers } = this.#parts;
-    if (this.#unconfirmed === undefined && controllers().length === 0) this.#unconfirmed = decisions.position;
+    if (isNew || controllers().length === 0) this.#unconfirmed ??= decisions.position;
     if (this.#unconfirmed === undefined || this.#isRunning || this.#isEnded) return;
     this.#isRunning = true;
     alarms.after(jittered(host.runtime, ROUND_MS, 0.5), async () => {
       // The host throws if the node has closed meanwhile.
-      if (await this.#confirm(this.#unconfirmed as LogPosition).catch(() => false))
-        this.#unconfirmed = undefined;
+      const position = this.#unconfirmed as LogPosition;
+      const isDone = await this.#confirm(position).catch(() => false);
+      if (isDone && position === this.#unconfirmed) this.#unconfirmed = undefined;
       this.#isRunning = false;
       this.look();
     });
+  }
+
+  /** Has a controller check another position than this node's own. */
+  show(position: LogPosition): void {
+    this.#unconfirmed = position;
+    this.look();
   }
 
   end(): void {
@@ -71,7 +78,9 @@ export class LeaderSearch {
     if (system === undefined) return false;
     // This node has moved to another cluster.
     if (!areRelated(system, position)) return true;
-    const [controller] = picked(host.runtime, controllers(), 1);
+    // Another controller may have a copy of the log, which must not displace the one in use.
+    const leader = controllers().filter(({ id }) => id === system.leader);
+    const [controller] = [...leader, ...picked(host.runtime, controllers(), 1)];
     if (controller === undefined) return this.#askStrangers().then(() => false);
     if (controller.id === contact.id) return (await authority?.covers?.(position)) !== false;
     const answer = await askPeer(host, controller.contact, this.#question(position));

@@ -127,6 +127,12 @@ export class ControlLog {
     return superseded >= this.epoch ? superseded : undefined;
   }
 
+  /** Tries a write soon. The log is degraded if writes keep failing. */
+  checkWrites(): void {
+    this.#failingSince ??= this.#runtime.now();
+    this.#hurry.abort(undefined);
+  }
+
   async markSuperseded(epoch: number): Promise<void> {
     await this.#commit({ puts: [{ key: keys.superseded, value: String(epoch) }] });
   }
