@@ -264,10 +264,10 @@ export class Exchange implements Extension {
     return staleness && this.#directory.listings(encoded.id).some(isOfGuest) ? 'ended' : staleness;
   }
 
-  /** A member that has left may go on as a plain node. */
+  /** A member that has left may go on as a plain node, unless a control plane keeps it out. */
   covers(node: ContactId): boolean {
     const state = this.members.list.get(node)?.state ?? 'left';
-    return state !== 'left' && !this.#isQuiet && this.#directory.isComplete;
+    return (state !== 'left' || !this.#gate.isAdmitted(node)) && !this.#isQuiet && this.#directory.isComplete;
   }
 
   outgoing({ id }: Contact, budget: number): Uint8Array | undefined {

@@ -6,7 +6,7 @@ import { explain, run } from './run.js';
 /** About a minute. `npm run bench -- histories` runs thousands. */
 const HISTORIES = 6 * arbiters.length;
 /** With a control plane. Each takes about a second. */
-const CONTROL_HISTORIES = 0;
+const CONTROL_HISTORIES = 12;
 
 describe('agents and programs under faults', function () {
   this.timeout(600_000);

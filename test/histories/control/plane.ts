@@ -26,6 +26,8 @@ export class ControlPlane {
   /** The first term that has fallen at a member. */
   fallenTerm: string | undefined;
   readonly #scene: Scene;
+  /** The numbers of members that a leader has ended. If it was cut off, they hear of it much later. */
+  readonly #ended = new Set<number | undefined>();
   /** The slot of each id, followed by one `'` for each new key. */
   readonly #names = new Map<string, string>();
 
@@ -38,6 +40,9 @@ export class ControlPlane {
     scene.world.programOptions = { requireControl: true };
     scene.world.controlStore.onChange = ({ puts, deletes }) => {
       this.changedAt = scene.now;
+      for (const { key, value } of puts)
+        if (key.startsWith('log/') && JSON.parse(value).type === 'leave')
+          this.#ended.add(JSON.parse(value).member);
       const written = puts.filter(({ key }) => key !== 'last').map(({ key, value }) => `${key} = ${value}`);
       for (const text of [...written, ...deletes.map((key) => `${key} is deleted`)])
         scene.trace(undefined, `store: ${this.named(text)}`);
@@ -63,6 +68,7 @@ export class ControlPlane {
     return machines.every(
       (one) =>
         isAdmitted(one) &&
+        !this.#ended.has(one.cluster.control.member) &&
         !this.decisions.of(one.node.id).includes('denied') &&
         this.#scene.now > (this.movedAt.get(one) ?? 0) + ms,
     );
