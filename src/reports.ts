@@ -163,7 +163,8 @@ export class Reports {
 
   /** A warning of an extension. */
   warn(warning: DisgoverError): void {
-    this.#warn(warning, { code: warning.fault, detail: warning.message }, warning.message);
+    const { fault: code, message } = warning;
+    this.#warn(warning, { code, detail: message.slice(code.length + 2) }, message);
   }
 
   #keyUsedTwice({ candidate: { id } }: DisgoverEvents['equivocation']): void {

@@ -166,7 +166,7 @@ export async function startAgentOn(
     const directory = store.directory(node.id);
     const host = node;
     let hasCompared = () => false;
-    const hadPeers = store.peers().length > 0;
+    const formerMembers = store.peers().map(({ id }) => id as ContactId);
     const control = controllerOf(options, openControl, runtime, log);
     const cluster = await joinAs(
       node,
@@ -189,10 +189,11 @@ export async function startAgentOn(
         registry = new Registry({ node: host, rows, store, runtime, log, probe });
         return registry;
       },
+      formerMembers,
     );
     // A node that is `alone` has no seed but itself. One that has joined without meeting a member is the first.
     const isFirst = node.state === 'alone' || (node.state === 'joined' && cluster.members().length === 1);
-    const mayBeAlone = options.node.expect === 1 || !automatic || (isFirst && !hadPeers);
+    const mayBeAlone = options.node.expect === 1 || !automatic || (isFirst && formerMembers.length === 0);
     const restored = registry as Registry;
     if (beaconMs !== undefined) endBeacon = startBeacon(node, runtime, beaconMs);
     endPeers = keepPeers({ node, cluster, store, runtime });

@@ -16,6 +16,11 @@ export interface ReadinessParts {
   readonly mayBeAlone: boolean;
 }
 
+/** Present while the agent waits for another process with its id. */
+export function whySecond({ twin }: Pick<Cluster, 'twin'>): string | undefined {
+  return twin?.isFirst === false ? twinText(twin) : undefined;
+}
+
 /** Returns a function that says why the agent does not know the list, if it does not. */
 export function readiness({
   cluster,
@@ -25,8 +30,8 @@ export function readiness({
 }: ReadinessParts): () => DisgoverError | undefined {
   const aloneAt = runtime.now() + (mayBeAlone ? 0 : ALONE_MS);
   return () => {
-    const { twin } = cluster;
-    if (twin?.isFirst === false) return new DisgoverError('NOT_READY', twinText(twin));
+    const ofTwin = whySecond(cluster);
+    if (ofTwin !== undefined) return new DisgoverError('NOT_READY', ofTwin);
     const { state } = cluster.control;
     if (state === 'guest')
       return new DisgoverError('NOT_READY', 'this agent waits for the control plane to admit it');

@@ -1,7 +1,7 @@
 // The output of a running agent: readable notices, or JSON log lines from a level on. A reload can change the level.
 
 import type { LogLevel } from '../agent/config/log-levels.js';
-import type { Cluster } from '../cluster/index.js';
+import type { Cluster, ControlView } from '../cluster/index.js';
 import type { Disgover, Logger } from '../index.js';
 import { Bulletin } from './bulletin.js';
 import { controlText } from './control-text.js';
@@ -10,17 +10,27 @@ import type { Output } from './output.js';
 /** It takes so long until a control plane that goes well has a leader. */
 const DEGRADED_MS = 3_000;
 
+function logText({ cluster, epoch }: ControlView): string | undefined {
+  return cluster && `cluster ${cluster} in epoch ${epoch}`;
+}
+
 export class AgentLog {
   readonly #output: Output;
   readonly #bulletin: Bulletin;
   #log: Logger | undefined;
-  #isStarted = false;
+  /** Absent until the agent has started. */
+  #cluster: Cluster | undefined;
   /** NOT_ADMITTED warnings from before the node has asked for admission. They matter only if there is no control plane. */
   readonly #premature: Parameters<Logger['warn']>[] = [];
 
   constructor(output: Output) {
     this.#output = output;
-    this.#bulletin = new Bulletin({ notice: (text) => this.#log === undefined && output.notice(text) });
+    // A second process with one key refuses all its peers, and its warning has said why.
+    const isNoise = (text: string) =>
+      this.#cluster?.twin?.isFirst === false && text.includes(': ID_MISMATCH: ');
+    this.#bulletin = new Bulletin({
+      notice: (text) => this.#log === undefined && !isNoise(text) && output.notice(text),
+    });
   }
 
   /** The logger for the options of the node. */
@@ -28,7 +38,7 @@ export class AgentLog {
     debug: (...line) => this.#current.debug(...line),
     info: (...line) => this.#current.info(...line),
     warn: (...line) => {
-      const isPremature = !this.#isStarted && Object(line[0]).code === 'ERR_NOT_ADMITTED';
+      const isPremature = this.#cluster === undefined && Object(line[0]).code === 'ERR_NOT_ADMITTED';
       if (isPremature) this.#premature.push(line);
       else this.#current.warn(...line);
     },
@@ -43,10 +53,11 @@ export class AgentLog {
 
   /** Reports changes of state until the agent ends. */
   watch({ node, cluster }: { node: Disgover; cluster: Cluster }, expect: number | undefined): void {
-    this.#isStarted = true;
+    this.#cluster = cluster;
     if (cluster.control.state === 'none') for (const line of this.#premature) this.#current.warn(...line);
     this.#premature.length = 0;
-    const isOutside = () => cluster.control.state === 'guest' || cluster.control.state === 'refused';
+    const isOutside = () =>
+      ['guest', 'refused'].includes(cluster.control.state) || cluster.twin?.isFirst === false;
     this.#bulletin.watch(node, expect, isOutside);
     void this.#watchControl(cluster, node.id);
   }
@@ -54,7 +65,11 @@ export class AgentLog {
   async #watchControl(cluster: Cluster, id: string): Promise<void> {
     const isWell = () => cluster.control.state === 'normal' || cluster.control.state === 'none';
     let told = isWell() ? controlText(cluster.control) : '';
+    let log = logText(cluster.control);
     const tell = () => {
+      const before = log;
+      log = logText(cluster.control) ?? before;
+      if (before !== undefined && log !== before) this.warn(`control plane changed: ${log}, after ${before}`);
       const text = controlText(cluster.control, id);
       if (text !== told) this[isWell() ? 'info' : 'warn'](`control plane ${text}`);
       told = text;

@@ -41,9 +41,10 @@ export async function printList<Item extends { readonly id: string }>(
   const { health } = listing;
   const ask = async (agent: AgentClient, call: Call) => {
     const items = await listing.ask(agent, call);
-    // The agent may not know the list yet.
-    const state = items.length === 0 ? await agent.health(call).catch(() => undefined) : undefined;
-    if (state?.status === 'waiting') output.notice(`${state.message}`);
+    // The agent may not know the list yet. The lists of a second process with one key stand still.
+    const state = await agent.health(call).catch(() => undefined);
+    const isDoubtful = items.length === 0 || state?.twin?.isFirst === false;
+    if (state?.status === 'waiting' && isDoubtful) output.notice(`${state.message}`);
     return items;
   };
   const items = asksNetwork(flags)

@@ -276,11 +276,12 @@ export class ClusterList {
 
   /** Reports the control plane if it has changed. */
   onControl(control: ControlView): void {
-    const { state, cause, epoch, leader, member } = this.#control;
+    const { state, cause, cluster, epoch, leader, member } = this.#control;
     this.#control = control;
     const isSame =
       state === control.state &&
       cause === control.cause &&
+      cluster === control.cluster &&
       epoch === control.epoch &&
       leader === control.leader &&
       member === control.member;

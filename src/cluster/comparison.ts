@@ -15,7 +15,6 @@ import { DIGEST_BYTES, type Item, Parcel, type Position, readItems } from './cod
 import { Deliveries } from './deliveries.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
-import { isOver } from './members/claim.js';
 import type { Member, MemberList } from './members/member-list.js';
 import { ProbeOrder } from './members/probe-order.js';
 import type { RowRules } from './row-rules.js';
@@ -122,7 +121,8 @@ export class Comparison {
   #isPartner(id: ContactId): boolean {
     const { list, me } = this.#parts.members;
     const member = list.get(id);
-    return member !== undefined && !isOver(member.state) && id !== me.contact.id;
+    // A suspect may have moved to another cluster, and a comparison would join the two.
+    return member?.state === 'alive' && id !== me.contact.id;
   }
 
   /**

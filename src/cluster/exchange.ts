@@ -6,7 +6,6 @@ import type { ErrorCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import { limits } from '../limits.js';
 import { Alarms } from '../runtime/alarms.js';
-import { picked } from '../runtime/random.js';
 import { wallClock } from '../runtime/wall-clock.js';
 import { EncodedContact } from '../wire/contact-codec.js';
 import { ClaimOffers, TAKES_OFFERS } from './claim-offers.js';
@@ -26,7 +25,7 @@ import { type Claim, isOver } from './members/claim.js';
 import type { Member } from './members/member-list.js';
 import { Members } from './members/members.js';
 import { Pulse } from './pulse.js';
-import { NAMED } from './recall.js';
+import { companyOf, type Ties } from './recall.js';
 import { RowNews } from './row-news.js';
 import { hasStates, runOf } from './runs.js';
 import { Challenges } from './twins/challenges.js';
@@ -52,10 +51,13 @@ export interface ExchangeParts {
   readonly answer: (ask: EncodedContact) => Promise<EncodedContact> | undefined;
   /** Another member refuses this node as not admitted. */
   readonly onTurnedAway: (code: ErrorCode) => void;
+  readonly ties: Ties;
   readonly extend: (extension: Extension) => NodeExtensionHost;
   readonly onMember: (member: Member | undefined, before: Member | undefined) => void;
   /** As `ComparisonParts.onRemembered`. */
   readonly onRemembered: (number: number) => void;
+  /** As `TwinsParts.onGiveWay`. */
+  readonly onGiveWay: () => void;
   /** As `TwinsParts.onTakeOver`. */
   readonly onTakeOver: () => void;
   /** This node has left the cluster. */
@@ -78,6 +80,7 @@ export class Exchange implements Extension {
   readonly #answerAsk: ExchangeParts['answer'];
   readonly #onTurnedAway: ExchangeParts['onTurnedAway'];
   readonly #onEnd: ExchangeParts['onEnd'];
+  readonly #ties: Ties;
   readonly #rows: RowNews;
   readonly #outsiders: Outsiders;
   readonly #alarms: Alarms;
@@ -96,6 +99,7 @@ export class Exchange implements Extension {
     this.#answerAsk = parts.answer;
     this.#onTurnedAway = parts.onTurnedAway;
     this.#onEnd = onEnd;
+    this.#ties = parts.ties;
     this.#rows = new RowNews({ directory, own: contact.id, members: () => this.members.list.living });
     this.host = extend(this);
     const { host } = this;
@@ -176,6 +180,7 @@ export class Exchange implements Extension {
       members: this.members,
       compareWith: async (member) => (await this.comparison.with(member)) !== undefined,
       countAbove: onRemembered,
+      onGiveWay: parts.onGiveWay,
       onTakeOver: parts.onTakeOver,
     });
   }
@@ -447,11 +452,14 @@ export class Exchange implements Extension {
   #answerRecall(peer: Contact, items: readonly Item[], budget: number): Uint8Array | undefined {
     const { members } = this;
     if (!this.twins.isPlaced) return undefined;
-    if (!this.#isKnown(peer.id)) {
-      const others = Array.from(members.livingContacts(), ({ id }) => id).filter(
-        (id) => id !== members.me.contact.id,
-      );
-      return itemBytes({ type: 'company', ids: picked(this.host.runtime, others, NAMED) });
+    const living = Array.from(members.livingContacts(), ({ id }) => id).filter(
+      (id) => id !== members.me.contact.id,
+    );
+    // Stored decisions may be those of a cluster that this node has left.
+    const isKnown = this.#isKnown(peer.id) && (living.length > 0 || members.list.get(peer.id) !== undefined);
+    if (!isKnown) {
+      const ids = companyOf(this.host.runtime, peer.id, living, this.#ties);
+      return ids && itemBytes({ type: 'company', ids });
     }
     const parcel = new Parcel(budget, { type: 'company', ids: [] });
     if (this.#gate.isGuest(peer.id)) return parcel.bytes;

@@ -50,7 +50,12 @@ export class Cluster {
   readonly #removeListeners: readonly (() => void)[];
 
   /** Not for applications: `joinCluster` makes one. */
-  constructor(node: Disgover, options: ClusterOptions, agent?: (rows: AgentRows) => RowListener) {
+  constructor(
+    node: Disgover,
+    options: ClusterOptions,
+    agent?: (rows: AgentRows) => RowListener,
+    formerMembers: readonly ContactId[] = [],
+  ) {
     const { performs = [], requires = [], needs = [], tags = {}, automatic = true, store } = options;
     const { probeMs = 1_000, compareMs = 30_000 } = options;
     this.#node = node;
@@ -84,6 +89,10 @@ export class Cluster {
       },
     });
     const { directory, decisions } = this.#list;
+    const answeredSeeds = () =>
+      node.bootstrap
+        .explain()
+        .seeds.filter(({ state, fault }) => state === 'known' || TURNED_AWAY.has(fault?.code));
     this.#admissions = new Admissions({
       contact,
       decisions,
@@ -96,10 +105,8 @@ export class Cluster {
       judge: () => this.#exchange.onDecided([]),
       isSeed: (peer) => node.bootstrap.explain().seeds.some(({ id }) => id === peer),
       describe: (fields) => this.#describe(fields),
-      isAnswered: () =>
-        node.bootstrap
-          .explain()
-          .seeds.some(({ state, fault }) => state === 'known' || TURNED_AWAY.has(fault?.code)),
+      isAnswered: () => answeredSeeds().length > 0,
+      whyOutside: () => this.#exchange.twins.whyOutside,
       forgetDecisions: () => directory.forget(CONTROL),
       retry: () => node.bootstrap.retry(),
       meet: () => this.#exchange.comparison.withAny(node.snapshot().nodes, undefined),
@@ -115,6 +122,7 @@ export class Cluster {
       compareMs,
       list: this.#list,
       hasStates: agent !== undefined,
+      ties: { formerMembers, answeredSeeds },
       extend: (extension) => attach(node, extension),
       onMember: (member, before) => {
         if (member !== undefined) this.#agent?.onMember(member.contact.id);
@@ -124,6 +132,7 @@ export class Cluster {
         this.#admissions.onMember(member, before);
       },
       onRemembered: (number) => this.#ownRows.listAll(number),
+      onGiveWay: () => this.#list.onControl(this.control),
       onTakeOver: () =>
         void this.#takeOver().catch((error) => this.#exchange.host.warn(asDisgoverError(error))),
       onEnd: () => this.#onEnd(),
@@ -327,6 +336,7 @@ export class Cluster {
 
   /** Joins after all: the first process with this id has ended. */
   async #takeOver(): Promise<void> {
+    this.#list.onControl(this.control);
     const { members, comparison } = this.#exchange;
     const others = [...members.livingContacts()].filter(({ id }) => id !== members.me.contact.id);
     const hasJoined = await comparison.withAny(
@@ -360,16 +370,17 @@ export function joinCluster(node: Disgover, options: ClusterOptions = {}): Promi
   return joinAs(node, options);
 }
 
-/** As `joinCluster`. `agent` makes the member an agent, and is called before it joins. */
+/** As `joinCluster`. `agent` makes the member an agent, and is called before it joins. `formerMembers`: those of its last run. */
 export async function joinAs(
   node: Disgover,
   options: ClusterOptions,
   agent?: (rows: AgentRows) => RowListener,
+  formerMembers?: readonly ContactId[],
 ): Promise<Cluster> {
   checkJoin(options);
   const { signal } = options;
   signal?.throwIfAborted();
-  const cluster = new Cluster(node, options, agent);
+  const cluster = new Cluster(node, options, agent, formerMembers);
   try {
     await cluster.join(node.snapshot().nodes, options);
     return cluster;

@@ -1,12 +1,41 @@
 // Asks a missing member whether it still belongs to this cluster. It may have moved to another one, with its
 // id and its address. The question travels over a visit, so that it introduces neither side to the other.
 
+import type { SeedReport } from '../bootstrap/report.js';
 import type { Fallback } from '../contracts/bootstrap-source.js';
+import type { Runtime } from '../contracts/runtime.js';
 import type { ContactId } from '../id/contact-id.js';
+import { picked } from '../runtime/random.js';
 import { type Item, itemBytes, readItems, TAG } from './codec.js';
 
 /** Most members that an answer names. */
 export const NAMED = 8;
+
+/** What shows the cluster of a node, besides its list of members. */
+export interface Ties {
+  /** The members of its last run. */
+  readonly formerMembers: readonly ContactId[];
+  /** The seeds that have answered, even with a refusal. */
+  answeredSeeds(): readonly Pick<SeedReport, 'id'>[];
+}
+
+/**
+ * The nodes that an unlisted asker has to know before it may take this node back. `living`: the other living
+ * members. `undefined`: no answer is possible yet, because a seed has answered and its id is unknown.
+ */
+export function companyOf(
+  runtime: Runtime,
+  asker: ContactId,
+  living: readonly ContactId[],
+  { formerMembers, answeredSeeds }: Ties,
+): ContactId[] | undefined {
+  // A node that has not joined yet belongs to the cluster of its seeds.
+  const present = living.length > 0 ? living : answeredSeeds().map(({ id }) => id as ContactId | undefined);
+  const ids = present.filter((id) => id !== undefined);
+  if (ids.length === 0 && present.length > 0) return undefined;
+  const former = formerMembers.includes(asker) ? [] : formerMembers;
+  return picked(runtime, [...new Set([...ids, ...former])], NAMED);
+}
 
 /**
  * Whether the asked node has no company but members that the asking one knows. It names none if it knows the

@@ -121,6 +121,7 @@ class StoredController implements Controller {
     const log = await ControlLog.open(this.#store, {
       ...{ node: own.node, runtime, check: checkRows },
       onFault: (fault) => this.#tell(fault),
+      mayLead: () => host.whyOutside?.() === undefined,
       settings: (secret) => ({ key: publicKeyOf(secret), ...(readers && { readers }) }),
     });
     if (this.#isClosed) return log.close();
@@ -214,7 +215,7 @@ class StoredController implements Controller {
   }
 
   async newEpoch(): Promise<number> {
-    const { log, succession } = this.#started();
+    const { log, succession } = this.#acting();
     await succession.force();
     await log.until(() => isArranged(log.decided));
     return log.epoch;
@@ -238,9 +239,15 @@ class StoredController implements Controller {
     return this.#running;
   }
 
+  #acting(): Running {
+    const whyOutside = this.#running?.host.whyOutside?.();
+    if (whyOutside !== undefined) throw new DisgoverError('CONTROL_UNAVAILABLE', whyOutside);
+    return this.#started();
+  }
+
   #used(): Running {
     if (this.#running?.succession.conflict === 'unused') throw unused();
-    return this.#started();
+    return this.#acting();
   }
 
   async #letIn({ node, roles }: JoinRequest): Promise<Standing> {
@@ -257,7 +264,8 @@ class StoredController implements Controller {
 
   #onChange(): void {
     if (this.#running === undefined || this.#isClosed) return;
-    const { log, succession, arranger, verdicts } = this.#running;
+    const { host, log, succession, arranger, verdicts } = this.#running;
+    if (host.whyOutside?.() !== undefined) return;
     const isIncluded = succession.look();
     if (isIncluded && isArranged(log.decided)) this.#publish();
     this.#report(isIncluded);

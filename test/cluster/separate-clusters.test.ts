@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { Disgover } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
+import { ControlStore } from '../histories/control/store.js';
 import { type Machine, World } from '../histories/machine.js';
 import { put, remove } from '../support/simulated-agents.js';
 
@@ -22,11 +23,12 @@ interface Scene {
 const addressOf = ({ host, port }: Machine) => `memory://${host}:${port}`;
 const living = ({ cluster }: Machine) => cluster.members().filter(({ state }) => state === 'alive').length;
 
-function scene(play: (scene: Scene) => Promise<void>) {
+function scene(play: (scene: Scene) => Promise<void>, options: World['agentOptions'] = () => ({})) {
   return () => {
     const [one, three] = ['memory://127.1.0.1:7000', 'memory://127.1.0.3:7000'];
     const seeds = [[], [one], [], [three], [one]];
     const world = new World(1, (slot) => ({ seeds: seeds[slot] ?? [] }));
+    world.agentOptions = options;
     const sleep = (ms: number) => world.runtime.sleep(ms);
     return world.runtime.run(async () => {
       const live = [await world.add(), await world.add()] as const;
@@ -74,6 +76,47 @@ describe('two clusters of one group', () => {
           expectApart(given);
         }),
       );
+
+  it(
+    'stay apart when a moved agent restarts before the members of its new cluster',
+    scene(async (given) => {
+      const { trial, mover, seed, sleep } = given;
+      await mover.stop();
+      await sleep(5_000);
+      seed(mover, addressOf(trial[0]));
+      await mover.start();
+      await sleep(30_000);
+      for (const machine of [mover, ...trial]) await machine.stop('close');
+      await mover.start();
+      await sleep(60_000);
+      expect(living(mover)).to.equal(1);
+      for (const machine of trial) await machine.start();
+      await sleep(120_000);
+      expectApart(given);
+    }),
+  );
+
+  it(
+    'stay apart while a moved agent waits for its admission by the other control plane',
+    scene(
+      async (given) => {
+        const { live, trial, mover, seed, sleep } = given;
+        await trial[0].stop('close');
+        trial[0].controlStore = new ControlStore(given.world.runtime);
+        await trial[0].start({ control: 'simulated', joins: 'manual' });
+        await sleep(15_000);
+        await mover.stop();
+        seed(mover, addressOf(trial[0]));
+        await mover.start();
+        await sleep(60_000);
+        expect([...live.map(living), mover.cluster.control.state]).to.eql([2, 2, 'guest']);
+        await trial[0].agent.controller?.approve(mover.node.id);
+        await sleep(30_000);
+        expectApart(given);
+      },
+      (slot) => (slot === 0 ? { control: 'simulated' } : { requireControl: slot === 1 || slot === 4 }),
+    ),
+  );
 
   it(
     'stay apart when a member asks for a contact at an address that the other one has now',

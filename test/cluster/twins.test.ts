@@ -1,10 +1,14 @@
 // Two living processes with one key, in virtual time.
 
 import { expect } from 'chai';
+import { Guard } from '../../src/agent/http/guards/guard.js';
+import { whySecond } from '../../src/agent/readiness.js';
 import type { ClusterChange } from '../../src/cluster/index.js';
 import type { DisgoverOptions } from '../../src/index.js';
+import { limits } from '../../src/limits.js';
 import { memory } from '../../transports/memory/index.js';
 import { identityOf, Machine, World } from '../histories/machine.js';
+import { expectCode } from '../support/expect-code.js';
 import { put } from '../support/simulated-agents.js';
 
 interface Scene {
@@ -143,6 +147,55 @@ describe('a second process with the key of a member', () => {
     );
 
   it(
+    'refuses writes, and names the first in the answer to a lookup',
+    scene(async ({ world, first, second, sleep }) => {
+      await second.start();
+      await sleep(2_000);
+      const guard = new Guard({
+        host: '127.0.0.1',
+        limits: limits.http,
+        runtime: world.runtime,
+        state: () => 'ready',
+        whySecond: () => whySecond(second.cluster),
+      });
+      const refusalOf = (method: string) =>
+        guard.refusalOf({
+          method,
+          url: '/v1/names/a',
+          headers: { host: 'localhost' },
+          rawHeaders: [],
+        } as never);
+      expect(['PUT', 'DELETE', 'GET'].map((method) => refusalOf(method)?.code)).to.eql([
+        'NOT_READY',
+        'NOT_READY',
+        undefined,
+      ]);
+      const { json } = await second.ask('GET', '/v1/names/unknown');
+      expect(json.code).to.equal('ERR_NOT_READY');
+      for (const text of [refusalOf('PUT')?.detail, json.message]) expect(text).to.include(addressOf(first));
+    }),
+  );
+
+  it(
+    'waits for a silent first, and takes over after 10 minutes',
+    scene(async (given) => {
+      const { world, a, b, first, second, sleep } = given;
+      await second.start();
+      await put(second, 'on-second', { data: 'second' });
+      const heal = world.partition([first], [a, b, second]);
+      await sleep(9 * 60_000);
+      expect([namesAt(a), await isReady(second)]).to.eql([[], false]);
+      heal();
+      await sleep(60_000);
+      await expectFirstInPlace(given);
+      world.partition([first], [a, b, second]);
+      await sleep(11 * 60_000);
+      expect([namesAt(a), await isReady(second)]).to.eql([['second'], true]);
+      expect(second.log.filter((line) => line.includes('takes over'))).to.have.length(1);
+    }),
+  );
+
+  it(
     'leaves the place to the first through a quick restart',
     scene(async (given) => {
       const { first, second, sleep } = given;
@@ -190,6 +243,41 @@ describe('a second process with the key of a member', () => {
       }),
     ),
   );
+});
+
+describe('a second process that has led the control plane and held an office', () => {
+  it('gives up both when it gives way, and has them again when it takes over', () => {
+    const world: World = new World(1, (slot) => ({
+      seeds: [],
+      ...(slot < 2 && { identity: identityOf('twin') }),
+    }));
+    world.agentOptions = () => ({ control: 'simulated', orders: { size: 1 } });
+    return world.runtime.run(async () => {
+      const first = await world.add();
+      await world.runtime.sleep(15_000);
+      const second = await world.add();
+      world.controlStore.cutOff.add(first.host);
+      await world.runtime.sleep(15_000);
+      const acts = () => [second.agent.controller?.isLeader, second.cluster.office !== undefined];
+      expect(acts()).to.eql([true, true]);
+      const changes = record(second);
+      world.controlStore.cutOff.clear();
+      second.node.setSeeds([addressOf(first)]);
+      await world.runtime.sleep(30_000);
+      expect(acts()).to.eql([false, false]);
+      expect(changes.map(({ type }) => type)).to.include('dismissed');
+      expect(second.cluster.control.state).to.equal('guest');
+      expect(second.cluster.control.cause).to.include(addressOf(first));
+      await expectCode(
+        Promise.resolve(second.agent.controller?.deny(identityOf('other').id)),
+        'ERR_CONTROL_UNAVAILABLE',
+      );
+      expect(first.agent.controller?.isLeader).to.equal(true);
+      await first.stop('close');
+      await world.runtime.sleep(30_000);
+      expect([...acts(), second.cluster.control.state]).to.eql([true, true, 'normal']);
+    });
+  });
 });
 
 describe('a restart at another address', () => {

@@ -60,6 +60,8 @@ export class Machine {
   port = 7_000;
   key = 0;
   clockMs = 0;
+  /** Replaces the world's store for the controller of the next process. */
+  controlStore: ControlStore | undefined;
   isUp = false;
   node!: Disgover;
   cluster!: Cluster;
@@ -158,7 +160,7 @@ export class Machine {
     return {
       openStore: async (_folder, runtime, log) => this.disk.open(runtime, log),
       openControl: (_url, { runtime } = {}) =>
-        this.#world.controlStore.connect(this.host, runtime ?? this.#world.runtime),
+        (this.controlStore ?? this.#world.controlStore).connect(this.host, runtime ?? this.#world.runtime),
       probe: async ({ tcp = '' }) => {
         const { runtime, probeMs, failing } = this.#world;
         if (probeMs > 0) await runtime.sleep(probeMs);

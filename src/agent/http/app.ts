@@ -3,6 +3,7 @@
 import { Hono } from 'hono';
 import { DisgoverError, quote } from '../../errors.js';
 import { pageRoutes } from '../page/routes.js';
+import { whySecond } from '../readiness.js';
 import { failure } from './answer.js';
 import { consulReads } from './interop/consul/reads.js';
 import { consulWrites } from './interop/consul/writes.js';
@@ -63,6 +64,9 @@ export function makeApp(parts: HttpParts): Hono {
       headers: { Allow: allowed.join(', ') },
     });
   });
-  app.onError((fault) => failure(fault, parts));
+  app.onError((fault) => {
+    const cause = fault instanceof DisgoverError && fault.fault === 'NO_NODES' && whySecond(parts.cluster);
+    return failure(cause ? new DisgoverError('NOT_READY', cause) : fault, parts);
+  });
   return app;
 }

@@ -8,6 +8,7 @@ import { limits } from '../../limits.js';
 import { checkOptionNames } from '../../option-names.js';
 import { listenFault } from '../../sockets/listen-fault.js';
 import type { AgentParts } from '../agent.js';
+import { whySecond } from '../readiness.js';
 import { failureText, headersOf, statusOf } from './answer.js';
 import { makeApp } from './app.js';
 import { makeFront } from './front.js';
@@ -91,7 +92,13 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
     const { tokens = [], insecure = false } = given;
     if (tokens.length === 0 && !insecure && !isLoopback(host))
       throw new DisgoverError('INSECURE_BIND', `${host}: set http.token_file or http.insecure = true`);
-    return new Guard({ ...given, limits, runtime, state: () => parts.state });
+    return new Guard({
+      ...given,
+      limits,
+      runtime,
+      state: () => parts.state,
+      whySecond: () => whySecond(parts.cluster),
+    });
   }
 }
 

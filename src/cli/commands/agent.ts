@@ -108,7 +108,8 @@ async function run(
     handleHangUp(reloader(starting, configuration, sources, log));
     agent = await starting;
     log.watch(agent, settings.expect);
-    const isGuest = agent.cluster.control.state === 'guest';
+    const isSecond = agent.cluster.twin?.isFirst === false;
+    const isGuest = agent.cluster.control.state === 'guest' && !isSecond;
     const alive = agent.cluster.members().filter(({ state }) => state === 'alive').length;
     const ready = {
       id: agent.id,
@@ -119,7 +120,7 @@ async function run(
     output.result(ready, ({ id, listen, http }) => [
       `agent ${id} listens: others join with --seed ${listen}`,
       `HTTP: ${http}`,
-      ...(alive > 1 ? [`joined: ${alive} members`] : []),
+      ...(alive > 1 && !isSecond ? [`joined: ${alive} members`] : []),
       ...(isGuest
         ? [`guest: it waits for admission; "disgover control approve ${id}" at a controller admits it`]
         : []),

@@ -153,6 +153,8 @@ function translated({ sources, seeds, ...report }: BootstrapReport): BootstrapRe
 }
 
 function linesOf({ state, hint, control, sources, seeds, warnings, health }: Examination): string[] {
+  // The second process refuses its seeds itself, so their errors say nothing about them.
+  if (health?.twin?.isFirst === false) return twinLines(health.twin);
   return [
     ...(health?.twin === undefined ? [] : twinLines(health.twin)),
     ...(control.state === 'none' || control.state === 'normal'

@@ -87,7 +87,7 @@ function defineForget(command: Command, context: Context): void {
   command
     .summary('remove dead and left members from all lists')
     .description(
-      'Removes dead and left members from the lists of all members. If the agent has tokens, it needs one with the scope admin.',
+      'Removes dead and left members from the lists of all members. If the agent has tokens, it needs one with the scope admin. Do not use it during a partition: unless a seed links the sides, they then stay apart.',
     )
     .argument('[names...]', 'names, ids, or starts of ids (default: all dead and left members)');
   addAgentFlags(command.addOption(timeoutFlag())).action(async (names: readonly string[]) => {

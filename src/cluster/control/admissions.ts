@@ -38,6 +38,8 @@ export interface AdmissionsParts {
   readonly describe: (fields: object) => void;
   /** Whether any seed has answered, even with a refusal. */
   readonly isAnswered: () => boolean;
+  /** Present while this process waits for another one with its id. */
+  readonly whyOutside: () => string | undefined;
   /** Whether the node has answered at the address of a seed. */
   readonly isSeed: (node: ContactId) => boolean;
   readonly forgetDecisions: () => void;
@@ -81,7 +83,7 @@ export class Admissions {
 
   get view(): ControlView {
     const { decisions, contact, authority } = this.#parts;
-    return viewOf({
+    const view = viewOf({
       own: contact.id,
       decisions,
       standing: this.#running?.candidacy.standing ?? 'member',
@@ -91,6 +93,8 @@ export class Admissions {
       isOpen: this.gate.isOpen,
       controllers: this.#controllers,
     });
+    const cause = this.#parts.whyOutside();
+    return cause === undefined || view.state === 'none' ? view : { state: 'guest', cause };
   }
 
   /** Nodes that wait for admission and have asked this member. */
@@ -199,6 +203,7 @@ export class Admissions {
       controllers: () => this.#controllers.others(contact.id),
       show: (position) => this.#running?.search.show(position),
       isCutOff: () => members().isCutOff,
+      whyOutside: this.#parts.whyOutside,
       publish,
       report: (health, cause) => this.#report(health, cause),
     };

@@ -39,6 +39,8 @@ export interface AuthorityHost {
   controllers(): readonly { readonly health: ControlHealth; readonly isSuspect: boolean }[];
   /** Whether this node's own probes suggest that it is cut off from the others. */
   isCutOff(): boolean;
+  /** Present while this process waits for another one with its id. Its controller must not act then. */
+  whyOutside?(): string | undefined;
   /** Publishes rows of decisions to all members. All controllers publish the same rows. */
   publish(batch: Omit<Batch, 'origin'>): void;
   /** Tells all members the state of the control plane. `undefined`: this node does not speak for it. */

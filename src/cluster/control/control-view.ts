@@ -9,8 +9,8 @@ import type { Decisions } from './decisions.js';
 /** The control plane, as far as this node knows. */
 export interface ControlView {
   /**
-   * `none`: there is none, and every node may join. `guest`: this node waits for admission. `refused`: the control
-   * plane has refused this node, which keeps asking. `degraded`: no node is admitted at the moment, and everything
+   * `none`: there is none, and every node may join. `guest`: this node waits for admission, or for its twin to end.
+   * `refused`: the control plane has refused this node, which keeps asking. `degraded`: no node is admitted at the moment, and everything
    * else works. The fields after `cause` come with `normal` and `degraded`, once the decisions are known.
    */
   readonly state: 'none' | Exclude<Standing['standing'], 'member'> | ControlHealth;

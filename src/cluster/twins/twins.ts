@@ -7,7 +7,7 @@
 
 import type { Contact } from '../../contracts/contact.js';
 import type { Admission, NodeExtensionHost } from '../../contracts/extension.js';
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError, isRefused } from '../../errors.js';
 import type { ContactId } from '../../id/contact-id.js';
 import type { Alarms } from '../../runtime/alarms.js';
 import { picked } from '../../runtime/random.js';
@@ -25,8 +25,10 @@ export const ANSWER_MS = 500;
 const POLL_MS = 1_000;
 /** Silence of the first process after which the second asks the cluster. A quick restart keeps the place. */
 const SILENT_MS = 5_000;
-/** Time after which the second process goes on alone, if no member answers either. */
+/** Time after which the second process goes on alone, if the first has ended and no member answers. */
 const ALONE_MS = 60_000;
+/** Silence after which the first process counts as ended. Before that, it may be paused or cut off. */
+const GIVEN_UP_MS = 600_000;
 /** How long the first process reports a twin that it no longer hears of. */
 const REPORTED_MS = 10_000;
 /** More than the rows that a twin writes in a run. */
@@ -54,6 +56,8 @@ export interface TwinsParts {
   compareWith(member: EncodedContact): Promise<boolean>;
   /** Makes this process count its rows from above the number, and write them all again. */
   countAbove(number: number): void;
+  /** This process is the second from now on. */
+  onGiveWay(): void;
   /** This process has waited as the second, and has its place now. */
   onTakeOver(): void;
 }
@@ -81,6 +85,11 @@ export class Twins {
 
   get isSecond(): boolean {
     return this.#standing === 'second';
+  }
+
+  /** Present while this process waits as the second. */
+  get whyOutside(): string | undefined {
+    return this.isSecond ? twinText(this.twin as Twin) : undefined;
   }
 
   get twin(): Twin | undefined {
@@ -183,11 +192,12 @@ export class Twins {
     members.announce();
   }
 
-  /** Dials the address. If a twin is there, `met` is called. Its refusal is the only answer. */
-  async #check(twin: EncodedContact): Promise<void> {
-    if (!isDialable(twin)) return;
+  /** Dials the address. If a twin is there, `met` is called. Resolves to whether it has certainly ended. */
+  async #check(twin: EncodedContact): Promise<boolean> {
+    if (!isDialable(twin)) return false;
     this.#checkedAt = this.#now;
-    await this.#parts.host.ask(twin.contact, undefined, { timeoutMs: ANSWER_MS, anew: true }).catch(() => {});
+    const how = { timeoutMs: ANSWER_MS, anew: true };
+    return this.#parts.host.ask(twin.contact, undefined, how).then(() => false, isRefused);
   }
 
   /** Makes this process the later one, whatever its clock says. */
@@ -198,7 +208,7 @@ export class Twins {
   }
 
   #yieldTo(first: EncodedContact): void {
-    const { members, host, alarms } = this.#parts;
+    const { members, host, alarms, onGiveWay } = this.#parts;
     const wasSecond = this.isSecond;
     this.#standing = 'second';
     this.#other = { contact: first, heardAt: this.#now };
@@ -207,6 +217,7 @@ export class Twins {
     this.#follow(first);
     this.#report(first);
     host.judge();
+    onGiveWay();
     alarms.after(0, () => void this.#wait(this.#now));
   }
 
@@ -218,13 +229,17 @@ export class Twins {
   /** `askedAt`: when a member has last answered. */
   async #wait(askedAt: number): Promise<void> {
     const first = this.#other?.contact as EncodedContact;
-    await this.#check(first);
+    const hasEnded = await this.#check(first);
+    const silentMs = () => this.#now - (this.#other?.heardAt ?? 0);
     let lastAt = Math.max(askedAt, this.#other?.heardAt ?? 0);
     if (this.#now - lastAt >= SILENT_MS && !this.#isStopped) {
       const isTaken = await this.#isTaken();
       if (this.#isStopped) return;
-      if (isTaken) lastAt = this.#now;
-      else if (isTaken === false || this.#now - lastAt >= ALONE_MS) return this.#takeOver();
+      if (isTaken !== undefined) lastAt = this.#now;
+      const isFree = isTaken === false || this.#now - lastAt >= ALONE_MS;
+      const hasLeft = this.#parts.members.predecessor?.state === 'left';
+      if (isFree && (hasEnded || hasLeft)) return this.#takeOver('has ended');
+      if (isFree && silentMs() >= GIVEN_UP_MS) return this.#takeOver('has been silent for 10 minutes');
     }
     if (!this.#isStopped) this.#parts.alarms.after(POLL_MS, () => void this.#wait(lastAt));
   }
@@ -247,8 +262,11 @@ export class Twins {
     return true;
   }
 
-  #takeOver(): void {
-    const { members, countAbove, onTakeOver } = this.#parts;
+  #takeOver(why: string): void {
+    const { members, host, countAbove, onTakeOver } = this.#parts;
+    const first = whereIs(this.#other?.contact as EncodedContact);
+    const text = `this process takes over the id ${this.#own.id}: the one at ${first} ${why}`;
+    host.warn(new DisgoverError('KEY_USED_TWICE', text));
     const run = Math.max(runOf(members.predecessor) ?? 0, runOf(members.me) ?? 0);
     this.#standing = 'placed';
     this.#other = undefined;
@@ -265,6 +283,6 @@ export function twinText({ id, isFirst, transport, otherTransport }: Twin): stri
   );
   const outcome = isFirst
     ? 'This one keeps its place; give the other one a key of its own'
-    : 'This one waits outside the cluster until the other one ends; give it a key of its own';
+    : 'This one gives way, and waits outside the cluster until the other one ends; give it a key of its own';
   return `two processes have the id ${id}: this one at ${own}, and another at ${other}. ${outcome}`;
 }

@@ -42,16 +42,25 @@ export interface ControlLogOptions {
   readonly settings?: (secret: string) => LeaderSettings;
   /** Called for each entry before it is committed. It throws to refuse the entry. */
   readonly check?: (draft: Draft, state: ControlState) => void;
+  /** While it returns false, this controller resigns and does not stand. */
+  readonly mayLead?: () => boolean;
 }
 
-const OPTIONS = ['node', 'runtime', 'onFault', 'settings', 'check'] satisfies (keyof ControlLogOptions)[];
+const OPTIONS = [
+  'node',
+  'runtime',
+  'onFault',
+  'settings',
+  'check',
+  'mayLead',
+] satisfies (keyof ControlLogOptions)[];
 
 export class ControlLog {
   readonly #backend: ControlBackend;
   readonly #node: ContactId;
   readonly #runtime: Runtime;
   readonly #onFault: (fault: DisgoverError) => void;
-  readonly #hooks: Pick<ControlLogOptions, 'settings' | 'check'>;
+  readonly #hooks: Pick<ControlLogOptions, 'settings' | 'check' | 'mayLead'>;
   readonly #end = new AbortController();
   readonly #office: Office;
   readonly #follower: Follower;
@@ -149,7 +158,7 @@ export class ControlLog {
   /** Whether this controller leads, as far as it knows. Only `append` checks it reliably. */
   get isLeader(): boolean {
     const { term } = this.#office;
-    return term > 0 && term === this.decided.leader?.term;
+    return term > 0 && term === this.decided.leader?.term && this.#hooks.mayLead?.() !== false;
   }
 
   /** The state that follows from the known entries. A live object. */
@@ -319,7 +328,7 @@ export class ControlLog {
     // A restored store may have bound its former leader to a lease with the id of this one.
     const { term } = this.#office;
     if (term > 0 && (entries[0]?.created !== term || !this.isLeader)) await this.#office.resign();
-    if (entries.length === 0 && this.#mayStand) await this.#stand();
+    if (entries.length === 0 && this.#mayStand && this.#hooks.mayLead?.() !== false) await this.#stand();
     if (!this.isLeader) return;
     const { lostEpoch: above, replica } = this.#follower;
     if (above !== undefined) await this.#beginEpoch({ reason: 'a backup was restored', above, former: [] });

@@ -23,6 +23,8 @@ export interface GuardOptions extends Omit<HttpOptions, 'limits' | 'port'> {
   readonly runtime: Pick<Runtime, 'now' | 'randomBytes'>;
   /** The state of the agent. */
   readonly state: () => AgentState;
+  /** Present while the agent waits for another process with its id. A write would count nowhere. */
+  readonly whySecond?: () => string | undefined;
 }
 
 /** The callers of accepted requests. */
@@ -109,7 +111,9 @@ export class Guard {
   #refusalOfState(): Refusal | undefined {
     const state = this.#options.state();
     if (state === 'closing') return new Refusal('SHUTTING_DOWN', 'the agent ends');
-    return state === 'starting' ? new Refusal('BUSY', 'the agent starts') : undefined;
+    if (state === 'starting') return new Refusal('BUSY', 'the agent starts');
+    const whySecond = this.#options.whySecond?.();
+    return whySecond === undefined ? undefined : new Refusal('NOT_READY', whySecond);
   }
 
   #callerOf({ headers }: IncomingMessage): Caller | Refusal {
