@@ -10,6 +10,7 @@ import { type Abortable, abortable } from '../runtime/abort.js';
 import type { Alarm, Alarms } from '../runtime/alarms.js';
 import { randomFraction } from '../runtime/random.js';
 import type { DialTarget } from '../session/dialler.js';
+import { addressesOf } from '../wire/addresses.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
 import type { JoinState } from './report.js';
 import { FIRST_RETRY_MS, retryMs } from './retry.js';
@@ -199,7 +200,7 @@ export class Join {
     seed.triedAt = this.#now;
     const fallback = fallbackOf(seed);
     try {
-      const { id, named } = await this.#deps.ask(seed.target, fallback);
+      const { id, named } = await this.#deps.ask(this.#targetOf(seed, fallback), fallback);
       this.#isAnswered ||= fallback === undefined;
       seed.id = id;
       seed.fault = undefined;
@@ -212,6 +213,14 @@ export class Join {
     seed.isAsked = false;
     this.#headStartUntil = 0;
     this.#turn();
+  }
+
+  /** A seed may have restarted with another key. It may also be a stranger, so its address alone is the last resort. */
+  #targetOf({ target, fault }: KnownSeed, fallback: Fallback | undefined): DialTarget {
+    const isReplaced = fault?.fault === 'ID_MISMATCH' && fallback === undefined;
+    return isReplaced && this.#seeds.others.every(({ failures }) => failures > 0)
+      ? addressesOf(target)
+      : target;
   }
 
   /** Once; and again where a seed turns out to know others than we have met. */

@@ -181,6 +181,22 @@ describe('two clusters of one group', () => {
   );
 });
 
+describe('a node whose only seed is a contact', () => {
+  it(
+    'joins the node that has the address with another key',
+    scene(async ({ world, mover, sleep }) => {
+      const seeds = [mover.node.contact];
+      await mover.stop();
+      mover.key++;
+      await mover.start();
+      const transport = memory({ network: world.network, host: '127.1.0.9', port: 1 });
+      const node = await Disgover.start({ transport, runtime: world.runtime, seeds });
+      await sleep(3_000);
+      expect(node.snapshot().nodes.map(({ id }) => id)).to.include(mover.node.id);
+    }),
+  );
+});
+
 describe('a member that starts without a seed that answers', () => {
   it(
     'finds its cluster through the members of its last run',

@@ -632,7 +632,7 @@ describe('a node that dials', () => {
       });
     }
 
-    it(`refuses another id than it dialled, and goes on asking for the dialled one, in ${group.name}`, async () => {
+    it(`refuses another id than it dialled, and gets to know the true one, in ${group.name}`, async () => {
       const keys = new RawKeys();
       const listener = await RawListener.listen({ id: keys.id });
       const starting = victimOf(group, { seeds: [{ ...listener.contact, id: x } as Contact] });
@@ -642,10 +642,14 @@ describe('a node that dials', () => {
       wrong.send(proof(wrong, keys, group));
       expect(await wrong.expectEnd()).to.equal('ID_MISMATCH');
       const victim = await starting;
-      await victim.runtime.advance(3_000);
-      const again = await listener.accept();
-      expect((await again.expect('hello')).expectedId).to.equal(x);
-      expect(victim.node.snapshot().nodes).to.deep.equal([]);
+      await victim.runtime.advance(2_000);
+      const right = await listener.accept();
+      await right.expect('hello');
+      right.hello({ parts: parts(keys, group) });
+      right.send(proof(right, keys, group));
+      right.serve();
+      await victim.until(() => victim.sizes.table === 1);
+      expect(victim.node.snapshot().nodes.map(({ id }) => id)).to.deep.equal([keys.id]);
       await listener.close();
       await victim.close();
     });

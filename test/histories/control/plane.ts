@@ -13,6 +13,8 @@ const START_MS = 60_000;
 
 export const isAdmitted = ({ cluster }: Machine) => cluster.control.member !== undefined;
 
+const placeOf = ({ control }: Cluster) => [control.cluster, control.epoch, control.member].join();
+
 export class ControlPlane {
   readonly options: Control;
   readonly decisions = new Decisions();
@@ -26,6 +28,7 @@ export class ControlPlane {
   /** The first term that has fallen at a member. */
   fallenTerm: string | undefined;
   readonly #scene: Scene;
+  readonly #places = new Map<Machine, string>();
   /** The numbers of members that a leader has ended. If it was cut off, they hear of it much later. */
   readonly #ended = new Set<number | undefined>();
   /** The slot of each id, followed by one `'` for each new key. */
@@ -68,6 +71,8 @@ export class ControlPlane {
     return machines.every(
       (one) =>
         isAdmitted(one) &&
+        // The end of a member comes before the epoch that lacks it.
+        this.#places.get(one) === placeOf(one.cluster) &&
         !this.#ended.has(one.cluster.control.member) &&
         !this.decisions.of(one.node.id).includes('denied') &&
         this.#scene.now > (this.movedAt.get(one) ?? 0) + ms,
@@ -122,9 +127,10 @@ export class ControlPlane {
           this.fallenTerm ??= `the term of ${name} falls from ${before} to ${term} at ${machine.slot}`;
         terms.set(`${id} ${name}`, term);
       }
-      const now = [id, epoch, member].join();
+      const now = placeOf(cluster);
       if (now !== place) this.movedAt.set(machine, scene.now);
       place = now;
+      this.#places.set(machine, now);
       const heralds = orders.map(({ name, herald, term }) => `; ${name}: ${herald?.id}, term ${term}`);
       const details = `, cluster ${id}, epoch ${epoch}, leader ${leader}, member ${member}`;
       const text = `${state}${id === undefined ? '' : details}${heralds.join('')}`;
