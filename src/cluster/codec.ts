@@ -7,10 +7,11 @@ import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../id/contac
 import { limits } from '../limits.js';
 import { ByteReader } from '../wire/byte-reader.js';
 import type { EncodedContact } from '../wire/contact-codec.js';
+import { copyOf } from '../wire/slab.js';
 import type { Batch } from './directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from './directory/tombstones.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
-import { type Claim, isOver, type MemberState, stateNumbers } from './members/claim.js';
+import { type Claim, claimBytes, isOver, type MemberState, stateNumbers } from './members/claim.js';
 import {
   readBatch,
   readStates,
@@ -136,8 +137,10 @@ function joined(items: readonly Uint8Array[]): Uint8Array {
 function framed(kind: number, write: () => void): Uint8Array {
   writer.start(kind).u16(0);
   write();
-  const bytes = writer.frame().slice();
-  new DataView(bytes.buffer).setUint16(1, bytes.length - HEAD_BYTES);
+  const bytes = copyOf(writer.frame());
+  const length = bytes.length - HEAD_BYTES;
+  bytes[1] = length >>> 8;
+  bytes[2] = length & 0xff;
   return bytes;
 }
 
@@ -159,6 +162,8 @@ export class Parcel {
 
   /** Returns false, and adds nothing, if the item does not fit. */
   add(item: Item): boolean {
+    // A comparison tries all members of a long list, and few of them fit.
+    if (item.type === 'claim' && claimBytes(item.claim) > this.#room) return false;
     const bytes = itemBytes(item);
     if (bytes.length > this.#room) return false;
     this.#items.push(bytes);

@@ -34,7 +34,8 @@ export function readId(reader: ByteReader): ContactId {
 }
 
 export function writeNumber(value: number, bytes: number): void {
-  for (let i = bytes - 1; i >= 0; i--) writer.u8(Math.floor(value / 2 ** (8 * i)) % 256);
+  const high = Math.floor(value / 2 ** 32);
+  for (let i = bytes - 1; i >= 0; i--) writer.u8(((i < 4 ? value : high) >>> (8 * (i % 4))) & 0xff);
 }
 
 export function readNumber(reader: ByteReader, bytes: number): number {

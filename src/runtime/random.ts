@@ -4,8 +4,11 @@ import type { Runtime } from '../contracts/runtime.js';
 
 /** Uniform in [0, 1), of 32 random bits. */
 export function randomFraction(runtime: Runtime): number {
+  // A DataView would move the bytes off the heap, which costs more than all the rest.
   const bytes = runtime.randomBytes(4);
-  return new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) / 2 ** 32;
+  let word = 0;
+  for (let i = 0; i < 4; i++) word = word * 256 + (bytes[i] as number);
+  return word / 2 ** 32;
 }
 
 /** `ms` more or less by up to `share` of it, so that what starts together does not stay together. */

@@ -14,6 +14,8 @@ const REMEMBERED_SECONDS = 86_400;
 
 /** Average number of members in a group of `hashes`. */
 const GROUP = 16;
+/** Numbers of groups for which the hashes are kept: those of the digest, of this list, and of two peers. */
+const KEPT_HASHES = 4;
 
 export interface Member extends Claim {
   /** When this node learned the state, in the time of `runtime.now()`. */
@@ -26,6 +28,8 @@ export class MemberList implements Iterable<Member> {
   readonly #members = new Map<ContactId, Member>();
   /** Members that were forgotten on request. They are kept for a day, for peers that have missed the request. */
   readonly #forgotten = new LatestMap<ContactId, Member>(limits.members);
+  /** The results of `hashes` by the number of groups. Each change updates them, so a comparison reads no member. */
+  readonly #hashes = new LatestMap<number, Uint32Array>(KEPT_HASHES);
   #over = 0;
   /** Set while comparisons show the others' claim about this member in the place of its own. */
   standIn: { readonly id: ContactId; readonly member: Member | undefined } | undefined;
@@ -84,19 +88,24 @@ export class MemberList implements Iterable<Member> {
   /** Removes a member that has ended. */
   remove(member: Member): void {
     const { id } = member.contact;
-    if (!this.#members.delete(id)) return;
+    const known = this.#members.get(id);
+    if (known === undefined) return;
+    this.#members.delete(id);
+    for (const [, hashes] of this.#hashes) replace(hashes, known, undefined);
     this.#over--;
     if (member.endedAt === LONG_AGO) this.#forgotten.set(id, { ...member, since: this.#runtime.now() });
   }
 
   /** One hash per group of members. Equal hashes mean equal lists. */
   hashes(groups: number = Math.min(limits.memberGroups, Math.floor(this.size / GROUP) + 1)): Uint32Array {
-    const hashes = new Uint32Array(groups);
-    for (const member of this.#compared()) {
-      const hash = hashOfMember(member);
-      const group = groupOf(hash, groups);
-      hashes[group] = (hashes[group] as number) + fingerprintOf(member, hash);
+    let kept = this.#hashes.get(groups);
+    if (kept === undefined) {
+      kept = new Uint32Array(groups);
+      for (const member of this) replace(kept, undefined, member);
     }
+    this.#hashes.set(groups, kept);
+    const hashes = kept.slice();
+    if (this.standIn !== undefined) replace(hashes, this.get(this.standIn.id), this.standIn.member);
     return hashes;
   }
 
@@ -124,6 +133,7 @@ export class MemberList implements Iterable<Member> {
     const before = this.#members.get(id);
     this.#over += Number(isOver(member.state)) - Number(before !== undefined && isOver(before.state));
     this.#members.set(id, member);
+    for (const [, hashes] of this.#hashes) replace(hashes, before, member);
     return member;
   }
 
@@ -143,6 +153,16 @@ function hashOfMember({ contact }: Claim): number {
     idHashes.set(contact, hash);
   }
   return hash;
+}
+
+/** Updates the hashes of groups for a member that comes, changes or goes. */
+function replace(hashes: Uint32Array, before: Claim | undefined, after: Claim | undefined): void {
+  const member = before ?? after;
+  if (member === undefined) return;
+  const hash = hashOfMember(member);
+  const group = groupOf(hash, hashes.length);
+  const change = (after ? fingerprintOf(after, hash) : 0) - (before ? fingerprintOf(before, hash) : 0);
+  hashes[group] = (hashes[group] as number) + change;
 }
 
 /** The group of an id, from its hash. */

@@ -5,6 +5,9 @@ import { limits } from '../../limits.js';
 import { type Claim, claimBytes } from './claim.js';
 import { NEIGHBOURS } from './neighbours.js';
 
+/** A message with less than this share of its room left counts as full. */
+const FULL_SHARE = 1 / 16;
+
 interface News {
   readonly claim: Claim;
   readonly bytes: number;
@@ -19,6 +22,8 @@ export class Spread {
   readonly #living: () => number;
   // Bounded by limits.memberNews. The news that was sent most often is dropped.
   readonly #news = new Map<ContactId, News>();
+  /** The same news by the number of its sends. A partition makes news of half of all members, too much to sort for each message. */
+  readonly #bySends: Set<News>[] = [];
   /** Newer claims for members that have sent outdated ones. Bounded by limits.memberNews, in members and per member. The oldest is dropped. */
   readonly #corrections = new Map<ContactId, Map<ContactId, Claim>>();
 
@@ -37,11 +42,13 @@ export class Spread {
     const knownBy = new Set<ContactId>();
     if (from !== undefined && from !== id) knownBy.add(from);
     if (from !== undefined && claim.state === 'alive') knownBy.add(id);
-    this.#news.delete(id);
-    this.#news.set(id, { claim, bytes: claimBytes(claim), isOwn: from === undefined, sends: 0, knownBy });
+    this.#drop(this.#news.get(id));
+    const news = { claim, bytes: claimBytes(claim), isOwn: from === undefined, sends: 0, knownBy };
+    this.#news.set(id, news);
+    this.#sent(0).add(news);
     if (this.#news.size <= limits.memberNews) return;
-    const oldest = this.#leastSentFirst().at(-1);
-    if (oldest !== undefined) this.#news.delete(oldest.claim.contact.id);
+    const [oldest] = this.#bySends.findLast(({ size }) => size > 0) ?? [];
+    this.#drop(oldest);
   }
 
   has(id: ContactId): boolean {
@@ -78,13 +85,15 @@ export class Spread {
     let left = taken.reduce((bytes, claim) => bytes - claimBytes(claim), budget);
     for (const news of this.#leastSentFirst()) {
       const { claim, bytes, knownBy } = news;
-      if (!knownBy.has(peer) && bytes <= left) {
+      if (bytes > left && left < budget * FULL_SHARE) break;
+      if (bytes <= left && !knownBy.has(peer)) {
         left -= bytes;
-        news.sends++;
+        this.#sent(news.sends).delete(news);
+        this.#sent(++news.sends).add(news);
         knownBy.add(peer);
         taken.push(claim);
       }
-      if (isTold(news, living)) this.#news.delete(claim.contact.id);
+      if (isTold(news, living)) this.#drop(news);
     }
     return taken;
   }
@@ -100,9 +109,20 @@ export class Spread {
     });
   }
 
-  #leastSentFirst(): News[] {
-    const news = [...this.#news.values()];
-    return news.length === 1 ? news : news.sort((a, b) => a.sends - b.sends);
+  *#leastSentFirst(): Iterable<News> {
+    for (const news of this.#bySends) if (news.size > 0) yield* news;
+  }
+
+  /** The news that was sent so many times. */
+  #sent(sends: number): Set<News> {
+    this.#bySends[sends] ??= new Set();
+    return this.#bySends[sends];
+  }
+
+  #drop(news: News | undefined): void {
+    if (news === undefined) return;
+    this.#news.delete(news.claim.contact.id);
+    this.#sent(news.sends).delete(news);
   }
 }
 

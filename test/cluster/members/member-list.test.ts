@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Claim, MemberState } from '../../../src/cluster/members/claim.js';
-import { MemberList } from '../../../src/cluster/members/member-list.js';
+import { type Member, MemberList } from '../../../src/cluster/members/member-list.js';
 import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
 import { idOf } from '../../support/ids.js';
 import { claimOn } from '../../support/members.js';
@@ -69,6 +69,15 @@ describe('MemberList', () => {
       claimOn('five', 'suspect', 1_767_225_600_001),
     ]);
     expect([...list.hashes(1), ...list.hashes(2)]).to.deep.equal([820_703_447, 1_316_073_524, 3_799_597_219]);
+  });
+
+  it('keeps its hashes right while members come, change and go', () => {
+    const { list } = setUp([claimOn('one', 'alive', 1), claimOn('two', 'alive', 1)]);
+    list.hashes(2).fill(0);
+    const last = [claimOn('one', 'suspect', 2), claimOn('three', 'alive', 1)];
+    for (const claim of last) list.take(claim);
+    list.remove(list.take(claimOn('two', 'dead', 1, { endedAt: 2e9 })) as Member);
+    expect(list.hashes(2)).to.deep.equal(setUp(last).list.hashes(2));
   });
 
   it('is equal to another one after a comparison, whatever each of them has missed', () => {
