@@ -8,6 +8,8 @@ import type { ControlLog } from './log/control-log.js';
 
 /** Time between two checks during a conflict. Usually the log has caught up before the first one. */
 const CHECK_MS = 1_000;
+/** How long an epoch waits for this node to join the members. */
+const JOINING_MS = 8_000;
 /** Time after which a working controller beside this one must have another store. */
 const RIVAL_MS = 10_000;
 
@@ -101,6 +103,8 @@ export class Succession {
       .filter(({ health }) => health === 'normal' || position.cluster !== log.cluster);
     const isWorking = rivals.some(({ health, isSuspect }) => health === 'normal' && !isSuspect);
     if (log.supersededIn !== undefined) this.#giveWay();
+    // The epoch admits the running members, so this node should know them first.
+    else if (host.isJoining() && now - this.#since < JOINING_MS) return;
     else if (rivals.length === 0) await this.#outrank(position);
     else if (isWorking && now - this.#since >= RIVAL_MS)
       await log.markSuperseded(Math.max(position.epoch, log.epoch));

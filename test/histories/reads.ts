@@ -36,7 +36,7 @@ async function watch(scene: Scene, machine: Machine): Promise<void> {
     if (other !== undefined && scene.now > (scene.linkedSince.get(linkOf(machine, other)) ?? 0) + LINKED_MS)
       watched.set(cluster, {
         contacts,
-        wrong: `${machine.slot} takes ${other.slot} for dead, which it reaches`,
+        wrong: `${machine.slot} takes ${other.slot} for dead at ${scene.seconds} s, which it reaches`,
       });
   }
 }

@@ -86,6 +86,11 @@ export class Scene {
     return this.world.runtime.now();
   }
 
+  /** The time in the story. */
+  get seconds(): string {
+    return ((this.now - this.#startedAt) / 1_000).toFixed(3);
+  }
+
   get running(): Machine[] {
     return this.world.machines.filter((one) => one.isUp && !one.isPaused && !this.outsiders.has(one));
   }
@@ -110,8 +115,7 @@ export class Scene {
   }
 
   #lineOf(machine: Machine | undefined, text: string): string {
-    const seconds = ((this.now - this.#startedAt) / 1_000).toFixed(3).padStart(8);
     const kind = machine && (this.control?.isController(machine) ? 'controller' : machine.kind);
-    return `${seconds} ${machine === undefined ? 'all' : `${kind} ${machine.slot}`}: ${text}`;
+    return `${this.seconds.padStart(8)} ${machine === undefined ? 'all' : `${kind} ${machine.slot}`}: ${text}`;
   }
 }

@@ -77,6 +77,7 @@ export class Admissions {
       ...{ host, decisions, authority, isLed, isSeed, gate: this.gate },
       contactOf: (member) => members().list.get(member)?.contact,
       cause: () => this.#controllers.cause,
+      isOutside: () => (this.#running?.candidacy.standing ?? 'member') !== 'member',
       trust: (node) => this.#trust(node),
     });
   }
@@ -123,6 +124,8 @@ export class Admissions {
         });
       },
       isControlled: () => this.#isControlled(),
+      isDeciding: () =>
+        this.#controllers.deciding.some(({ id }) => id === contact.id) && this.gate.isAdmitted(contact.id),
       onAdmitted: (leader) => this.#onAdmitted(leader),
       onStanding: onView,
     });
@@ -202,6 +205,7 @@ export class Admissions {
       position: () => decisions.position,
       controllers: () => this.#controllers.others(contact.id),
       show: (position) => this.#running?.search.show(position),
+      isJoining: () => !this.#hasLooked || this.#running?.candidacy.isAsking === true,
       isCutOff: () => members().isCutOff,
       whyOutside: this.#parts.whyOutside,
       publish,

@@ -37,6 +37,8 @@ export interface AuthorityHost {
   show(position: LogPosition): void;
   /** The states of the other controllers that are alive or suspect. */
   controllers(): readonly { readonly health: ControlHealth; readonly isSuspect: boolean }[];
+  /** Whether this node is still looking for members, or asks them for admission. */
+  isJoining(): boolean;
   /** Whether this node's own probes suggest that it is cut off from the others. */
   isCutOff(): boolean;
   /** Present while this process waits for another one with its id. Its controller must not act then. */

@@ -12,6 +12,8 @@ import { areRelated, isLater, positionIn } from './decisions.js';
 import { askPeer } from './porter.js';
 
 const AGAIN_MS = 1_000;
+/** While one peer has a leader, all seeds and peers are asked only in every so many rounds. */
+const FULL_ROUND = 4;
 /** Pause if no member answers or the node is refused. An operator may still approve it. */
 const LATER_MS = 5_000;
 
@@ -24,6 +26,8 @@ export interface CandidacyParts {
   readonly meet: () => Promise<void>;
   /** Whether the node needs an admission even if no member answers. */
   readonly isControlled: () => boolean;
+  /** Whether this node is an admitted controller that can decide. */
+  readonly isDeciding: () => boolean;
   readonly onAnswer: (peer: ContactId, answer: Contact) => void;
   /** Joins the members after the admission. Resolves to whether it succeeded; the members may not know of the admission yet. */
   readonly onAdmitted: (leader: ContactId | undefined) => Promise<boolean>;
@@ -40,6 +44,9 @@ export class Candidacy {
   /** The best informed answer that has not admitted this node. */
   #lastNo: Contact | undefined;
   #last: Contact | undefined;
+  /** The peer that has last answered for a leader. */
+  #lastPeer: ContactId | undefined;
+  #rounds = 0;
   #standing: Standing['standing'] = 'member';
 
   constructor(parts: CandidacyParts) {
@@ -91,8 +98,9 @@ export class Candidacy {
     if (this.#isEnded) return;
     this.#isAsking = true;
     this.#later = undefined;
-    await this.#parts.meet();
-    this.#stand(await this.#ask());
+    const isBrief = this.#last?.leader !== undefined && ++this.#rounds % FULL_ROUND !== 0;
+    if (!isBrief) await this.#parts.meet();
+    this.#stand(await this.#ask(isBrief ? this.#lastPeer : undefined));
   }
 
   /** Applies an answer, and asks again later if the node is not admitted. */
@@ -116,11 +124,11 @@ export class Candidacy {
   }
 
   /** Resolves to `undefined` if no member answers. Does not reject. */
-  async #ask(): Promise<Standing['standing'] | undefined> {
+  async #ask(only?: ContactId): Promise<Standing['standing'] | undefined> {
     // The host throws if the node has closed meanwhile.
-    const answer = await this.#answer().catch(() => undefined);
+    const answer = await this.#answer(only).catch(() => undefined);
     this.#last = answer;
-    if (answer === undefined) return undefined;
+    if (answer === undefined) return this.#parts.isDeciding() ? 'member' : undefined;
     const { standing, leader } = answer;
     if (standing !== 'member') return standing === 'refused' ? standing : 'guest';
     return (await this.#parts.onAdmitted(leader as ContactId | undefined)) ? 'member' : 'guest';
@@ -130,16 +138,21 @@ export class Candidacy {
    * The first answer of a member with a leader. Otherwise the answer with the latest decisions: members
    * that are cut off or removed themselves may still have this node in theirs.
    */
-  async #answer(): Promise<Contact | undefined> {
+  async #answer(only: ContactId | undefined): Promise<Contact | undefined> {
     const { host, question, onAnswer } = this.#parts;
     const ask = await question();
     let best: Contact | undefined;
-    const answers = host.peers().map(async (peer) => {
+    const peers = host.peers();
+    const chosen = peers.filter(({ id }) => id === only);
+    const answers = (chosen.length > 0 ? chosen : peers).map(async (peer) => {
       const answer = await askPeer(host, peer, ask);
       if (answer === undefined) throw new Error('no answer');
       onAnswer(peer.id as ContactId, answer);
       if (answer.standing !== 'member' && outranks(answer, this.#lastNo)) this.#lastNo = answer;
-      if (answer.leader !== undefined) return answer;
+      if (answer.leader !== undefined) {
+        this.#lastPeer = peer.id as ContactId;
+        return answer;
+      }
       if (answer.standing === 'member' && outranks(this.#lastNo, answer)) throw new Error('outdated');
       if (
         best === undefined ||

@@ -26,6 +26,8 @@ export interface PorterParts {
   readonly isLed: () => boolean;
   /** Why a controller cannot decide. */
   readonly cause: () => string | undefined;
+  /** Whether this node itself waits for admission, or is refused. */
+  readonly isOutside: () => boolean;
   readonly isSeed: (node: ContactId) => boolean;
   /** Treats a node as a member for a while. */
   readonly trust: (node: ContactId) => void;
@@ -44,7 +46,8 @@ export class Porter {
   answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
     const { decisions, authority } = this.#parts;
     const { system } = decisions;
-    if (system === undefined) return undefined;
+    // The decisions of a former member are out of date.
+    if (system === undefined || (authority === undefined && this.#parts.isOutside())) return undefined;
     const [belongsTo, position] = [ask.contact.belongsTo, ask.contact.position].map(positionIn);
     const theirs = belongsTo ?? position;
     const isForeign = theirs !== undefined && !areRelated(system, theirs);

@@ -57,6 +57,10 @@ export class ControlPlane {
     return this.#scene.running.filter((machine) => this.isController(machine));
   }
 
+  get #storedEpoch(): number | undefined {
+    return JSON.parse(this.#scene.world.controlStore.get('cluster') ?? '{}').epoch;
+  }
+
   isController({ slot }: Machine): boolean {
     return slot < this.options.controllers;
   }
@@ -71,7 +75,8 @@ export class ControlPlane {
     return machines.every(
       (one) =>
         isAdmitted(one) &&
-        // The end of a member comes before the epoch that lacks it.
+        // The end of a member may come before the epoch that lacks it.
+        one.cluster.control.epoch === this.#storedEpoch &&
         this.#places.get(one) === placeOf(one.cluster) &&
         !this.#ended.has(one.cluster.control.member) &&
         !this.decisions.of(one.node.id).includes('denied') &&
