@@ -68,9 +68,9 @@ export class Verdicts {
         'BAD_OPTION',
         `${verdict.node} leads the control plane: first stop it, so that another controller does`,
       );
-    if (log.isLeader) return this.#write(verdict);
-    // The local copy may lag behind an opposite decision.
+    // The local copy may lag behind an opposite decision, or behind a restore.
     await log.entries(log.decided.last);
+    if (log.isLeader) return this.#write(verdict);
     if (this.#isDone(verdict)) return;
     await log.propose(verdict);
     if (await log.until(() => this.#isDone(verdict))) return;

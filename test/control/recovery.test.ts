@@ -193,6 +193,27 @@ describe('a restored backup', () => {
       }),
     );
 
+  for (const name of ['a', 'b'])
+    it(
+      `gets a denial that is repeated at once, at the controller ${name}`,
+      recovering(async (world) => {
+        const a = await world.begin('ac');
+        await world.lead('b', ['a']);
+        const backup = world.store.backup();
+        await a.deny(world.idOf('c'));
+        await world.expectOne('ab');
+        // The controllers hear of the restore only when their watches connect again.
+        for (const host of 'ab') world.store.cutOff.add(host);
+        world.store.restore(backup);
+        await world.runtime.sleep(10);
+        world.store.cutOff.clear();
+        await world.controllers.get(name)?.deny(world.idOf('c'));
+        await world.runtime.sleep(20_000);
+        expect(a.log?.decided.denied.has(world.idOf('c'))).to.equal(true);
+        await world.expectOne('ab');
+      }),
+    );
+
   it(
     'is noticed by members that never missed the controller, which has no seeds',
     recovering(async (world) => {
@@ -234,6 +255,17 @@ describe('a restored backup', () => {
 });
 
 describe('a lost store', () => {
+  it(
+    'whose keys were deleted is followed by a new cluster',
+    recovering(async (world) => {
+      await world.begin('abc');
+      const store = world.store.connect('operator', world.runtime);
+      await store.commit({ deletes: (await store.read('')).entries.map(({ key }) => key) });
+      await world.until(['b'], ({ control }) => control.epoch === 2, 15_000);
+      await world.expectOne('abc');
+    }),
+  );
+
   for (const how of ['under running controllers', 'while the controllers are stopped'])
     it(
       `is followed by a new cluster with all running members: ${how}`,

@@ -241,8 +241,13 @@ export class ControlLog {
    * `ERR_CONTROL_UNAVAILABLE`; use `known` then.
    */
   async entries(after = 0, most: number = controlLimits.entries): Promise<readonly LogEntry[]> {
-    const [last] = (await this.#backend.read(keys.last)).entries;
-    await this.#follower.know(Number(last?.value ?? 0));
+    const { replica } = this.#follower;
+    const [known, { history }] = [replica.state.last, replica];
+    const last = Number((await this.#backend.read(keys.last)).entries[0]?.value ?? 0);
+    // The store was restored a moment ago, and this copy still has the later entries.
+    if (last < known && !(await this.until(() => replica.history !== history || replica.state.last < known)))
+      throw new DisgoverError('CONTROL_UNAVAILABLE', 'the store has lost entries, and is not read again yet');
+    await this.#follower.know(last);
     return this.known(after, most);
   }
 

@@ -78,8 +78,10 @@ export class Replica {
   }
 
   /** Whether a change continues the known entries. Otherwise changes were lost, for example because a backup was restored and has new entries. */
-  follows({ isWhole, puts }: Change): boolean {
+  follows({ isWhole, puts, deletes }: Change): boolean {
     if (isWhole) return true;
+    // An operator has deleted the keys.
+    if (deletes.includes(keys.cluster)) return false;
     const numbers = puts.flatMap(({ key, value }) =>
       key.startsWith(ENTRIES) ? [JSON.parse(value).number] : [],
     );
