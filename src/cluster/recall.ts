@@ -1,7 +1,6 @@
 // Asks a missing member whether it still belongs to this cluster. It may have moved to another one, with its
 // id and its address. The question travels over a visit, so that it introduces neither side to the other.
 
-import type { SeedReport } from '../bootstrap/report.js';
 import type { Fallback } from '../contracts/bootstrap-source.js';
 import type { Runtime } from '../contracts/runtime.js';
 import type { ContactId } from '../id/contact-id.js';
@@ -16,7 +15,7 @@ export interface Ties {
   /** The members of its last run. */
   readonly formerMembers: readonly ContactId[];
   /** The seeds that have answered, even with a refusal. */
-  answeredSeeds(): readonly Pick<SeedReport, 'id'>[];
+  answeredSeeds(): readonly { readonly id?: string }[];
 }
 
 /**
@@ -29,6 +28,8 @@ export function companyOf(
   living: readonly ContactId[],
   { formerMembers, answeredSeeds }: Ties,
 ): ContactId[] | undefined {
+  // Without an answer from a seed, the node cannot have moved since its last run.
+  if (formerMembers.includes(asker) && answeredSeeds().length === 0) return [];
   // A node that has not joined yet belongs to the cluster of its seeds.
   const present = living.length > 0 ? living : answeredSeeds().map(({ id }) => id as ContactId | undefined);
   const ids = present.filter((id) => id !== undefined);

@@ -7,6 +7,7 @@ import type { LogPosition } from '../cluster/control/decisions.js';
 import { asDisgoverError, DisgoverError, quote, shown } from '../errors.js';
 import { checkOptionNames } from '../option-names.js';
 import { Alarms } from '../runtime/alarms.js';
+import { LatestMap } from '../runtime/latest-map.js';
 import type { ControlBackend } from './backends/backend.js';
 import { checkRows, rowsAfter } from './decided-rows.js';
 import { Departures } from './departures.js';
@@ -68,6 +69,7 @@ export interface Controller extends Authority {
 
 /** How often the leader checks for ended and forbidden members. */
 const LOOK_MS = 5_000;
+const MAX_FORBIDDEN = 1_000;
 
 /** Makes a controller for `joinCluster(node, { control: controller(store) })`. The store is closed with the node. */
 export function controller(store: ControlBackend, options: ControllerOptions = {}): Controller {
@@ -98,6 +100,8 @@ class StoredController implements Controller {
   readonly #options: ControllerOptions;
   #running: Running | undefined;
   #reported: string | undefined;
+  /** Why nodes with a reserved role were refused. */
+  readonly #forbidden = new LatestMap<string, string>(MAX_FORBIDDEN);
   #lastFault = '';
   #isOpening = false;
   #isClosed = false;
@@ -163,7 +167,9 @@ class StoredController implements Controller {
     if (!log?.isLeader) return undefined;
     const { denied, approved, leader } = log.decided;
     const { node } = request;
-    if (denied.has(node) || this.#isForbidden(request)) return { standing: 'refused' };
+    if (this.#isForbidden(request))
+      return { standing: 'refused', cause: this.#forbidden.get(node) as string };
+    if (denied.has(node)) return { standing: 'refused' };
     try {
       const isKnown = approved.has(node) || isCertified(leader?.key, node, certificate);
       const verdict = isKnown || ((await this.#options.admit?.(request)) ?? true);
@@ -203,6 +209,8 @@ class StoredController implements Controller {
   }
 
   async approve(node: string): Promise<number> {
+    const forbidden = this.#forbidden.get(node);
+    if (forbidden !== undefined) throw new DisgoverError('BAD_OPTION', forbidden);
     return this.#used().verdicts.approve(node);
   }
 
@@ -315,7 +323,8 @@ class StoredController implements Controller {
       for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided); ) {
         epoch = log.epoch;
         for (const { id, roles, state } of host.members())
-          if (state === 'alive' || state === 'suspect') await this.#letIn({ node: id, roles });
+          if ((state === 'alive' || state === 'suspect') && !this.#isForbidden({ node: id, roles }))
+            await this.#letIn({ node: id, roles });
         await arranger.arrange(epoch);
       }
     } finally {
@@ -373,8 +382,13 @@ class StoredController implements Controller {
   #isForbidden(request: JoinRequest): boolean {
     const { permissions } = this.#options;
     const role = permissions && forbiddenRole(permissions, request);
+    this.#forbidden.delete(request.node);
     if (role === undefined) return false;
     const message = `${request.node} takes the role ${quote(role)}, which the permissions do not let it`;
+    this.#forbidden.set(
+      request.node,
+      `${message}: start it without the role, or permit it at the controllers`,
+    );
     this.#tell(new DisgoverError('NOT_ADMITTED', message));
     return true;
   }

@@ -210,6 +210,22 @@ describe('a member that starts without a seed that answers', () => {
   );
 
   it(
+    'finds a member of its last run that has met a new one since',
+    scene(async ({ live, trial, mover, seed, sleep }) => {
+      await Promise.all([...live, mover, trial[1]].map((machine) => machine.stop()));
+      await live[1].start();
+      trial[1].key++;
+      await trial[1].disk.open(trial[0].agent.runtime, trial[0].agent.log).keepPeers([]);
+      seed(trial[1], addressOf(live[1]));
+      await trial[1].start();
+      await sleep(5_000);
+      await mover.start();
+      await sleep(10_000);
+      expect([live[1], trial[1], mover].map(living)).to.eql([3, 3, 3]);
+    }),
+  );
+
+  it(
     'is found by the members that miss it, also together with another one',
     scene(async ({ live, mover, seed, sleep }) => {
       await Promise.all([live[1].stop(), mover.stop()]);

@@ -85,9 +85,11 @@ describe('permissions for roles', () => {
     controlled(async (world) => {
       const faults: string[] = [];
       const onFault = ({ code }: { code: string }) => faults.push(code);
-      await world.begin({ control: world.controller({ permissions, onFault }) });
+      const control = world.controller({ permissions, onFault });
+      await world.begin({ control });
       await world.join('b', ['a'], { performs: ['dns'] });
       await expectCode(world.join('c', ['a'], { performs: ['host', 'dns'] }), 'ERR_NOT_ADMITTED');
+      await expectCode(control.approve(identityOf('c').id), 'ERR_BAD_OPTION');
       await world.get('c').close();
       await world.join('c', ['a'], { performs: ['host'] });
       await world.until(['a'], ({ control }) => control.members === 3);

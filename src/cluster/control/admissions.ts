@@ -266,14 +266,16 @@ export class Admissions {
 
   /** Trusts a peer that the known decisions do not list, if its answer shows that it has newer ones. */
   #onAnswer(peer: ContactId, answer: Contact): void {
-    const { decisions, forgetDecisions, judge } = this.#parts;
+    const { decisions, members, forgetDecisions, judge } = this.#parts;
     const { gate } = this;
     const theirs = positionIn(answer.position);
     const lineage = theirs ?? gate.passOf(peer);
     if (lineage === undefined) return;
     // The stored decisions are those of a cluster that this node has left.
     if (!gate.isCurrent && decisions.system && !areRelated(decisions.system, lineage)) forgetDecisions();
-    if (gate.hasCurrentDecisions && !this.#isAhead(peer, theirs, answer.certificate)) return;
+    // The decisions may have removed the peer since it was asked.
+    const needsReason = gate.hasCurrentDecisions || members().list.get(peer)?.state === 'left';
+    if (needsReason && !this.#isAhead(peer, theirs, answer.certificate)) return;
     if (answer.standing !== 'member') this.turnedAway('ERR_GUEST');
     else if (gate.isGuest(peer)) this.#trust(peer);
     else if (!gate.isOpen) judge();

@@ -16,7 +16,7 @@ export interface JoinRequest {
 export type Standing =
   | { readonly standing: 'member'; readonly member: number }
   | { readonly standing: 'guest' }
-  | { readonly standing: 'refused' };
+  | { readonly standing: 'refused'; readonly cause?: string };
 
 /** `degraded`: no decision is possible at the moment. Earlier decisions stay valid, and everything else works. */
 export type ControlHealth = 'normal' | 'degraded';

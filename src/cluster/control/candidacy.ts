@@ -8,6 +8,7 @@ import type { Alarm, Alarms } from '../../runtime/alarms.js';
 import { jittered } from '../../runtime/random.js';
 import type { EncodedContact } from '../../wire/contact-codec.js';
 import type { Standing } from './authority.js';
+import { whyRefused } from './control-view.js';
 import { areRelated, isLater, positionIn } from './decisions.js';
 import { askPeer } from './porter.js';
 
@@ -81,7 +82,11 @@ export class Candidacy {
     if (answered === undefined && !isControlled()) return false;
     this.#stand(answered ?? 'guest');
     if (answered !== 'refused') return true;
-    throw new DisgoverError('NOT_ADMITTED', 'the control plane of the cluster does not let this node in');
+    const why = whyRefused(host.contact.id as ContactId, this.#last);
+    throw new DisgoverError(
+      'NOT_ADMITTED',
+      `the control plane of the cluster does not let this node in: ${why}`,
+    );
   }
 
   /** Asks again. Call it at each sign that the node is not a member. */

@@ -49,10 +49,7 @@ const NO_CONTROLLER =
 export function viewOf(facts: ControlFacts): ControlView {
   const { own, decisions, standing, isController, isOpen, controllers } = facts;
   const { system } = decisions;
-  if (standing === 'refused') {
-    const cause = `an operator, a rule or a reserved role keeps this node out: see \`disgover control approve ${own}\``;
-    return { state: standing, cause };
-  }
+  if (standing === 'refused') return { state: standing, cause: whyRefused(own, facts.answer) };
   const member = decisions.admitted(own)?.member;
   const isOutside = !isController && (system === undefined ? !isOpen : member === undefined);
   if (standing === 'guest' || isOutside) return { state: 'guest', cause: whyWaiting(facts) };
@@ -76,4 +73,9 @@ function whyWaiting({ own, answer }: ControlFacts): string {
   if (answer.standing === 'member') return 'this node is admitted, and fetches the lists';
   if (answer.leader !== undefined) return `this node waits for \`disgover control approve ${own}\``;
   return typeof answer.cause === 'string' ? answer.cause : NO_CONTROLLER;
+}
+
+export function whyRefused(own: ContactId, answer: Contact | undefined): string {
+  if (answer?.standing === 'refused' && typeof answer.cause === 'string') return answer.cause;
+  return `an operator or a rule keeps this node out, until \`disgover control approve ${own}\``;
 }

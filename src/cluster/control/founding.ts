@@ -15,8 +15,8 @@ export const FOUNDING = 'founding';
 /** How long a controller waits for others that start at the same time. */
 const WAIT_MS = 2_000;
 const LOOK_MS = 200;
-/** The start of the node does not wait longer than this for another controller. */
-const MAX_LOOKS = 50;
+/** The start of the node does not wait longer than this for silent seeds and other controllers. */
+const PATIENCE_MS = 15_000;
 const AGAIN_MS = 1_000;
 
 export interface FoundingParts {
@@ -37,6 +37,7 @@ export interface FoundingParts {
 export class Founding {
   readonly #parts: FoundingParts;
   readonly #end = new AbortScope();
+  #hasAskedStore = false;
 
   constructor(parts: FoundingParts) {
     this.#parts = parts;
@@ -50,7 +51,11 @@ export class Founding {
     const { runtime, isSettled } = this.#parts;
     if (isSettled()) return;
     await sleep(runtime, jittered(runtime, WAIT_MS, 0.2), this.#end);
-    await this.#found();
+    const done = new AbortScope();
+    const attempt = this.#found().finally(() => done.abort(undefined));
+    await Promise.race([attempt, sleep(runtime, PATIENCE_MS, done)]);
+    // The error of a store that cannot be used ends the start, however late it comes.
+    if (this.#hasAskedStore || done.aborted) await attempt;
   }
 
   end(): void {
@@ -64,25 +69,19 @@ export class Founding {
   async #found(): Promise<void> {
     const { runtime, meet, found, onFailed } = this.#parts;
     if (!this.#isOver) await meet();
-    for (let looks = 0; !this.#isOver && this.#isPreceded(); looks++) {
-      if (looks === MAX_LOOKS) return this.#foundLater();
-      await sleep(runtime, LOOK_MS, this.#end);
-    }
+    while (!this.#isOver && this.#isPreceded()) await sleep(runtime, LOOK_MS, this.#end);
     if (this.#isOver) return;
+    this.#hasAskedStore = true;
     try {
       await found();
     } catch (fault) {
       if (!(fault instanceof DisgoverError) || fault.fault !== 'CONTROL_UNAVAILABLE') throw fault;
       onFailed(fault.message.slice(fault.fault.length + 2));
-      this.#foundLater();
+      void sleep(runtime, AGAIN_MS, this.#end)
+        .then(() => this.#found())
+        // The controller tells of its store, and `standing` of another control plane that does not let this node in.
+        .catch(() => {});
     }
-  }
-
-  #foundLater(): void {
-    void sleep(this.#parts.runtime, AGAIN_MS, this.#end)
-      .then(() => this.#found())
-      // The controller tells of its store, and `standing` of another control plane that does not let this node in.
-      .catch(() => {});
   }
 
   /** Another controller has a control plane, which this node will hear of, or has the right to begin one. */

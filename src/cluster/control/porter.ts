@@ -70,7 +70,7 @@ export class Porter {
     return EncodedContact.from({
       ...answer,
       ahead: isAhead || undefined,
-      cause: answer.standing === 'guest' && answer.leader === undefined ? this.#parts.cause() : undefined,
+      cause: answer.standing === 'guest' && answer.leader === undefined ? this.#parts.cause() : answer.cause,
       position: isMember ? decisions.position : undefined,
       certificate: authority?.certificate?.(),
     });
