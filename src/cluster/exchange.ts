@@ -266,7 +266,12 @@ export class Exchange implements Extension {
     // A member that the control plane has removed would still confirm its contacts.
     const isOfGuest = ({ origin, contact }: Listing) =>
       !this.#gate.isAdmitted(origin) && contact.equals(encoded);
-    return staleness && this.#directory.listings(encoded.id).some(isOfGuest) ? 'ended' : staleness;
+    if (staleness) return this.#directory.listings(encoded.id).some(isOfGuest) ? 'ended' : staleness;
+    // Only members register under a control plane. A guest's copy may have come before this node had the decisions.
+    const isListed = this.members.list.get(encoded.id) ?? this.#directory.find(encoded.id);
+    return this.#gate.hasCurrentDecisions && this.covers(this.members.me.contact.id) && !isListed
+      ? 'doubtful'
+      : undefined;
   }
 
   /** A member that has left may go on as a plain node, unless a control plane keeps it out. */

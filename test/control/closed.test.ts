@@ -1,4 +1,4 @@
-// Who gets in besides admitted members: the options `requireControl` and `readers`.
+// The options `requireControl` and `readers`, and the contacts of nodes that are not admitted.
 
 import { expect } from 'chai';
 import { joinCluster, observeCluster } from '../../src/cluster/index.js';
@@ -47,6 +47,23 @@ describe('a member with requireControl', () => {
     'must give true or false',
     recovering(async (world) => {
       await expectCode(world.join('a', [], { requireControl: 'yes' as never }), 'ERR_BAD_OPTION');
+    }),
+  );
+});
+
+describe('a copy that a member has held since before its admission', () => {
+  it(
+    'is not found if its host is not admitted',
+    recovering(async (world) => {
+      await world.begin('a');
+      await world.start('b');
+      await (await world.start('x', ['b'])).register({ id: idOf('printer') });
+      world.get('b').setSeeds(['memory://a:1']);
+      await world.get('b').bootstrap.retry();
+      const b = await joinCluster(world.get('b'));
+      await world.runtime.sleep(30_000);
+      expect(b.control.state).to.equal('normal');
+      expect(await world.get('a').find(idOf('printer'))).to.equal(undefined);
     }),
   );
 });
