@@ -372,6 +372,11 @@ export function asDisgoverError(fault: unknown): DisgoverError {
   return new DisgoverError('INTERNAL', quoteThrown(fault), { cause: fault });
 }
 
+/** The message without its code. */
+export function detailOf({ fault, message }: DisgoverError): string {
+  return message.slice(fault.length + 2);
+}
+
 /** Text from elsewhere as it may be shown: control characters escaped, cut to `most` characters. */
 export function quote(text: string, most = 64): string {
   const shown = JSON.stringify(text.length > most ? `${text.slice(0, most)}…` : text);

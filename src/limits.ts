@@ -295,6 +295,8 @@ export const limits = /* @__PURE__ */ Object.freeze({
   /** In what a peer says: hashes by which lists are compared, and members that suspect another. */
   memberGroups: 256,
   suspecting: 3,
+  /** Clusters that a control plane names as its predecessors. They must fit into a member's pass. */
+  formerClusters: 8,
   /** Of the last change of an earlier process, as others say: as many numbers are left for changes to come. */
   rememberedNumber: 2 ** 52,
 });

@@ -8,6 +8,7 @@ import type { Metrics } from './contracts/metrics.js';
 import {
   asDisgoverError,
   DisgoverError,
+  detailOf,
   type FaultCode,
   quote,
   quoteThrown,
@@ -163,8 +164,7 @@ export class Reports {
 
   /** A warning of an extension. */
   warn(warning: DisgoverError): void {
-    const { fault: code, message } = warning;
-    this.#warn(warning, { code, detail: message.slice(code.length + 2) }, message);
+    this.#warn(warning, { code: warning.fault, detail: detailOf(warning) }, warning.message);
   }
 
   #keyUsedTwice({ candidate: { id } }: DisgoverEvents['equivocation']): void {

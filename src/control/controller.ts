@@ -4,7 +4,7 @@ import { warn } from '#platform';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
 import { certify, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
 import type { LogPosition } from '../cluster/control/decisions.js';
-import { asDisgoverError, DisgoverError, quote, shown } from '../errors.js';
+import { asDisgoverError, DisgoverError, detailOf, quote, shown } from '../errors.js';
 import { checkOptionNames } from '../option-names.js';
 import { Alarms } from '../runtime/alarms.js';
 import { LatestMap } from '../runtime/latest-map.js';
@@ -102,6 +102,7 @@ class StoredController implements Controller {
   #reported: string | undefined;
   /** Why nodes with a reserved role were refused. */
   readonly #forbidden = new LatestMap<string, string>(MAX_FORBIDDEN);
+  #signed: { readonly secret: string; readonly certificate: string } | undefined;
   #lastFault = '';
   #isOpening = false;
   #isClosed = false;
@@ -167,8 +168,8 @@ class StoredController implements Controller {
     if (!log?.isLeader) return undefined;
     const { denied, approved, leader } = log.decided;
     const { node } = request;
-    if (this.#isForbidden(request))
-      return { standing: 'refused', cause: this.#forbidden.get(node) as string };
+    const cause = this.#checkRoles(request);
+    if (cause !== undefined) return { standing: 'refused', cause };
     if (denied.has(node)) return { standing: 'refused' };
     try {
       const isKnown = approved.has(node) || isCertified(leader?.key, node, certificate);
@@ -187,7 +188,12 @@ class StoredController implements Controller {
     if (this.#running === undefined) return undefined;
     const { log, host } = this.#running;
     const isValid = log.state === 'normal' && !log.decided.denied.has(host.own.node);
-    return isValid && log.secret !== undefined ? certify(log.secret, host.own.node) : undefined;
+    const { secret } = log;
+    if (!isValid || secret === undefined) return undefined;
+    // Each answer to a guest has the certificate.
+    if (this.#signed?.secret !== secret)
+      this.#signed = { secret, certificate: certify(secret, host.own.node) };
+    return this.#signed.certificate;
   }
 
   async covers(position: LogPosition): Promise<boolean> {
@@ -323,7 +329,7 @@ class StoredController implements Controller {
       for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided); ) {
         epoch = log.epoch;
         for (const { id, roles, state } of host.members())
-          if ((state === 'alive' || state === 'suspect') && !this.#isForbidden({ node: id, roles }))
+          if ((state === 'alive' || state === 'suspect') && !this.#checkRoles({ node: id, roles }))
             await this.#letIn({ node: id, roles });
         await arranger.arrange(epoch);
       }
@@ -349,7 +355,7 @@ class StoredController implements Controller {
   async #endMemberships(gone: readonly ControlMember[]): Promise<void> {
     const { host, log } = this.#started();
     for (const { id, roles, state } of host.members()) {
-      if (id === host.own.node || state !== 'alive' || !this.#isForbidden({ node: id, roles })) continue;
+      if (id === host.own.node || state !== 'alive' || !this.#checkRoles({ node: id, roles })) continue;
       const member = memberOf(log.decided, id);
       if (member !== undefined) await this.#end('remove', member);
     }
@@ -379,18 +385,15 @@ class StoredController implements Controller {
     }
   }
 
-  #isForbidden(request: JoinRequest): boolean {
+  /** Why the permissions refuse the node, if they do. Reports each node once. */
+  #checkRoles(request: JoinRequest): string | undefined {
     const { permissions } = this.#options;
     const role = permissions && forbiddenRole(permissions, request);
-    this.#forbidden.delete(request.node);
-    if (role === undefined) return false;
-    const message = `${request.node} takes the role ${quote(role)}, which the permissions do not let it`;
-    this.#forbidden.set(
-      request.node,
-      `${message}: start it without the role, or permit it at the controllers`,
-    );
-    this.#tell(new DisgoverError('NOT_ADMITTED', message));
-    return true;
+    if (role === undefined) return void this.#forbidden.delete(request.node);
+    const cause = `${request.node} takes the role ${quote(role)}, which the permissions do not let it: start it without the role, or permit it at the controllers`;
+    if (this.#forbidden.get(request.node) !== cause) this.#tell(new DisgoverError('NOT_ADMITTED', cause));
+    this.#forbidden.set(request.node, cause);
+    return cause;
   }
 
   /** A write has failed. The next look tries again, and `state` tells of an unavailable store. */
@@ -407,9 +410,9 @@ class StoredController implements Controller {
 }
 
 function unfounded(cause: unknown): DisgoverError {
-  const { fault, message } = asDisgoverError(cause);
-  const detail = message.slice(fault.length + 2);
-  return new DisgoverError(fault, `no control plane yet, and every node may join: ${detail}`, { cause });
+  const error = asDisgoverError(cause);
+  const detail = `no control plane yet, and every node may join: ${detailOf(error)}`;
+  return new DisgoverError(error.fault, detail, { cause });
 }
 
 const CONFLICTS: Readonly<Record<Conflict, string>> = {

@@ -12,8 +12,6 @@ export const controlLimits = /* @__PURE__ */ Object.freeze({
   ordersBytes: 262_144,
   /** The highest epoch. The numbers of rows must stay below 2^53. */
   epochs: 32_767,
-  /** Clusters that an epoch names as its predecessors. As many fit into a member's pass. */
-  formerClusters: 8,
   /** Log entries that compaction keeps for readers that were away, in addition to those of the current members. About 300 B each. */
   entries: 10_000,
   /** Most waiting appends. */

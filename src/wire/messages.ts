@@ -77,7 +77,7 @@ export interface Hello {
   readonly provesSecret?: boolean;
   /** The arbiter by which the node decides, as `arbiterText` names it. Nodes of earlier releases do not say. */
   readonly arbiter?: string;
-  /** The dialler only asks who or what is at the address. The link introduces neither node to the other. */
+  /** The link serves only the dialler's questions. Neither node enters the other in its routing table. */
   readonly isVisit?: boolean;
   /** What extensions say. Decoders give it to their caller, here and in requests and replies. */
   readonly extra?: readonly Part[] | undefined;

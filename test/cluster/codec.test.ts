@@ -54,6 +54,10 @@ const item: fc.Arbitrary<Item> = fc.oneof(
   fc.record({ type: fc.constantFrom('want' as const, 'has' as const), position }),
   fc.record({ type: fc.constant('probe' as const), id: contactId }),
   fc.record({ type: fc.constant('probed' as const), id: contactId, hasAnswered: fc.boolean() }),
+  fc.constant<Item>({ type: 'recall' }),
+  fc.array(contactId, { maxLength: 8 }).map((ids): Item => ({ type: 'company', ids })),
+  u32.map((fingerprint): Item => ({ type: 'offer', fingerprint })),
+  fc.array(u32, { maxLength: 20 }).map((fingerprints): Item => ({ type: 'wantClaims', fingerprints })),
 );
 
 describe('items of a cluster', () => {

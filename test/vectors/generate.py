@@ -849,6 +849,14 @@ def cluster_item(item):
         ended = item['tombstone']
         proof = contact(ended['proof']) if 'proof' in ended else b''
         return 14, short(id_bytes(ended['id'])) + short(id_bytes(ended['origin'])) + fixed(ended['stamp'], 7) + u32(ended['at']) + long(proof)
+    if kind == 'recall':
+        return 17, b''
+    if kind == 'company':
+        return 18, b''.join(short(id_bytes(each)) for each in item['ids'])
+    if kind == 'offer':
+        return 19, u32(item['fingerprint'])
+    if kind == 'wantClaims':
+        return 20, b''.join(u32(each) for each in item['fingerprints'])
     if kind == 'tombstoneDigest':
         return 15, u32(item['digest'])
     if kind == 'tombstoneGroups':
@@ -941,6 +949,10 @@ def cluster():
         ('the digest of that tombstone alone', {'type': 'tombstoneDigest', 'digest': ended_hash}),
         ('the groups of that tombstone alone', {'type': 'tombstoneGroups', 'hashes': groups}),
         ('a question for the page behind that tombstone', {'type': 'tombstoneGroups', 'hashes': groups, 'before': {'at': ended['at'], 'hash': ended_hash}}),
+        ('a question to a missing member', {'type': 'recall'}),
+        ('its answer, with two members', {'type': 'company', 'ids': ['b25l', 'Zml2ZQ==']}),
+        ('the offer of a claim', {'type': 'offer', 'fingerprint': 820703447}),
+        ('a question for two offered claims', {'type': 'wantClaims', 'fingerprints': [820703447, 3799597219]}),
     ]
 
     def bytes_of(item):

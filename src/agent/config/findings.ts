@@ -1,8 +1,8 @@
 // Collects problems and advice while the configuration becomes the options of an agent.
 
-import { asDisgoverError, DisgoverError, type FaultCode } from '../../errors.js';
+import { asDisgoverError, DisgoverError, detailOf, type FaultCode } from '../../errors.js';
 import type { KeyName } from './keys.js';
-import { detailOf, type Place, type Problem } from './problem.js';
+import type { Place, Problem } from './problem.js';
 
 export class Findings {
   readonly problems: Problem[] = [];

@@ -8,11 +8,10 @@ import { backendOfUrl } from '../../control/backends/backend-of-url.js';
 import { resolvePaths } from '../../control/backends/store-url.js';
 import { parseDuration } from '../../duration.js';
 import { type Endpoint, parseEndpoint } from '../../endpoint.js';
-import { checkNotEmpty, DisgoverError, Refusal, shown, typeName } from '../../errors.js';
+import { checkNotEmpty, DisgoverError, detailOf, Refusal, shown, typeName } from '../../errors.js';
 import { type ContactId, checkContactId } from '../../id/contact-id.js';
 import type { BootstrapSource, Seed } from '../../index.js';
 import { checkArbiter } from './arbiter-name.js';
-import { detailOf } from './problem.js';
 
 export interface Where {
   /** The name of the value, for messages. */

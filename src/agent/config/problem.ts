@@ -1,6 +1,6 @@
 // Problems of a configuration. They are collected, so that the user sees all of them at once.
 
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError, detailOf } from '../../errors.js';
 
 /** Where a value was given. */
 export interface Place {
@@ -27,11 +27,6 @@ export class ConfigurationFault extends DisgoverError {
     super(fault.fault, `${detailOf(fault)}${more}`, { cause: fault });
     this.problems = sorted;
   }
-}
-
-/** The message without its code. */
-export function detailOf({ fault, message }: DisgoverError): string {
-  return message.slice(fault.length + 2);
 }
 
 /** Puts the place in front, as compilers do: `disgover.toml:12: BAD_OPTION: …`. */

@@ -1,7 +1,7 @@
 // Reads the settings from the file, the environment variables and the flags. Later ones override earlier ones. Problems are collected, not thrown.
 
 import { urlsOfEnvironment } from '../../bootstrap/source-of-url.js';
-import { DisgoverError, quote, typeName } from '../../errors.js';
+import { DisgoverError, detailOf, quote, typeName } from '../../errors.js';
 import { nearest } from '../../option-names.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
 import { credentialPath } from './kinds.js';
@@ -150,8 +150,7 @@ class Reader implements ReadSettings {
   #report(fault: unknown, place: Place): void {
     if (!(fault instanceof DisgoverError)) throw fault;
     const isVariable = place.name.startsWith('DISGOVER_');
-    const { message } = fault;
-    const detail = message.slice(fault.fault.length + 2);
+    const detail = detailOf(fault);
     this.problems.push({ fault: isVariable ? new DisgoverError('BAD_ENV', detail) : fault, place });
   }
 

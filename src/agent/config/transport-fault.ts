@@ -1,8 +1,7 @@
 // Translates errors of the transports, which name the transports' options, into errors about configuration keys.
 
-import type { DisgoverError, FaultCode } from '../../errors.js';
+import { type DisgoverError, detailOf, type FaultCode } from '../../errors.js';
 import type { KeyName } from './keys.js';
-import { detailOf } from './problem.js';
 
 const keyOfOption: readonly (readonly [option: RegExp, key: KeyName])[] = [
   [/\btls\.cert\b/g, 'tls.cert_file'],

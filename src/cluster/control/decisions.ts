@@ -3,11 +3,9 @@
 import type { Contact } from '../../contracts/contact.js';
 import { Refusal } from '../../errors.js';
 import { type ContactId, checkContactId, idOf } from '../../id/contact-id.js';
+import { limits } from '../../limits.js';
 import { EncodedContact } from '../../wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
-
-/** Most clusters that a control plane names as its predecessors. They must fit into a pass. */
-export const MAX_FORMER = 8;
 
 export interface Lineage {
   /** 12 hexadecimal digits. */
@@ -190,7 +188,7 @@ function lineageIn({ cluster, epoch, former }: Readonly<Record<string, unknown>>
   return {
     cluster,
     epoch,
-    former: Array.isArray(former) ? former.filter(isCluster).slice(0, MAX_FORMER) : [],
+    former: Array.isArray(former) ? former.filter(isCluster).slice(0, limits.formerClusters) : [],
   };
 }
 

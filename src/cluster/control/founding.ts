@@ -2,7 +2,7 @@
 // store, it decides by itself. This is for those that have a store each, by mistake: there would be two control planes.
 
 import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError, detailOf } from '../../errors.js';
 import type { ContactId } from '../../id/contact-id.js';
 import { AbortScope } from '../../runtime/abort.js';
 import { jittered } from '../../runtime/random.js';
@@ -76,7 +76,7 @@ export class Founding {
       await found();
     } catch (fault) {
       if (!(fault instanceof DisgoverError) || fault.fault !== 'CONTROL_UNAVAILABLE') throw fault;
-      onFailed(fault.message.slice(fault.fault.length + 2));
+      onFailed(detailOf(fault));
       void sleep(runtime, AGAIN_MS, this.#end)
         .then(() => this.#found())
         // The controller tells of its store, and `standing` of another control plane that does not let this node in.

@@ -1,9 +1,10 @@
 // The log of decisions at one controller: follows the log, tries to become the leader, and appends entries while it leads.
 
 import type { Runtime } from '../../contracts/runtime.js';
-import { asDisgoverError, DisgoverError, shown } from '../../errors.js';
+import { asDisgoverError, DisgoverError, detailOf, shown } from '../../errors.js';
 import { base64Of } from '../../id/base64.js';
 import { type ContactId, parseContactId } from '../../id/contact-id.js';
+import { limits } from '../../limits.js';
 import { checkOptionNames } from '../../option-names.js';
 import { AbortScope } from '../../runtime/abort.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -142,11 +143,12 @@ export class ControlLog {
     this.#hurry.abort(undefined);
   }
 
+  /** Records in the store that members follow another one in this epoch. */
   async markSuperseded(epoch: number): Promise<void> {
     await this.#commit({ puts: [{ key: keys.superseded, value: String(epoch) }] });
   }
 
-  /** Known only to those who can read the store. Undefined before the first leader. */
+  /** The private key of the store, in base64. Undefined before the first leader. */
   get secret(): string | undefined {
     return this.#follower.replica.secret;
   }
@@ -394,7 +396,7 @@ export class ControlLog {
         throw new DisgoverError('BAD_ENTRY', `a log has at most ${controlLimits.epochs} epochs`);
       const all = new Set([...request.former, ...state.former]);
       all.delete(state.cluster);
-      const former = [...all].slice(0, controlLimits.formerClusters);
+      const former = [...all].slice(0, limits.formerClusters);
       return { type: 'epoch', reason, ...(former.length > 0 && { former }) };
     }, above);
   }
@@ -500,8 +502,7 @@ export class ControlLog {
 
   #tell(cause: unknown): void {
     const fault = asDisgoverError(cause);
-    if (!['NOT_LEADER', 'CLOSED'].includes(fault.fault))
-      this.#storeError = fault.message.slice(fault.fault.length + 2);
+    if (!['NOT_LEADER', 'CLOSED'].includes(fault.fault)) this.#storeError = detailOf(fault);
     const isUsual = ['CONTROL_UNAVAILABLE', 'NOT_LEADER', 'CLOSED'].includes(fault.fault);
     if (isUsual || fault.message === this.#lastFault) return;
     this.#lastFault = fault.message;
