@@ -67,7 +67,7 @@ export class Join {
   /** Whether a seed has answered that is no fallback. */
   #isAnswered = false;
   #state: JoinState = 'joining';
-  #round: { readonly over: Promise<void>; readonly end: () => void; readonly until: number } | undefined;
+  #round: ReturnType<typeof newRound> | undefined;
   #walk: Promise<unknown> | undefined;
   #hasWalked = false;
   #wasJoined = false;
@@ -211,6 +211,7 @@ export class Join {
       this.#failed(seed, asDisgoverError(fault));
     }
     seed.isAsked = false;
+    this.#round?.tried.add(seed);
     this.#headStartUntil = 0;
     this.#turn();
   }
@@ -265,15 +266,16 @@ export class Join {
       return this.#joined();
     }
     if (this.#round !== undefined) {
-      if (this.#isUndecided(this.#round.until)) return;
+      if (this.#isUndecided(this.#round)) return;
       this.#endRound();
     }
     this.#set(this.#stateWithoutNodes());
   }
 
-  #isUndecided(until: number): boolean {
-    const { others } = this.#seeds;
-    if (others.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
+  /** A round waits once for each seed. The retries of many silent seeds overlap, and would keep it open. */
+  #isUndecided({ until, tried }: ReturnType<typeof newRound>): boolean {
+    const untried = this.#seeds.others.filter((seed) => !tried.has(seed));
+    if (untried.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
     if (this.#deps.sources().waitedFor === 0 || until <= this.#now) return false;
     this.#settleAt(until);
     return true;
@@ -329,5 +331,5 @@ function newRound(until: number) {
   const over = new Promise<void>((resolve) => {
     end = resolve;
   });
-  return { over, end, until };
+  return { over, end, until, tried: new Set<KnownSeed>() };
 }

@@ -241,6 +241,18 @@ describe('Join', () => {
       joining.join.close();
     });
 
+    it('is isolated when each seed has timed out once, although their retries overlap', async () => {
+      const ask = async () => {
+        await joining.runtime.sleep(5 * SECOND);
+        throw new DisgoverError('DIAL_FAILED', 'timed out');
+      };
+      const joining = new Joining([...'abcdefghijklmnop'], { ask });
+      void joining.join.join();
+      await joining.runtime.advance(10 * SECOND);
+      expect(joining.states).to.deep.equal(['isolated']);
+      joining.join.close();
+    });
+
     it('has joined all the same when somebody comes', async () => {
       const joining = new Joining(['silent']);
       joining.silent.add('silent');
