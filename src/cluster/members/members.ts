@@ -232,7 +232,7 @@ export class Members {
   #isHearsay(claim: Claim, known: Member | undefined): boolean {
     const isProbing = this.#newUntil !== Number.POSITIVE_INFINITY;
     if (claim.state !== 'dead' || known === undefined || isOver(known.state) || !isProbing) return false;
-    return this.#suspicions.ageMs(claim) < this.#parts.probeMs;
+    return !this.#suspicions.isOverdue(claim, this.#parts.probeMs);
   }
 
   /** Applies a claim and spreads it. `from`: the member that has sent it. Returns whether it was new. */

@@ -31,6 +31,8 @@ export class Suspicions {
   // One for each suspected member.
   readonly #suspects = new Map<ContactId, Suspect>();
   #needed = 0;
+  /** The most suspects at one time, since there were none. */
+  #peak = 0;
 
   constructor(parts: SuspicionsParts) {
     this.#parts = parts;
@@ -48,6 +50,7 @@ export class Suspicions {
       const [since, periodMs] = [this.#parts.runtime.now(), this.#parts.periodMs()];
       this.#suspects.set(id, { incarnation, since, periodMs, isRefused: false, alarm: undefined });
     }
+    this.#peak = this.#suspects.size === 0 ? 0 : Math.max(this.#peak, this.#suspects.size);
     // With more suspects, fewer members are left to confirm the other suspicions.
     const needed = neededConfirmations(this.#others);
     if (needed !== this.#needed) for (const suspect of this.#suspects.keys()) this.#setAlarm(suspect);
@@ -55,10 +58,14 @@ export class Suspicions {
     this.#needed = needed;
   }
 
-  /** How long this incarnation of the member has been suspected; 0 if it is not. */
-  ageMs({ contact, incarnation }: Pick<Member, 'contact' | 'incarnation'>): number {
+  /**
+   * Whether this incarnation of the member has been suspected for so long that its refutation would be here.
+   * One refutation needs `roundMs`. After a partition there are hundreds, which share the messages.
+   */
+  isOverdue({ contact, incarnation }: Pick<Member, 'contact' | 'incarnation'>, roundMs: number): boolean {
     const suspect = this.#suspects.get(contact.id);
-    return suspect?.incarnation === incarnation ? this.#parts.runtime.now() - suspect.since : 0;
+    if (suspect?.incarnation !== incarnation) return false;
+    return this.#parts.runtime.now() - suspect.since >= roundMs * Math.log2(this.#peak + 1);
   }
 
   /** The address of the suspect refuses connections. */

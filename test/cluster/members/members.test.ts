@@ -148,6 +148,25 @@ describe('Members', () => {
     expect(stateOf('b')).to.equal('dead');
   });
 
+  for (const [suspects, seconds] of [
+    [1, 1],
+    [255, 8],
+  ] as const)
+    it(`believe a \`dead\` of others after ${seconds} s, if ${suspects} members have to refute it`, async () => {
+      const names = Array.from({ length: 500 }, (_, i) => `member ${i}`);
+      const { runtime, members, teller, stateOf } = setUp(names);
+      const sayDead = (name) => members.heard(claimOn(name, 'dead', 1, { endedAt: 2e9 }), teller);
+      members.start();
+      for (const name of names.slice(1, suspects + 1)) sayDead(name);
+      for (const name of names.slice(2, suspects + 1)) members.heard(claimOn(name, 'alive', 2), teller);
+      await runtime.advance(seconds * 1_000 - 1);
+      sayDead('member 1');
+      expect(stateOf('member 1')).to.equal('suspect');
+      await runtime.advance(1);
+      sayDead('member 1');
+      expect(stateOf('member 1')).to.equal('dead');
+    });
+
   it('probe at once a member whose session has ended', async () => {
     const { runtime, members, pinged } = setUp(['a', 'b']);
     members.lost(idOf('b'));
