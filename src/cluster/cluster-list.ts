@@ -246,12 +246,13 @@ export class ClusterList {
   }
 
   #onDecided(rows: readonly Row[]): void {
+    const cluster = this.decisions.system?.cluster;
     const ended = this.decisions.take(rows);
     for (const id of ended) {
       const member = this.#parts.known().get(id);
       if (member?.state === 'left') this.#tell({ type: 'member', member: memberOf(member) });
     }
-    const orders = this.orders.take(rows);
+    const orders = this.orders.take(rows, cluster === this.decisions.system?.cluster);
     for (const order of orders.changed) this.#tell({ type: 'order', order });
     for (const name of orders.ended) this.#tell({ type: 'disbanded', name });
     this.#onOffice();

@@ -302,6 +302,29 @@ describe('a lost store', () => {
   );
 
   it(
+    'reaches a member that has missed the new cluster, and starts first after a stop of all',
+    recovering(async (world) => {
+      const stores = new Map([...'abc'].map((name) => [name, new StoreInMemory()]));
+      const start = (name: string) => {
+        const [store, seeds] = [stores.get(name) as StoreInMemory, [...'abc'.replace(name, '')]];
+        return name === 'a' ? world.lead(name, seeds, {}, { store }) : world.join(name, seeds, { store });
+      };
+      for (const name of 'abc') await start(name);
+      await world.expectOne('abc');
+      await world.stop('c');
+      await world.runtime.sleep(30_000);
+      world.store.restore();
+      await world.runtime.sleep(30_000);
+      await world.expectOne('ab');
+      await world.stop('ab');
+      world.store.cutOff.add('a');
+      for (const name of 'ca') await Promise.all([start(name), world.runtime.sleep(10_000)]);
+      world.store.cutOff.clear();
+      await world.expectOne('ac');
+    }),
+  );
+
+  it(
     'reaches a member that was cut off meanwhile',
     recovering(async (world) => {
       await world.begin('abc');

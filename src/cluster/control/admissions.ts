@@ -139,6 +139,7 @@ export class Admissions {
       controllers,
       isMember: (id) => members().list.get(id)?.state === 'alive' && !this.gate.isGuest(id),
       isSeed,
+      askToJoin: () => this.turnedAway('ERR_GUEST'),
     });
     this.#running = { alarms, candidacy, search };
     search.look();

@@ -32,6 +32,8 @@ export interface LeaderSearchParts {
   /** Dials the seeds again. Does not reject. */
   readonly meet: () => Promise<void>;
   readonly onAnswer: (peer: ContactId, answer: Contact) => void;
+  /** Asks for admission, like a newcomer. */
+  readonly askToJoin: () => void;
 }
 
 export class LeaderSearch {
@@ -89,17 +91,20 @@ export class LeaderSearch {
 
   /** Asks peers that may have newer decisions, and that this node exchanges no lists with. */
   async #askStrangers(): Promise<void> {
-    const { host, decisions, gate, isMember, isSeed, meet, onAnswer } = this.#parts;
+    const { host, decisions, gate, isMember, isSeed, meet, onAnswer, askToJoin } = this.#parts;
     await meet();
     const { position } = decisions;
-    // A node that knows its decisions only from its store asks like a newcomer.
-    if (position === undefined || !gate.isCurrent) return;
-    const asked = host.peers().map(async (peer) => {
+    const strangers = host.peers().filter((peer) => {
       const id = peer.id as ContactId;
       const isCandidate = gate.isAdmitted(id) || (!gate.isForeign(id) && gate.passOf(id)?.isController);
-      if (isMember(id) || !(isCandidate || isSeed(id))) return;
+      return !isMember(id) && (isCandidate || isSeed(id));
+    });
+    if (position === undefined || strangers.length === 0) return;
+    // This node knows its decisions only from its store.
+    if (!gate.isCurrent) return askToJoin();
+    const asked = strangers.map(async (peer) => {
       const answer = await askPeer(host, peer, this.#question(position));
-      if (answer !== undefined) onAnswer(id, answer);
+      if (answer !== undefined) onAnswer(peer.id as ContactId, answer);
     });
     await Promise.all(asked);
   }

@@ -93,8 +93,14 @@ export class Orders {
     return fields.map((one) => this.#orderOf(one));
   }
 
-  /** Applies changed rows. Returns the changed orders, and the names of ended ones. */
-  take(rows: readonly Row[]): { readonly changed: readonly Order[]; readonly ended: readonly string[] } {
+  /**
+   * Applies changed rows. Returns the changed orders, and the names of ended ones. `isSameCluster`: the rows
+   * come from the same control plane as the earlier ones.
+   */
+  take(
+    rows: readonly Row[],
+    isSameCluster: boolean,
+  ): { readonly changed: readonly Order[]; readonly ended: readonly string[] } {
     const changed: OrderFields[] = [];
     const ended: string[] = [];
     for (const { id, contact } of rows) {
@@ -102,8 +108,11 @@ export class Orders {
       const page = contact?.contact.page;
       if (typeof page === 'string') this.#pages.set(id, page);
       else this.#pages.delete(id);
-      const fields = contact && fieldsIn(this.#withPages(contact.contact));
+      let fields = contact && fieldsIn(this.#withPages(contact.contact));
       if (fields !== undefined) {
+        // The row is from a restored log. A new epoch follows, and until then the later herald stays.
+        if (isSameCluster && before !== undefined && fields.term < before.term)
+          fields = { ...fields, herald: before.herald, term: before.term };
         this.#orders.set(id, fields);
         changed.push(fields);
       } else if (before !== undefined) {

@@ -1,7 +1,7 @@
 // Orders and entries at the limits of a row.
 
 import { expect } from 'chai';
-import { Orders } from '../../../src/cluster/control/orders.js';
+import { Orders, orderContacts } from '../../../src/cluster/control/orders.js';
 import { checkRows, rowsAfter } from '../../../src/control/decided-rows.js';
 import { encodeEntry, type LogEntry } from '../../../src/control/log/entry.js';
 import { keys } from '../../../src/control/log/replica.js';
@@ -34,10 +34,23 @@ describe('orders', () => {
         addressOf: () => undefined,
       });
       // A batch may be cut anywhere.
-      for (const row of rowsAfter(1, state, [entry]).rows) orders.take([row]);
+      for (const row of rowsAfter(1, state, [entry]).rows) orders.take([row], true);
       expect(new Set(orders.all.flatMap((order) => order.members)).size).to.equal(members);
       expect(new Set(orders.all.flatMap((order) => order.shards)).size).to.equal(sizes.shards);
     });
+
+  it('keep the later herald until the new epoch, if the rows of a restored log name an earlier one', () => {
+    const orders = new Orders({ nodeOf: (member) => idOf(`${member}`), addressOf: () => undefined });
+    const take = (herald, term, isSameCluster) => {
+      const [contact] = orderContacts({ order: 'blue', members: [1, 2], shards: [1], herald, term });
+      orders.take([{ number: 1, id: contact.id, contact }], isSameCluster);
+      return [orders.all[0].herald.id, orders.all[0].term];
+    };
+    take(2, 18, false);
+    expect(take(1, 15, true)).to.deep.equal([idOf('2'), 18]);
+    expect(orders.accepts({ order: 'blue', term: 15 })).to.equal(false);
+    expect(take(1, 15, false)).to.deep.equal([idOf('1'), 15]);
+  });
 
   it(
     'get a higher term when they lose a shard, so that a herald that has not heard of it is refused',

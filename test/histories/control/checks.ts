@@ -109,14 +109,16 @@ function checkMember(plane: ControlPlane, machine: Machine, log: ControlState, m
   const listed = cluster.members().filter(isLiving);
   const names = (ids: readonly string[]) => ids.map((id) => plane.named(id)).sort();
   same('living members', names(listed.map(({ id }) => id)), names(members.map(({ node }) => node.id)));
-  const nodeOf = (member: number) => log.members.get(member)?.node ?? `ended member ${member}`;
+  // A leader that is alone changes no order, so its orders may name members that have ended.
+  const nodesOf = (numbers: readonly number[]) =>
+    numbers.flatMap((one) => log.members.get(one)?.node ?? (members.length < 2 ? [] : `ended member ${one}`));
   const orders = cluster.orders();
   same('orders', orders.map(({ name }) => name).sort(), [...log.orders.keys()].sort());
-  for (const { name, members, herald, term, shards } of orders) {
+  for (const { name, members: ids, herald, term, shards } of orders) {
     const logged = log.orders.get(name) ?? assert.fail();
     same(`term of ${name}`, term, logged.term);
-    same(`herald of ${name}`, herald?.id, nodeOf(logged.herald));
-    same(`members of ${name}`, members, logged.members.map(nodeOf));
+    same(`herald of ${name}`, herald?.id, nodesOf([logged.herald])[0]);
+    same(`members of ${name}`, ids, nodesOf(logged.members));
     same(`shards of ${name}`, shards, logged.shards);
   }
   const office = orders.find(({ herald }) => herald?.id === node.id);
