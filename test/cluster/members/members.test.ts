@@ -155,7 +155,7 @@ describe('Members', () => {
     it(`believe a \`dead\` of others after ${seconds} s, if ${suspects} members have to refute it`, async () => {
       const names = Array.from({ length: 500 }, (_, i) => `member ${i}`);
       const { runtime, members, teller, stateOf } = setUp(names);
-      const sayDead = (name) => members.heard(claimOn(name, 'dead', 1, { endedAt: 2e9 }), teller);
+      const sayDead = (name: string) => members.heard(claimOn(name, 'dead', 1, { endedAt: 2e9 }), teller);
       members.start();
       for (const name of names.slice(1, suspects + 1)) sayDead(name);
       for (const name of names.slice(2, suspects + 1)) members.heard(claimOn(name, 'alive', 2), teller);

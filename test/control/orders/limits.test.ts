@@ -41,10 +41,10 @@ describe('orders', () => {
 
   it('keep the later herald until the new epoch, if the rows of a restored log name an earlier one', () => {
     const orders = new Orders({ nodeOf: (member) => idOf(`${member}`), addressOf: () => undefined });
-    const take = (herald, term, isSameCluster) => {
-      const [contact] = orderContacts({ order: 'blue', members: [1, 2], shards: [1], herald, term });
-      orders.take([{ number: 1, id: contact.id, contact }], isSameCluster);
-      return [orders.all[0].herald.id, orders.all[0].term];
+    const take = (herald: number, term: number, isSameCluster: boolean) => {
+      const contacts = orderContacts({ order: 'blue', members: [1, 2], shards: [1], herald, term });
+      const rows = contacts.map((contact) => ({ number: 1, id: contact.id, contact }));
+      return orders.take(rows, isSameCluster).changed.flatMap((order) => [order.herald?.id, order.term]);
     };
     take(2, 18, false);
     expect(take(1, 15, true)).to.deep.equal([idOf('2'), 18]);
