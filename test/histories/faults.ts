@@ -1,5 +1,6 @@
 // The steps that break and repair machines and links.
 
+import assert from 'node:assert/strict';
 import type { Choose } from './history.js';
 import type { Machine } from './machine.js';
 import type { Scene } from './scene.js';
@@ -134,6 +135,29 @@ export const faults = {
     const machine = choose(scene.world.machines);
     machine.clockMs += choose([-3_600_001, -60_001, 60_000, 3_600_000]);
     scene.note(machine, `the clock is off by ${machine.clockMs} ms`);
+  },
+
+  /** A copy of an agent runs for a while beside it, while all links work. It must change nothing. */
+  async clone(scene, choose) {
+    const machine = choose(scene.agents);
+    if (machine === undefined || scene.repairs.length > 0 || machine.agent.whyNotReady() !== undefined)
+      return;
+    const clone = machine.clone();
+    scene.note(machine, 'is cloned');
+    await clone.start();
+    await scene.world.runtime.sleep(choose([50, 3_000, 20_000]));
+    assert(clone.agent.whyNotReady() !== undefined, `the clone of ${machine.slot} is ready`);
+    assert(machine.cluster.twin?.isFirst !== false, `${machine.slot} has given way to its clone`);
+    await clone.stop(choose(['close', 'kill'] as const));
+  },
+
+  forget(scene, choose) {
+    const machine = choose(scene.running);
+    const ended = machine?.cluster.members().filter(({ state }) => state === 'dead' || state === 'left');
+    const member = choose(ended ?? []);
+    if (member === undefined) return;
+    scene.note(machine, `forgets ${member.id}`);
+    assert(machine.cluster.forget(member.id));
   },
 
   backup(scene) {

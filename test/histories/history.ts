@@ -24,6 +24,8 @@ const weights = {
   disk: 2,
   clock: 1,
   backup: 2,
+  clone: 2,
+  forget: 2,
   settle: 2,
 };
 /** The further steps of a history with a control plane. */

@@ -71,16 +71,24 @@ export class Machine {
   /** `overdue`: the timers that wait for the end of a pause. */
   #process: { hasEnded: boolean; overdue?: Set<() => void> | undefined } = { hasEnded: true };
 
-  constructor(world: World, slot: number, kind: Machine['kind']) {
+  constructor(world: World, slot: number, kind: Machine['kind'], host = `127.1.0.${slot + 1}`) {
     this.#world = world;
     this.slot = slot;
     this.kind = kind;
-    this.host = `127.1.0.${slot + 1}`;
+    this.host = host;
   }
 
   /** The key of the next process. */
   get identity(): Identity {
     return identityOf(`${this.#world.runtime.seed} ${this.slot} ${this.key}`);
+  }
+
+  /** Another machine with a copy of this one's key and disk. */
+  clone(): Machine {
+    const clone = new Machine(this.#world, this.slot, this.kind, `127.1.1.${this.slot + 1}`);
+    clone.key = this.key;
+    clone.disk.flushed = this.disk.flushed;
+    return clone;
   }
 
   get isPaused(): boolean {
