@@ -1,8 +1,8 @@
 // The members, services and contacts, sorted and formatted for display. Changes are applied one by one; the lists are built when they are read.
 
-import { endpointOf, targetOf } from '../src/agent/http/interop/endpoint.js';
 import type { ClusterChange, Contact, EntryHealth, Member, Order } from '../src/client/index.js';
 import { isFailing } from '../src/cluster/directory/row-state.js';
+import { endpointOf, targetOf } from '../src/resolve/endpoint.js';
 import { folded, type Searchable } from './search.js';
 import { SortedList } from './sorted-list.js';
 import { addressesOf, nameOf, visible } from './text.js';

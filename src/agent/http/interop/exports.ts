@@ -1,11 +1,11 @@
 // Exports the instances of services in the formats of Prometheus and Traefik.
 
+import { targetOf } from '../../../resolve/endpoint.js';
 import { json } from '../answer.js';
 import { longJson } from '../long-list.js';
 import { text, where } from '../query.js';
 import { type Route, route } from '../route.js';
 import { listOf, object, text as textSchema } from '../schemas.js';
-import { targetOf } from './endpoint.js';
 import { type ServiceInstance, serviceInstances } from './service-instances.js';
 
 const query = { service: text('Only instances of this service.'), where };

@@ -3,11 +3,11 @@
 import type { Cluster } from '../../../cluster/index.js';
 import type { Condition } from '../../../contact-where.js';
 import type { Contact, ContactId } from '../../../index.js';
+import { type Endpoint, endpointOf } from '../../../resolve/endpoint.js';
 import type { AgentParts } from '../../agent.js';
 import { instanceOf } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
 import { meetsShown } from '../shown.js';
-import { type Endpoint, endpointOf } from './endpoint.js';
 
 export interface ServiceInstance {
   readonly id: ContactId;

@@ -1,10 +1,12 @@
-// Finds the network address of an instance, for tools that do not know contacts.
+// Reads the address at which an entity serves its callers.
 
-import { endpoint, isPort } from '../../../address/host.js';
-import { canonicalIp } from '../../../address/ip.js';
-import type { Contact } from '../../../index.js';
+import { endpoint, isPort } from '../address/host.js';
+import { canonicalIp } from '../address/ip.js';
+import type { Contact } from '../contracts/contact.js';
 
 export interface Endpoint {
+  /** The entity that serves here. */
+  readonly contact: Contact;
   /** Such as `https`. Absent if the instance does not name one. */
   readonly scheme?: string;
   /** A host name, or an IP address without brackets. */
@@ -12,7 +14,11 @@ export interface Endpoint {
   readonly port?: number;
   /** Begins with `/`, or is empty. */
   readonly path: string;
+  /** Its share of the calls: `data.weight`, an integer from 1 to 65,535. Default 1. */
+  readonly weight: number;
 }
+
+type Address = Omit<Endpoint, 'contact' | 'weight'>;
 
 const PORTS = new Map([
   ['http', 80],
@@ -25,26 +31,27 @@ const PLAIN = /^(?:([a-z][a-z0-9+.-]*):\/\/)?([a-z0-9][a-z0-9.-]*)(?::(\d{1,5}))
 const SCHEME = /^([a-z][a-z0-9+.-]*):\/\//i;
 
 /**
- * Takes the first one present of `data.url`, `data.address`, `data.host` and the address of the hosting node. `data.port` is used if that has no
- * port. `undefined` if the text is not an address: falling back to the next source could send clients to the wrong server.
+ * Takes the first one present of `data.url`, `data.address`, `data.host` and the host of the hosting node.
+ * `data.port` is used if that has no port; the port of the node never is. `undefined` if the text is not an
+ * address: falling back to the next source could send clients to the wrong server.
  */
-export function endpointOf({ data, transport }: Contact): Endpoint | undefined {
-  const { url, address, host, port } = Object(data) as Readonly<Record<string, unknown>>;
-  const given = [url, address, host].find((text) => typeof text === 'string' && text !== '');
-  if (given !== undefined) return read(given as string, port);
-  const node = [transport].flat()[0];
-  // The address comes from a peer and may be of any type.
-  return typeof node?.host !== 'string' ? undefined : read(node.host, portOf(port) ?? node.port);
+export function endpointOf(contact: Contact): Endpoint | undefined {
+  const { url, address, host, port, weight } = Object(contact.data) as Readonly<Record<string, unknown>>;
+  const texts = [url, address, host, [contact.transport].flat()[0]?.host];
+  const text = texts.find((one): one is string => typeof one === 'string' && one !== '');
+  const found = text === undefined ? undefined : read(text, port);
+  // Weights have the range of ports, as in SRV records.
+  return found && { ...found, weight: portOf(weight) ?? 1, contact };
 }
 
 /** `10.0.0.7:80`, `[::1]:80`, or only the host if there is no port. */
-export function targetOf({ host, port }: Endpoint): string {
+export function targetOf({ host, port }: Pick<Endpoint, 'host' | 'port'>): string {
   return port === undefined ? hostInUrl(host) : endpoint(host, port);
 }
 
 const hostInUrl = (host: string) => (host.includes(':') ? `[${host}]` : host);
 
-function read(text: string, otherPort: unknown): Endpoint | undefined {
+function read(text: string, otherPort: unknown): Address | undefined {
   const [, plainScheme, plainHost, plainPort, path = ''] = PLAIN.exec(text) ?? [];
   if (plainHost !== undefined && (plainPort === undefined || portOf(plainPort) !== undefined))
     return endpointAt(plainScheme, plainHost, portOf(plainPort) ?? portOf(otherPort), path);
@@ -64,7 +71,7 @@ function endpointAt(
   host: string,
   givenPort: number | undefined,
   path: string,
-): Endpoint {
+): Address {
   const scheme = givenScheme?.toLowerCase();
   const port = givenPort ?? PORTS.get(scheme ?? '');
   return { ...(scheme !== undefined && { scheme }), host, ...(port !== undefined && { port }), path };

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { endpointOf, targetOf } from '../../../src/agent/http/interop/endpoint.js';
-import type { Contact } from '../../../src/index.js';
+import type { Contact } from '../../src/index.js';
+import { endpointOf, targetOf } from '../../src/resolve/endpoint.js';
 
 const transport = { type: 'tcp', host: '127.0.0.1', port: 6742 };
 const contact = (data: unknown) => ({ id: 'YQ==', data, transport }) as Contact;
@@ -22,10 +22,10 @@ describe('endpointOf', () => {
     [{ address: '[::1]:80' }, '[::1]:80'],
     [{ address: '::1' }, '[::1]'],
     [{ host: 'web-1', port: '80' }, 'web-1:80'],
-    [{ room: 7 }, '127.0.0.1:6742'],
+    [{ room: 7 }, '127.0.0.1'],
     [{ port: 80 }, '127.0.0.1:80'],
-    [undefined, '127.0.0.1:6742'],
-    ['text', '127.0.0.1:6742'],
+    [undefined, '127.0.0.1'],
+    ['text', '127.0.0.1'],
     [{ address: 'Room 7' }, undefined],
     [{ address: 'a:99999' }, undefined],
     [{ address: 'somebody@example.com' }, undefined],
