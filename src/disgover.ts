@@ -24,6 +24,7 @@ import { type DisgoverEvents, eventNames } from './events.js';
 import { HostOfExtension } from './extensions/extension-host.js';
 import { equalBytes } from './id/bytes.js';
 import { type ContactId, contactIdOf, type IdInput, isIdAlone } from './id/contact-id.js';
+import { bareNameText, looksLikeName } from './id/name.js';
 import type { FindOptions } from './lookup/find.js';
 import { collectTrace, type LookupOutcome, type LookupStep, type LookupTrace } from './lookup/trace.js';
 import { unknownName } from './option-names.js';
@@ -104,8 +105,8 @@ export class Disgover {
   }
 
   /**
-   * Makes an entity that this process hosts findable. Fills in a missing id (20 random bytes, 24 where there is an
-   * `arbiterAdmission`), the arbiter's fields, and `transport`: the node's own, or that of its relays where nobody can dial it.
+   * Makes an entity that this process hosts findable. Fills in a missing id (that of `name`, or else 20 random
+   * bytes, 24 where there is an `arbiterAdmission`), the arbiter's fields, and `transport`: the node's own, or that of its relays where nobody can dial it.
    * Then tells the k holders, and tells them again every 20 minutes (more often with a short `ttlMs`, or where holders were away) until `unregister`. While no other node is known it resolves at
    * once, and the holders are told as soon as there are any.
    *
@@ -159,6 +160,8 @@ export class Disgover {
     const from = reports.isTimed ? runtime.now() : undefined;
     try {
       const found = await abortable(finder.find(contactIdOf(id), options), this.#closed);
+      if (found === undefined && typeof id === 'string' && looksLikeName(id as ContactId))
+        reports.warn(new DisgoverError('NOT_FOUND', bareNameText(id)));
       return found?.contact as Contact<Data> | undefined;
     } finally {
       if (from !== undefined) reports.took('find', runtime.now() - from);

@@ -49,7 +49,8 @@ export const faults = {
   ARBITER_BAD_RESULT: 'The arbiter returned what is not a contact of the same id; the incumbent was kept.',
   ARBITER_UNLAWFUL: 'The arbiter breaks a law that lets nodes agree.',
   ARBITER_MISMATCH: 'Only said: another node of the group decides by another arbiter.',
-  NAME_WITHOUT_ID: 'Only said: a contact with a `name` and no `id` was registered under a random id.',
+  NAME_WITHOUT_ID: 'Only said: the `name` of a contact cannot be an id, so the contact got a random one.',
+  OPTION_IN_CONTACT: 'Only said: a contact has a field such as `ttlMs`, which works only as an option.',
   KEY_USED_TWICE: 'Only said: two members have one id, or a key has signed two contacts with one `seq`.',
   EXTENSION_FAILED:
     'Only said: an extension threw, or returned more than it may; the node went on without it.',

@@ -15,7 +15,6 @@ import {
   type Refusal,
 } from './errors.js';
 import { type DisgoverEvents, Events } from './events.js';
-import type { ContactId } from './id/contact-id.js';
 import { limits } from './limits.js';
 import type { DialTarget } from './session/dialler.js';
 import { Warnings } from './warnings.js';
@@ -46,7 +45,6 @@ export class Reports {
   readonly #metrics: Metrics;
   readonly #hasLogger: boolean;
   #isIsolationTold = false;
-  #isNameTold = false;
 
   /** `hasLogger`: false where the logger only stands in for one, and warnings go to the process. */
   constructor(logger: Logger, metrics: Metrics, hasLogger = true) {
@@ -135,16 +133,6 @@ export class Reports {
     this.#warn(warning, { state: 'isolated', code: warning.fault, detail }, 'nobody is reached');
   }
 
-  /** An entity was registered under a random id, though it has a name. `id`: that of the name. */
-  nameWithoutId(name: string, id: ContactId): void {
-    if (this.#isNameTold) return;
-    this.#isNameTold = true;
-    const shown = quote(name);
-    const detail = `register({ name: ${shown} }) makes a random id; to be found by the name, pass id: idOf(${shown}), which is ${quote(id)}`;
-    const warning = new DisgoverError('NAME_WITHOUT_ID', detail);
-    this.#warn(warning, { code: warning.fault, detail }, 'a name without an id');
-  }
-
   /** The peer decides by another arbiter than this node. Both as HELLO has them. */
   otherArbiter(peer: EncodedContact, own: string, other: string): void {
     const [here, there] = [own, other].map(readable);
@@ -162,7 +150,7 @@ export class Reports {
     if (this.warnings.add(warning) && !this.#hasLogger) warnProcess(warning);
   }
 
-  /** A warning of an extension. */
+  /** A warning without an event. */
   warn(warning: DisgoverError): void {
     this.#warn(warning, { code: warning.fault, detail: detailOf(warning) }, warning.message);
   }

@@ -101,6 +101,8 @@ const badContacts: readonly [string, unknown, ErrorCode][] = [
 ];
 const badClocks: readonly unknown[] = ['5', 1.5, -1, Number.NaN, 2 ** 53, true, {}, null, { a: -1 }];
 
+const warningsOf = (node: Disgover | undefined) => node?.snapshot().warnings ?? [];
+
 describe('Disgover', () => {
   describe('start', () => {
     it('resolves to a node that has joined, and knows where it can be dialled', () =>
@@ -257,16 +259,39 @@ describe('Disgover', () => {
         expect(a).not.to.have.property('data');
       }));
 
-    it('gives a contact with a name and no id a random id, and warns once', () =>
+    it('registers, finds and unregisters by a name', () =>
+      withNodes(2, async (_nodes, a, b) => {
+        const billing = { name: 'billing', data: 1 };
+        for (const ended of [billing, { name: 'billing' }]) {
+          const registered = await a?.register(billing);
+          expect(registered).to.include({ id: idOf('billing'), ...billing });
+          expect(await b?.find({ name: 'billing' }, { fresh: true })).to.deep.equal(registered);
+          expect(await a?.unregister(ended)).to.equal(true);
+          expect(await b?.find({ name: 'billing' }, { fresh: true })).to.equal(undefined);
+        }
+        expect(warningsOf(a)).to.deep.equal([]);
+      }));
+
+    it('keeps a name as a plain field beside an id, or if it cannot be a name', () =>
       withNodes(1, async (_nodes, node) => {
-        const first = await node?.register({ name: 'billing', data: 1 });
-        expect(first).to.include({ name: 'billing' });
-        expect(first?.id).not.to.equal(idOf('billing'));
-        await node?.register({ name: 'printing' });
-        await node?.register({ id, name: 'shipping' });
-        const { warnings } = (node as Disgover).snapshot();
-        expect(warnings.map(({ code }) => code)).to.deep.equal(['ERR_NAME_WITHOUT_ID']);
-        expect(warnings[0]?.message).to.contain(`id: idOf("billing"), which is "${idOf('billing')}"`);
+        expect(await node?.register({ id, name: 'shipping' })).to.include({ id, name: 'shipping' });
+        for (const name of [7, { first: 'Ada' }, '', 'x'.repeat(256)]) {
+          const registered = await node?.register({ name });
+          expect(registered).to.deep.include({ name });
+          expect(Buffer.from(registered?.id ?? '', 'base64')).to.have.length(20);
+        }
+        expect(warningsOf(node).map(({ code }) => code)).to.deep.equal(['ERR_NAME_WITHOUT_ID']);
+      }));
+
+    it('warns of options inside the contact, and names their place', () =>
+      withNodes(1, async (_nodes, node) => {
+        await node?.register({ id, ttl: undefined, data: { ttl: 5 } });
+        expect(warningsOf(node)).to.deep.equal([]);
+        const options = { ttl: 30, ttlMs: 30_000, check: { tcp: 'a:1' }, standby: true };
+        for (const _ of [1, 2]) expect(await node?.register(options)).to.deep.include(options);
+        expect(
+          warningsOf(node).map(({ code, message }) => `${code} ${/\{ (\w+) \}/.exec(message)?.[1]}`),
+        ).to.deep.equal(['ttlMs', 'ttlMs', 'check', 'standby'].map((one) => `ERR_OPTION_IN_CONTACT ${one}`));
       }));
 
     it('leaves out data that is undefined', () =>
@@ -447,6 +472,14 @@ describe('Disgover', () => {
   });
 
   describe('find', () => {
+    it('warns if a missing id looks like a name', () =>
+      withNodes(2, async (_nodes, a) => {
+        for (const missing of [{ name: 'mail' }, idOf('web'), 'AAAA']) await a?.find(missing);
+        expect(warningsOf(a)).to.deep.equal([]);
+        expect(await a?.find('mail')).to.equal(undefined);
+        expect(warningsOf(a)[0]?.message).to.contain('pass { name: "mail" }');
+      }));
+
     it('resolves to undefined for an id that nobody has', () =>
       withNodes(4, async (_nodes, node) => {
         expect(await node?.find(idOf('nothing'))).to.equal(undefined);

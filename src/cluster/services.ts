@@ -10,7 +10,7 @@ import {
 import type { Contact, ContactInput } from '../contracts/contact.js';
 import type { Runtime } from '../contracts/runtime.js';
 import { DisgoverError, shown } from '../errors.js';
-import { contactIdOf, type IdInput } from '../id/contact-id.js';
+import { contactIdOf, type IdInput, idOf } from '../id/contact-id.js';
 import { checkOptionNames } from '../option-names.js';
 import { AbortScope, abortable, onAbort } from '../runtime/abort.js';
 import { Reader } from './feed.js';
@@ -33,7 +33,9 @@ export interface ServiceInstance<Data = unknown> extends Contact<Data> {
 export interface ServiceOptions<Data = unknown> extends RegisterOptions {
   /** A JSON value for callers, such as a URL. */
   readonly data?: Data;
-  /** Default: 20 random bytes, so that one process can have many instances. */
+  /** A name for this instance, by which `node.find({ name })` finds it. */
+  readonly name?: string;
+  /** Default: the id of `name`, or else 20 random bytes, so that one process can have many instances. */
   readonly id?: IdInput;
 }
 
@@ -67,7 +69,7 @@ export interface ChangedOptions {
   readonly signal?: AbortSignal;
 }
 
-const REGISTER = ['data', 'id', 'ttlMs', 'signal'] satisfies (keyof ServiceOptions)[];
+const REGISTER = ['data', 'name', 'id', 'ttlMs', 'signal'] satisfies (keyof ServiceOptions)[];
 const CHANGED = ['name', 'signal'] satisfies (keyof ChangedOptions)[];
 const WAIT = ['min', 'signal', 'timeoutMs'] satisfies (keyof WaitOptions)[];
 
@@ -95,8 +97,9 @@ export class Services {
     checkName(name);
     checkOptionNames('services.register', options, REGISTER);
     if (this.#parts.list.isEnded) throw hasLeft();
-    const { data, id, ...others } = options;
+    const { data, name: ownName, id, ...others } = options;
     const contact = {
+      ...(ownName !== undefined && { id: idOf(ownName), name: ownName }),
       ...(id !== undefined && { id: contactIdOf(id) }),
       ...(data !== undefined && { data }),
       service: name as string,

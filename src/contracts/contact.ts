@@ -32,6 +32,6 @@ export interface ContactInput<Data = unknown, Id = string> {
 
 /**
  * What calls take for a contact. `id`: the text of an id, or its bytes; `Buffer.from('billing')` is the same as `idOf('billing')`.
- * `register` fills in a missing id. Other calls take the id of `name` in its place.
+ * Without an id, calls take the id of `name`. Without both, `register` makes a random id.
  */
 export type GivenContact<Data = unknown> = ContactInput<Data, string | Uint8Array>;

@@ -53,7 +53,9 @@ export function isIdAlone(input: unknown): input is IdInput {
 
 /** The name in `{ name }`, which stands for an id where there is none. A getter is not run. */
 export function nameIn(input: unknown): string | undefined {
-  if (typeof input !== 'object' || input === null || Object.hasOwn(input, 'id')) return undefined;
+  if (typeof input !== 'object' || input === null) return undefined;
+  const id = Object.getOwnPropertyDescriptor(input, 'id');
+  if ((id?.get ?? id?.value ?? undefined) !== undefined) return undefined;
   const name: unknown = Object.getOwnPropertyDescriptor(input, 'name')?.value;
   return typeof name === 'string' ? name : undefined;
 }

@@ -1,7 +1,7 @@
 // The name in an id: the reverse of `idOf`.
 
 import { equalBytes, utf8 } from './bytes.js';
-import { bytesOfContactId, type ContactId } from './contact-id.js';
+import { bytesOfContactId, type ContactId, idOf } from './contact-id.js';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -12,4 +12,23 @@ export function nameOf(id: ContactId): string | undefined {
   if (/\p{Cc}/u.test(name) || name.normalize('NFC') !== name) return undefined;
   // The decoder puts U+FFFD in the place of invalid bytes.
   return name.includes('\ufffd') && !equalBytes(utf8(name), bytes) ? undefined : name;
+}
+
+/** As `idOf`, but `undefined` for a text that cannot be a name. */
+export function idOfName(name: string): ContactId | undefined {
+  try {
+    return idOf(name);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether the id is probably a bare name: short names such as `mail` are valid base64. */
+export function looksLikeName(id: ContactId): boolean {
+  return /^[A-Za-z][a-z0-9]{3,15}$/.test(id) && nameOf(id) === undefined;
+}
+
+/** The warning for a find that was given a bare name. */
+export function bareNameText(id: string): string {
+  return `nobody has the id "${id}", which looks like a name: pass { name: "${id}" }`;
 }

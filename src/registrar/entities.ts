@@ -3,8 +3,8 @@
 import { checkObject, descriptorsOf, givenId, withId } from '../contact-input.js';
 import type { Contact, GivenContact } from '../contracts/contact.js';
 import { DisgoverError, Refusal } from '../errors.js';
-import { type ContactId, contactIdOfBytes, idOf, nameIn, parseContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
+import { type ContactId, contactIdOfBytes, nameIn, parseContactId } from '../id/contact-id.js';
+import { idOfName } from '../id/name.js';
 import type { Relays } from '../relay/relays.js';
 import { wallClock } from '../runtime/wall-clock.js';
 import { EncodedContact } from '../wire/contact-codec.js';
@@ -15,8 +15,13 @@ const FILLED_ID_BYTES = 20;
 /** Where contacts are admitted by their signatures, an id of 20 bytes is that of a key. */
 const ADMITTED_ID_BYTES = 24;
 
-/** UTF-8 has at most three bytes for each unit of a string: a longer name may have no id. */
-const LONGEST_NAME = limits.idBytes / 3;
+/** Options that have no effect inside a contact, and where they have one. */
+const OPTIONS = [
+  ['ttl', 'pass it as an option, in milliseconds: register(contact, { ttlMs })'],
+  ['ttlMs', 'pass it as an option: register(contact, { ttlMs })'],
+  ['check', 'only an agent runs checks: register(contact, { check }) of AgentClient'],
+  ['standby', 'only an agent keeps standbys: register(contact, { standby }) of AgentClient'],
+] as const;
 
 export class Entities {
   readonly #parts: PartsForRegistrar;
@@ -34,12 +39,15 @@ export class Entities {
   read(contact: unknown): EncodedContact {
     const { self, reports } = this.#parts;
     const input = checkObject(contact);
-    const id = parseContactId(givenId(input) ?? this.#newId());
+    const id = parseContactId(givenId(input) ?? this.#idFor(nameIn(input)));
     if (id === self.contact.id)
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
     const given = this.#encodeEntity(id, input);
-    const name = nameIn(contact);
-    if (name && name.length <= LONGEST_NAME) reports.nameWithoutId(name, idOf(name));
+    for (const [field, advice] of OPTIONS) {
+      if (!Object.hasOwn(input, field) || input[field] === undefined) continue;
+      const detail = `the field ${field} of a contact is only stored; ${advice}`;
+      reports.warn(new DisgoverError('OPTION_IN_CONTACT', detail));
+    }
     return given;
   }
 
@@ -101,8 +109,16 @@ export class Entities {
     }
   }
 
-  #newId(): ContactId {
-    const { runtime, arbiterAdmission } = this.#parts.options;
+  /** The id of the name, or a random one. A text that cannot be a name may be plain data, so it is not refused. */
+  #idFor(name: string | undefined): ContactId {
+    const { options, reports } = this.#parts;
+    const id = name === undefined ? undefined : idOfName(name);
+    if (id !== undefined) return id;
+    if (name !== undefined)
+      reports.warn(
+        new DisgoverError('NAME_WITHOUT_ID', 'a name must be 1 to 255 bytes of UTF-8: the id is random'),
+      );
+    const { runtime, arbiterAdmission } = options;
     const length = arbiterAdmission === undefined ? FILLED_ID_BYTES : ADMITTED_ID_BYTES;
     return contactIdOfBytes(runtime.randomBytes(length));
   }

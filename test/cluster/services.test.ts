@@ -67,6 +67,13 @@ describe('Services', () => {
     expect([services.find(printing), services.names]).to.deep.equal([[], []]);
   });
 
+  it('gives an instance the id of its name', async () => {
+    const { services } = started();
+    const instance = await services.register(printing, { name: 'hall' });
+    expect(instance).to.include({ id: Buffer.from('hall').toString('base64'), name: 'hall' });
+    await expectCode(services.register(printing, { name: '' }), 'ERR_BAD_ID');
+  });
+
   it('tells subscribers of each change, with all instances, until the signal aborts', async () => {
     const { services, end } = started();
     const stop = new AbortController();

@@ -6,6 +6,7 @@ import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Health, isFailing, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Page, PageOptions } from '../../cluster/index.js';
 import {
+  bytesOfContactId,
   type Contact,
   type ContactId,
   type ContactInput,
@@ -138,7 +139,8 @@ export class Registry implements RowListener {
   /** As `node.find`. Without other nodes, an id is absent if this node is the whole network, or knows of its delete. */
   find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
     const { node, rows } = this.#parts;
-    return node.find(id, options).catch((error) => {
+    // Given as text, a client's bare name would cause a warning in the log of the agent.
+    return node.find(bytesOfContactId(id), options).catch((error) => {
       const isAbsent = node.state === 'alone' || rows.rules.tombstones.of(id).length > 0;
       if (error?.code === 'ERR_NO_NODES' && isAbsent) return undefined;
       throw error;
