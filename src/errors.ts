@@ -189,6 +189,7 @@ export const faults = {
   UNKNOWN_OPTION: 'The configuration has a key that there is not. Of a variable: only said.',
   BAD_ENV: 'A variable `DISGOVER_…` has a value that its key cannot have.',
   PORT_CONFLICT: 'The agent is to listen twice at one port.',
+  BAD_ZONE: 'A zone of the DNS server is no domain name, or is given twice.',
   BAD_ADVERTISE: 'The address that others are to dial is of this host alone, or of none.',
   SEED_IS_SELF: 'All seeds are this node itself.',
   LIMIT_TOO_LOW: 'A limit of the HTTP interface is lower than the agent can work with.',

@@ -99,6 +99,25 @@ export const limits = /* @__PURE__ */ Object.freeze({
     watchersPerToken: 8,
     writesPerSecond: 100,
   }),
+  dns: Object.freeze({
+    /** Seconds for which resolvers may keep an answer. */
+    ttl: 5,
+    maxTtl: 300,
+    /** The largest datagram that no network splits (DNS Flag Day 2020). */
+    udpBytes: 1_232,
+    /** Records in an answer that is too large for UDP. Some clients never ask again over TCP. */
+    truncatedRecords: 20,
+    txtBytes: 1_000,
+    /** Over UDP, from one network that is no configured resolver. */
+    queriesPerSecond: 50,
+    lookupsPerSecond: 10,
+    /** Names and addresses in each cache. */
+    names: 1_000,
+    connections: 256,
+    connectionsPerClient: 4,
+    queriesPerConnection: 100,
+    idleMs: 5_000,
+  }),
   /** Contacts on a page of a list: at most, and where nothing is asked for. */
   pageContacts: 1_000,
   pageContactsDefault: 100,

@@ -1,4 +1,4 @@
-// Starts the agent: a node that joins the cluster, its registry, and the HTTP interface.
+// Starts the agent: a node that joins the cluster, its registry, the HTTP interface and the DNS server.
 
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +17,8 @@ import type { DisgoverError } from '../index.js';
 import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } from '../index.js';
 import { SystemRuntime } from '../runtime/system-runtime.js';
 import { startBeacon } from './beacon.js';
+import { type DnsAddress, type DnsOptions, settingsOf } from './dns/options.js';
+import type { DnsServer } from './dns/server.js';
 import { type HttpOptions, type HttpServer, serveHttp } from './http/server.js';
 import { formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
@@ -62,6 +64,8 @@ export interface AgentOptions {
   /** The option of `controller`. */
   readonly orders?: ControllerOptions['orders'];
   readonly http: HttpOptions;
+  /** Starts a DNS server, and gives this member the role `dns`. */
+  readonly dns?: DnsOptions;
 }
 
 /** While `starting` and `closing`, the agent answers reads and refuses writes. */
@@ -93,6 +97,8 @@ export interface Agent extends AgentParts {
   readonly id: ContactId;
   /** The URL of the HTTP interface. */
   readonly http: string;
+  /** The address of the DNS server, if there is one. */
+  readonly dns: DnsAddress | undefined;
   /**
    * Applies the options that can change while the agent runs: addresses of seeds, the secret, and all HTTP options except the address and
    * `headerBytes`. Sources of seeds need a restart.
@@ -138,7 +144,10 @@ export async function startAgentOn(
     automatic = true,
     requireControl = false,
     dataDir,
+    dns,
   } = options;
+  // Wrong options end the start before this member joins.
+  if (dns !== undefined) settingsOf(dns);
   const tags = { name: options.name ?? defaultName(options.http), ...options.tags };
   const { probeMs, compareMs, beaconMs } = options;
   const { runtime = new SystemRuntime(), logger: log = silent } = options.node;
@@ -148,11 +157,13 @@ export async function startAgentOn(
   let node: Disgover | undefined;
   let registry: Registry | undefined;
   let server: HttpServer | undefined;
+  let dnsServer: DnsServer | undefined;
   let endBeacon = () => {};
   let endPeers = () => {};
   const store = dataDir === undefined ? noStore : await openStore(dataDir, runtime, log);
   const close = async () => {
     state = 'closing';
+    dnsServer?.close();
     endBeacon();
     endPeers();
     await registry?.close();
@@ -171,7 +182,7 @@ export async function startAgentOn(
     const cluster = await joinAs(
       node,
       {
-        performs: roles,
+        performs: dns === undefined || roles.includes('dns') ? roles : [...roles, 'dns'],
         requires,
         needs,
         tags,
@@ -216,6 +227,7 @@ export async function startAgentOn(
       },
     };
     addNodeFigures(parts);
+    if (dns !== undefined) dnsServer = await (await import('./dns/server.js')).serveDns(parts, dns);
     server = await serveHttp(parts, options.http);
     state = 'ready';
     const { url, reload: reloadHttp } = server;
@@ -225,7 +237,8 @@ export async function startAgentOn(
       parts.node.setSeeds(seeds.filter((seed): seed is Seed => !('seeds' in Object(seed))));
       parts.node.setSecret(secret);
     };
-    return Object.assign(Object.create(parts) as AgentParts, { id: node.id, http: url, reload, close });
+    const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
+    return Object.assign(Object.create(parts) as AgentParts, own);
   } catch (fault) {
     await close();
     throw fault;

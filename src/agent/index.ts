@@ -1,5 +1,6 @@
 // The package path `disgover/agent`.
 
 export { type Agent, type AgentOptions, startAgent } from './agent.js';
+export type { DnsAddress, DnsOptions } from './dns/options.js';
 export { parseTokens, type Scope, type Token } from './http/guards/tokens.js';
 export type { HttpLimits, HttpOptions } from './http/options.js';

@@ -99,6 +99,7 @@ const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = 
     'INSECURE_BIND',
     'PORT_CONFLICT',
     'BAD_ADVERTISE',
+    'BAD_ZONE',
     'SEED_IS_SELF',
     'LIMIT_TOO_LOW',
     'LIMITS_INCONSISTENT',

@@ -44,6 +44,12 @@ export function endpointOf(contact: Contact): Endpoint | undefined {
   return found && { ...found, weight: portOf(weight) ?? 1, contact };
 }
 
+/** The strings in `data.tags`. */
+export function tagsOf({ data }: Contact): readonly string[] {
+  const { tags } = Object(data) as { readonly tags?: unknown };
+  return Array.isArray(tags) ? tags.filter((tag) => typeof tag === 'string') : [];
+}
+
 /** `10.0.0.7:80`, `[::1]:80`, or only the host if there is no port. */
 export function targetOf({ host, port }: Pick<Endpoint, 'host' | 'port'>): string {
   return port === undefined ? hostInUrl(host) : endpoint(host, port);

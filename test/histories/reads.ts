@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Cluster } from '../../src/cluster/index.js';
 import { type Contact, idOf } from '../../src/index.js';
+import { dnsOf } from '../support/responders.js';
 import { linkOf } from './faults.js';
 import { names } from './history.js';
 import type { Machine } from './machine.js';
@@ -46,6 +47,8 @@ export async function checkStep(scene: Scene): Promise<void> {
   const { model, running } = scene;
   for (const machine of running) if (!watched.has(machine.cluster)) void watch(scene, machine);
   await scene.world.runtime.sleep(0);
+  // A query makes the DNS server follow the changes, instead of reading the whole list at the end.
+  for (const { agent } of scene.agents) await dnsOf(agent)('web.service.disgover', 'A');
   for (const { slot, cluster, node } of running) {
     const { contacts, wrong } = watched.get(cluster) ?? assert.fail();
     assert(wrong === undefined, wrong);
@@ -121,6 +124,9 @@ async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<vo
       [`/v1/export/traefik?service=${service}`, /:(\d+)"/g],
     ] as const)
       assert.deepEqual(await portsIn(url, pattern), expected, `${url} differs at ${agent.slot}`);
+    const listed = valuesOf(agent.cluster.list().filter((contact) => contact.service === service));
+    const { answers } = await dnsOf(agent.agent)(`${service}.service.disgover`, 'SRV');
+    assert.deepEqual(answers.map(({ data }) => data.port).sort(), listed, `DNS differs at ${agent.slot}`);
   }
   assert.equal((await get('/registry/list'))[SERVER]?.last_update, serverIn(list), '/registry/list differs');
 }
@@ -141,6 +147,12 @@ async function checkFinds({ history, running }: Scene, machine: Machine, name: s
       '/v1/names': () => get(`/v1/names/${name}`),
     }),
   };
+  if (kind === 'agent' && running.length > 1 && !history.arbiter.startsWith('g-set')) {
+    const listed = portOf(cluster.get(id));
+    const { rcode, answers } = await dnsOf(machine.agent)(`${name}.disgover`, 'SRV');
+    const isRight = listed === undefined ? rcode === 'NXDOMAIN' : answers[0]?.data.port === listed;
+    assert(isRight || portOf(cluster.get(id)) !== listed, `DNS gives ${rcode} for ${name} at ${slot}`);
+  }
   // A node without peers cannot tell that a name is absent.
   for (const [way, find] of running.length > 1 ? Object.entries(finds) : []) {
     const listed = cluster.get(id);

@@ -10,12 +10,12 @@ import type { HostAndPort } from './kinds.js';
 import { DEFAULT_LISTEN, needsRoot, RUNNING_AS_ROOT } from './transports.js';
 
 interface Listener extends HostAndPort {
-  readonly type: 'tcp' | 'ws' | 'http';
+  readonly type: 'tcp' | 'ws' | 'http' | 'dns';
 }
 
 /** `isRunning`: whether an agent with this configuration is running and holds the addresses. */
 export async function checkAddresses(
-  { listen = DEFAULT_LISTEN, advertise = [] }: Settings,
+  { listen = DEFAULT_LISTEN, advertise = [], 'dns.listen': dns = [] }: Settings,
   http: HostAndPort,
   findings: Findings,
   { isRunning }: { readonly isRunning: boolean | 'perhaps' },
@@ -27,20 +27,27 @@ export async function checkAddresses(
       findings.refuse('advertise', 'BAD_ADVERTISE', why);
     }
   }
-  const listeners: readonly Listener[] = [...listen, { type: 'http', ...http }];
+  const listeners: readonly Listener[] = [
+    ...listen,
+    { type: 'http', ...http },
+    ...dns.map((one) => ({ type: 'dns' as const, ...one })),
+  ];
   const conflict = conflictAmong(listeners);
   if (conflict !== undefined) findings.refuse('listen', 'PORT_CONFLICT', conflict);
   if (listeners.some(needsRoot)) findings.notes.push(RUNNING_AS_ROOT);
   if (isRunning === true || findings.problems.length > 0) return;
   for (const one of listeners)
-    await findings.try(one.type === 'http' ? 'http.listen' : 'listen', async () => {
-      try {
-        await checkAvailable(one);
-      } catch (fault) {
-        if (isRunning === false || (fault as DisgoverError).fault !== 'ADDRESS_IN_USE') throw fault;
-        findings.notes.push(`${urlOf(one)} is in use: by this agent, if it runs`);
-      }
-    });
+    await findings.try(
+      one.type === 'http' || one.type === 'dns' ? `${one.type}.listen` : 'listen',
+      async () => {
+        try {
+          await checkAvailable(one);
+        } catch (fault) {
+          if (isRunning === false || (fault as DisgoverError).fault !== 'ADDRESS_IN_USE') throw fault;
+          findings.notes.push(`${urlOf(one)} is in use: by this agent, if it runs`);
+        }
+      },
+    );
 }
 
 const urlOf = ({ type, host, port }: Listener) => `${type}://${endpoint(host, port)}`;

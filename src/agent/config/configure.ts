@@ -3,12 +3,13 @@
 import { join } from 'node:path';
 import { asDisgoverError } from '../../errors.js';
 import type { AgentOptions } from '../agent.js';
+import { type DnsOptions, settingsOf } from '../dns/options.js';
 import { checkAddresses } from './addresses.js';
 import { readConfigFile } from './config-file.js';
 import { checkDataFolder, defaultDataFolder } from './data-folder.js';
 import { Findings } from './findings.js';
 import { httpOptions } from './http-options.js';
-import { flagOf, type Settings } from './keys.js';
+import { flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
 import { checkNodeVersion } from './node-version.js';
 import { ConfigurationFault } from './problem.js';
@@ -108,6 +109,7 @@ async function optionsOf(
     orders,
     node: await nodeOptions(settings, environment, findings),
     http,
+    dns: await dnsOptions(settings, findings),
     name: settings.name,
     roles: settings.roles,
     requires: settings.requires,
@@ -119,6 +121,35 @@ async function optionsOf(
     beaconMs: settings['intervals.beacon'],
   };
   return given(options);
+}
+
+async function dnsOptions(settings: Settings, findings: Findings): Promise<DnsOptions | undefined> {
+  const [first, ...alsoAt] = settings['dns.listen'] ?? [];
+  if (first === undefined) {
+    const unused = keyNames.find(
+      (name) => name.startsWith('dns.') && name !== 'dns.listen' && settings[name],
+    );
+    if (unused !== undefined && !findings.isGiven('dns.listen'))
+      findings.refuse(
+        unused,
+        'BAD_OPTION',
+        `no DNS server runs without ${findings.placeOf('dns.listen').name}`,
+      );
+    return undefined;
+  }
+  const options = given({
+    ...first,
+    alsoAt,
+    zones: settings['dns.zones'],
+    entityZones: settings['dns.entity_zones'],
+    datacenter: settings['dns.datacenter'],
+    ttl: settings['dns.ttl'],
+    txt: settings['dns.txt'],
+    resolvers: settings['dns.resolvers'],
+    lookupsPerSecond: settings['dns.lookups_per_second'],
+  });
+  await findings.try('dns.zones', async () => settingsOf(options));
+  return options;
 }
 
 /** Removes fields that are `undefined`. */

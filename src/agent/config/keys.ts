@@ -14,12 +14,15 @@ import {
   hostAndPort,
   integer,
   type Kind,
+  label,
   limit,
   listenAt,
+  network,
   nodeIds,
   path,
   seed,
   text,
+  zone,
 } from './kinds.js';
 import { LOG_LEVELS } from './log-levels.js';
 
@@ -323,6 +326,56 @@ export const keys = {
     default: '`false`',
     example: 'true',
     isLive: true,
+  }),
+
+  'dns.listen': list(hostAndPort, {
+    flag: '--dns <address>',
+    about: 'Where the DNS server listens, on UDP and TCP. It gives the agent the role `dns`.',
+    default: 'none',
+    example: '["127.0.0.1:8653", "[::1]:8653"]',
+  }),
+  'dns.zones': list(zone, {
+    flag: '--dns-zone <zone>',
+    about: 'The zones of services, members and entities.',
+    default: '`disgover`',
+    example: '["disgover", "consul"]',
+  }),
+  'dns.entity_zones': list(zone, {
+    flag: '--dns-entity-zone <zone>',
+    about:
+      'Further zones, in which a name is looked up whole: `db.corp.example` finds the entity `db.corp.example`.',
+    default: 'none',
+    example: '["corp.example"]',
+  }),
+  'dns.datacenter': one(label, {
+    flag: '--dns-datacenter <name>',
+    about: 'The optional label after `service` and `node`, as in `web.service.dc1.consul`.',
+    default: '`dc1`',
+    example: '"north"',
+  }),
+  'dns.ttl': one(integer(0, limits.dns.maxTtl), {
+    flag: '--dns-ttl <seconds>',
+    about: 'Seconds for which resolvers may keep an answer.',
+    default: `\`${limits.dns.ttl}\``,
+    example: '1',
+  }),
+  'dns.txt': one(boolean, {
+    flag: '--dns-txt',
+    about: 'Show `data` in TXT records, to everybody who reaches the DNS server.',
+    default: '`false`',
+    example: 'true',
+  }),
+  'dns.resolvers': list(network, {
+    flag: '--dns-resolver <network>',
+    about: 'Addresses and networks whose queries have no rate limit. Loopback never has one.',
+    default: 'none',
+    example: '["10.0.0.2", "10.1.0.0/16"]',
+  }),
+  'dns.lookups_per_second': one(integer(1, 10_000), {
+    flag: '--dns-lookups-per-second <number>',
+    about: 'Most lookups in the network per second, for names that the cluster does not list.',
+    default: `\`${limits.dns.lookupsPerSecond}\``,
+    example: '100',
   }),
 
   'limits.body_bytes': ofHttp('bodyBytes', 4_096, 'Largest body of a request, in bytes.'),

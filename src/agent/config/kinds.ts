@@ -11,6 +11,7 @@ import { type Endpoint, parseEndpoint } from '../../endpoint.js';
 import { checkNotEmpty, DisgoverError, detailOf, Refusal, shown, typeName } from '../../errors.js';
 import { type ContactId, checkContactId } from '../../id/contact-id.js';
 import type { BootstrapSource, Seed } from '../../index.js';
+import { parseLabel, parseNetwork, parseZone } from '../dns/options.js';
 import { checkArbiter } from './arbiter-name.js';
 
 export interface Where {
@@ -135,6 +136,14 @@ export const hostAndPort: Kind<HostAndPort> = ofTexts('`HOST:PORT`', (value, { n
     throw new DisgoverError('BAD_OPTION', `${name}: expected HOST:PORT, got ${shown(value)}`);
   const { host, port } = parseEndpoint(name)(written);
   return { host, port };
+});
+
+export const zone = ofTexts('domain name', (value, { name }) => parseZone(value.trim(), name));
+export const label = ofTexts('word', (value, { name }) => parseLabel(value.trim(), name));
+
+export const network = ofTexts('address or network', (value, { name }) => {
+  parseNetwork(value.trim(), name);
+  return value.trim();
 });
 
 /** Creates the source of a URL, but does not query it. */

@@ -111,6 +111,20 @@ export class AgentMetrics implements Metrics {
     });
   }
 
+  /** As `gauges`, for values that only grow. */
+  counters(name: string, label: string, help: string, read: () => Iterable<readonly [string, number]>): void {
+    new Counter({
+      name: `disgover_${name}`,
+      help,
+      labelNames: [label],
+      registers: [this.#registry],
+      collect() {
+        this.reset();
+        for (const [value, count] of read()) this.inc({ [label]: value }, count);
+      },
+    });
+  }
+
   /** The content type of `text`. */
   get type(): string {
     return this.#registry.contentType;

@@ -1,6 +1,7 @@
 // `disgover agent`: runs a member of the cluster with an HTTP interface until a signal ends it.
 
 import { type Command, Option } from 'commander';
+import { endpoint } from '../../address/host.js';
 import { type Configuration, configure, type Sources } from '../../agent/config/configure.js';
 import { exampleOfConfiguration, plain } from '../../agent/config/example.js';
 import { type Key, keyNames, keys } from '../../agent/config/keys.js';
@@ -31,6 +32,7 @@ const headings = {
   tls: 'Encrypted links:',
   intervals: 'Intervals:',
   http: 'HTTP interface:',
+  dns: 'DNS server:',
   log: 'Log:',
 } as const;
 
@@ -115,11 +117,13 @@ async function run(
       id: agent.id,
       listen: transportText(agent.node.contact.transport),
       http: agent.http,
+      ...(agent.dns && { dns: endpoint(agent.dns.host, agent.dns.port) }),
       ...(isGuest && { state: 'guest' }),
     };
-    output.result(ready, ({ id, listen, http }) => [
+    output.result(ready, ({ id, listen, http, dns }) => [
       `agent ${id} listens: others join with --seed ${listen}`,
       `HTTP: ${http}`,
+      ...(dns === undefined ? [] : [`DNS: ${dns}`]),
       ...(alive > 1 && !isSecond ? [`joined: ${alive} members`] : []),
       ...(isGuest
         ? [`guest: it waits for admission; "disgover control approve ${id}" at a controller admits it`]

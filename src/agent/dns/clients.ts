@@ -1,0 +1,63 @@
+// Limits the clients of the DNS server. The sender of a datagram can be forged, so without a limit the server
+// could be used to flood others.
+
+import { type Cidr, holds, masked } from '../../address/cidr.js';
+import { canonicalIp, parseIp } from '../../address/ip.js';
+import type { Runtime } from '../../index.js';
+import { limits } from '../../limits.js';
+import { LatestMap } from '../../runtime/latest-map.js';
+import { TokenBuckets } from '../../session/token-buckets.js';
+
+const ALLOWANCE = { atOnce: limits.dns.queriesPerSecond, perSecond: limits.dns.queriesPerSecond };
+/** Bits of the networks that share a limit, by the bytes of an address. */
+const NETWORK_BITS: Readonly<Record<number, number>> = { 4: 24, 16: 56 };
+const LOOPBACK = /^(?:(?:::ffff:)?127\.|::1$)/;
+
+export class Clients {
+  readonly #resolvers: readonly Cidr[];
+  readonly #runtime: Runtime;
+  readonly #buckets: TokenBuckets;
+  /** The bucket of each recent address; `spared` if it has no limit. */
+  readonly #slots = new LatestMap<string, number | 'spared'>(limits.dns.names);
+  // Bounded by limits.dns.connections.
+  readonly #connections = new Map<string, number>();
+  #excess = 0;
+
+  constructor(resolvers: readonly Cidr[], runtime: Runtime) {
+    this.#resolvers = resolvers;
+    this.#runtime = runtime;
+    this.#buckets = new TokenBuckets((count) => runtime.randomBytes(count));
+  }
+
+  /** Beyond the limit, every second datagram gets an answer that sends a real client to TCP. */
+  admit(address: string): 'udp' | 'limited' | 'dropped' {
+    const slot = this.#slotOf(address);
+    if (slot === 'spared' || this.#buckets.take(slot, 1, ALLOWANCE, this.#runtime.now())) return 'udp';
+    return this.#excess++ % 2 === 0 ? 'limited' : 'dropped';
+  }
+
+  /** Returns the function to call at the end of the connection; `undefined` if the address has too many. */
+  connect(address: string): (() => void) | undefined {
+    const add = (count: number) => {
+      const sum = (this.#connections.get(address) ?? 0) + count;
+      if (sum === 0) this.#connections.delete(address);
+      else this.#connections.set(address, sum);
+    };
+    const isFull = (this.#connections.get(address) ?? 0) >= limits.dns.connectionsPerClient;
+    if (isFull && this.#slotOf(address) !== 'spared') return undefined;
+    add(1);
+    return () => add(-1);
+  }
+
+  #slotOf(address: string): number | 'spared' {
+    let slot = this.#slots.get(address);
+    if (slot === undefined) {
+      // A link-local address ends with its interface.
+      const ip = parseIp(canonicalIp(address.replace(/%.*/, '')) ?? '') ?? new Uint8Array(4);
+      const isSpared = LOOPBACK.test(address) || this.#resolvers.some((network) => holds(network, ip));
+      slot = isSpared ? 'spared' : this.#buckets.slotOf(masked(ip, NETWORK_BITS[ip.length] ?? 0).join());
+      this.#slots.set(address, slot);
+    }
+    return slot;
+  }
+}

@@ -1,0 +1,74 @@
+// Looks names up in the network that the cluster does not list. DNS has no tokens, so these lookups are rationed.
+
+import { DisgoverError } from '../../errors.js';
+import { type Contact, idOf } from '../../index.js';
+import { limits } from '../../limits.js';
+import { LatestMap } from '../../runtime/latest-map.js';
+import type { AgentParts } from '../agent.js';
+
+/** For this time after a lookup, its result answers further queries. */
+const REUSE_MS = 1_000;
+/** Clients ask again after 2 to 5 seconds. */
+const TIMEOUT_MS = 2_000;
+/** After a quiet time, the lookups of so many seconds may come at once. */
+const BURST_MS = 3_000;
+
+interface Lookup {
+  readonly result: Promise<Contact | undefined>;
+  /** Infinite while the lookup runs. */
+  staleAt: number;
+}
+
+// One error for all: its stack trace would cost more than the answer.
+const limited = new DisgoverError('RATE_LIMITED', 'too many lookups');
+
+export class Lookups {
+  /** The number of lookups so far. */
+  count = 0;
+  readonly #parts: Pick<AgentParts, 'cluster' | 'registry' | 'runtime'>;
+  readonly #perSecond: number;
+  readonly #recent = new LatestMap<string, Lookup>(limits.dns.names);
+  /** Names that were found at their last lookup. They are outside the ration, so that unknown names cannot crowd them out. */
+  readonly #found = new LatestMap<string, Lookup>(limits.dns.names);
+  /** When the ration is whole again. */
+  #fullAt = 0;
+
+  constructor(parts: Pick<AgentParts, 'cluster' | 'registry' | 'runtime'>, perSecond: number) {
+    this.#parts = parts;
+    this.#perSecond = perSecond;
+  }
+
+  /** Rejects if the lookup fails. @throws DisgoverError `ERR_RATE_LIMITED`. */
+  find(name: string): Promise<Contact | undefined> | undefined {
+    const { cluster, registry, runtime } = this.#parts;
+    const id = idOf(name);
+    // The entity is known, and fails its check.
+    if (cluster.healthOf(id) !== undefined) return undefined;
+    const now = runtime.now();
+    const last = this.#found.get(name) ?? this.#recent.get(name);
+    if (last !== undefined && now < last.staleAt) return last.result;
+    if (!this.#found.has(name)) this.#takeTurn(now);
+    this.count++;
+    const result = registry
+      .find(id, { timeoutMs: TIMEOUT_MS })
+      .then((contact) => {
+        // The list has the entity by now. It will also tell of its end, which a kept result would hide.
+        if (cluster.get(id) !== undefined) this.#recent.delete(name);
+        if (contact === undefined || cluster.get(id) !== undefined) this.#found.delete(name);
+        else this.#found.set(name, lookup);
+        return contact;
+      })
+      .finally(() => {
+        lookup.staleAt = runtime.now() + REUSE_MS;
+      });
+    const lookup: Lookup = { result, staleAt: Number.POSITIVE_INFINITY };
+    (this.#found.has(name) ? this.#found : this.#recent).set(name, lookup);
+    return result;
+  }
+
+  #takeTurn(now: number): void {
+    const fullAt = Math.max(now, this.#fullAt) + 1_000 / this.#perSecond;
+    if (fullAt - now > BURST_MS) throw limited;
+    this.#fullAt = fullAt;
+  }
+}

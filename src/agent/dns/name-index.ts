@@ -1,0 +1,126 @@
+// The listed entities and members by their names in lower case. The names form a tree, as in DNS:
+//
+//   NAME.entity · NAME.service · TAG.NAME.tag · NAME.node · the reverse name of each IP address
+
+import { canonicalIp, parseIp } from '../../address/ip.js';
+import type { Cluster, Member } from '../../cluster/index.js';
+import { nameOf } from '../../id/name.js';
+import type { Contact } from '../../index.js';
+import { endpointOf, tagsOf } from '../../resolve/endpoint.js';
+
+/** A living member. It has no `data`, so its endpoint is its host without a port. */
+export interface MemberContact extends Contact {
+  readonly member: string;
+}
+
+interface Branch {
+  /** By id; that of a member begins with a blank. */
+  contacts: Map<string, Contact> | undefined;
+  /** The contacts, until they change. */
+  list: readonly Contact[] | undefined;
+  /** The number of names at and below this one. */
+  names: number;
+}
+
+const NONE: readonly Contact[] = [];
+
+export class NameIndex {
+  readonly #cluster: Pick<Cluster, 'changes' | 'list' | 'members'>;
+  // Bounded by the names of the listed contacts.
+  readonly #branches = new Map<string, Branch>();
+  readonly #contacts = new Map<string, Contact>();
+  readonly #members = new WeakSet<Contact>();
+  #last: number | undefined;
+
+  constructor(cluster: Pick<Cluster, 'changes' | 'list' | 'members'>) {
+    this.#cluster = cluster;
+  }
+
+  /** The same array until it changes. */
+  get(name: string): readonly Contact[] {
+    const branch = this.#branches.get(name);
+    if (branch?.contacts === undefined) return NONE;
+    branch.list ??= [...branch.contacts.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+    return branch.list;
+  }
+
+  /** Whether the name, or a name below it, has contacts. */
+  has(name: string): boolean {
+    return this.#branches.has(name);
+  }
+
+  isMember(contact: Contact): contact is MemberContact {
+    return this.#members.has(contact);
+  }
+
+  /** Applies the changes of the cluster since the last call. */
+  update(): void {
+    const { changes } = this.#cluster;
+    if (changes.last === this.#last) return;
+    const news = this.#last === undefined ? undefined : changes.after(this.#last);
+    this.#last = changes.last;
+    if (news === undefined) return this.#rebuild();
+    for (const change of news) {
+      if (change.type === 'registered') this.#set(change.contact.id, change.contact);
+      if (change.type === 'ended') this.#set(change.contact.id, undefined);
+      if (change.type === 'member') this.#setMember(change.member);
+    }
+  }
+
+  #rebuild(): void {
+    this.#branches.clear();
+    this.#contacts.clear();
+    for (const contact of this.#cluster.list()) this.#set(contact.id, contact);
+    for (const member of this.#cluster.members()) this.#setMember(member);
+  }
+
+  #setMember({ id, state, transport, tags: { name } }: Member): void {
+    const isLiving = state === 'alive' || state === 'suspect';
+    const contact = isLiving && name && transport ? { id, transport, member: name.toLowerCase() } : undefined;
+    if (contact !== undefined) this.#members.add(contact);
+    this.#set(` ${id}`, contact);
+  }
+
+  #set(key: string, contact: Contact | undefined): void {
+    const before = this.#contacts.get(key);
+    if (before !== undefined) for (const name of this.#namesOf(before)) this.#put(name, key, undefined);
+    if (contact === undefined) return void this.#contacts.delete(key);
+    this.#contacts.set(key, contact);
+    for (const name of this.#namesOf(contact)) this.#put(name, key, contact);
+  }
+
+  #put(name: string, key: string, contact: Contact | undefined): void {
+    for (let at = 0; at !== -1; at = name.indexOf('.', at + 1)) {
+      const suffix = at === 0 ? name : name.slice(at + 1);
+      const branch = this.#branches.get(suffix) ?? { contacts: undefined, list: undefined, names: 0 };
+      branch.names += contact === undefined ? -1 : 1;
+      if (branch.names === 0) this.#branches.delete(suffix);
+      else this.#branches.set(suffix, branch);
+      if (at > 0) continue;
+      branch.list = undefined;
+      branch.contacts ??= new Map();
+      if (contact === undefined) branch.contacts.delete(key);
+      else branch.contacts.set(key, contact);
+    }
+  }
+
+  #namesOf(contact: Contact): readonly string[] {
+    const names = reverseNames(endpointOf(contact)?.host ?? '');
+    if (this.isMember(contact)) return [...names, `${contact.member}.node`];
+    const { service } = contact;
+    const name = nameOf(contact.id);
+    if (name !== undefined) names.push(`${name}.entity`);
+    if (typeof service === 'string')
+      names.push(`${service}.service`, ...tagsOf(contact).map((tag) => `${tag}.${service}.tag`));
+    // Only ASCII has no case in DNS: the Kelvin sign is no `k`.
+    return names.map((one) => one.replace(/[A-Z]+/g, (capitals) => capitals.toLowerCase()));
+  }
+}
+
+/** `7.0.0.10.in-addr.arpa` for 10.0.0.7; none for a host name. */
+function reverseNames(host: string): string[] {
+  const bytes = parseIp(canonicalIp(host) ?? '');
+  if (bytes === undefined) return [];
+  if (bytes.length === 4) return [`${bytes.reverse().join('.')}.in-addr.arpa`];
+  return [`${[...Buffer.from(bytes).toString('hex')].reverse().join('.')}.ip6.arpa`];
+}

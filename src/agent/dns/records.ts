@@ -1,0 +1,144 @@
+// Makes the DNS records of endpoints and zones.
+
+import packet, { type Answer } from 'dns-packet';
+import { canonicalIp, parseIp } from '../../address/ip.js';
+import { limits } from '../../limits.js';
+import type { Endpoint } from '../../resolve/endpoint.js';
+import { HEADER_BYTES, types } from './query.js';
+
+/** Priority, weight and port come before the target of an SRV record. */
+const SRV_TARGET_AT = 6;
+const MAX_STRING_BYTES = 255;
+
+/** Whether a text can be a name in a query: labels of printable ASCII. */
+export const isDnsName = (name: string) =>
+  name.length <= 253 && /^[!--/-~]{1,63}(?:\.[!--/-~]{1,63})*$/.test(name);
+
+/** A record without its name. It is encoded when it is first sent, since most answers have only some of many. */
+export class DnsRecord {
+  /** The address of the record's target. `at`: where the target begins in the data of the record. */
+  readonly glue: { readonly at: number; readonly address: DnsRecord } | undefined;
+  readonly #fields: object;
+  #bytes: Buffer | undefined;
+
+  constructor(type: string, ttl: number, data: unknown, glue?: DnsRecord['glue']) {
+    this.#fields = { name: '.', type, ttl, data };
+    this.glue = glue;
+  }
+
+  get bytes(): Buffer {
+    this.#bytes ??= packet.encode({ answers: [this.#fields as Answer] }).subarray(HEADER_BYTES + 1);
+    return this.#bytes;
+  }
+}
+
+/** The host of an endpoint as DNS has it. */
+interface Host {
+  /** The host name, or a name for the IP address. */
+  readonly name: string;
+  readonly address?: DnsRecord;
+  readonly type: number;
+}
+
+/** The records of one zone. */
+export class ZoneRecords {
+  readonly zone: string;
+  readonly soa: DnsRecord;
+  readonly #ttl: number;
+  readonly #hasTxt: boolean;
+  readonly #server: Host;
+  // By the type of the query. Lists of endpoints are never changed.
+  readonly #known = new WeakMap<readonly Endpoint[], Map<number, DnsRecord[]>>();
+
+  /** `server`: the host of this DNS server. */
+  constructor(zone: string, server: string, { ttl, txt }: { readonly ttl: number; readonly txt: boolean }) {
+    this.zone = zone;
+    this.#ttl = ttl;
+    this.#hasTxt = txt;
+    this.#server = this.#hostOf(server) ?? { name: zone, type: types.CNAME };
+    const times = { serial: 1, refresh: 3_600, retry: 600, expire: 86_400, minimum: ttl };
+    this.soa = new DnsRecord('SOA', ttl, { mname: this.#server.name, rname: `hostmaster.${zone}`, ...times });
+  }
+
+  get ns(): DnsRecord {
+    const { name, address } = this.#server;
+    return new DnsRecord('NS', this.#ttl, name, address && { at: 0, address });
+  }
+
+  /** The answer to a query of the type ANY (RFC 8482). */
+  get any(): DnsRecord {
+    return new DnsRecord('HINFO', this.#ttl, { cpu: 'RFC8482', os: '' });
+  }
+
+  pointers(names: Iterable<string>): DnsRecord[] {
+    return [...new Set(names)].filter(isDnsName).map((name) => new DnsRecord('PTR', this.#ttl, name));
+  }
+
+  /** The records of one type for the endpoints of a name. `random` chooses the one CNAME that a name can have. */
+  of(endpoints: readonly Endpoint[], type: number, random: () => number): DnsRecord[] {
+    if (type === types.SRV || type === types.TXT) return this.#cached(endpoints, type);
+    if (type !== types.A && type !== types.AAAA && type !== types.CNAME) return [];
+    const hasAddress = [types.A, types.AAAA].some((family) => this.#cached(endpoints, family).length > 0);
+    if (hasAddress) return type === types.CNAME ? [] : this.#cached(endpoints, type);
+    const aliases = this.#cached(endpoints, types.CNAME);
+    const chosen = Math.floor(random() * aliases.length);
+    return aliases.slice(chosen, chosen + 1);
+  }
+
+  #cached(endpoints: readonly Endpoint[], type: number): DnsRecord[] {
+    let byType = this.#known.get(endpoints);
+    if (byType === undefined) {
+      byType = new Map();
+      this.#known.set(endpoints, byType);
+    }
+    let records = byType.get(type);
+    if (records === undefined) {
+      records = type === types.TXT ? this.#texts(endpoints) : this.#addresses(endpoints, type);
+      byType.set(type, records);
+    }
+    return records;
+  }
+
+  /** Records of the types A, AAAA, CNAME and SRV. Equal ones come once. */
+  #addresses(endpoints: readonly Endpoint[], type: number): DnsRecord[] {
+    const hosts = new Map<string, Host | undefined>();
+    const records = new Map<string, DnsRecord>();
+    for (const { host: text, port, weight } of endpoints) {
+      if (!hosts.has(text)) hosts.set(text, this.#hostOf(text));
+      const host = hosts.get(text);
+      if (host === undefined) continue;
+      const { name, address } = host;
+      if (host.type === type) records.set(name, address ?? new DnsRecord('CNAME', this.#ttl, name));
+      if (type !== types.SRV || port === undefined) continue;
+      const glue = address && { at: SRV_TARGET_AT, address };
+      const data = { priority: 1, weight, port, target: name };
+      records.set(`${name} ${port}`, new DnsRecord('SRV', this.#ttl, data, glue));
+    }
+    return [...records.values()];
+  }
+
+  /** `data` as JSON. A longer one is left out, because a part of it would be no JSON. */
+  #texts(endpoints: readonly Endpoint[]): DnsRecord[] {
+    const texts = new Set(this.#hasTxt ? endpoints.map(({ contact }) => JSON.stringify(contact.data)) : []);
+    return [...texts].flatMap((text = '') => {
+      const bytes = Buffer.from(text);
+      if (bytes.length === 0 || bytes.length > limits.dns.txtBytes) return [];
+      const strings = Array.from({ length: Math.ceil(bytes.length / MAX_STRING_BYTES) }, (_, i) =>
+        bytes.subarray(i * MAX_STRING_BYTES, (i + 1) * MAX_STRING_BYTES),
+      );
+      return new DnsRecord('TXT', this.#ttl, strings);
+    });
+  }
+
+  #hostOf(text: string): Host | undefined {
+    const ip = canonicalIp(text);
+    if (ip === undefined) {
+      const name = text.toLowerCase().replace(/\.$/, '');
+      // A last label of digits shows a mistyped address.
+      return isDnsName(name) && !/(?:^|\.)\d+$/.test(name) ? { name, type: types.CNAME } : undefined;
+    }
+    const type = ip.includes(':') ? 'AAAA' : 'A';
+    const name = `${Buffer.from(parseIp(ip) as Uint8Array).toString('hex')}.addr.${this.zone}`;
+    return { name, type: types[type], address: new DnsRecord(type, this.#ttl, ip) };
+  }
+}

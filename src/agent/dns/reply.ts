@@ -1,0 +1,109 @@
+// Puts the answer to a query together from encoded records. `dns-packet` does not compress names, so the names
+// of the records are written here, as pointers.
+
+import { limits } from '../../limits.js';
+import { HEADER_BYTES, type Query, type Rcode, rcodes, types } from './query.js';
+import type { DnsRecord } from './records.js';
+
+export const MAX_TCP_BYTES = 65_535;
+
+const [QR, AA, TC, OPCODE_AND_RD, CD] = [0x8000, 0x0400, 0x0200, 0x7900, 0x0010];
+const POINTER = 0xc000;
+/** A pointer has 14 bits. */
+const MAX_POINTER = 0x3fff;
+/** Type, class, TTL and length of a record. */
+const RECORD_HEAD_BYTES = 10;
+/** The OPT record: the root, the type, the size that this server takes, and zeros. */
+const OPT = Buffer.from([
+  0,
+  0,
+  types.OPT,
+  limits.dns.udpBytes >> 8,
+  limits.dns.udpBytes & 0xff,
+  0,
+  0,
+  0,
+  0,
+  0,
+  0,
+]);
+
+export interface Answer {
+  readonly rcode: Rcode;
+  /** Their order is changed in place. */
+  readonly records?: DnsRecord[];
+  /** For an answer without records: the zone and its SOA record. */
+  readonly authority?: { readonly zone: string; readonly soa: DnsRecord };
+  /** Tells the client to ask again over TCP. */
+  readonly isTruncated?: boolean;
+}
+
+const scratch = Buffer.alloc(MAX_TCP_BYTES);
+
+/**
+ * The records come in random order, and then the addresses of their targets as far as they fit. If the records
+ * themselves do not fit, UDP gets a few and the flag TC, and TCP as many as fit.
+ */
+export function writeReply(query: Query, answer: Answer, maxBytes: number, random: () => number): Buffer {
+  const { bytes, end, name, udpBytes } = query;
+  const { rcode, records = [], authority } = answer;
+  const room = maxBytes - (udpBytes === undefined ? 0 : OPT.length);
+  let at = bytes.copy(scratch, 0, 0, end);
+  const put = (owner: number, record: Buffer): boolean => {
+    if (at + 2 + record.length > room) return false;
+    scratch.writeUInt16BE(POINTER | owner, at);
+    scratch.set(record, at + 2);
+    at += 2 + record.length;
+    return true;
+  };
+  // Where each record ends.
+  const ends: number[] = [];
+  while (ends.length < records.length && put(HEADER_BYTES, draw(records, ends.length, random).bytes))
+    ends.push(at);
+  const isTruncated = answer.isTruncated || (ends.length < records.length && maxBytes < MAX_TCP_BYTES);
+  if (isTruncated) {
+    ends.length = Math.min(ends.length, limits.dns.truncatedRecords);
+    at = ends.at(-1) ?? end;
+  }
+  const hasSoa = authority && put(HEADER_BYTES + name.length - authority.zone.length, authority.soa.bytes);
+  let additionals = 0;
+  const added = new Set<DnsRecord>();
+  for (const [i, recordEnd] of ends.entries()) {
+    const { glue, bytes: record } = records[i] as DnsRecord;
+    if (glue === undefined || added.has(glue.address)) continue;
+    const target = recordEnd - record.length + RECORD_HEAD_BYTES + glue.at;
+    if (target > MAX_POINTER || !put(target, glue.address.bytes)) break;
+    added.add(glue.address);
+    additionals++;
+  }
+  if (udpBytes !== undefined) {
+    scratch.set(OPT, at);
+    scratch[at + 5] = rcodes[rcode] >> 4;
+    at += OPT.length;
+    additionals++;
+  }
+  const isAuthoritative = rcode === 'NOERROR' || rcode === 'NXDOMAIN';
+  const echoed = bytes.readUInt16BE(2) & (OPCODE_AND_RD | CD);
+  scratch.writeUInt16BE(
+    QR | echoed | (isAuthoritative ? AA : 0) | (isTruncated ? TC : 0) | (rcodes[rcode] & 15),
+    2,
+  );
+  scratch.writeUInt16BE(end > HEADER_BYTES ? 1 : 0, 4);
+  scratch.writeUInt16BE(ends.length, 6);
+  scratch.writeUInt16BE(hasSoa ? 1 : 0, 8);
+  scratch.writeUInt16BE(additionals, 10);
+  const reply = Buffer.allocUnsafe(at);
+  scratch.copy(reply, 0, 0, at);
+  return reply;
+}
+
+export const isTruncated = (reply: Buffer) => (reply.readUInt16BE(2) & TC) !== 0;
+
+/** One step of a Fisher-Yates shuffle: moves one of the records from `place` on to `place`. */
+function draw(records: DnsRecord[], place: number, random: () => number): DnsRecord {
+  const other = place + Math.floor(random() * (records.length - place));
+  const drawn = records[other] as DnsRecord;
+  records[other] = records[place] as DnsRecord;
+  records[place] = drawn;
+  return drawn;
+}

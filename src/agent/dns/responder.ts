@@ -1,0 +1,69 @@
+// Answers DNS messages. It has no sockets, so simulations use it too.
+
+import { randomFraction } from '../../runtime/random.js';
+import type { AgentParts } from '../agent.js';
+import { Lookups } from './lookups.js';
+import { NameIndex } from './name-index.js';
+import type { DnsSettings } from './options.js';
+import { MIN_UDP_BYTES, type Query, type Rcode, rcodes, readQuery } from './query.js';
+import { type Answer, isTruncated, MAX_TCP_BYTES, writeReply } from './reply.js';
+import { Zones } from './zones.js';
+
+const SERVFAIL: Answer = { rcode: 'SERVFAIL' };
+
+/** `limited`: UDP beyond the rate limit. The answer only sends the client to TCP. */
+export type Channel = 'udp' | 'tcp' | 'limited';
+
+export class Responder {
+  /** The numbers of answers so far. */
+  readonly answers = new Map(Object.keys(rcodes).map((rcode) => [rcode as Rcode, 0]));
+  truncated = 0;
+  readonly lookups: Lookups;
+  readonly #whyNotReady: AgentParts['whyNotReady'];
+  readonly #index: NameIndex;
+  readonly #zones: Zones;
+  readonly #random: () => number;
+
+  /** `server`: the host of this DNS server. */
+  constructor(parts: AgentParts, settings: DnsSettings, server: string) {
+    this.#whyNotReady = parts.whyNotReady;
+    this.#random = () => randomFraction(parts.runtime);
+    this.#index = new NameIndex(parts.cluster);
+    this.lookups = new Lookups(parts, settings.lookupsPerSecond);
+    const { lookups } = this;
+    this.#zones = new Zones({ index: this.#index, lookups, settings, server, random: this.#random });
+  }
+
+  /** `undefined`: the message is no query. The promise does not reject. */
+  respond(message: Buffer, channel: Channel): Buffer | Promise<Buffer> | undefined {
+    const query = readQuery(message);
+    if (query === undefined) return undefined;
+    const answer: Answer | Promise<Answer> =
+      channel === 'limited' ? { rcode: 'NOERROR', isTruncated: true } : this.#answer(query);
+    if (answer instanceof Promise) return answer.then((found) => this.#write(query, found, channel));
+    return this.#write(query, answer, channel);
+  }
+
+  #answer({ error, name, type }: Query): Answer | Promise<Answer> {
+    if (error !== undefined) return { rcode: error };
+    const zone = this.#zones.of(name);
+    if (zone === undefined) return { rcode: 'REFUSED' };
+    // Resolvers would keep NXDOMAIN. After SERVFAIL they ask another server.
+    if (this.#whyNotReady() !== undefined) return SERVFAIL;
+    try {
+      this.#index.update();
+      const answer = this.#zones.answer(zone, name, type);
+      return answer instanceof Promise ? answer.catch(() => SERVFAIL) : answer;
+    } catch {
+      return SERVFAIL;
+    }
+  }
+
+  #write(query: Query, answer: Answer, channel: Channel): Buffer {
+    const maxBytes = channel === 'tcp' ? MAX_TCP_BYTES : (query.udpBytes ?? MIN_UDP_BYTES);
+    const reply = writeReply(query, answer, maxBytes, this.#random);
+    this.answers.set(answer.rcode, (this.answers.get(answer.rcode) ?? 0) + 1);
+    if (isTruncated(reply)) this.truncated++;
+    return reply;
+  }
+}

@@ -1,0 +1,158 @@
+// The DNS server with messages that are wrong, odd or random, and its limits for clients.
+
+import { expect } from 'chai';
+import { parseCidr } from '../../../src/address/cidr.js';
+import { Clients } from '../../../src/agent/dns/clients.js';
+import { SeededRandom } from '../../../src/simulation/seeded-random.js';
+import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
+import { World } from '../../histories/machine.js';
+import { opt, queryOf, replyOf, responderOf } from '../../support/responders.js';
+import { seed } from '../../support/seed.js';
+
+const VALID = queryOf('web.service.disgover', 'SRV');
+const HEADER = VALID.subarray(0, 12);
+const label = (text: string) => [text.length, ...Buffer.from(text, 'latin1')];
+const asking = (...name: number[]) => Buffer.from([...HEADER, ...name, 0, 1, 0, 1]);
+const changed = (at: number, ...bytes: number[]) =>
+  Buffer.from(VALID).fill(Buffer.from(bytes), at, at + bytes.length);
+const inZone = (text: string) => asking(...label(text), ...label('disgover'), 0);
+const withLength = (last: number) =>
+  asking(...[63, 63, 63, last].flatMap((length) => label('a'.repeat(length))), ...label('disgover'), 0);
+
+const answering = (scenario: (ask: ReturnType<typeof responderOf>) => Promise<void>) => () => {
+  const world = new World(1);
+  return world.runtime.run(async () => {
+    const { agent, cluster } = await world.add();
+    for (const address of ['10.0.0.1:80', '[fd00::1]:80', 'db.example:80'])
+      await cluster.services.register('web', { data: { address } });
+    await scenario(responderOf(agent, { txt: true }));
+  });
+};
+
+describe('a DNS message', () => {
+  const messages: [what: string, message: Buffer, rcode: string | undefined][] = [
+    ['of 11 bytes', VALID.subarray(0, 11), undefined],
+    ['that is an answer', changed(2, 0x80), undefined],
+    ['without a question', changed(4, 0, 0), 'FORMERR'],
+    ['with two questions', changed(4, 0, 2), 'FORMERR'],
+    ['with two OPT records', queryOf('disgover', 'A', { additionals: [opt(512), opt(512)] }), 'FORMERR'],
+    ['with a record that is missing', changed(10, 0, 1), 'FORMERR'],
+    ['with a label of 64 bytes', inZone('a'.repeat(64)), 'FORMERR'],
+    ['with a name of 256 bytes', withLength(53), 'FORMERR'],
+    ['with a name of 255 bytes', withLength(52), 'NXDOMAIN'],
+    ['that is cut in its name', VALID.subarray(0, 20), 'FORMERR'],
+    ['that is cut in its type', VALID.subarray(0, -1), 'FORMERR'],
+    ['with a pointer to itself', asking(0xc0, 12), 'FORMERR'],
+    ['with the opcode UPDATE', changed(2, 5 << 3), 'NOTIMP'],
+    ['of the class CH', changed(VALID.length - 1, 3), 'REFUSED'],
+    ['that asks for AXFR', queryOf('disgover', 'AXFR'), 'REFUSED'],
+    [
+      'with a further record',
+      queryOf('disgover', 'SOA', { additionals: [{ name: 'a.b', type: 'TXT', data: 'x' }] }),
+      'NOERROR',
+    ],
+  ];
+  for (const [what, message, rcode] of messages)
+    it(
+      `${what} gets ${rcode ?? 'no answer'}`,
+      answering(async ({ responder }) => {
+        const reply = await responder.respond(message, 'udp');
+        expect(reply && replyOf(reply).rcode).to.equal(rcode);
+      }),
+    );
+
+  it(
+    'with a dot, NUL or a byte above 127 in a label gets NXDOMAIN with its own question, and no lookup',
+    answering(async ({ responder }) => {
+      for (const message of ['web.service', 'Web\0', 'W\xe9b'].map(inZone)) {
+        const reply = (await responder.respond(message, 'udp')) as Buffer;
+        expect(replyOf(reply).rcode).to.equal('NXDOMAIN');
+        expect(reply.subarray(12, message.length)).to.deep.equal(message.subarray(12));
+      }
+      expect(responder.lookups.count).to.equal(0);
+    }),
+  );
+
+  it(
+    'with EDNS version 1 gets BADVERS',
+    answering(async (ask) => {
+      const { additionals, answers } = await ask('disgover', 'SOA', { additionals: [opt(512, 1)] });
+      expect(additionals[0]).to.include({ extendedRcode: 1, ednsVersion: 0, udpPayloadSize: 1_232 });
+      expect(answers).to.deep.equal([]);
+    }),
+  );
+
+  it(
+    'beyond the rate limit gets no more bytes than it has, and the flag TC',
+    answering(async (ask) => {
+      const reply = await ask('web.service.disgover', 'SRV', {}, 'limited');
+      expect(reply).to.include({ flag_tc: true, bytes: VALID.length });
+    }),
+  );
+
+  it(
+    'with random changes gets a valid answer or none',
+    answering(async ({ responder }) => {
+      const random = new SeededRandom(seed);
+      const names = [
+        'web.disgover',
+        '_web._tcp.service.dc1.disgover',
+        '0a000001.addr.disgover',
+        '1.0.0.10.in-addr.arpa',
+      ];
+      const valid = names.flatMap((name) =>
+        ['A', 'SRV', 'TXT', 'PTR'].map((type) => queryOf(name, type, { additionals: [opt(1_232)] })),
+      );
+      const rcodes = new Set<string>();
+      for (let i = 0; i < 20_000; i++) {
+        const message = Buffer.from(valid[random.integer(valid.length)] as Buffer);
+        for (let left = random.integer(4); left > 0; left--)
+          message[random.integer(message.length)] = random.integer(256);
+        const cut = random.integer(8) === 0 ? message.subarray(0, random.integer(message.length)) : message;
+        const reply = await responder.respond(cut, 'udp');
+        if (reply === undefined) continue;
+        expect(reply.readUInt16BE(0)).to.equal(cut.readUInt16BE(0));
+        rcodes.add(replyOf(reply).rcode);
+      }
+      expect([...rcodes]).to.include.members(['NOERROR', 'FORMERR', 'NXDOMAIN', 'NOTIMP', 'REFUSED']);
+    }),
+  );
+});
+
+describe('the clients of the DNS server', () => {
+  const setUp = () => {
+    const runtime = new VirtualRuntime({ seed: 1 });
+    const clients = new Clients([parseCidr('10.9.0.0/16') as never], runtime);
+    const count = (address: (i: number) => string) => {
+      const counts = { udp: 0, limited: 0, dropped: 0 };
+      for (let i = 0; i < 150; i++) counts[clients.admit(address(i))]++;
+      return Object.values(counts);
+    };
+    return { runtime, clients, count };
+  };
+
+  it('get 50 answers a second for each network; of further queries, every second one is sent to TCP', async () => {
+    const { runtime, count } = setUp();
+    expect(count((i) => `10.0.0.${i}`)).to.deep.equal([50, 50, 50]);
+    expect(count((i) => `::ffff:10.0.0.${i}`)).to.deep.equal([0, 75, 75]);
+    expect(count((i) => `fe80::${i}%eth0`)).to.deep.equal([50, 50, 50]);
+    await runtime.advance(1_000);
+    expect(count(() => '10.0.0.1')).to.deep.equal([50, 50, 50]);
+  });
+
+  it('have no limit on loopback, and as configured resolvers', () => {
+    const { clients, count } = setUp();
+    for (const address of ['127.0.0.9', '::1', '::ffff:127.0.0.1', '10.9.3.3', '::ffff:10.9.3.3']) {
+      expect(count(() => address)).to.deep.equal([150, 0, 0]);
+      for (let i = 0; i < 5; i++) expect(clients.connect(address)).to.be.a('function');
+    }
+  });
+
+  it('have four connections for each address', () => {
+    const { clients } = setUp();
+    const [release, , , fourth, fifth] = Array.from({ length: 5 }, () => clients.connect('10.0.0.1'));
+    expect([typeof fourth, fifth]).to.deep.equal(['function', undefined]);
+    release?.();
+    expect(clients.connect('10.0.0.1')).to.be.a('function');
+  });
+});
