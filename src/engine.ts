@@ -56,7 +56,7 @@ export class Engine {
   readonly admission: Admission | undefined;
   readonly contacts: Contacts;
   /** Contacts that the application found not to work. */
-  readonly unreachable = new Quarantine();
+  readonly unreachable = new Quarantine(limits.unreachableDecayMs);
   readonly acquaintances: Acquaintances;
   readonly seenNonces = new SeenNonces();
   readonly dialPolicy: DialPolicy;

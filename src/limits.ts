@@ -234,6 +234,8 @@ export const limits = /* @__PURE__ */ Object.freeze({
   quarantined: 1_000,
   quarantineFirstMs: 5_000,
   quarantineLastMs: 600_000,
+  /** Each such time without a report halves the next backoff of `node.unreachable`. */
+  unreachableDecayMs: 10_000,
   /** For how long others may name a node in vain that has said goodbye. */
   goodbyeMs: 30_000,
   /** Nodes that an extension has reported dead: 150 B each. */

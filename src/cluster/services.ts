@@ -109,13 +109,14 @@ export class Services {
 
   /**
    * The living instances that this member knows, sorted by id. Instances that were reported with `node.unreachable` a moment ago are left
-   * out. Sends no request.
+   * out, unless no other one is left. Sends no request.
    */
   find<Data>(name: ServiceName<Data> | string): readonly ServiceInstance<Data>[] {
     checkName(name);
     const { list, isUnreachable } = this.#parts;
     const instances = list.get(name).instances as readonly ServiceInstance<Data>[];
-    return instances.filter((instance) => !isUnreachable(instance));
+    const reachable = instances.filter((instance) => !isUnreachable(instance));
+    return reachable.length > 0 ? reachable : [...instances];
   }
 
   /** The number of the last change of a service, or of all services. It only grows, also through restarts and when the service ends. */

@@ -14,6 +14,12 @@ interface Failed {
 export class Quarantine {
   // Bounded by limits.quarantined: the one that failed longest ago goes.
   readonly #failed = new LazyMap<ContactId, Failed>();
+  readonly #decayMs: number;
+
+  /** `decayMs`: each such time without a failure halves the next backoff. */
+  constructor(decayMs = Number.POSITIVE_INFINITY) {
+    this.#decayMs = decayMs;
+  }
 
   /** Keeps the id out: for `firstMs`, 5 s, at first, doubling to 10 min. `contact`: the one that failed, where another would do. */
   strike(
@@ -31,7 +37,8 @@ export class Quarantine {
       before !== undefined &&
       now < before.until + limits.quarantineLastMs &&
       (contact === undefined || before.contact === undefined || before.contact.equals(contact));
-    const strikes = isInARow ? before.strikes + 1 : 1;
+    const forgiven = isInARow ? Math.floor(Math.max(now - before.until, 0) / this.#decayMs) : 0;
+    const strikes = isInARow ? Math.max(before.strikes - forgiven, 0) + 1 : 1;
     const ms = Math.min(firstMs * 2 ** (strikes - 1), limits.quarantineLastMs);
     this.#failed.delete(id);
     this.#failed.set(id, { strikes, until: now + ms, contact });

@@ -63,6 +63,22 @@ describe('the lists of a cluster', () => {
   );
 
   it(
+    'never hide the last instances, and forgive rare failures',
+    inCluster(async (nodes, [a]) => {
+      const first = await a.services.register(printing, { data: 1, id: { name: '1' } });
+      const second = await a.services.register(printing, { data: 2, id: { name: '2' } });
+      for (let failure = 0; failure < 4; failure++) {
+        nodes.get('a').unreachable(second);
+        await nodes.runtime.sleep(6_000);
+        expect(a.services.find(printing)).to.have.length(2);
+        await nodes.runtime.sleep(10_000);
+      }
+      for (const instance of [first, second]) nodes.get('a').unreachable(instance);
+      expect(a.services.find(printing)).to.have.length(2);
+    }),
+  );
+
+  it(
     'tell of members and entities, first all and then each change, and go on after a number',
     inCluster(async (nodes, [a]) => {
       const stop = new AbortController();

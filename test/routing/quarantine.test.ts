@@ -47,6 +47,18 @@ describe('Quarantine', () => {
     });
   });
 
+  it('halves the next backoff for each time of decay without a failure', () => {
+    const quarantine = new Quarantine(10_000);
+    let now = 0;
+    const seconds = [0, 0, 0, 0, 10, 30, 100].map((goodSeconds) => {
+      const start = now + 1_000 * goodSeconds;
+      quarantine.strike(id, start);
+      now = quarantine.lastUntil(start) as number;
+      return (now - start) / 1_000;
+    });
+    expect(seconds).to.deep.equal([5, 10, 20, 40, 40, 10, 5]);
+  });
+
   context('when requests that were in flight together fail together', () => {
     it('takes that for one failure', () => {
       const quarantine = new Quarantine();
