@@ -36,6 +36,7 @@ export const faults = {
   TIMEOUT: 'A peer did not answer before the deadline of the request.',
   LOOKUP_TIMEOUT: 'A lookup did not end before its deadline.',
   SERVICE_MISSING: 'Services that were waited for have not come in time.',
+  NO_ENDPOINT: 'A name has no healthy instance and no entity with an address.',
   BUSY: 'Too many lookups or requests are under way and waiting, or all sessions are in use.',
   DIAL_FAILED: 'A link to the peer could not be opened.',
   DIAL_DENIED: 'The dial policy forbids the address.',

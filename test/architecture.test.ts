@@ -116,7 +116,20 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
   ],
   'a node without a cluster loads nothing of it': [
     'src/engine.ts → src/cluster/exchange.ts',
-    reserved(['src/cluster/'], 'src/cluster/', 'src/control/', 'src/agent/', 'src/cli/', 'src/client/'),
+    reserved(
+      ['src/cluster/'],
+      ...['src/cluster/', 'src/control/', 'src/agent/', 'src/cli/', 'src/client/', 'src/resolve/'],
+    ),
+  ],
+  'the resolver knows nodes, clusters and clients by their types': [
+    'src/resolve/sources.ts → src/client/agent-client.ts',
+    (arrow) =>
+      !arrow.isType &&
+      only(
+        ['src/resolve/'],
+        ...base,
+        ...['src/address/', 'src/id/', 'src/runtime/', 'src/call-options.ts', 'src/option-names.ts'],
+      )(arrow),
   ],
   'the client of an agent rests on errors, ids and signals, and knows the engine by its types': [
     'src/client/agent-client.ts → src/cluster/changes.ts',
@@ -287,6 +300,9 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         'src/control/backends/',
         'src/sockets/',
         ...nodeOnlySources,
+        'src/resolve/connect.ts',
+        'src/resolve/http.ts',
+        'src/resolve/pool.ts',
         'src/files/read-file.ts',
         'src/files/sync-folder.ts',
         'src/identity/key-file.ts',

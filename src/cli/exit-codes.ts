@@ -30,7 +30,7 @@ export const exitCodes = Object.freeze({
 });
 
 const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
-  negative: ['MEMBER_NOT_FOUND', 'CONTACT_NOT_FOUND'],
+  negative: ['MEMBER_NOT_FOUND', 'CONTACT_NOT_FOUND', 'NO_ENDPOINT'],
   usage: [
     'UNKNOWN_COMMAND',
     'UNKNOWN_FLAG',

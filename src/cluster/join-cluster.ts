@@ -197,6 +197,11 @@ export class Cluster {
     if (this.#serviceList.isEnded) throw new DisgoverError('CLOSED', 'the node has closed while it joined');
   }
 
+  /** The node that has joined. */
+  get node(): Disgover {
+    return this.#node;
+  }
+
   /** This node as a member. */
   get me(): Member {
     return memberOf(this.#exchange.members.me);

@@ -31,7 +31,7 @@ describe('the examples of several processes', function () {
     expect(done.map(({ task }) => task)).to.deep.equal(Array.from({ length: 20 }, (_, i) => i + 1));
     expect(done.slice(0, 4).some(({ isSecond }) => isSecond)).to.equal(true);
     expect(done.slice(-5).some(({ isSecond }) => isSecond)).to.equal(false);
-    expect(failures).to.be.at.most(1);
+    expect(failures).to.equal(0);
   });
 
   it('have actors of several hosts that take events until their host dies', async () => {

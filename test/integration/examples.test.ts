@@ -13,7 +13,7 @@ const printed: Readonly<Record<string, readonly string[]>> = {
     'ended:      nowhere nowhere nowhere nowhere nowhere',
   ],
   'name-resolution.ts': [
-    'www.example → 10.0.0.7:80, 10.0.0.8:80',
+    'www.example → 10.0.0.7:80',
     'mail.example → 10.0.1.5:25',
     'ftp.example → no such name',
     'www.example → 10.0.0.9:80 (renewed)',

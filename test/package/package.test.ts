@@ -112,6 +112,7 @@ describe('the package', function () {
       './client',
       './cluster',
       './control',
+      './resolve',
       './bootstrap',
       './key-file',
       './testing',

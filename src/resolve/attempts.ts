@@ -1,0 +1,53 @@
+// The endpoints that one call tries, one after the other.
+
+import { DisgoverError, quote, shown } from '../errors.js';
+import type { Endpoint } from './endpoint.js';
+import { markFailed, markWorking, type Slot } from './pool.js';
+import type { Pools } from './pools.js';
+
+const MAX_ATTEMPTS = 10;
+
+export class Attempts {
+  readonly #pools: Pools;
+  readonly #name: string;
+  readonly #key: string | undefined;
+  readonly #tried: Slot[] = [];
+  #hasAskedAgain = false;
+
+  /** @throws DisgoverError `ERR_BAD_OPTION`. */
+  constructor(pools: Pools, name: string, key: string | undefined) {
+    if (key !== undefined && typeof key !== 'string')
+      throw new DisgoverError('BAD_OPTION', `key must be a text, got ${shown(key)}`);
+    this.#pools = pools;
+    this.#name = name;
+    this.#key = key;
+  }
+
+  /** An endpoint that this call has not tried. When none is left, it asks the source once for new ones. */
+  async next(): Promise<Endpoint | undefined> {
+    if (this.#tried.length === MAX_ATTEMPTS) return undefined;
+    const pool = await this.#pools.get(this.#name, this.#hasAskedAgain);
+    const slot = pool.choose(this.#pools.runtime.now(), this.#tried, this.#key);
+    if (slot !== undefined) {
+      this.#tried.push(slot);
+      return slot.endpoint;
+    }
+    if (this.#hasAskedAgain || this.#tried.length === 0) return undefined;
+    this.#hasAskedAgain = true;
+    return this.next();
+  }
+
+  /** The last endpoint has failed. Other calls try it last for a while. */
+  failed(): void {
+    markFailed(this.#tried.at(-1) as Slot, this.#pools.runtime.now());
+  }
+
+  worked(): void {
+    markWorking(this.#tried.at(-1) as Slot);
+  }
+}
+
+export function noEndpoint(name: string): DisgoverError {
+  const detail = `no healthy instance or entity with an address has the name ${quote(name)}`;
+  return new DisgoverError('NO_ENDPOINT', detail);
+}

@@ -1,0 +1,84 @@
+// Opens a TCP or TLS connection to an endpoint of a name.
+
+import { connect as connectTcp, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { isPort } from '../address/host.js';
+import { checkDuration, checkSignal } from '../call-options.js';
+import { DisgoverError, quote, shown } from '../errors.js';
+import { abortable, onAbort } from '../runtime/abort.js';
+import { Attempts, noEndpoint } from './attempts.js';
+import { type Endpoint, targetOf } from './endpoint.js';
+import type { Pools } from './pools.js';
+
+export interface ConnectOptions {
+  /** Calls with the same key go to the same instance. */
+  readonly key?: string;
+  /** For endpoints without a port. */
+  readonly port?: number;
+  /** True, or the options of `tls.connect`. The certificate must be valid for the name. */
+  readonly tls?: boolean | object;
+  /** For each endpoint. Default 2000. */
+  readonly timeoutMs?: number;
+  /** Ends the attempts. It has no effect on the open socket. */
+  readonly signal?: AbortSignal;
+}
+
+declare global {
+  // Projects for browsers have no types of Node.
+  namespace NodeJS {
+    interface Process {}
+  }
+}
+
+/** A `net.Socket`, if the application has the types of Node. Public declarations do not import them. */
+export type NodeSocket = NodeJS.Process extends { stdin: infer Stream } ? Stream : unknown;
+
+const OPTIONS = ['key', 'port', 'tls', 'timeoutMs', 'signal'] satisfies (keyof ConnectOptions)[];
+
+export async function connect(pools: Pools, name: string, options: ConnectOptions): Promise<NodeSocket> {
+  const { key, port, timeoutMs, signal } = checkSignal('connect', options, OPTIONS);
+  checkDuration('timeoutMs', timeoutMs);
+  if (port !== undefined && !isPort(port))
+    throw new DisgoverError('BAD_OPTION', `port must be an integer from 1 to 65535, got ${shown(port)}`);
+  const attempts = new Attempts(pools, name, key);
+  let failure: unknown;
+  for (;;) {
+    const endpoint = await abortable(attempts.next(), signal);
+    if (endpoint === undefined) throw failure ?? noEndpoint(name);
+    try {
+      const socket = await open(pools, name, endpoint, options);
+      attempts.worked();
+      return socket as NodeSocket;
+    } catch (error) {
+      signal?.throwIfAborted();
+      attempts.failed();
+      failure = error;
+    }
+  }
+}
+
+function open(
+  { runtime }: Pools,
+  name: string,
+  endpoint: Endpoint,
+  { tls, timeoutMs = 2_000, signal, ...options }: ConnectOptions,
+): Promise<Socket> {
+  const { host, port = options.port } = endpoint;
+  if (port === undefined)
+    throw new DisgoverError('NO_ENDPOINT', `${quote(name)} has no port; pass the option "port"`);
+  const socket = tls
+    ? connectTls({ servername: name, ...(tls !== true && tls), host, port })
+    : connectTcp({ host, port });
+  const timer = runtime.setTimer(timeoutMs, () => {
+    const detail = `no connection to ${targetOf({ host, port })} within ${timeoutMs} ms`;
+    socket.destroy(new DisgoverError('TIMEOUT', detail));
+  });
+  const removeAbort = onAbort(signal, () => socket.destroy(new Error('aborted')));
+  return new Promise<Socket>((resolve, reject) => {
+    socket.once('error', reject);
+    socket.once(tls ? 'secureConnect' : 'connect', () => resolve(socket.off('error', reject)));
+  }).finally(() => {
+    timer.cancel();
+    removeAbort();
+  });
+}

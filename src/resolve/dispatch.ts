@@ -1,0 +1,130 @@
+// Sends a request of undici to an endpoint of its name, and to others if that fails.
+
+import { type Attempts, noEndpoint } from './attempts.js';
+import { type Endpoint, targetOf } from './endpoint.js';
+import { RequestBody } from './request-body.js';
+
+/** The part of undici's `DispatchOptions` that is read here. */
+export interface HttpRequest {
+  readonly origin?: unknown;
+  readonly path: string;
+  readonly method: string;
+  readonly headers?: unknown;
+  readonly body?: unknown;
+  readonly idempotent?: boolean;
+}
+
+export type Handler = Record<string, ((...values: unknown[]) => unknown) | undefined>;
+export type Dispatch = (request: HttpRequest, handler: Handler) => unknown;
+
+export interface Call {
+  readonly url: URL;
+  readonly request: HttpRequest;
+  readonly handler: Handler;
+  readonly dispatch: Dispatch;
+  readonly attempts: Attempts;
+  /** Whether a name without endpoints is an error. Otherwise the request goes on unchanged. */
+  readonly isStrict: boolean;
+}
+
+/** A request that crashes its server must not reach all instances. */
+const MAX_SENDS = 3;
+const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
+const LOST = /^(?:ECONNRESET|EPIPE|UND_ERR_SOCKET)$/;
+const UNREACHABLE =
+  /^(?:ECONN|EHOST|ENET|ETIMEDOUT|ENOTFOUND|EAI_|EADDR|UND_ERR_(?:CONNECT|HEADERS)_TIMEOUT|ERR_(?:TLS|SSL))|CERT|SIGNATURE/;
+
+// Handlers of undici 6 have the first name of each pair, those of undici 8 the second. Undici 7 has either.
+const STARTS = ['onConnect', 'onRequestStart'];
+const ANSWERS = ['onHeaders', 'onResponseStart', 'onUpgrade', 'onRequestUpgrade'];
+const ERRORS = ['onError', 'onResponseError'];
+const OTHERS = [
+  ...['onData', 'onResponseData', 'onComplete', 'onResponseEnd'],
+  ...['onBodySent', 'onRequestSent', 'onResponseStarted'],
+];
+
+/** Never rejects: the handler gets the error. */
+export async function dispatchByName(call: Call): Promise<void> {
+  const { url, request, handler, attempts } = call;
+  const body = new RequestBody(request.body);
+  try {
+    let endpoint = await attempts.next();
+    if (endpoint === undefined && call.isStrict) throw noEndpoint(url.hostname);
+    if (endpoint === undefined) return void call.dispatch(request, handler);
+    for (let sends = 0; ; ) {
+      const failure = await send(call, endpoint, body);
+      if (failure === undefined) return;
+      const { error, isSent } = failure;
+      const { code = '', name } = Object(error);
+      const isOfEndpoint = LOST.test(code) || UNREACHABLE.test(code);
+      // The caller's time limit ends this call. Later calls avoid the endpoint that hung.
+      if (isOfEndpoint || name === 'TimeoutError') attempts.failed();
+      const isIdempotent = request.idempotent ?? IDEMPOTENT.has(request.method);
+      const mayRepeat = !isSent || (isIdempotent && body.canRepeat && ++sends < MAX_SENDS);
+      if (!isOfEndpoint || !mayRepeat) throw error;
+      // The only endpoint gets a second try: it may just have closed an idle connection.
+      const again: Endpoint | undefined = isSent && sends === 1 && LOST.test(code) ? endpoint : undefined;
+      endpoint = (await attempts.next()) ?? again;
+      if (endpoint === undefined) throw error;
+    }
+  } catch (error) {
+    body.destroy();
+    if (handler.onResponseError) handler.onResponseError(null, error);
+    else handler.onError?.(error);
+  }
+}
+
+/** Resolves to the failure, or to `undefined` when the answer begins. From then on the handler gets errors. */
+function send(
+  { url, request, handler, dispatch, attempts }: Call,
+  endpoint: Endpoint,
+  body: RequestBody,
+): Promise<{ readonly error: unknown; readonly isSent: boolean } | undefined> {
+  return new Promise((resolve) => {
+    let isSent = false;
+    let isAnswered = false;
+    const watcher: Handler = {};
+    const forward = (names: readonly string[], isPassed: (values: unknown[]) => boolean) => {
+      for (const name of names)
+        if (handler[name]) watcher[name] = (...values) => isPassed(values) && handler[name]?.(...values);
+    };
+    forward(OTHERS, () => true);
+    forward(STARTS, () => {
+      isSent = true;
+      return true;
+    });
+    forward(ANSWERS, () => {
+      isAnswered = true;
+      attempts.worked();
+      resolve(undefined);
+      return true;
+    });
+    forward(ERRORS, (values) => {
+      if (isAnswered) body.destroy();
+      else resolve({ error: values.at(-1), isSent });
+      return isAnswered;
+    });
+    dispatch({ ...request, ...addressed(url, request, endpoint), body: body.open() }, watcher);
+  });
+}
+
+/** Undici takes the TLS name from the header `Host`. */
+function addressed(url: URL, { path, headers }: HttpRequest, endpoint: Endpoint) {
+  const isSecure = url.protocol === 'https:' || endpoint.scheme === 'https' || endpoint.scheme === 'wss';
+  const port = endpoint.port === undefined && url.port !== '' ? `:${url.port}` : '';
+  return {
+    origin: `${isSecure ? 'https' : 'http'}://${targetOf(endpoint)}${port}`,
+    path: `${endpoint.path.replace(/\/$/, '')}${path}`,
+    headers: withHost(headers ?? {}, url.host),
+  };
+}
+
+/** Undici takes an object, pairs, or a flat list of names and values. Interceptors expect an object. */
+function withHost(headers: object, host: string): object {
+  const isHost = (name: unknown) => String(name).toLowerCase() === 'host';
+  if (!(Symbol.iterator in headers))
+    return Object.keys(headers).some(isHost) ? headers : { host, ...headers };
+  const flat = Array.isArray(headers) && !Array.isArray(headers[0]);
+  const list: unknown[] = flat ? headers : [...(headers as Iterable<unknown>)].flat();
+  return list.some((name, i) => i % 2 === 0 && isHost(name)) ? list : ['host', host, ...list];
+}

@@ -1,0 +1,59 @@
+// The package path `disgover/resolve`: reaches services and entities by name.
+
+import { type CallOptions, checkCall } from '../call-options.js';
+import type { Runtime } from '../contracts/runtime.js';
+import { checkOptionNames } from '../option-names.js';
+import { abortable } from '../runtime/abort.js';
+import { SystemRuntime } from '../runtime/system-runtime.js';
+import { type ConnectOptions, connect, type NodeSocket } from './connect.js';
+import type { Endpoint } from './endpoint.js';
+import { type GrpcModule, type GrpcOptions, registerGrpc } from './grpc.js';
+import {
+  type FetchByName,
+  fetchByName,
+  type Interceptor,
+  type InterceptorOptions,
+  interceptor,
+} from './http.js';
+import { Pools } from './pools.js';
+import type { Directory } from './sources.js';
+
+export type { ConnectOptions, Directory, Endpoint, GrpcOptions, InterceptorOptions };
+
+export interface ResolverOptions {
+  /** Clock, timers and randomness, for tests in virtual time. */
+  readonly runtime?: Runtime;
+}
+
+/** Its functions need no `this`: `names.fetch` can be passed to a library. */
+export interface Resolver {
+  /** The healthy instances of the service of this name, or else the entity of this name. May be empty. */
+  endpoints(name: string, options?: CallOptions): Promise<readonly Endpoint[]>;
+  /** The global `fetch`; the host of the URL is a name. @throws DisgoverError `ERR_NO_ENDPOINT`; as `fetch`. */
+  readonly fetch: FetchByName;
+  /** An open socket. @throws DisgoverError `ERR_NO_ENDPOINT`; the error of the last endpoint. */
+  connect(name: string, options?: ConnectOptions): Promise<NodeSocket>;
+  /** For undici: `new Agent().compose(names.interceptor())`. */
+  interceptor(options?: InterceptorOptions): Interceptor;
+  /** Lets the clients of this module take the target `disgover:NAME`. */
+  grpc(module: GrpcModule, options?: GrpcOptions): void;
+  /** Ends lookups; later calls reject with `ERR_CLOSED`. Open connections and the directory stay. */
+  close(): void;
+}
+
+/** A resolver keeps no program running. @throws DisgoverError `ERR_BAD_OPTION`. */
+export function resolver(directory: Directory, options: ResolverOptions = {}): Resolver {
+  checkOptionNames('resolver', options, ['runtime']);
+  const pools = new Pools(directory, options.runtime ?? new SystemRuntime());
+  return {
+    async endpoints(name, call = {}) {
+      const { signal } = checkCall('endpoints', call);
+      return [...(await abortable(pools.get(name), signal)).endpoints];
+    },
+    fetch: (input, init) => fetchByName(pools, input, init),
+    connect: (name, call = {}) => connect(pools, name, call),
+    interceptor: (given = {}) => interceptor(pools, given),
+    grpc: (module, given = {}) => registerGrpc(pools, module, given),
+    close: () => pools.close(),
+  };
+}

@@ -1,0 +1,51 @@
+// Lets a request send its body again. `fetch` hands each body to undici as an iterator, even a text.
+
+const MAX_KEPT_BYTES = 1024 * 1024;
+
+type Chunk = string | { readonly byteLength: number };
+
+export class RequestBody {
+  readonly #body: unknown;
+  /** Each attempt reads the same promises, so a read that a failed attempt has begun is not lost. */
+  readonly #reads: Promise<IteratorResult<Chunk>>[] = [];
+  #iterator: AsyncIterator<Chunk> | undefined;
+  #bytes = 0;
+
+  constructor(body: unknown) {
+    this.#body = body;
+  }
+
+  get canRepeat(): boolean {
+    return this.#bytes <= MAX_KEPT_BYTES;
+  }
+
+  /** The body for one attempt. */
+  open(): unknown {
+    const body = Object(this.#body);
+    const isReadOnce = Symbol.asyncIterator in body || typeof body.next === 'function';
+    return isReadOnce ? this.#read(body) : this.#body;
+  }
+
+  /** Frees a stream that was not read to its end, as undici does. */
+  destroy(): void {
+    (this.#body as { destroy?(): void } | undefined)?.destroy?.();
+  }
+
+  async *#read(source: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
+    this.#iterator ??= this.#counted(source);
+    for (let i = 0; ; i++) {
+      const read = this.#reads[i] ?? this.#iterator.next();
+      if (this.canRepeat) this.#reads[i] = read;
+      const { done, value } = await read;
+      if (done) return;
+      yield value;
+    }
+  }
+
+  async *#counted(source: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
+    for await (const chunk of source) {
+      this.#bytes += typeof chunk === 'string' ? chunk.length : chunk.byteLength;
+      yield chunk;
+    }
+  }
+}

@@ -1,0 +1,87 @@
+// Looks names up in a cluster, through a plain node, or at an agent.
+
+import type { AgentClient } from '../client/agent-client.js';
+import type { Cluster } from '../cluster/index.js';
+import type { Contact } from '../contracts/contact.js';
+import { DisgoverError, typeName } from '../errors.js';
+import { idOf } from '../id/contact-id.js';
+import type { Endpoint } from './endpoint.js';
+import { resolveName } from './endpoints.js';
+
+type Node = Cluster['node'];
+
+/** A cluster, a plain node, or the client of an agent. */
+export type Directory = Cluster | Node | AgentClient;
+
+export interface Source {
+  /** `fresh`: all known endpoints have failed, so a cached entity may have moved. */
+  lookUp(name: string, fresh: boolean): readonly Endpoint[] | Promise<readonly Endpoint[]>;
+  /** How long a result is used. */
+  readonly maxAgeMs: number;
+  /** A number that differs when `known` may be out of date. */
+  version?(name: string, known: readonly Endpoint[]): number;
+  /** The host of the agent. The interceptor must not resolve it: that would ask the agent. */
+  readonly host?: string;
+}
+
+const MAX_AGE_MS = 500;
+
+/** Goes by shape, so that this module loads neither the engine nor the client. */
+export function sourceOf(directory: Directory, signal: AbortSignal): Source {
+  if (typeof directory === 'object' && directory !== null) {
+    if ('healthOf' in directory) return ofCluster(directory, signal);
+    if ('instances' in directory) return ofAgent(directory, signal);
+    if ('unreachable' in directory) return ofNode(directory, signal);
+  }
+  const got = directory && 'then' in Object(directory) ? 'a promise' : typeName(directory);
+  throw new DisgoverError('BAD_OPTION', `resolver: expected a cluster, a node or an AgentClient, got ${got}`);
+}
+
+function ofCluster(cluster: Cluster, signal: AbortSignal): Source {
+  const { services } = cluster;
+  const entity = (name: string, fresh: boolean): Contact | undefined | Promise<Contact | undefined> => {
+    const id = idOf(name);
+    const listed = cluster.get(id);
+    // An entity that fails its check is not listed, but caches of the network may still have it.
+    if (listed !== undefined || cluster.healthOf(id) !== undefined) return listed;
+    return cluster.node.find(id, { fresh, signal }).catch((error: DisgoverError) => {
+      // The only member of a cluster knows all names.
+      if (error.code !== 'ERR_NO_NODES' || cluster.node.state !== 'alone') throw error;
+      return undefined;
+    });
+  };
+  return {
+    lookUp: (name, fresh) =>
+      resolveName({ instances: () => services.find(name), entity: () => entity(name, fresh) }, name),
+    maxAgeMs: MAX_AGE_MS,
+    version: (name, [first]) =>
+      first?.contact.service === name ? services.number(name) : cluster.changes.last,
+  };
+}
+
+function ofNode(node: Node, signal: AbortSignal): Source {
+  return {
+    lookUp: (name, fresh) =>
+      resolveName({ instances: () => [], entity: () => node.find(idOf(name), { fresh, signal }) }, name),
+    // The node has a cache of its own.
+    maxAgeMs: 0,
+  };
+}
+
+/** Asks on use. A watch would keep a finished program running, since `fetch` cannot unref its socket. */
+function ofAgent(client: AgentClient, signal: AbortSignal): Source {
+  const entity = async (name: string, fresh: boolean) => {
+    // Only the first answer says whether the entity is healthy.
+    const known = await client.find({ name }, { signal });
+    return known && fresh ? client.find({ name }, { fresh, signal }) : known;
+  };
+  return {
+    lookUp: (name, fresh) =>
+      resolveName(
+        { instances: () => client.instances(name, { signal }), entity: () => entity(name, fresh) },
+        name,
+      ),
+    maxAgeMs: MAX_AGE_MS,
+    host: new URL(client.url).hostname,
+  };
+}

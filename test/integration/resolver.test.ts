@@ -1,0 +1,311 @@
+// Calls by name over real sockets.
+
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
+import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import * as grpc from '@grpc/grpc-js';
+import { expect } from 'chai';
+import { Agent, request, fetch as undiciFetch } from 'undici';
+import type { Agent as DisgoverAgent } from '../../src/agent/index.js';
+import { AgentClient } from '../../src/client/index.js';
+import { type Resolver, resolver } from '../../src/resolve/index.js';
+import { startBeside } from '../support/agents.js';
+import { pair, pem } from '../support/certificates.js';
+import { expectCode } from '../support/expect-code.js';
+import { freePort } from '../support/free-port.js';
+import { linesOf, readInRoot } from '../support/programs.js';
+import { until } from '../support/until.js';
+
+const host = '127.0.0.1';
+/** The name in the certificate `server`. */
+const SECURE = 'node.disgover.test';
+/** Lists and backoffs never expire. */
+const stoppedClock = {
+  now: () => 0,
+  setTimer: () => ({ cancel() {} }),
+  randomBytes: (count: number) => new Uint8Array(count),
+};
+
+describe('the resolver', function () {
+  this.timeout(30_000);
+
+  let agent: DisgoverAgent;
+  let client: AgentClient;
+  let names: Resolver;
+  let ends: (() => unknown)[];
+  /** How many requests the servers of `dropping` have read. */
+  let dropped: number;
+
+  beforeEach(async () => {
+    agent = await startBeside(undefined);
+    client = new AgentClient({ url: agent.http as string });
+    names = resolver(agent.cluster);
+    ends = [];
+    dropped = 0;
+  });
+  afterEach(async () => {
+    names.close();
+    for (const end of ends.reverse()) await end();
+    await agent.close();
+  });
+
+  const register = (name: string, data: object) =>
+    agent.cluster.services.register(name, { data: { host, ...data } });
+
+  async function listen(server: Server): Promise<number> {
+    server.on('connection', (socket: Socket) => ends.push(() => socket.destroy()));
+    ends.push(() => server.close());
+    await once(server.listen(0, host), 'listening');
+    return (server.address() as AddressInfo).port;
+  }
+
+  const echo =
+    (label: string): RequestListener =>
+    async (asked, response) =>
+      response.end(`${label} ${asked.headers.host}${asked.url} ${await text(asked)}`.trim());
+  const echoing = (label: string) => listen(createServer(echo(label)));
+  const dropping = () =>
+    listen(
+      createServer(async (asked) => {
+        await text(asked);
+        dropped++;
+        asked.socket.destroy();
+      }),
+    );
+  /** With this weight, an endpoint is tried first. */
+  const first = { weight: 1_000 };
+  const get = async (...call: Parameters<Resolver['fetch']>) => (await names.fetch(...call)).text();
+  const failureOf = (call: Promise<unknown>) =>
+    call.then(
+      () => expect.fail('it has worked'),
+      (error) => error.cause?.code ?? error.code,
+    );
+  const dispatcherOf = (...options: Parameters<Resolver['interceptor']>) => {
+    const dispatcher = new Agent();
+    ends.push(() => dispatcher.destroy());
+    return dispatcher.compose(names.interceptor(...options));
+  };
+
+  describe('fetch', () => {
+    it('chooses for each request, or by key, and keeps Host', async () => {
+      for (const label of 'ab') await register('web', { port: await echoing(label) });
+      const inTurn = [await get('http://web/x?y'), await get(new Request('http://web/x?y'))];
+      expect(inTurn).to.have.members(['a web/x?y', 'b web/x?y']);
+      expect(await get('http://web/', { key: 'k' })).to.equal(await get('http://web/', { key: 'k' }));
+    });
+
+    it('puts the path of the endpoint first, and takes the port of the URL if it has none', async () => {
+      const port = await echoing('a');
+      await register('web', { url: `${host}/api/` });
+      expect(await get(`http://web:${port}/x`)).to.equal(`a web:${port}/api/x`);
+    });
+
+    it('follows redirects by name and by address', async () => {
+      const port = await echoing('a');
+      const redirect: RequestListener = ({ url }, response) =>
+        response.writeHead(302, { location: url === '/' ? '/next' : `http://${host}:${port}/end` }).end();
+      await register('web', { port: await listen(createServer(redirect)) });
+      expect(await get('http://web/')).to.equal(`a ${host}:${port}/end`);
+    });
+
+    it('sends a POST to the next endpoint if it was not sent', async () => {
+      await register('web', { port: await freePort(), ...first });
+      await register('web', { port: await echoing('a') });
+      expect(await get('http://web/', { method: 'POST', body: 'order' })).to.equal('a web/ order');
+    });
+
+    it('repeats a PUT that was sent, with its body', async () => {
+      await register('web', { port: await dropping(), ...first });
+      await register('web', { port: await echoing('a') });
+      expect(await get('http://web/', { method: 'PUT', body: 'order' })).to.equal('a web/ order');
+      expect(dropped).to.equal(1);
+    });
+
+    for (const [what, init] of [
+      ['a POST', { method: 'POST', body: 'order' }],
+      ['a long body', { method: 'PUT', body: 'x'.repeat(2 ** 20 + 1) }],
+    ] as const)
+      it(`does not repeat ${what} that was sent`, async () => {
+        for (const _ of 'ab') await register('web', { port: await dropping() });
+        expect(await failureOf(get('http://web/', init))).to.equal('UND_ERR_SOCKET');
+        expect(dropped).to.equal(1);
+      });
+
+    it('sends a GET twice to the only endpoint, and three times at most', async () => {
+      await register('web', { port: await dropping() });
+      await failureOf(get('http://web/'));
+      expect(dropped).to.equal(2);
+      for (const _ of 'abcd') await register('web', { port: await dropping() });
+      await failureOf(get('http://web/'));
+      expect(dropped).to.equal(5);
+    });
+
+    it('repeats neither a status nor an answer that breaks off', async () => {
+      let requests = 0;
+      const broken: RequestListener = ({ socket }, response) => {
+        requests++;
+        response.writeHead(503).write('half', () => socket.end());
+      };
+      for (const _ of 'ab') await register('web', { port: await listen(createServer(broken)) });
+      const response = await names.fetch('http://web/');
+      await failureOf(response.text());
+      expect([response.status, requests]).to.deep.equal([503, 1]);
+    });
+
+    it('avoids an endpoint after the time limit of a caller', async () => {
+      const limit = new AbortController();
+      const hanging = createServer(() => limit.abort(new DOMException('late', 'TimeoutError')));
+      names = resolver(agent.cluster, { runtime: stoppedClock });
+      await register('web', { port: await listen(hanging), ...first });
+      await register('web', { port: await echoing('a') });
+      await failureOf(get('http://web/', { signal: limit.signal }));
+      expect(await get('http://web/')).to.equal('a web/');
+    });
+
+    it('says that a name has no endpoint, or why the last one has failed', async () => {
+      await expectCode(get('http://web/'), 'ERR_NO_ENDPOINT');
+      await expectCode(names.connect('web'), 'ERR_NO_ENDPOINT');
+      await register('web', { port: await freePort() });
+      expect(await failureOf(get('http://web/'))).to.equal('ECONNREFUSED');
+      expect(await failureOf(names.connect('web'))).to.equal('ECONNREFUSED');
+    });
+  });
+
+  it('checks the certificate against the name, and uses TLS if the endpoint says so', async () => {
+    const url = `https://${host}:${await listen(createSecureServer(pair('server'), echo('a')))}`;
+    for (const name of [SECURE, 'other']) await register(name, { url });
+    const tls = { ca: pem('ca.crt') };
+    const secure = new Agent({ connect: tls });
+    ends.push(() => secure.destroy());
+    const dispatcher = secure.compose(names.interceptor({ isName: () => true }));
+    expect(await (await request(`http://${SECURE}/`, { dispatcher })).body.text()).to.equal(`a ${SECURE}/`);
+    const init = { dispatcher: secure as never };
+    expect(await get(`https://${SECURE}/`, init)).to.equal(`a ${SECURE}/`);
+    expect(await failureOf(get('https://other/', init))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
+    (await names.connect(SECURE, { tls })).destroy();
+    expect(await failureOf(names.connect('other', { tls }))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
+  });
+
+  describe('the interceptor', () => {
+    it('serves request and fetch of undici, with each form of headers', async () => {
+      await register('web', { port: await echoing('a') });
+      const dispatcher = dispatcherOf();
+      const ask = async (headers: never) =>
+        (await request('http://web/', { dispatcher, headers })).body.text();
+      for (const headers of [{ a: 'b' }, ['a', 'b'], new Map([['a', 'b']])])
+        expect(await ask(headers as never)).to.equal('a web/');
+      for (const headers of [{ Host: 'mine' }, ['Host', 'mine']])
+        expect(await ask(headers as never)).to.equal('a mine/');
+      expect(await (await undiciFetch('http://web/', { dispatcher })).text()).to.equal('a web/');
+    });
+
+    it('repeats a stream that is marked idempotent', async () => {
+      await register('web', { port: await dropping(), ...first });
+      await register('web', { port: await echoing('a') });
+      const options = { method: 'POST', idempotent: true, body: Readable.from(['or', 'der']) } as const;
+      const { body } = await request('http://web/', { dispatcher: dispatcherOf(), ...options });
+      expect(await body.text()).to.equal('a web/ order');
+    });
+
+    it('leaves other hosts and unknown names to the next dispatcher', async () => {
+      const port = await echoing('a');
+      for (const name of ['web', 'shop.example', 'localhost']) await register(name, { port });
+      const origins: unknown[] = [];
+      const dispatch = names.interceptor()(
+        ({ origin }: { origin: string }, _: object) => !!origins.push(origin),
+      );
+      const others = ['http://shop.example', 'http://localhost', 'http://[::1]', 'http://unknown'];
+      for (const origin of [...others, 'http://web']) dispatch({ origin, path: '/' } as never, {});
+      await until(() => origins.length === 5);
+      expect(origins).to.have.members([...others, `http://${host}:${port}`]);
+    });
+  });
+
+  describe('connect', () => {
+    it('goes on to the next endpoint', async () => {
+      await register('db', { port: await freePort(), ...first });
+      await register('db', {});
+      const port = await listen(createTcpServer((socket) => socket.end('hello')));
+      expect(await text(await names.connect('db', { port }))).to.equal('hello');
+    });
+
+    it('ends at its time limit or with its signal, and needs a port', async () => {
+      const stop = new AbortController();
+      const silent = createTcpServer();
+      await register('db', { port: await listen(silent) });
+      silent.once('connection', () => stop.abort('stopped'));
+      const aborted = names.connect('db', { tls: true, signal: stop.signal, timeoutMs: 20_000 });
+      expect(await aborted.catch((reason) => reason)).to.equal('stopped');
+      await expectCode(names.connect('db', { tls: true, timeoutMs: 20 }), 'ERR_TIMEOUT');
+      await register('portless', {});
+      await expectCode(names.connect('portless'), 'ERR_NO_ENDPOINT');
+    });
+  });
+
+  it('lets a gRPC channel follow the instances, by weight', async () => {
+    const [write, read] = [(value: string) => Buffer.from(value), String];
+    const serve = async (label: string, weight: number) => {
+      const server = new grpc.Server();
+      ends.push(() => server.forceShutdown());
+      const answer: grpc.handleUnaryCall<string, string> = (call, done) => done(null, label + call.getHost());
+      server.register('/t/Call', answer, write, read, 'unary');
+      const port = await new Promise((resolve) =>
+        server.bindAsync(`${host}:0`, grpc.ServerCredentials.createInsecure(), (_, bound) => resolve(bound)),
+      );
+      return register('web', { port, weight });
+    };
+    names.grpc(grpc);
+    const channel = new grpc.Client('disgover:web', grpc.credentials.createInsecure());
+    ends.push(() => channel.close());
+    const call = () =>
+      new Promise((resolve) =>
+        channel.makeUnaryRequest('/t/Call', write, read, 'x', (error, value) =>
+          resolve(error?.code ?? value),
+        ),
+      );
+    const answers = async () => (await Promise.all([call(), call(), call()])).sort().join();
+    for (const _ of 'ab') expect(await call()).to.equal(grpc.status.UNAVAILABLE);
+    await serve('a', 10);
+    const second = await serve('b', 20);
+    await until(async () => (await answers()) === 'aweb,bweb,bweb');
+    await agent.node.unregister(second);
+    await until(async () => (await answers()) === 'aweb,aweb,aweb');
+  });
+
+  describe('with an agent', () => {
+    it('leaves out instances and entities in maintenance', async () => {
+      await client.put({ name: 'web-1', service: 'web', data: { host } });
+      for (const count of [1, 0]) {
+        for (const each of [names, resolver(client)])
+          for (const name of ['web', 'web-1']) expect(await each.endpoints(name)).to.have.length(count);
+        await client.startMaintenance({ name: 'web-1' });
+      }
+    });
+
+    it('asks again at once when all endpoints fail', async () => {
+      names = resolver(client, { runtime: stoppedClock });
+      await client.put({ name: 'web', data: { host, port: await freePort() } });
+      await names.endpoints('web');
+      await client.put({ name: 'web', data: { host, port: await echoing('a') } });
+      expect(await get('http://web/')).to.equal('a web/');
+    });
+
+    it('keeps no program running', async () => {
+      await register('web', { port: await echoing('a') });
+      const program = `
+        import { AgentClient } from 'disgover/client';
+        import { resolver } from 'disgover/resolve';
+        const names = resolver(new AgentClient({ url: '${agent.http}' }));
+        console.log(await (await names.fetch('http://web/')).text());`;
+      expect(await linesOf(['--input-type=module', '--eval', program])).to.deep.equal(['a web/']);
+    });
+  });
+
+  it('has a manual whose program works', async () => {
+    const program = /^```js\n(.*?)^```$/ms.exec(readInRoot('docs/RESOLVER.md'))?.[1] as string;
+    expect(await linesOf(['--input-type=module', '--eval', program])).to.deep.equal(['billing /invoices']);
+  });
+});

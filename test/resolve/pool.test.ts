@@ -1,0 +1,71 @@
+import { expect } from 'chai';
+import type { Contact } from '../../src/contracts/contact.js';
+import { endpointsOf } from '../../src/resolve/endpoints.js';
+import { markFailed, markWorking, Pool, type Slot } from '../../src/resolve/pool.js';
+import { idOf } from '../support/ids.js';
+
+/** The weights by host. */
+function poolOf(weights: Record<string, number>, pool = new Pool(), random = 0): Pool {
+  const contacts = Object.entries(weights).map(([host, weight]) => ({
+    id: idOf(host),
+    data: { host, weight },
+  }));
+  pool.update(endpointsOf(contacts as Contact[]), random);
+  return pool;
+}
+
+const choose = (pool: Pool, now = 0, key?: string) => pool.choose(now, [], key) as Slot;
+const hosts = (count: number, slotOf: (i: number) => Slot) =>
+  Array.from({ length: count }, (_, i) => slotOf(i).endpoint.host);
+const sorted = (names: string[]) => names.sort().join('');
+
+describe('the pool of a name', () => {
+  it('takes endpoints in turn, by weight', () => {
+    const pool = poolOf({ a: 1, b: 2, c: 3 });
+    for (let round = 0; round < 3; round++) expect(sorted(hosts(6, () => choose(pool)))).to.equal('abbccc');
+  });
+
+  it('keeps the turn when the list is read again', () => {
+    const pool = new Pool();
+    expect(sorted(hosts(3, (i) => choose(poolOf({ a: 1, b: 1, c: 1 }, pool, i))))).to.equal('abc');
+  });
+
+  it('begins at a random endpoint', () => {
+    const firsts = hosts(30, (random) => choose(poolOf({ a: 1, b: 1, c: 1 }, new Pool(), random)));
+    expect(new Set(firsts).size).to.equal(3);
+  });
+
+  it('spreads keys by weight, and moves only the keys of an endpoint that ends', () => {
+    const ownersIn = (pool: Pool) => hosts(4_000, (i) => choose(pool, 0, `key-${i}`));
+    const before = ownersIn(poolOf({ a: 1, b: 1, c: 2 }));
+    expect(before.filter((host) => host === 'a').length).to.be.within(900, 1_100);
+    expect(before.filter((host) => host === 'c').length).to.be.within(1_900, 2_100);
+    const after = ownersIn(poolOf({ c: 2, a: 1 }, new Pool(), 7));
+    expect(new Set(before.filter((host, i) => host !== after[i]))).to.deep.equal(new Set('b'));
+  });
+
+  it('takes a failed endpoint last, and never hides the last one', () => {
+    const pool = poolOf({ a: 1, b: 1 });
+    const failed = choose(pool);
+    markFailed(failed, 0);
+    const other = choose(pool);
+    expect(hosts(4, () => choose(pool, 999))).not.to.include(failed.endpoint.host);
+    expect(pool.choose(0, [other], undefined)).to.equal(failed);
+    expect(pool.choose(0, [other, failed], undefined)).to.equal(undefined);
+    expect(sorted(hosts(2, () => choose(pool, 1_000)))).to.equal('ab');
+  });
+
+  it('doubles the backoff to 30 seconds, and ends it at a success', () => {
+    const slot = choose(poolOf({ a: 1 }));
+    const seconds = Array.from({ length: 7 }, () => {
+      const now = slot.failedUntil;
+      markFailed(slot, now);
+      markFailed(slot, now + 1);
+      return (slot.failedUntil - now) / 1_000;
+    });
+    expect(seconds).to.deep.equal([1, 2, 4, 8, 16, 30, 30]);
+    markWorking(slot);
+    markFailed(slot, 0);
+    expect(slot.failedUntil).to.equal(1_000);
+  });
+});
