@@ -146,7 +146,7 @@ class RowPrinter<Item extends { readonly id: string }> {
   }
 }
 
-function linesOf<Item extends { readonly id: string }>(
+export function linesOf<Item extends { readonly id: string }>(
   output: Output,
   table: Table<Item>,
   items: readonly Item[],

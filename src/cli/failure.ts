@@ -183,7 +183,7 @@ const commandFor: Readonly<Record<string, string>> = {
   join: 'node --seed',
   get: 'find',
   lookup: 'find',
-  resolve: 'find',
+  dig: 'resolve',
   search: 'find',
   list: 'ls',
   contacts: 'ls',

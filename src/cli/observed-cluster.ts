@@ -1,15 +1,17 @@
 // Reads the list of a cluster from members that are found through the seeds, without becoming a member.
 
 import { shownContact } from '../agent/http/shown.js';
-import type { EntryHealth, HealthFilter } from '../client/index.js';
+import type { HealthFilter } from '../client/index.js';
 import { isFailing } from '../cluster/directory/row-state.js';
 import type { ClusterChange } from '../cluster/index.js';
 import { observeCluster } from '../cluster/index.js';
+import { nameMeantBy } from '../id/name.js';
 import { type Contact, type ContactId, type Disgover, DisgoverError } from '../index.js';
 import { askNetwork, type Call, type ClientFlags } from './client.js';
 import type { Context } from './context.js';
 import { NegativeAnswer } from './failure.js';
 import { bounded } from './interruption.js';
+import type { Miss } from './miss.js';
 
 /** A find waits no longer for the list, which only explains its answer. */
 const EXPLAIN_MS = 1_000;
@@ -22,8 +24,7 @@ export function observe<Result>(
   { health }: HealthFilter,
 ): Promise<Result> {
   return askNetwork(flags, context, async (node, { signal, timeoutMs }) => {
-    const inTime = bounded(signal, timeoutMs, 'no member has told its list');
-    const observer = await observeCluster(node, { signal: inTime });
+    const observer = await observerOf(node, { signal, timeoutMs });
     if (observer !== undefined)
       return read(withNames(observer.watch({ signal, health: health !== undefined })));
     // Throws a better error if no node answers at all.
@@ -32,21 +33,25 @@ export function observe<Result>(
   });
 }
 
-/** The health of an id in the list of a member. Undefined also if no member tells its list soon. */
-export async function healthInCluster(
-  node: Disgover,
-  id: ContactId,
-  { signal, timeoutMs }: Call,
-): Promise<EntryHealth | undefined> {
+/** Explains a miss by the list of a member. Empty if no member tells its list soon. */
+export async function missInCluster(node: Disgover, id: ContactId, call: Call): Promise<Miss> {
   try {
-    const inTime = bounded(signal, Math.min(timeoutMs, EXPLAIN_MS), 'no member has told its list');
-    const observer = await observeCluster(node, { signal: inTime });
-    return observer?.unhealthy().find(({ contact, health }) => contact.id === id && isFailing(health))
-      ?.health;
+    const observer = await observerOf(node, { ...call, timeoutMs: Math.min(call.timeoutMs, EXPLAIN_MS) });
+    const failing = observer
+      ?.unhealthy()
+      .find(({ contact, health }) => contact.id === id && isFailing(health));
+    const name = nameMeantBy(id);
+    const isService = name !== undefined && observer?.list().some(({ service }) => service === name) === true;
+    return { health: failing?.health, isService };
   } catch (fault) {
-    if (fault instanceof DisgoverError) return undefined;
+    if (fault instanceof DisgoverError) return {};
     throw fault;
   }
+}
+
+/** `undefined` if no answering node is a member. @throws DisgoverError `ERR_TIMEOUT`. */
+export function observerOf(node: Disgover, { signal, timeoutMs }: Call): ReturnType<typeof observeCluster> {
+  return observeCluster(node, { signal: bounded(signal, timeoutMs, 'no member has told its list') });
 }
 
 /** Adds the names to the contacts, as an agent does. */

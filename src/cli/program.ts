@@ -34,6 +34,11 @@ const commands: readonly { name: string; summary?: string; load: () => Promise<{
     load: () => import('./commands/find.js'),
   },
   {
+    name: 'resolve',
+    summary: 'list the endpoints of a service or a name',
+    load: () => import('./commands/resolve.js'),
+  },
+  {
     name: 'register',
     summary: 'register an entity while the command runs',
     load: () => import('./commands/register.js'),

@@ -1,4 +1,4 @@
-// Parses `--register JSON`, an entity on the command line.
+// Parses an entity on the command line.
 
 import type { ContactInput } from '../contracts/contact.js';
 import { DisgoverError, quote, typeName } from '../errors.js';
@@ -26,6 +26,19 @@ export function writtenContact(value: unknown, where: string): ContactInput {
   if (typeof name !== 'string') {
     throw new DisgoverError('BAD_CONTACT', `${where}: name: expected string, got ${typeName(name)}`);
   }
-  if (contact.id !== undefined) throw new DisgoverError('BAD_CONTACT', `${where}: either name or id`);
+  if (contact.id !== undefined && contact.id !== idOf(name))
+    throw new DisgoverError('BAD_CONTACT', `${where}: either name or id`);
   return { ...contact, id: idOf(name) };
+}
+
+/**
+ * The contact for JSON that comes with `--service` alone. JSON with `data` is the whole contact, and so is JSON
+ * with a name or id and no address. Of other JSON, the fields that the agent does not know are the data.
+ */
+export function writtenInstance(value: unknown): unknown {
+  if (typeName(value) !== 'object') return { data: value };
+  const has = (...fields: readonly string[]) => fields.some((field) => Object.hasOwn(value as object, field));
+  if (has('data') || (has('id', 'name') && !has('url', 'address', 'host', 'port'))) return value;
+  const { id, name, service, ttl, check, standby, ...data } = value as ContactInput;
+  return { id, name, service, ttl, check, standby, ...(Object.keys(data).length > 0 && { data }) };
 }

@@ -14,6 +14,7 @@ import { AgentError } from './agent-error.js';
 import { type AgentClientOptions, type CallOptions, Connection, type Query } from './connection.js';
 import type { Control, Decision, Orders, Place } from './control.js';
 import type { AgentChange, Entry, HealthFilter } from './entry.js';
+import { warnOfMiss } from './miss.js';
 import { type PutOptions, put } from './put.js';
 import { type RegisterOptions, Registration } from './registration.js';
 import { type WatchOptions, watch } from './watch.js';
@@ -21,6 +22,11 @@ import { type WatchOptions, watch } from './watch.js';
 export interface FindOptions extends HealthFilter, CallOptions {
   /** Ask the network even if the agent knows the contact. Default false. */
   readonly fresh?: boolean;
+  /**
+   * Gets the agent's reason if there is no contact. By default the process warns once if a service has the
+   * name, or if the id looks like a bare name.
+   */
+  readonly onMiss?: (reason: string) => void;
 }
 
 export interface ContactFilter extends HealthFilter {
@@ -112,9 +118,9 @@ export class AgentClient {
   /** The contact of an id, given as text, as bytes or as `{ name }`. Undefined if there is none. */
   async find<Data = unknown>(
     id: IdInput,
-    { fresh, health, ...call }: FindOptions = {},
+    { fresh, health, onMiss = (reason) => warnOfMiss(id, reason), ...call }: FindOptions = {},
   ): Promise<Entry<Data> | undefined> {
-    return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, { fresh, health }));
+    return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, { fresh, health }), onMiss);
   }
 
   /** Looks an id up in the network and reports each node that was asked. */
@@ -353,12 +359,16 @@ async function isFound(answer: Promise<unknown>): Promise<boolean> {
   return (await unlessUnknown(answer.then(() => true))) ?? false;
 }
 
-async function unlessUnknown<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
+async function unlessUnknown<Answer>(
+  answer: Promise<Answer>,
+  onMiss?: FindOptions['onMiss'],
+): Promise<Answer | undefined> {
   try {
     return await answer;
   } catch (fault) {
-    if (fault instanceof AgentError && fault.status === 404) return undefined;
-    throw fault;
+    if (!(fault instanceof AgentError) || fault.status !== 404) throw fault;
+    onMiss?.(fault.message);
+    return undefined;
   }
 }
 

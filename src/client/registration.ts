@@ -5,7 +5,7 @@ import { onAbort } from '../runtime/abort.js';
 import { AgentError, isPassing } from './agent-error.js';
 import type { Connection } from './connection.js';
 import type { Entry } from './entry.js';
-import { type PutOptions, put, type Registered } from './put.js';
+import { type Check, type PutOptions, put, type Registered } from './put.js';
 import { sleep } from './timing.js';
 
 export interface RegisterOptions extends PutOptions {
@@ -40,8 +40,14 @@ export class Registration {
   static async begin(
     connection: Connection,
     input: ContactInput,
-    options: RegisterOptions,
+    given: RegisterOptions,
   ): Promise<Registration> {
+    // As in a request of HTTP, the terms may be fields of the contact. They decide how often to renew.
+    const options = {
+      ...given,
+      ttlMs: given.ttlMs ?? (typeof input.ttl === 'number' ? 1_000 * input.ttl : undefined),
+      check: given.check ?? (input.check as Check | undefined),
+    };
     return new Registration(connection, input, options, await register(connection, input, options));
   }
 

@@ -28,6 +28,11 @@ export function looksLikeName(id: ContactId): boolean {
   return /^[A-Za-z][a-z0-9]{3,15}$/.test(id) && nameOf(id) === undefined;
 }
 
+/** The name that a caller has probably meant by the id. */
+export function nameMeantBy(id: ContactId): string | undefined {
+  return looksLikeName(id) ? id : nameOf(id);
+}
+
 /** The warning for a find that was given a bare name. */
 export function bareNameText(id: string): string {
   return `nobody has the id "${id}", which looks like a name: pass { name: "${id}" }`;

@@ -48,6 +48,43 @@ describe('AgentClient', function () {
 
   afterEach(() => agent.close());
 
+  it('warns once of a miss if a service has the name, or if the id looks like a name', async () => {
+    await client.put(printer);
+    const warnings: string[] = [];
+    const reasons: string[] = [];
+    const listeners = process.listeners('warning');
+    process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
+    try {
+      for (const id of [{ name: 'printing' }, { name: 'printing' }, 'mail', { name: 'mail' }, 'AAAA'])
+        expect(await client.find(id)).to.equal(undefined);
+      for (const id of ['printing', { name: 'printing' }])
+        await client.find(id, { onMiss: (reason) => reasons.push(reason) });
+    } finally {
+      process.removeAllListeners('warning');
+      for (const listener of listeners) process.on('warning', listener);
+    }
+    expect(warnings).to.deep.equal([
+      'NOT_FOUND: no entity has the name "printing", but a service has: call instances("printing")',
+      'NOT_FOUND: nobody has the id "mail", which looks like a name: pass { name: "mail" }',
+    ]);
+    expect(reasons).to.deep.equal([
+      'CONTACT_NOT_FOUND: nobody has printing; for a name ask /v1/names/printing; a service has this name: ask /v1/services/printing',
+      'CONTACT_NOT_FOUND: nobody has cHJpbnRpbmc=; a service has this name: ask /v1/services/printing',
+    ]);
+  });
+
+  it('takes the lease of a registration from the contact, unless an option gives it', async () => {
+    for (const [options, ttl] of [
+      [{}, 300],
+      [{ ttlMs: 60_000 }, 60],
+    ] as const) {
+      const registration = await client.register({ ...printer, ttl: 300 }, options);
+      const renewed = await fetch(`${agent.http}/v1/names/printer/renew`, { method: 'POST' });
+      expect(await renewed.json()).to.include({ ttl });
+      await registration.release();
+    }
+  });
+
   it('registers, finds and withdraws', async () => {
     const registration = await client.register(printer);
     expect(registration.contact).to.deep.include({ id, data: { room: 7 } });

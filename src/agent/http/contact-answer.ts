@@ -3,7 +3,7 @@
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Cluster, Health } from '../../cluster/index.js';
 import { DisgoverError, quote } from '../../errors.js';
-import { nameOf } from '../../id/name.js';
+import { nameMeantBy, nameOf } from '../../id/name.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/etag.js';
 import { describeHealth } from '../registry/record.js';
@@ -30,7 +30,7 @@ export function contactAnswer(
   const isAsked = isFailing(entry?.health) ? query === 'failing' || contact === undefined : query === 'any';
   if (entry && query && isAsked)
     return json(shownContact(entry.contact, entry.health), { ETag: etagOf(entry.contact) });
-  if (contact === undefined) throw notFound(call, entry?.health);
+  if (contact === undefined) throw notFound(call, cluster, entry?.health);
   if (query === 'failing')
     throw new DisgoverError('CONTACT_NOT_FOUND', `${quote(call.name || call.id)} does not fail`);
   const { text, headers } = textOf(contact);
@@ -52,10 +52,19 @@ function textOf(contact: Contact): Written {
   return { text, headers };
 }
 
-export function notFound({ id, name }: Pick<Call, 'id' | 'name'>, health?: Health): DisgoverError {
+export function notFound(
+  { id, name }: Pick<Call, 'id' | 'name'>,
+  { services }: Cluster,
+  health?: Health,
+): DisgoverError {
   if (health !== undefined)
     return new DisgoverError('CONTACT_NOT_FOUND', `${quote(nameOf(id) ?? id)} ${describeHealth(health)}`);
+  const hints = [`nobody has ${name === '' ? id : quote(name)}`];
   // A short name such as `mail` is also valid base64, so it was read as an id.
-  const hint = /^\w{1,16}$/.test(id) ? `; for a name ask /v1/names/${id}` : '';
-  return new DisgoverError('CONTACT_NOT_FOUND', `nobody has ${name === '' ? id + hint : quote(name)}`);
+  if (name === '' && /^\w{1,16}$/.test(id) && nameOf(id) === undefined)
+    hints.push(`for a name ask /v1/names/${id}`);
+  const meant = nameMeantBy(id);
+  if (meant !== undefined && services.find(meant).length > 0)
+    hints.push(`a service has this name: ask /v1/services/${encodeURIComponent(meant)}`);
+  return new DisgoverError('CONTACT_NOT_FOUND', hints.join('; '));
 }

@@ -40,12 +40,7 @@ export class Instances {
     this.#follow();
   }
 
-  /** The newest entry of each address. Entries of ended agents are left out. */
-  list(): ReadonlyMap<string, Instance> {
-    return new Map(Array.from(this.all(), (instance) => [instance.address, instance]));
-  }
-
-  /** The entries of `list`, one by one. Changes during the iteration may be included. */
+  /** The newest entry of each address, without those of ended agents. Changes during the iteration may be included. */
   *all(): Generator<Instance, undefined> {
     this.#catchUp();
     for (const address of [...this.#words.keys()]) {
@@ -176,7 +171,7 @@ export class Instances {
 }
 
 /** For equal times, the name decides, so that all agents choose the same entry. */
-function isNewer(one: Instance, other: Instance): boolean {
+export function isNewer(one: Instance, other: Instance): boolean {
   if (one.last_update !== other.last_update) return one.last_update > other.last_update;
   return one.app_name > other.app_name;
 }

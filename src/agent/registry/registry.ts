@@ -5,6 +5,7 @@ import type { Row } from '../../cluster/directory/batch.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Health, isFailing, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Page, PageOptions } from '../../cluster/index.js';
+import { startOf } from '../../cluster/twins/process.js';
 import {
   bytesOfContactId,
   type Contact,
@@ -153,6 +154,17 @@ export class Registry implements RowListener {
     return directory
       .listings(id)
       .filter(({ status, state }) => state && ['failing', 'hidden'].includes(status));
+  }
+
+  /** When a listed id was last registered, in Unix milliseconds. Without an agent, the start of its host counts. */
+  registeredAt(id: ContactId): number {
+    const { directory, members } = this.#parts.rows;
+    const times = directory.listings(id).map(({ origin, state, status }) => {
+      const host = members.get(origin);
+      if (status !== 'counts' || host === undefined) return 0;
+      return state === undefined ? startOf(host.contact) : state.stamp / 1_000;
+    });
+    return Math.max(0, ...times);
   }
 
   /** The rows of a member, listed or not. */

@@ -1,12 +1,13 @@
 // `disgover deregister`: withdraws an entity, whichever agent hosts it.
 
 import type { Command } from 'commander';
-import type { ContactId } from '../../client/index.js';
+import type { AgentClient, ContactId } from '../../client/index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { idText, nobodyHas } from '../contact-text.js';
+import type { Call } from '../client.js';
+import { idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { NegativeAnswer } from '../failure.js';
 import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
+import { missAtAgent, notFound } from '../miss.js';
 import { askAgent } from '../question.js';
 
 interface Flags extends AgentFlags {
@@ -23,10 +24,11 @@ export function define(command: Command, context: Context): void {
     .addOption(timeoutFlag());
   addAgentFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
-    const isWithdrawn = await askAgent(flags, context, (agent, call) => agent.deregister(target, call), {
-      isOnly: true,
-    });
-    if (!isWithdrawn) throw new NegativeAnswer('NOT_FOUND', nobodyHas(target));
+    const withdraw = async (agent: AgentClient, call: Call) => {
+      if (!(await agent.deregister(target, call)))
+        throw notFound(target, await missAtAgent(agent, target, call));
+    };
+    await askAgent(flags, context, withdraw, { isOnly: true });
     context.output.result({ id: target }, () => [`withdrawn ${idText(target)}`]);
   });
 }

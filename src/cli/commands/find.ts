@@ -2,13 +2,12 @@
 
 import type { Command } from 'commander';
 import { shownContact } from '../../agent/http/shown.js';
-import type { Contact, EntryHealth } from '../../client/index.js';
+import type { Contact } from '../../client/index.js';
 import type { ContactId } from '../../id/contact-id.js';
-import { contactLines, nobodyHas } from '../contact-text.js';
+import { contactLines } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { failingText, healthAtAgent } from '../failing-entry.js';
-import { NegativeAnswer } from '../failure.js';
 import { flag, nameFlag, parseCount, targetOf } from '../flags.js';
+import { type Miss, missAtAgent, notFound } from '../miss.js';
 import { type AskFlags, addAskFlags, ask } from '../question.js';
 
 interface Flags extends AskFlags {
@@ -17,10 +16,8 @@ interface Flags extends AskFlags {
   readonly paths?: number;
 }
 
-/** `health` explains a missing contact. */
-interface Answer {
+interface Answer extends Miss {
   readonly contact?: Contact;
-  readonly health?: EntryHealth | undefined;
 }
 
 export function define(command: Command, context: Context): void {
@@ -44,22 +41,21 @@ export function define(command: Command, context: Context): void {
   addAskFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
     const { agree = 1, paths = 1 } = flags;
-    const { contact, health } = await ask<Answer>(flags, context, {
+    const { contact, ...miss } = await ask<Answer>(flags, context, {
       agent: async (agent, call) => {
-        const contact = await agent.find(target, call);
-        return contact ? { contact } : { health: await healthAtAgent(agent, target, call) };
+        const contact = await agent.find(target, { ...call, onMiss: () => {} });
+        return contact ? { contact } : missAtAgent(agent, target, call);
       },
       network: async (node, call) => {
         const endsAt = performance.now() + call.timeoutMs;
         const contact = await node.find(target, { ...call, agree, paths });
         if (contact) return { contact };
-        const { healthInCluster } = await import('../observed-cluster.js');
+        const { missInCluster } = await import('../observed-cluster.js');
         const timeoutMs = Math.max(1, Math.ceil(endsAt - performance.now()));
-        return { health: await healthInCluster(node, target, { ...call, timeoutMs }) };
+        return missInCluster(node, target, { ...call, timeoutMs });
       },
     });
-    if (contact === undefined)
-      throw new NegativeAnswer('NOT_FOUND', health ? failingText(target, health) : nobodyHas(target));
+    if (contact === undefined) throw notFound(target, miss);
     output.result(shownContact(contact), contactLines);
   });
 }

@@ -9,12 +9,12 @@ import type { Call } from '../client.js';
 import { connectionNotices } from '../cluster-source.js';
 import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { failingText, healthAtAgent } from '../failing-entry.js';
 import { flag, nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { throwIfInterrupted } from '../interruption.js';
 import { readJson } from '../json-input.js';
+import { failingText, healthAtAgent } from '../miss.js';
 import { askAgent } from '../question.js';
-import { writtenContact } from '../registration.js';
+import { writtenContact, writtenInstance } from '../registration.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
@@ -27,10 +27,11 @@ interface Flags extends AgentFlags {
 }
 
 const NOTES = `
-With an id or --name, --data is the field data of the contact. Otherwise it is
-the whole contact, {"name": "printer", "data": {"room": 7}}, which is read from
-stdin if --data is missing.
+With an id, --name or --service, --data is the field data of the contact.
+Otherwise it is the whole contact, {"name": "printer", "data": {"room": 7}},
+which is read from stdin if --data is missing. --service takes that, too.
 
+  disgover register --service web --data '{"url": "http://10.0.0.7:8080"}'
   disgover register --name printer --data '{"url": "http://10.0.0.7:8080"}'
   disgover register --data @printer.json
   my-inventory | disgover register
@@ -72,7 +73,7 @@ export function define(command: Command, context: Context): void {
         id: string | undefined,
         { name, service, data, ttl, check, standby, detach, ...flags }: Flags,
       ) => {
-        const given = await contactOf(id, name, data);
+        const given = await contactOf(id, name, data, service !== undefined);
         const contact = service === undefined ? given : { ...given, service };
         const register = async (agent: AgentClient, call: Call) => {
           const terms = { ...call, check, standby };
@@ -101,8 +102,12 @@ async function contactOf(
   id: string | undefined,
   name: ContactId | undefined,
   data: string | undefined,
+  isInstance: boolean,
 ): Promise<ContactInput> {
-  if (id === undefined && name === undefined) return writtenContact(await readJson(data), 'the contact');
+  if (id === undefined && name === undefined) {
+    const json = await readJson(data);
+    return writtenContact(isInstance ? writtenInstance(json) : json, 'the contact');
+  }
   const target = targetOf(id, name);
   return data === undefined ? { id: target } : { id: target, data: await readJson(data) };
 }

@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander';
 import type { ContactId, LookupStep, LookupTrace } from '../../index.js';
-import { contactLines, nobodyHas } from '../contact-text.js';
+import { contactLines } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { NegativeAnswer } from '../failure.js';
 import { flag, nameFlag, parseCount, targetOf } from '../flags.js';
+import { type Miss, missAtAgent, notFound } from '../miss.js';
 import { aligned, cut, milliseconds } from '../output.js';
 import { type AskFlags, addAskFlags, ask } from '../question.js';
 
@@ -29,12 +29,17 @@ export function define(command: Command, context: Context): void {
   addAskFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
     const { paths = 1 } = flags;
+    let miss: Miss = {};
     const trace = await ask(flags, context, {
-      agent: (agent, call) => agent.trace(target, call),
+      agent: async (agent, call) => {
+        const trace = await agent.trace(target, call);
+        if (trace.found === undefined) miss = await missAtAgent(agent, target, call);
+        return trace;
+      },
       network: (node, call) => node.trace(target, { ...call, paths }),
     });
     output.result(trace, traceLines);
-    if (trace.found === undefined) throw new NegativeAnswer('NOT_FOUND', nobodyHas(target));
+    if (trace.found === undefined) throw notFound(target, miss);
   });
 }
 

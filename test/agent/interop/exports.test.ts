@@ -44,6 +44,42 @@ describe('/v1/export', () => {
       expect(await exported(agent, 'prometheus?where=data.zone=2')).to.deep.equal([]);
     }));
 
+  it('sends no tool to the port of a node, or to port 80 for lack of a port', () =>
+    withAgents(1, {}, async ([agent]) => {
+      for (const data of [undefined, { address: '10.0.0.7' }])
+        await agent.cluster.services.register('web', { data });
+      expect(await exported(agent, 'prometheus')).to.deep.equal([]);
+      expect(await exported(agent, 'traefik')).to.deep.equal({});
+      expect(await (await fetch(`${agent.http}/eureka/apps`)).text()).not.to.include('<instance>');
+      const { body } = await ask(agent, 'GET /v1/catalog/service/web');
+      expect(body.map(({ ServicePort }: { ServicePort: number }) => ServicePort)).to.deep.equal([0, 0]);
+    }));
+
+  it('has the entity of a name only if no service has the name', () =>
+    withAgents(1, {}, async ([agent]) => {
+      const targets = async (query: string) =>
+        (await exported(agent, `prometheus?${query}`)).flatMap(
+          ({ targets }: { targets: string[] }) => targets,
+        );
+      await agent.node.register({ name: 'db', data: { address: 'a:1', zone: 1 } });
+      expect(await targets('service=db')).to.deep.equal(['a:1']);
+      expect(await targets('service=db&where=data.zone=2')).to.deep.equal([]);
+      expect(await targets(`service=${'x'.repeat(256)}`)).to.deep.equal([]);
+      for (const _ of [1, 2]) await agent.cluster.services.register('db', { data: { address: 'b:1' } });
+      expect(await targets('service=db')).to.deep.equal(['b:1']);
+      expect(await targets('service=db&where=data.zone=1')).to.deep.equal([]);
+    }));
+
+  it('gives clients of Consul the weight that they have registered', () =>
+    withAgents(1, {}, async ([agent]) => {
+      await ask(agent, 'PUT /v1/agent/service/register', {
+        Name: 'web',
+        Weights: { Passing: 3, Warning: 1 },
+      });
+      expect(agent.cluster.services.find('web')[0]?.data).to.include({ weight: 3 });
+      expect((await ask(agent, 'GET /v1/health/service/web')).body[0].Service.Weights.Passing).to.equal(3);
+    }));
+
   it('has a server once, however many agents know it', () =>
     withAgents(1, {}, async ([agent]) => {
       for (const last_update of [1, 2])

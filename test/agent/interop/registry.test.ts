@@ -154,8 +154,29 @@ describe('/registry', () => {
   it('lists what a node without an agent has registered', () =>
     withAgents(1, {}, async ([agent]) => {
       await agent.cluster.services.register('web', { data: { address: 'a:1', last_update: 7 } });
-      await agent.cluster.services.register('other', { data: { url: 'http://a' } });
+      await agent.cluster.services.register('other', { data: { url: 'http://a:1' } });
       expect(await list(agent)).to.deep.equal({ 'a:1': { app_name: 'web', last_update: 7 } });
+    }));
+
+  it('lists each healthy instance with an address, however it was registered', () =>
+    withAgents(2, {}, async ([agent, other]) => {
+      const post = (contact: object) => ask(agent, 'POST /v1/contacts', contact);
+      await agent.cluster.services.register('library', { data: { url: 'https://a/api' } });
+      await agent.node.register({ service: 'node', data: { host: 'b' } });
+      await post({ service: 'http', data: { port: 81 } });
+      await ask(agent, 'PUT /v1/agent/service/register', { Name: 'consul', Address: 'c', Port: 82 });
+      await post({ service: 'nowhere' });
+      await post({ name: 'entity', data: { address: 'd:1' } });
+      await post({ name: 'paused', service: 'paused', data: { address: 'e:1' } });
+      await ask(agent, 'PUT /v1/names/paused/maintenance');
+      const entries = await list(agent);
+      expect(
+        Object.keys(entries).map((address) => `${entries[address].app_name} ${address}`),
+      ).to.have.members(['library a:443/api', 'node b', 'http 127.0.0.1:81', 'consul c:82']);
+      for (const address in entries)
+        expect(entries[address].last_update).to.be.closeTo(Date.now() / 1_000, 3_600);
+      await until(() => other?.cluster.unhealthy().length === 1);
+      expect(await list(other as Agent)).to.deep.equal(entries);
     }));
 
   it('knows at its start what the others have', () =>

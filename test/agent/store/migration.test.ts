@@ -87,7 +87,7 @@ describe('a data folder of schema 1, killed while writing', () => {
         const north = await start('north', seconds);
         await expectList(north, ofNorth);
         const servers = await (await ask(north, 'GET', '/registry/list')).json();
-        expect(servers).to.have.all.keys('127.0.0.9:80');
+        expect(servers).to.have.all.keys('127.0.0.9:80', '127.0.0.1:8000');
         const failing = await ask(north, 'GET', '/v1/services/web?health=any');
         expect(await failing.text()).to.include(idOf('failing'));
       }

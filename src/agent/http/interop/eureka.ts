@@ -3,12 +3,12 @@
 import { Hono } from 'hono';
 import type { AgentParts } from '../../agent.js';
 import { longText } from '../long-list.js';
-import { type ServiceInstance, serviceInstances } from './service-instances.js';
+import { exportedInstances, type ServiceInstance } from './service-instances.js';
 
 export function eurekaRoutes(parts: AgentParts): Hono {
   const routes = new Hono();
   routes.get('/eureka/apps', () =>
-    longText(elementsOf(serviceInstances(parts)), (element) => element, {
+    longText(elementsOf(exportedInstances(parts)), (element) => element, {
       before: '<?xml version="1.0" encoding="UTF-8"?><applications>',
       between: '',
       after: '</applications>',
@@ -50,8 +50,8 @@ function instanceElement({ id, service, endpoint, details }: ServiceInstance): s
       element('vipAddress', escaped(service)),
       element('status', 'UP'),
       // Readers take the port from this element, even for HTTPS.
-      port === undefined ? '' : element('port', String(port), ' enabled="true"'),
-      port !== undefined && isSecure ? element('securePort', String(port), ' enabled="true"') : '',
+      element('port', String(port), ' enabled="true"'),
+      isSecure ? element('securePort', String(port), ' enabled="true"') : '',
       element('dataCenterInfo', element('name', 'MyOwn')),
       element('metadata', metadata.join('')),
     ].join(''),

@@ -6,9 +6,9 @@ import { longJson } from '../long-list.js';
 import { text, where } from '../query.js';
 import { type Route, route } from '../route.js';
 import { listOf, object, text as textSchema } from '../schemas.js';
-import { type ServiceInstance, serviceInstances } from './service-instances.js';
+import { exportedInstances, type ServiceInstance } from './service-instances.js';
 
-const query = { service: text('Only instances of this service.'), where };
+const query = { service: text('Only instances of this service, or else the entity of this name.'), where };
 const texts = { type: 'object', additionalProperties: textSchema };
 
 export const exportRoutes: readonly Route[] = [
@@ -24,7 +24,7 @@ export const exportRoutes: readonly Route[] = [
       },
     },
     run: (call, parts) =>
-      longJson(serviceInstances(parts, call.query), (instance) => JSON.stringify(targetGroup(instance))),
+      longJson(exportedInstances(parts, call.query), (instance) => JSON.stringify(targetGroup(instance))),
   }),
   route({
     method: 'GET',
@@ -37,7 +37,7 @@ export const exportRoutes: readonly Route[] = [
         schema: object({ http: object({ services: { type: 'object' } }) }, { optional: ['http'] }),
       },
     },
-    run: async (call, parts) => json(await traefikConfiguration(serviceInstances(parts, call.query))),
+    run: async (call, parts) => json(await traefikConfiguration(exportedInstances(parts, call.query))),
   }),
 ];
 

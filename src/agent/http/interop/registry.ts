@@ -9,8 +9,7 @@ import { inTurns, longJson } from '../long-list.js';
 import { type Route, route, type Schema } from '../route.js';
 import { count, id, object, text } from '../schemas.js';
 import { readInstance } from './instance-body.js';
-
-type List = ReadonlyMap<string, Instance>;
+import { type ServerList, serverList } from './server-list.js';
 
 const time = { ...count, description: 'Unix time in seconds.' };
 const entry = object({ app_name: text, last_update: time });
@@ -53,11 +52,11 @@ export const registryRoutes: readonly Route[] = [
   route({
     method: 'GET',
     path: '/registry/list',
-    summary: 'All living instances, by address.',
+    summary: 'All healthy instances that have an address, by address.',
     answers: { 200: { description: 'The newest instance of each address.', schema: byAddress(entry) } },
-    run: (_call, { instances, runtime }) =>
+    run: async (_call, parts) =>
       longJson(
-        inTurns(instances.all(), runtime),
+        inTurns((await serverList(parts)).values(), parts.runtime),
         (instance) => `${JSON.stringify(instance.address)}:${JSON.stringify(entryOf(instance))}`,
         { around: ['{', '}'] },
       ),
@@ -74,11 +73,11 @@ async function register(call: Call, { instances }: AgentParts): Promise<Response
   return json({ stored: isEqual(standing, given), ...standing });
 }
 
-async function update(_call: Call, { instances, cluster }: AgentParts): Promise<Response> {
-  const before = instances.list();
-  const compared = await cluster.gossipOnce();
+async function update(_call: Call, parts: AgentParts): Promise<Response> {
+  const before = await serverList(parts);
+  const compared = await parts.cluster.gossipOnce();
   const { with: other = null, sent = 0, received = 0 } = compared ?? {};
-  return json({ with: other, sent, received, changed: changesBetween(before, instances.list()) });
+  return json({ with: other, sent, received, changed: changesBetween(before, await serverList(parts)) });
 }
 
 const entryOf = ({ app_name, last_update }: Instance) => ({ app_name, last_update });
@@ -86,7 +85,7 @@ const entryOf = ({ app_name, last_update }: Instance) => ({ app_name, last_updat
 const isEqual = (one: Instance | undefined, other: Instance | undefined) =>
   one?.last_update === other?.last_update && one?.app_name === other?.app_name;
 
-function changesBetween(before: List, after: List): object {
+function changesBetween(before: ServerList, after: ServerList): object {
   const addresses = [...new Set([...before.keys(), ...after.keys()])];
   return Object.fromEntries(
     addresses

@@ -2,8 +2,10 @@
 
 import type { Cluster } from '../../../cluster/index.js';
 import type { Condition } from '../../../contact-where.js';
+import { idOfName } from '../../../id/name.js';
 import type { Contact, ContactId } from '../../../index.js';
 import { type Endpoint, endpointOf } from '../../../resolve/endpoint.js';
+import { type NameSource, resolveName } from '../../../resolve/endpoints.js';
 import type { AgentParts } from '../../agent.js';
 import { instanceOf } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
@@ -24,23 +26,44 @@ export interface InstanceQuery {
   readonly where?: readonly Condition[];
 }
 
-/** Sorted by service and id. Instances without a valid address are left out. An instance of the list of servers may be registered at several agents and appears once.
- * @throws DisgoverError `ERR_NOT_READY`. */
-export async function* serviceInstances(
-  { cluster: { services }, runtime, whyNotReady }: Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>,
+type Parts = Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>;
+
+/**
+ * The endpoints of all services, or of one name, for tools that connect to them. Endpoints without a port are left
+ * out, because these tools would take port 80. @throws DisgoverError `ERR_NOT_READY`.
+ */
+export async function* exportedInstances(
+  parts: Parts,
   { service, where = [] }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
-  const error = whyNotReady();
-  if (error !== undefined) throw error;
-  const names = service === undefined ? services.names : [service];
+  const { cluster, runtime } = parts;
+  const source = filteredSource(cluster, where);
+  for await (const name of inTurns(namesOf(parts, service), runtime))
+    for await (const endpoint of inTurns(await resolveName(source, name), runtime))
+      if (endpoint.port !== undefined) yield instanceAt(endpoint, name);
+  return undefined;
+}
+
+/**
+ * The instances with a valid address, sorted by service and id, for Consul's catalog. They may share an address or
+ * lack a port. An entry of the list of servers appears once, even if several agents have it.
+ * @throws DisgoverError `ERR_NOT_READY`.
+ */
+export async function* serviceInstances(
+  parts: Parts,
+  name?: string,
+): AsyncGenerator<ServiceInstance, undefined> {
   // Bounded by the instances of one service.
   const servers = new Set<string>();
   let last: string | undefined;
-  for await (const contact of inTurns(instancesOf(services, names), runtime)) {
+  for await (const contact of inTurns(
+    instancesOf(parts.cluster.services, namesOf(parts, name)),
+    parts.runtime,
+  )) {
     const { service } = contact;
     if (service !== last) servers.clear();
     last = service;
-    const instance = meetsShown(contact, where) ? serviceInstanceOf(contact) : undefined;
+    const instance = serviceInstanceOf(contact);
     if (instance === undefined) continue;
     const server = instanceOf(contact)?.address;
     if (server !== undefined && servers.has(server)) continue;
@@ -52,10 +75,33 @@ export async function* serviceInstances(
 
 /** `undefined` for a contact without a service or a valid address. */
 export function serviceInstanceOf(contact: Contact): ServiceInstance | undefined {
-  const { id, service } = contact;
+  const { service } = contact;
   const endpoint = endpointOf(contact);
-  if (typeof service !== 'string' || endpoint === undefined) return undefined;
-  return { id, service, endpoint, tags: tagsOf(contact), details: detailsOf(contact) };
+  return typeof service === 'string' && endpoint !== undefined ? instanceAt(endpoint, service) : undefined;
+}
+
+function instanceAt(endpoint: Endpoint, service: string): ServiceInstance {
+  const { contact } = endpoint;
+  return { id: contact.id, service, endpoint, tags: tagsOf(contact), details: detailsOf(contact) };
+}
+
+function namesOf({ cluster, whyNotReady }: Parts, service: string | undefined): readonly string[] {
+  const error = whyNotReady();
+  if (error !== undefined) throw error;
+  return service === undefined ? cluster.services.names : [service];
+}
+
+/** Reads only the list, so that a tool which polls for an unknown name causes no lookups. */
+function filteredSource(cluster: Cluster, where: readonly Condition[]): NameSource {
+  return {
+    instances: (name) => cluster.services.find(name).filter((contact) => meetsShown(contact, where)),
+    entity(name) {
+      // An entity does not stand in for instances that the conditions leave out.
+      const id = cluster.services.find(name).length === 0 ? idOfName(name) : undefined;
+      const entity = id && cluster.get(id);
+      return entity && meetsShown(entity, where) ? entity : undefined;
+    },
+  };
 }
 
 function* instancesOf(services: Cluster['services'], names: readonly string[]) {

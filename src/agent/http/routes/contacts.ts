@@ -95,9 +95,13 @@ async function put(
   return json(shownContact(contact), headers, isNew ? 201 : 200);
 }
 
-async function noContent(call: Call, isFound: Promise<boolean>): Promise<Response> {
+async function noContent(
+  call: Call,
+  cluster: HttpParts['cluster'],
+  isFound: Promise<boolean>,
+): Promise<Response> {
   if (await isFound) return new Response(null, { status: 204 });
-  if (call.header('x-disgover-handle') === undefined) throw notFound(call);
+  if (call.header('x-disgover-handle') === undefined) throw notFound(call, cluster);
   throw new DisgoverError('CONTACT_NOT_FOUND', 'this agent has no registration with this handle');
 }
 
@@ -117,7 +121,7 @@ const changes: readonly Route[] = [
     summary:
       'Withdraws an entity, also one that another agent hosts. Takes `If-Match` and `X-Disgover-Handle`.',
     answers: { 204: { description: 'The entity is withdrawn.' } },
-    run: (call, { registry }) => noContent(call, registry.delete(call.id, optionsOf(call))),
+    run: (call, { registry, cluster }) => noContent(call, cluster, registry.delete(call.id, optionsOf(call))),
   }),
   route({
     method: 'PUT',
@@ -125,9 +129,10 @@ const changes: readonly Route[] = [
     summary: 'Takes an entity of this agent out of the lists until its maintenance ends.',
     query: { reason: text('Shown with its health.') },
     answers: { 204: { description: 'The entity is in maintenance.' } },
-    run: (call, { registry }) =>
+    run: (call, { registry, cluster }) =>
       noContent(
         call,
+        cluster,
         registry.setMaintenance(call.id, call.query.reason ?? 'no reason given', optionsOf(call)),
       ),
   }),
@@ -136,8 +141,8 @@ const changes: readonly Route[] = [
     path: '/v1/contacts/:id/maintenance',
     summary: 'Ends the maintenance of an entity.',
     answers: { 204: { description: 'The check of the entity decides again whether it is listed.' } },
-    run: (call, { registry }) =>
-      noContent(call, registry.setMaintenance(call.id, undefined, optionsOf(call))),
+    run: (call, { registry, cluster }) =>
+      noContent(call, cluster, registry.setMaintenance(call.id, undefined, optionsOf(call))),
   }),
   route({
     method: 'POST',

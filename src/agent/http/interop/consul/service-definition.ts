@@ -18,9 +18,9 @@ export interface ServiceDefinition {
 
 type Fields = ReadonlyMap<string, unknown>;
 
-const SERVICE = ['id', 'name', 'tags', 'address', 'port', 'meta', 'check', 'checks'];
+const SERVICE = ['id', 'name', 'tags', 'address', 'port', 'meta', 'weights', 'check', 'checks'];
 /** Accepted without effect. */
-const IGNORED = ['weights', 'enabletagoverride', 'taggedaddresses', 'locality'];
+const IGNORED = ['enabletagoverride', 'taggedaddresses', 'locality'];
 const CHECK = ['ttl', 'http', 'tcp', 'interval', 'timeout', 'status'];
 const IGNORED_IN_CHECK = [
   'name',
@@ -45,8 +45,15 @@ export function readDefinition(body: object): ServiceDefinition {
     port: portIn(fields),
     tags: tagsIn(fields),
     meta: fields.get('meta'),
+    weight: weightIn(fields),
   };
   return { id, name, data: withoutMissing(data), ...checkIn(fields) };
+}
+
+/** `Weights.Passing`. Clients send 0 or 1 if the service has no weight of its own. */
+function weightIn(service: Fields): number | undefined {
+  const weight = fieldsOf(service.get('weights') ?? {}, 'Weights.', ['passing'], ['warning']).get('passing');
+  return typeof weight === 'number' && weight > 1 ? weight : undefined;
 }
 
 function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> {

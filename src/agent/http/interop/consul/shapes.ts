@@ -24,7 +24,7 @@ export async function* listed(
 ): AsyncGenerator<Listed, undefined> {
   const { cluster } = parts;
   const members = new Map(cluster.members().map((member) => [member.id as string, member]));
-  for await (const instance of serviceInstances(parts, service === undefined ? {} : { service })) {
+  for await (const instance of serviceInstances(parts, service)) {
     if (!tags.every((tag) => instance.tags.includes(tag))) continue;
     const health = cluster.healthOf(instance.id)?.health;
     const member = members.get(cluster.hosts(instance.id)[0] ?? '');
@@ -67,7 +67,7 @@ export function healthOf({ instance, member, health }: Listed): object {
       Port: instance.endpoint.port ?? 0,
       Meta: instance.details,
       TaggedAddresses: {},
-      Weights: { Passing: 1, Warning: 1 },
+      Weights: { Passing: instance.endpoint.weight, Warning: 1 },
     },
     Checks: [checkOf({ instance, member, health })],
   };
@@ -103,7 +103,7 @@ export function catalogOf({ instance, member }: Listed): object {
     ServicePort: instance.endpoint.port ?? 0,
     ServiceMeta: instance.details,
     ServiceTaggedAddresses: {},
-    ServiceWeights: { Passing: 1, Warning: 1 },
+    ServiceWeights: { Passing: instance.endpoint.weight, Warning: 1 },
   };
 }
 

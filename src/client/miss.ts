@@ -1,0 +1,26 @@
+// Warns of a find that has missed because the caller has probably meant something else.
+
+import { warn } from '#platform';
+import { quote } from '../errors.js';
+import { contactIdOf, type IdInput } from '../id/contact-id.js';
+import { bareNameText, looksLikeName, nameMeantBy } from '../id/name.js';
+import { limits } from '../limits.js';
+
+// Bounded by limits.warningsOfACode.
+const warned = new Set<string>();
+
+/** `reason`: the message of the agent. The process warns once of each cause. */
+export function warnOfMiss(given: IdInput, reason: string): void {
+  const detail = adviceFor(given, reason);
+  if (detail === undefined || warned.has(detail) || warned.size >= limits.warningsOfACode) return;
+  warned.add(detail);
+  warn(`NOT_FOUND: ${detail}`, 'ERR_NOT_FOUND', undefined);
+}
+
+function adviceFor(given: IdInput, reason: string): string | undefined {
+  const id = contactIdOf(given);
+  if (!reason.includes('; a service has this name'))
+    return given === id && looksLikeName(id) ? bareNameText(id) : undefined;
+  const name = quote(nameMeantBy(id) ?? id);
+  return `no entity has the name ${name}, but a service has: call instances(${name})`;
+}
