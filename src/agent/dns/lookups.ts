@@ -38,7 +38,7 @@ export class Lookups {
     this.#perSecond = perSecond;
   }
 
-  /** Rejects if the lookup fails. @throws DisgoverError `ERR_RATE_LIMITED`. */
+  /** Rejects if the lookup fails, or with `ERR_RATE_LIMITED`. */
   find(name: string): Promise<Contact | undefined> | undefined {
     const { cluster, registry, runtime } = this.#parts;
     const id = idOf(name);
@@ -47,7 +47,7 @@ export class Lookups {
     const now = runtime.now();
     const last = this.#found.get(name) ?? this.#recent.get(name);
     if (last !== undefined && now < last.staleAt) return last.result;
-    if (!this.#found.has(name)) this.#takeTurn(now);
+    if (!this.#found.has(name) && !this.#takeTurn(now)) return Promise.reject(limited);
     this.count++;
     const result = registry
       .find(id, { timeoutMs: TIMEOUT_MS })
@@ -66,9 +66,10 @@ export class Lookups {
     return result;
   }
 
-  #takeTurn(now: number): void {
+  #takeTurn(now: number): boolean {
     const fullAt = Math.max(now, this.#fullAt) + 1_000 / this.#perSecond;
-    if (fullAt - now > BURST_MS) throw limited;
+    if (fullAt - now > BURST_MS) return false;
     this.#fullAt = fullAt;
+    return true;
   }
 }

@@ -18,12 +18,15 @@ export const isDnsName = (name: string) =>
 export class DnsRecord {
   /** The address of the record's target. `at`: where the target begins in the data of the record. */
   readonly glue: { readonly at: number; readonly address: DnsRecord } | undefined;
+  /** Of a CNAME. */
+  readonly target: string | undefined;
   readonly #fields: object;
   #bytes: Buffer | undefined;
 
   constructor(type: string, ttl: number, data: unknown, glue?: DnsRecord['glue']) {
     this.#fields = { name: '.', type, ttl, data };
     this.glue = glue;
+    this.target = type === 'CNAME' ? (data as string) : undefined;
   }
 
   get bytes(): Buffer {

@@ -14,22 +14,14 @@ const MAX_POINTER = 0x3fff;
 /** Type, class, TTL and length of a record. */
 const RECORD_HEAD_BYTES = 10;
 /** The OPT record: the root, the type, the size that this server takes, and zeros. */
-const OPT = Buffer.from([
-  0,
-  0,
-  types.OPT,
-  limits.dns.udpBytes >> 8,
-  limits.dns.udpBytes & 0xff,
-  0,
-  0,
-  0,
-  0,
-  0,
-  0,
-]);
+const OPT = Buffer.alloc(1 + RECORD_HEAD_BYTES);
+OPT.writeUInt16BE(types.OPT, 1);
+OPT.writeUInt16BE(limits.dns.udpBytes, 3);
 
 export interface Answer {
   readonly rcode: Rcode;
+  /** A CNAME. `records` are then those of its target. */
+  readonly alias?: DnsRecord;
   /** Their order is changed in place. */
   readonly records?: DnsRecord[];
   /** For an answer without records: the zone and its SOA record. */
@@ -46,7 +38,7 @@ const scratch = Buffer.alloc(MAX_TCP_BYTES);
  */
 export function writeReply(query: Query, answer: Answer, maxBytes: number, random: () => number): Buffer {
   const { bytes, end, name, udpBytes } = query;
-  const { rcode, records = [], authority } = answer;
+  const { rcode, alias, records = [], authority } = answer;
   const room = maxBytes - (udpBytes === undefined ? 0 : OPT.length);
   let at = bytes.copy(scratch, 0, 0, end);
   const put = (owner: number, record: Buffer): boolean => {
@@ -58,12 +50,16 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
   };
   // Where each record ends.
   const ends: number[] = [];
-  while (ends.length < records.length && put(HEADER_BYTES, draw(records, ends.length, random).bytes))
+  const hasAlias = alias !== undefined && put(HEADER_BYTES, alias.bytes);
+  const [owner, start] = [hasAlias ? end + 2 + RECORD_HEAD_BYTES : HEADER_BYTES, at];
+  const lacksAlias = alias !== undefined && !hasAlias;
+  while (!lacksAlias && ends.length < records.length && put(owner, draw(records, ends.length, random).bytes))
     ends.push(at);
-  const isTruncated = answer.isTruncated || (ends.length < records.length && maxBytes < MAX_TCP_BYTES);
+  const isPartial = lacksAlias || ends.length < records.length;
+  const isTruncated = answer.isTruncated || (isPartial && maxBytes < MAX_TCP_BYTES);
   if (isTruncated) {
     ends.length = Math.min(ends.length, limits.dns.truncatedRecords);
-    at = ends.at(-1) ?? end;
+    at = ends.at(-1) ?? start;
   }
   const hasSoa = authority && put(HEADER_BYTES + name.length - authority.zone.length, authority.soa.bytes);
   let additionals = 0;
@@ -89,7 +85,7 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
     2,
   );
   scratch.writeUInt16BE(end > HEADER_BYTES ? 1 : 0, 4);
-  scratch.writeUInt16BE(ends.length, 6);
+  scratch.writeUInt16BE(Number(hasAlias) + ends.length, 6);
   scratch.writeUInt16BE(hasSoa ? 1 : 0, 8);
   scratch.writeUInt16BE(additionals, 10);
   const reply = Buffer.allocUnsafe(at);

@@ -50,13 +50,9 @@ export class Responder {
     if (zone === undefined) return { rcode: 'REFUSED' };
     // Resolvers would keep NXDOMAIN. After SERVFAIL they ask another server.
     if (this.#whyNotReady() !== undefined) return SERVFAIL;
-    try {
-      this.#index.update();
-      const answer = this.#zones.answer(zone, name, type);
-      return answer instanceof Promise ? answer.catch(() => SERVFAIL) : answer;
-    } catch {
-      return SERVFAIL;
-    }
+    this.#index.update();
+    const answer = this.#zones.answer(zone, name, type);
+    return answer instanceof Promise ? answer.catch(() => SERVFAIL) : answer;
   }
 
   #write(query: Query, answer: Answer, channel: Channel): Buffer {

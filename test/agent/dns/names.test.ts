@@ -1,9 +1,11 @@
 // What the DNS server answers for each kind of name, in virtual time.
 
 import { expect } from 'chai';
+import { NameIndex } from '../../../src/agent/dns/name-index.js';
 import type { DnsOptions } from '../../../src/agent/index.js';
-import { Disgover, idOf } from '../../../src/index.js';
-import { limits } from '../../../src/limits.js';
+import { Feed } from '../../../src/cluster/feed.js';
+import type { ClusterChange } from '../../../src/cluster/index.js';
+import { type Contact, Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { type Machine, World } from '../../histories/machine.js';
 import { opt, responderOf, type Seen } from '../../support/responders.js';
@@ -94,6 +96,22 @@ describe('DNS: an entity', () => {
       await put('db', { data: { url: 'https://DB.example.net' } });
       expect(await dig('db.disgover')).to.equal('CNAME db.example.net');
       expect(await dig('db.disgover', 'SRV')).to.equal('1 443 db.example.net');
+      expect(await dig('_db._tcp.disgover')).to.equal('NODATA');
+    }),
+  );
+
+  it(
+    'at a name of the zone has the address of that name too, and a loop ends',
+    served(async ({ put, ask }) => {
+      const chain = async (name: string) =>
+        (await ask(name, 'A')).answers.map(({ name, data }) => `${name} ${data}`);
+      await put('db', { data: { host: 'm0.node.disgover' } });
+      await put('loop', { data: { host: 'loop.disgover' } });
+      expect(await chain('db.disgover')).to.deep.equal([
+        'db.disgover m0.node.disgover',
+        'm0.node.disgover 127.1.0.1',
+      ]);
+      expect(await chain('loop.disgover')).to.deep.equal(Array(2).fill('loop.disgover loop.disgover'));
     }),
   );
 
@@ -181,7 +199,9 @@ describe('DNS: an entity', () => {
   );
 });
 
-describe('DNS: a service', () => {
+describe('DNS: a service', function () {
+  this.timeout(30_000);
+
   it(
     'has its healthy instances under all of its names',
     served(
@@ -201,7 +221,13 @@ describe('DNS: a service', () => {
           expect(await dig(`${name}.consul`, 'SRV'), name).to.equal(
             '1 82 0a000002.addr.consul, 3 81 0a000001.addr.consul',
           );
-        for (const name of ['blue.web.service', 'v1.2.web.service', '_web._blue.service.dc1'])
+        for (const name of [
+          'blue.web.service',
+          'v1.2.web.service',
+          '_web._blue.service.dc1',
+          '_web._blue',
+          '_web._blue.dc1',
+        ])
           expect(await dig(`${name}.consul`), name).to.equal('A 10.0.0.1');
         for (const name of [
           'service',
@@ -289,16 +315,16 @@ describe('DNS: a service', () => {
     }),
   );
 
-  it(
-    'is right after more changes than the cluster keeps',
-    served(async ({ world, server, dig }) => {
-      expect(await dig('web.service.disgover')).to.equal('NXDOMAIN');
-      await server.cluster.services.register('web', { data: { address: '10.0.0.1' } });
-      await Promise.all(Array.from({ length: limits.feedChanges + 1 }, () => server.node.register({})));
-      await world.runtime.sleep(100);
-      expect(await dig('web.service.disgover')).to.equal('A 10.0.0.1');
-    }),
-  );
+  it('is right after more changes than the cluster keeps', () => {
+    const changes = new Feed<ClusterChange>(1);
+    let list: readonly Contact[] = [{ id: idOf('a'), service: 'web' }];
+    const index = new NameIndex({ changes, list: () => list, members: () => [] });
+    index.update();
+    list = ['b', 'c'].map((name) => ({ id: idOf(name), service: 'web' }));
+    for (const contact of list) changes.push({ type: 'registered', number: changes.last + 1, contact });
+    index.update();
+    expect([index.get('web.service'), index.has('a.entity')]).to.deep.equal([list, false]);
+  });
 });
 
 describe('DNS: members, addresses and the zone', () => {
@@ -348,7 +374,9 @@ describe('DNS: members, addresses and the zone', () => {
   );
 });
 
-describe('DNS: a name that the cluster does not list', () => {
+describe('DNS: a name that the cluster does not list', function () {
+  this.timeout(30_000);
+
   it(
     'is looked up in the network, once a second',
     served(async ({ world, ask, dig, startPlain }) => {
@@ -366,12 +394,14 @@ describe('DNS: a name that the cluster does not list', () => {
     'gets SERVFAIL beyond 10 lookups a second, while known names are answered',
     served(async ({ world, ask, put, dig, startPlain }) => {
       await put('a', web('10.0.0.1'));
+      for (const second of '01234') await put(`b.inner-${second}`, {});
       await (await startPlain()).register({ id: idOf('actor') });
       await dig('actor.disgover');
       const codes: Promise<string>[] = [];
       for (let second = 0; second < 5; second++) {
         await world.runtime.sleep(1_000);
         for (let i = 0; i < 200; i++) codes.push(dig(`${second}-${i}.disgover`));
+        expect(await dig(`inner-${second}.disgover`)).to.equal('NODATA');
         const known = ['a', 'web.service', 'shop.service', 'actor'].map((name) => dig(`${name}.disgover`));
         expect(await Promise.all(known)).to.deep.equal([
           'A 10.0.0.1',

@@ -1,0 +1,79 @@
+// What a name in a zone of the DNS server stands for: a service, a member, an address or an entity.
+
+import { printIp } from '../../address/ip.js';
+import { idOf } from '../../index.js';
+import type { Endpoint } from '../../resolve/endpoint.js';
+import { endpointsOf, type NameSource, resolveName } from '../../resolve/endpoints.js';
+import type { Lookups } from './lookups.js';
+import type { NameIndex } from './name-index.js';
+
+/** The endpoints of a name; `undefined` if the name does not exist. */
+export type Found = readonly Endpoint[] | undefined;
+
+/** `_web._tcp` and `_web._TAG` (RFC 2782). */
+const UNDERSCORED = /^_(.+)\._([^.]+)(\.service)?$/;
+const ADDRESS = /^([\da-f]{8}|[\da-f]{32})\.addr$/;
+/** Names that only have names below them. */
+const INNER = /^(?:|service|node|addr|_[^.]+(?:\.service)?)$/;
+
+/** Both methods reject if a lookup is not allowed or fails. */
+export class Names {
+  readonly #index: NameIndex;
+  readonly #datacenter: RegExp;
+  readonly #listed: NameSource;
+  readonly #all: NameSource;
+
+  constructor(index: NameIndex, lookups: Lookups, datacenter: string) {
+    this.#index = index;
+    this.#datacenter = new RegExp(
+      `^${datacenter}$|(?<=(?:^|\\.)(?:service|node|addr|_[^.]+))\\.${datacenter}$`,
+    );
+    const entity = (name: string) => {
+      const named = index.get(`${name}.entity`);
+      // Of names that differ only in case, that in lower case counts.
+      return (named.length > 1 && named.find(({ id }) => id === idOf(name))) || named[0];
+    };
+    this.#listed = { instances: (name) => index.get(`${name}.service`), entity };
+    this.#all = { ...this.#listed, entity: (name) => entity(name) ?? lookups.find(name) };
+  }
+
+  /** `relative`: the name without its zone. */
+  inCluster(relative: string): Found | Promise<Found> {
+    const index = this.#index;
+    const name = relative.replace(this.#datacenter, '');
+    const [, service, tag, suffix] = UNDERSCORED.exec(name) ?? [];
+    if (service !== undefined && tag === 'tcp' && suffix === undefined)
+      return this.#named(service, this.#all);
+    let keys: readonly string[] = [];
+    if (service !== undefined) keys = [tag === 'tcp' ? `${service}.service` : `${tag}.${service}.tag`];
+    else if (name.endsWith('.service')) keys = [name, name.replace(/service$/, 'tag')];
+    else if (name.endsWith('.node')) keys = [name];
+    else if (!INNER.test(name)) return addressIn(name) ?? this.#named(name, this.#all);
+    for (const key of keys) if (index.get(key).length > 0) return endpointsOf(index.get(key));
+    // The list alone decides, so that these names do not depend on the ration of lookups.
+    return this.#named(relative, this.#listed, INNER.test(name) || keys.some((key) => index.has(key)));
+  }
+
+  /** In an entity zone. */
+  whole(name: string, relative: string): Found | Promise<Found> {
+    return addressIn(relative) ?? this.#named(name, this.#all, relative === '' || relative === 'addr');
+  }
+
+  /** The name of a service or an entity. `isInner`: it exists even without endpoints. */
+  #named(name: string, source: NameSource, isInner = false): Found | Promise<Found> {
+    const exists = () => isInner || this.#index.has(`${name}.entity`) || this.#index.has(`${name}.service`);
+    const found = (endpoints: readonly Endpoint[]) =>
+      endpoints.length > 0 || exists() ? endpoints : undefined;
+    const endpoints = resolveName(source, name);
+    if (!(endpoints instanceof Promise)) return found(endpoints);
+    // A resolver that minimises names must reach the listed names below this one.
+    return endpoints.then(found, (error) => (exists() ? [] : Promise.reject(error)));
+  }
+}
+
+/** The targets of SRV records have their address in their name: `0a000007.addr` is 10.0.0.7. */
+function addressIn(name: string): Found {
+  const hex = ADDRESS.exec(name)?.[1];
+  if (hex === undefined) return undefined;
+  return endpointsOf([{ id: idOf(name), data: { host: printIp(Buffer.from(hex, 'hex')) } }]);
+}
