@@ -82,14 +82,20 @@ describe('names on the command line', function () {
     });
 
     it(`says that a service has the name which find misses, with ${flag}`, async () => {
-      for (const target of [['site'], ['--name', 'site']])
-        expect((await ask('find', ...target)).message).to.include(
+      for (const words of [
+        ['find', 'site'],
+        ['find', '--name', 'site'],
+      ])
+        expect((await ask(...words)).message).to.include(
           '; a service has this name: try disgover services site',
         );
     });
   }
 
   it('says that a service has the name which deregister or trace misses', async () => {
+    expect((await run('trace', '--name', 'site', '--seed', seedOf(agent.node))).message).to.include(
+      'a service has',
+    );
     const other = await Disgover.start({ transport: transport(), seeds: [seedOf(agent.node)] });
     try {
       for (const command of ['deregister', 'trace'])

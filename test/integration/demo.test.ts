@@ -1,3 +1,4 @@
+import { Resolver } from 'node:dns/promises';
 import { expect } from 'chai';
 import { built, Command, endAll, run } from '../support/command.js';
 
@@ -6,6 +7,7 @@ const steps = [
   ['joins', 'lima', 'cairo', 'quito', 'delhi', 'lima'],
   ['registers', 'oslo', 'lima', 'lima', 'cairo', 'quito', 'delhi', 'quito', 'cairo', 'oslo', 'delhi'],
   ['asks for', 'quito', 'delhi', 'oslo'],
+  ['resolves', 'delhi'],
   ['finds', 'quito', 'delhi'],
   ['find', 'all', 'all', 'all', 'all', 'all'],
   ['is killed', 'lima'],
@@ -83,8 +85,13 @@ describe('disgover demo', function () {
     });
 
     it('can be asked from elsewhere, by the commands that it shows, until Ctrl-C', async () => {
+      const [, host, port, name = ''] =
+        /dig @(\S+) -p (\d+) (\S+) SRV$/.exec(await demo.line(/^ +dig /)) ?? [];
+      const resolver = new Resolver();
+      resolver.setServers([`${host}:${port}`]);
+      expect((await resolver.resolveSrv(name)).map(({ port }) => port)).to.deep.equal([5432]);
       const commands: string[][] = [];
-      for (const command of ['find', 'members', 'trace']) {
+      for (const command of ['find', 'resolve', 'members', 'trace']) {
         const line = await demo.line(new RegExp(`^ +npx disgover ${command} `));
         commands.push(
           line

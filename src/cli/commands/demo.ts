@@ -47,7 +47,8 @@ export function define(command: Command, { output, interruption }: Context): voi
 
 /** Uses `npx`, which finds the command both in a clone and in a project with the package installed. */
 function invitation({ cairo, quito }: Cast): string[] {
-  const { http } = cairo;
+  const { http, dns } = cairo;
+  const [dnsHost, dnsPort] = dns.split(':');
   return [
     'The agents run on. Look at them in a browser:',
     '',
@@ -57,10 +58,12 @@ function invitation({ cairo, quito }: Cast): string[] {
     '',
     `   curl ${http}/v1/names/receptionist`,
     `   curl -X POST ${http}/v1/contacts -H 'content-type: application/json' -d '{"name":"mine"}'`,
+    `   dig @${dnsHost} -p ${dnsPort} db.example.disgover SRV`,
     '',
     'Or from another terminal, in this folder:',
     '',
     `   npx disgover find --name receptionist --agent ${http}`,
+    `   npx disgover resolve db.example --agent ${http}`,
     `   npx disgover members --watch --agent ${http}`,
     `   npx disgover trace --name image-resizer --seed ${quito.address}`,
     '',

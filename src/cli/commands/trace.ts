@@ -36,7 +36,12 @@ export function define(command: Command, context: Context): void {
         if (trace.found === undefined) miss = await missAtAgent(agent, target, call);
         return trace;
       },
-      network: (node, call) => node.trace(target, { ...call, paths }),
+      network: async (node, call) => {
+        const trace = await node.trace(target, { ...call, paths });
+        if (trace.found === undefined)
+          miss = await (await import('../observed-cluster.js')).missInCluster(node, target, call);
+        return trace;
+      },
     });
     output.result(trace, traceLines);
     if (trace.found === undefined) throw notFound(target, miss);

@@ -1,4 +1,4 @@
-// Controls one agent of the demo: its process, and its HTTP interface.
+// Controls one agent of the demo: its process, its HTTP interface and its DNS server.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,13 +16,15 @@ interface Ready {
   readonly id: string;
   readonly listen: string;
   readonly http: string;
+  readonly dns: string;
 }
 
 export class DemoProcess {
   readonly name: string;
-  /** `tcp://127.0.0.1:41231`. Like `http` and `id`, empty until the agent has started. */
+  /** `tcp://127.0.0.1:41231`. Like `http`, `dns` and `id`, empty until the agent has started. */
   address = '';
   http = '';
+  dns = '';
   id = '';
   readonly #folder: string;
   #child: ChildProcess | undefined;
@@ -64,6 +66,8 @@ export class DemoProcess {
       ARBITER,
       '--http',
       '127.0.0.1:0',
+      '--dns',
+      '127.0.0.1:0',
     ];
     const args = [...flags, ...seeds.flatMap((seed) => ['--seed', seed])];
     // Starts the same command file with the same Node.js flags.
@@ -74,8 +78,8 @@ export class DemoProcess {
     const lines = createInterface({ input: child.stdout as Readable });
     const [line] = await Promise.race([once(lines, 'line'), once(lines, 'close')]);
     if (line === undefined) throw new Error(`the process of ${this.name} has ended`);
-    const { id, listen, http } = JSON.parse(line) as Ready;
-    Object.assign(this, { id, address: listen, http });
+    const { id, listen, http, dns } = JSON.parse(line) as Ready;
+    Object.assign(this, { id, address: listen, http, dns });
     this.#client = new AgentClient({ url: http });
   }
 

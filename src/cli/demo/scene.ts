@@ -1,5 +1,6 @@
 // The steps of the demo. Each one acts over HTTP, checks the result and shows it.
 
+import { Resolver } from 'node:dns/promises';
 import { setTimeout } from 'node:timers/promises';
 import type { Check } from '../../client/index.js';
 import type { ClusterChange } from '../../cluster/changes.js';
@@ -85,6 +86,26 @@ export class Scene {
     return this.#stage.step({ who: agent.name, does: 'finds', what: name }, async () => {
       const { value, ms } = await findsSoon(agent, name, expected);
       return { result: value, from: agent.name, ms };
+    });
+  }
+
+  /** Asks the DNS server of the agent, and no other, for the address and the port of the name. */
+  resolves(agent: DemoProcess, name: string, expected: string): Promise<void> {
+    return this.#stage.step({ who: agent.name, does: 'resolves', what: name }, async () => {
+      if (!agent.isAlive || agent.dns === '') throw new Error(`the process of ${agent.name} has ended`);
+      const resolver = new Resolver({ timeout: SOON_MS, tries: 1 });
+      resolver.setServers([agent.dns]);
+      const domain = `${name}.disgover`;
+      const { ms } = await timed(() =>
+        soon(async () => {
+          const [[host], [service]] = await Promise.all([
+            resolver.resolve4(domain),
+            resolver.resolveSrv(domain),
+          ]);
+          if (`${host}:${service?.port}` !== expected) throw new Error(`found ${host}:${service?.port}`);
+        }),
+      );
+      return { result: `is ${expected}, by DNS`, from: agent.name, ms };
     });
   }
 

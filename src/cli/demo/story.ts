@@ -28,8 +28,8 @@ export async function tell(cast: Cast, stage: Stage): Promise<void> {
 async function meeting({ oslo, lima, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
   stage.chapter(
     'Five agents meet',
-    'Each is a process with a port for the others, one for HTTP, and an SQLite file. The first starts',
-    'alone, the others know the address of one agent.',
+    'Each is a process with an SQLite file and ports for the others, for HTTP and for DNS. The first',
+    'starts alone, the others know the address of one agent.',
   );
   await scene.starts(oslo);
   await scene.joins(lima, oslo);
@@ -54,12 +54,14 @@ async function receptionist({ oslo, quito }: Cast, stage: Stage, scene: Scene): 
 
 async function domainNames({ lima, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
   stage.chapter(
-    'Names, as in DNS',
-    'The data of a contact says what its name stands for: here the endpoints of two servers.',
+    'Names, and DNS',
+    'The data of a contact says what its name stands for: here the addresses of two servers.',
+    'Each agent is also a DNS server, so any program can ask for db.example.disgover.',
   );
-  await scene.registers(lima, 'mail.example', { endpoint: MAIL }, `is ${MAIL}`);
-  await scene.registers(lima, 'db.example', { endpoint: DATABASE }, `is ${DATABASE}`);
-  await scene.asks(delhi, 'db.example', withEndpoint(DATABASE));
+  await scene.registers(lima, 'mail.example', { address: MAIL }, `is ${MAIL}`);
+  await scene.registers(lima, 'db.example', { address: DATABASE }, `is ${DATABASE}`);
+  await scene.asks(delhi, 'db.example', withAddress(DATABASE));
+  await scene.resolves(delhi, 'db.example', DATABASE);
 }
 
 async function service({ oslo, cairo, quito, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
@@ -95,7 +97,7 @@ async function crash({ lima, cairo, delhi }: Cast, stage: Stage, scene: Scene): 
   await scene.crashes(lima);
   await scene.allMiss(lima);
   await scene.findsNothing(delhi, 'db.example', 'nothing: its host is gone');
-  await scene.takesOver(cairo, 'db.example', { endpoint: DATABASE }, scene.at(cairo));
+  await scene.takesOver(cairo, 'db.example', { address: DATABASE }, scene.at(cairo));
   await scene.allFind('db.example', scene.at(cairo));
 }
 
@@ -118,16 +120,16 @@ async function failover({ oslo, delhi }: Cast, stage: Stage, scene: Scene): Prom
   );
   const [name, server] = ['shop.example', new DemoServer()];
   const check = { http: await server.listen(), interval: 1 };
-  await scene.registers(oslo, name, { endpoint: SHOP.primary }, `is ${SHOP.primary}, with a check`, check);
+  await scene.registers(oslo, name, { address: SHOP.primary }, `is ${SHOP.primary}, with a check`, check);
   await scene.fails(server, name);
-  await scene.takesOver(delhi, name, { endpoint: SHOP.standby }, withEndpoint(SHOP.standby));
+  await scene.takesOver(delhi, name, { address: SHOP.standby }, withAddress(SHOP.standby));
   await scene.recovers(server, 1_500 * check.interval);
   await scene.allFind(name, scene.at(delhi));
 }
 
-function withEndpoint(endpoint: string) {
+function withAddress(address: string) {
   return ({ data }: Contact) =>
-    (data as { endpoint?: unknown }).endpoint === endpoint ? `is ${endpoint}` : undefined;
+    (data as { address?: unknown }).address === address ? `is ${address}` : undefined;
 }
 
 function withWorkers(workers: readonly DemoProcess[]) {

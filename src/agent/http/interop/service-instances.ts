@@ -4,7 +4,7 @@ import type { Cluster } from '../../../cluster/index.js';
 import type { Condition } from '../../../contact-where.js';
 import { idOfName } from '../../../id/name.js';
 import type { Contact, ContactId } from '../../../index.js';
-import { type Endpoint, endpointOf } from '../../../resolve/endpoint.js';
+import { type Endpoint, endpointOf, tagsOf } from '../../../resolve/endpoint.js';
 import { type NameSource, resolveName } from '../../../resolve/endpoints.js';
 import type { AgentParts } from '../../agent.js';
 import { instanceOf } from '../../registry/instances.js';
@@ -106,11 +106,6 @@ function filteredSource(cluster: Cluster, where: readonly Condition[]): NameSour
 
 function* instancesOf(services: Cluster['services'], names: readonly string[]) {
   for (const name of names) yield* services.find(name);
-}
-
-function tagsOf({ data }: Contact): readonly string[] {
-  const { tags } = Object(data) as { readonly tags?: unknown };
-  return Array.isArray(tags) ? tags.filter((tag) => typeof tag === 'string') : [];
 }
 
 function detailsOf({ data }: Contact): Readonly<Record<string, string>> {
