@@ -33,15 +33,24 @@ export function resolveName(
 export function endpointsOf(contacts: readonly Contact[]): readonly Endpoint[] {
   let endpoints = known.get(contacts);
   if (endpoints === undefined) {
-    const byAddress = new Map<string, Endpoint>();
-    for (const endpoint of contacts.flatMap((contact) => endpointOf(contact) ?? [])) {
-      const address = `${targetOf(endpoint)}${endpoint.path}`;
-      if (!byAddress.has(address)) byAddress.set(address, endpoint);
-    }
-    endpoints = [...byAddress.values()];
+    endpoints = [...eachEndpoint(contacts)];
     known.set(contacts, endpoints);
   }
   return endpoints;
+}
+
+/** As `endpointsOf`, for a caller that pauses within a long list. */
+export function* eachEndpoint(contacts: Iterable<Contact>): Generator<Endpoint, undefined> {
+  const addresses = new Set<string>();
+  for (const contact of contacts) {
+    const endpoint = endpointOf(contact);
+    if (endpoint === undefined) continue;
+    const address = `${targetOf(endpoint)}${endpoint.path}`;
+    if (addresses.has(address)) continue;
+    addresses.add(address);
+    yield endpoint;
+  }
+  return undefined;
 }
 
 function after<Value, Result>(

@@ -71,9 +71,11 @@ function ofNode(node: Node, signal: AbortSignal): Source {
 /** Asks on use. A watch would keep a finished program running, since `fetch` cannot unref its socket. */
 function ofAgent(client: AgentClient, signal: AbortSignal): Source {
   const entity = async (name: string, fresh: boolean) => {
+    // A service of this name may have begun meanwhile, which is no reason for a warning.
+    const call = { signal, onMiss: () => {} };
     // Only the first answer says whether the entity is healthy.
-    const known = await client.find({ name }, { signal });
-    return known && fresh ? client.find({ name }, { fresh, signal }) : known;
+    const known = await client.find({ name }, call);
+    return known && fresh ? client.find({ name }, { ...call, fresh }) : known;
   };
   return {
     lookUp: (name, fresh) =>

@@ -5,7 +5,7 @@ import type { Condition } from '../../../contact-where.js';
 import { idOfName } from '../../../id/name.js';
 import type { Contact, ContactId } from '../../../index.js';
 import { type Endpoint, endpointOf, tagsOf } from '../../../resolve/endpoint.js';
-import { type NameSource, resolveName } from '../../../resolve/endpoints.js';
+import { eachEndpoint } from '../../../resolve/endpoints.js';
 import type { AgentParts } from '../../agent.js';
 import { instanceOf } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
@@ -37,10 +37,11 @@ export async function* exportedInstances(
   { service, where = [] }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
   const { cluster, runtime } = parts;
-  const source = filteredSource(cluster, where);
-  for await (const name of inTurns(namesOf(parts, service), runtime))
-    for await (const endpoint of inTurns(await resolveName(source, name), runtime))
+  for await (const name of inTurns(namesOf(parts, service), runtime)) {
+    const contacts = contactsOf(cluster, name).filter((contact) => meetsShown(contact, where));
+    for await (const endpoint of inTurns(eachEndpoint(contacts), runtime))
       if (endpoint.port !== undefined) yield instanceAt(endpoint, name);
+  }
   return undefined;
 }
 
@@ -91,17 +92,12 @@ function namesOf({ cluster, whyNotReady }: Parts, service: string | undefined): 
   return service === undefined ? cluster.services.names : [service];
 }
 
-/** Reads only the list, so that a tool which polls for an unknown name causes no lookups. */
-function filteredSource(cluster: Cluster, where: readonly Condition[]): NameSource {
-  return {
-    instances: (name) => cluster.services.find(name).filter((contact) => meetsShown(contact, where)),
-    entity(name) {
-      // An entity does not stand in for instances that the conditions leave out.
-      const id = cluster.services.find(name).length === 0 ? idOfName(name) : undefined;
-      const entity = id && cluster.get(id);
-      return entity && meetsShown(entity, where) ? entity : undefined;
-    },
-  };
+/** The choice of `resolveName`, from the list alone: a tool that polls for an unknown name causes no lookups. */
+function contactsOf(cluster: Cluster, name: string): readonly Contact[] {
+  const instances = cluster.services.find(name);
+  const id = instances.length === 0 ? idOfName(name) : undefined;
+  const entity = id && cluster.get(id);
+  return entity ? [entity] : instances;
 }
 
 function* instancesOf(services: Cluster['services'], names: readonly string[]) {
