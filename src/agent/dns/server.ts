@@ -17,6 +17,8 @@ import { Responder } from './responder.js';
 /** A port that is free for TCP may be taken for UDP. */
 const FREE_PORT_TRIES = 10;
 const DNS_PORT = 53;
+/** Linux holds 256 queries by default: at 10,000 a second, a pause of 30 ms would lose some. */
+const RECEIVE_BUFFER_BYTES = 2 ** 20;
 
 export interface DnsServer {
   /** The first address, as it is bound. */
@@ -112,6 +114,7 @@ async function listen(at: DnsAddress, handlers: Handlers, tries = FREE_PORT_TRIE
     const { address: host, port, family } = tcp.address() as AddressInfo;
     const socket = createSocket({
       type: family === 'IPv6' ? 'udp6' : 'udp4',
+      recvBufferSize: RECEIVE_BUFFER_BYTES,
       // All addresses are IP addresses. The default function would delay each answer by a turn.
       lookup: (address, _options, found) => found(null, address, family === 'IPv6' ? 6 : 4),
     });

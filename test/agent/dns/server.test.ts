@@ -2,7 +2,7 @@
 
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
-import { once } from 'node:events';
+import { on, once } from 'node:events';
 import { connect } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
@@ -54,6 +54,16 @@ describe('the DNS server', () => {
     }
     expect(agent.cluster.me.roles).to.deep.equal(['dns']);
     expect(await agent.metrics.text()).to.include('disgover_dns_answers_total{rcode="NXDOMAIN"} 2');
+  });
+
+  it('answers a burst of queries that the default buffer of a socket would not hold', async () => {
+    const { port } = await start();
+    const client = createSocket({ type: 'udp4', recvBufferSize: 2 ** 20 }).unref();
+    await once(client.bind(0, host), 'listening');
+    const answers = on(client, 'message');
+    for (let i = 0; i < 300; i++) client.send(queryOf('north.node.disgover', 'A'), port, host);
+    for (let i = 0; i < 300; i++) await answers.next();
+    client.close();
   });
 
   it('answers queries over TCP that come in pieces or together, 100 for each connection', async () => {
