@@ -3,6 +3,7 @@
 import { type Attempts, noEndpoint } from './attempts.js';
 import { type Endpoint, targetOf } from './endpoint.js';
 import { RequestBody } from './request-body.js';
+import { type Failure, fail, type Handler, watch } from './watcher.js';
 
 /** The part of undici's `DispatchOptions` that is read here. */
 export interface HttpRequest {
@@ -14,7 +15,6 @@ export interface HttpRequest {
   readonly idempotent?: boolean;
 }
 
-export type Handler = Record<string, ((...values: unknown[]) => unknown) | undefined>;
 export type Dispatch = (request: HttpRequest, handler: Handler) => unknown;
 
 export interface Call {
@@ -34,15 +34,6 @@ const LOST = /^(?:ECONNRESET|EPIPE|UND_ERR_SOCKET)$/;
 const UNREACHABLE =
   /^(?:ECONN|EHOST|ENET|ETIMEDOUT|ENOTFOUND|EAI_|EADDR|UND_ERR_(?:CONNECT|HEADERS)_TIMEOUT|ERR_(?:TLS|SSL))|CERT|SIGNATURE/;
 
-// Handlers of undici 6 have the first name of each pair, those of undici 8 the second. Undici 7 has either.
-const STARTS = ['onConnect', 'onRequestStart'];
-const ANSWERS = ['onHeaders', 'onResponseStart', 'onUpgrade', 'onRequestUpgrade'];
-const ERRORS = ['onError', 'onResponseError'];
-const OTHERS = [
-  ...['onData', 'onResponseData', 'onComplete', 'onResponseEnd'],
-  ...['onBodySent', 'onRequestSent', 'onResponseStarted'],
-];
-
 /** Never rejects: the handler gets the error. */
 export async function dispatchByName(call: Call): Promise<void> {
   const { url, request, handler, attempts } = call;
@@ -53,7 +44,9 @@ export async function dispatchByName(call: Call): Promise<void> {
     if (endpoint === undefined) return void call.dispatch(request, handler);
     for (let sends = 0; ; ) {
       const failure = await send(call, endpoint, body);
-      if (failure === undefined) return;
+      body.isAnswered = failure === undefined;
+      if (failure === undefined) return attempts.worked();
+      body.stop();
       const { error, isSent } = failure;
       const { code = '', name } = Object(error);
       const isOfEndpoint = LOST.test(code) || UNREACHABLE.test(code);
@@ -69,54 +62,27 @@ export async function dispatchByName(call: Call): Promise<void> {
     }
   } catch (error) {
     body.destroy();
-    if (handler.onResponseError) handler.onResponseError(null, error);
-    else handler.onError?.(error);
+    fail(handler, error);
   }
 }
 
 /** Resolves to the failure, or to `undefined` when the answer begins. From then on the handler gets errors. */
 function send(
-  { url, request, handler, dispatch, attempts }: Call,
+  { url, request, handler, dispatch }: Call,
   endpoint: Endpoint,
   body: RequestBody,
-): Promise<{ readonly error: unknown; readonly isSent: boolean } | undefined> {
-  return new Promise((resolve) => {
-    let isSent = false;
-    let isAnswered = false;
-    const watcher: Handler = {};
-    const forward = (names: readonly string[], isPassed: (values: unknown[]) => boolean) => {
-      for (const name of names)
-        if (handler[name]) watcher[name] = (...values) => isPassed(values) && handler[name]?.(...values);
-    };
-    forward(OTHERS, () => true);
-    forward(STARTS, () => {
-      isSent = true;
-      return true;
-    });
-    forward(ANSWERS, () => {
-      isAnswered = true;
-      attempts.worked();
-      resolve(undefined);
-      return true;
-    });
-    forward(ERRORS, (values) => {
-      if (isAnswered) body.destroy();
-      else resolve({ error: values.at(-1), isSent });
-      return isAnswered;
-    });
-    dispatch({ ...request, ...addressed(url, request, endpoint), body: body.open() }, watcher);
-  });
-}
-
-/** Undici takes the TLS name from the header `Host`. */
-function addressed(url: URL, { path, headers }: HttpRequest, endpoint: Endpoint) {
+): Promise<Failure | undefined> {
   const isSecure = url.protocol === 'https:' || endpoint.scheme === 'https' || endpoint.scheme === 'wss';
   const port = endpoint.port === undefined && url.port !== '' ? `:${url.port}` : '';
-  return {
+  const addressed = {
+    ...request,
     origin: `${isSecure ? 'https' : 'http'}://${targetOf(endpoint)}${port}`,
-    path: `${endpoint.path.replace(/\/$/, '')}${path}`,
-    headers: withHost(headers ?? {}, url.host),
+    path: `${endpoint.path.replace(/\/$/, '')}${request.path}`,
+    // Undici takes the TLS name from the header `Host`.
+    headers: withHost(request.headers ?? {}, url.host),
+    body: body.open(),
   };
+  return new Promise((resolve) => dispatch(addressed, watch(handler, resolve)));
 }
 
 /** Undici takes an object, pairs, or a flat list of names and values. Interceptors expect an object. */

@@ -4,8 +4,9 @@ import { isIP } from 'node:net';
 import { DisgoverError, quote, typeName } from '../errors.js';
 import { checkOptionNames } from '../option-names.js';
 import { Attempts } from './attempts.js';
-import { type Dispatch, dispatchByName, type Handler, type HttpRequest } from './dispatch.js';
+import { type Dispatch, dispatchByName, type HttpRequest } from './dispatch.js';
 import type { Pools } from './pools.js';
+import { type Handler, isOfUndici8 } from './watcher.js';
 
 export interface InterceptorOptions {
   /** Which hosts are looked up. Default: those without a dot. Other requests go on unchanged. */
@@ -22,6 +23,10 @@ export type FetchByName = (
   input: Parameters<typeof fetch>[0],
   init?: RequestInit & { readonly key?: string },
 ) => Promise<Response>;
+
+// All copies of undici keep the global dispatcher under these symbols.
+const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
+const DISPATCHER_8 = Symbol.for('undici.globalDispatcher.2');
 
 const hasNoDot = (host: string) => !host.includes('.');
 
@@ -44,10 +49,8 @@ export async function fetchByName(
   const given = init?.dispatcher as unknown as { dispatch: Dispatch } | undefined;
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);
-  const url = String(Object(input).url ?? input);
-  if (!URL.canParse(url)) throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(url)}`);
-  const name = new URL(url).hostname;
-  const dispatcher = { dispatch: intercept(pools, send, { key: () => init?.key }, name) };
+  const url = urlOf(typeof input === 'object' && 'url' in input ? input.url : input);
+  const dispatcher = { dispatch: intercept(pools, send, { key: () => init?.key }, url) };
   try {
     return await fetch(input, { ...init, dispatcher } as unknown as RequestInit);
   } catch (error) {
@@ -56,18 +59,13 @@ export async function fetchByName(
   }
 }
 
-/** `required`: a host that must have endpoints. A redirect may lead to other hosts. */
-function intercept(
-  pools: Pools,
-  dispatch: Dispatch,
-  options: InterceptorOptions,
-  required?: string,
-): Dispatch {
+/** `required`: a URL whose host must have endpoints. A redirect may lead to other hosts. */
+function intercept(pools: Pools, dispatch: Dispatch, options: InterceptorOptions, required?: URL): Dispatch {
   const { isName = hasNoDot, key } = options;
   return (request, handler) => {
-    const url = new URL(String(request.origin));
+    const url = required && request.origin === required.origin ? required : new URL(String(request.origin));
     const host = url.hostname;
-    const isStrict = host === required;
+    const isStrict = host === required?.hostname;
     const isAddress = host === 'localhost' || host.startsWith('[') || isIP(host) !== 0;
     if (isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
       return dispatch(request, handler);
@@ -77,8 +75,14 @@ function intercept(
   };
 }
 
-/** All copies of undici share these symbols. The second one is for the handlers of undici 8. */
+function urlOf(input: string | URL): URL {
+  try {
+    return new URL(input);
+  } catch {
+    throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(String(input))}`);
+  }
+}
+
 function globalDispatcher(handler: Handler): { dispatch: Dispatch } {
-  const of = (version: number) => Reflect.get(global, Symbol.for(`undici.globalDispatcher.${version}`));
-  return (handler.onRequestStart && of(2)) ?? of(1);
+  return (isOfUndici8(handler) && Reflect.get(global, DISPATCHER_8)) || Reflect.get(global, DISPATCHER);
 }

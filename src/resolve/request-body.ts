@@ -5,11 +5,14 @@ const MAX_KEPT_BYTES = 1024 * 1024;
 type Chunk = string | { readonly byteLength: number };
 
 export class RequestBody {
+  /** No further attempt follows. */
+  isAnswered = false;
   readonly #body: unknown;
   /** Each attempt reads the same promises, so a read that a failed attempt has begun is not lost. */
   readonly #reads: Promise<IteratorResult<Chunk>>[] = [];
   #iterator: AsyncIterator<Chunk> | undefined;
   #bytes = 0;
+  #attempts = 0;
 
   constructor(body: unknown) {
     this.#body = body;
@@ -19,11 +22,17 @@ export class RequestBody {
     return this.#bytes <= MAX_KEPT_BYTES;
   }
 
+  /** The current attempt reads no further. */
+  stop(): void {
+    this.#attempts++;
+  }
+
   /** The body for one attempt. */
   open(): unknown {
+    if (typeof this.#body !== 'object' || this.#body === null) return this.#body;
     const body = Object(this.#body);
     const isReadOnce = Symbol.asyncIterator in body || typeof body.next === 'function';
-    return isReadOnce ? this.#read(body) : this.#body;
+    return isReadOnce ? this.#read(body, this.#attempts) : this.#body;
   }
 
   /** Frees a stream that was not read to its end, as undici does. */
@@ -31,14 +40,20 @@ export class RequestBody {
     (this.#body as { destroy?(): void } | undefined)?.destroy?.();
   }
 
-  async *#read(source: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
+  async *#read(source: AsyncIterable<Chunk>, attempt: number): AsyncGenerator<Chunk> {
     this.#iterator ??= this.#counted(source);
-    for (let i = 0; ; i++) {
-      const read = this.#reads[i] ?? this.#iterator.next();
-      if (this.canRepeat) this.#reads[i] = read;
-      const { done, value } = await read;
-      if (done) return;
-      yield value;
+    try {
+      for (let i = 0; ; i++) {
+        // A failed attempt must not take a chunk that is not kept for its successor.
+        if (attempt !== this.#attempts) throw new Error('a later attempt sends the body');
+        const read = this.#reads[i] ?? this.#iterator.next();
+        if (this.canRepeat) this.#reads[i] = read;
+        const { done, value } = await read;
+        if (done) return;
+        yield value;
+      }
+    } finally {
+      if (this.isAnswered && attempt === this.#attempts) this.destroy();
     }
   }
 

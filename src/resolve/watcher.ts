@@ -1,0 +1,67 @@
+// Stands between undici and the handler of a request. It holds back errors that come before the answer.
+
+export type Handler = Record<string, ((...values: unknown[]) => unknown) | undefined>;
+
+export interface Failure {
+  readonly error: unknown;
+  /** Whether the request may have reached the server. */
+  readonly isSent: boolean;
+}
+
+/** Called once: with the failure, or with `undefined` when the answer begins. */
+type Settle = (failure: Failure | undefined) => void;
+
+/** The methods are made once for each generation of handlers: closures for each request slow `fetch` down. */
+function watcherClass(start: string, error: string, answers: readonly string[], others: readonly string[]) {
+  class Watcher {
+    readonly handler: Handler;
+    readonly settle: Settle;
+    isSent = false;
+    isAnswered = false;
+
+    constructor(handler: Handler, settle: Settle) {
+      this.handler = handler;
+      this.settle = settle;
+    }
+  }
+  for (const name of [start, error, ...answers, ...others]) {
+    const isAnswer = answers.includes(name);
+    (Watcher.prototype as unknown as Handler)[name] = function (this: Watcher, ...values) {
+      if (name === start) this.isSent = true;
+      if (!this.isAnswered && name === error)
+        return this.settle({ error: values.at(-1), isSent: this.isSent });
+      if (!this.isAnswered && isAnswer) {
+        this.isAnswered = true;
+        this.settle(undefined);
+      }
+      return this.handler[name]?.(...values);
+    };
+  }
+  return Watcher;
+}
+
+const PROGRESS = ['onBodySent', 'onRequestSent', 'onResponseStarted'];
+const OfUndici6 = watcherClass(
+  'onConnect',
+  'onError',
+  ['onHeaders', 'onUpgrade'],
+  ['onData', 'onComplete', ...PROGRESS],
+);
+const OfUndici8 = watcherClass(
+  'onRequestStart',
+  'onResponseError',
+  ['onResponseStart', 'onRequestUpgrade'],
+  ['onResponseData', 'onResponseEnd', ...PROGRESS],
+);
+
+/** Undici 7 has handlers of both generations, and tells them apart in this way. */
+export const isOfUndici8 = (handler: Handler): boolean => handler.onRequestStart !== undefined;
+
+export function watch(handler: Handler, settle: Settle): Handler {
+  return new (isOfUndici8(handler) ? OfUndici8 : OfUndici6)(handler, settle) as unknown as Handler;
+}
+
+export function fail(handler: Handler, error: unknown): void {
+  if (isOfUndici8(handler)) handler.onResponseError?.(null, error);
+  else handler.onError?.(error);
+}
