@@ -31,6 +31,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   orders: () => import('./orders.js'),
   histories: () => import('./histories.js'),
   agent: () => import('./agent.js'),
+  resolve: () => import('./resolve.js'),
   faults: () => import('./faults.js'),
   upgrade: () => import('./upgrade.js'),
 };

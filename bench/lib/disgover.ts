@@ -6,6 +6,8 @@ const load = (subPath: string): Promise<unknown> => import(`disgover${subPath}`)
 export const { Disgover } = (await load('')) as typeof import('../../src/index.js');
 export const { joinCluster } = (await load('/cluster')) as typeof import('../../src/cluster/index.js');
 export const { startAgent } = (await load('/agent')) as typeof import('../../src/agent/index.js');
+export const { AgentClient } = (await load('/client')) as typeof import('../../src/client/index.js');
+export const { resolver } = (await load('/resolve')) as typeof import('../../src/resolve/index.js');
 export const { runScenario, SimulatedNetwork, VirtualRuntime } = (await load(
   '/testing',
 )) as typeof import('../../src/simulation/testing.js');
