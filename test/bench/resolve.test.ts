@@ -7,7 +7,13 @@ describe('calls by name while instances restart', function () {
   this.timeout(120_000);
 
   it('lose no GET, and every way reaches instances', async () => {
-    const { restarts } = await measure({ what: ['restarts'], restarts: 1, drain: 100, pause: 100, rounds: 1 });
+    const { restarts } = await measure({
+      what: ['restarts'],
+      restarts: 1,
+      drain: 100,
+      pause: 100,
+      rounds: 1,
+    });
     expect(restarts?.isSecure).to.equal(true);
     expect(restarts?.outcomes).to.have.length(10);
     for (const { name, isGet, calls, inFlight, others } of restarts?.outcomes ?? []) {
