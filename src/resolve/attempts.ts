@@ -47,7 +47,7 @@ export class Attempts {
   }
 }
 
-export function noEndpoint(name: string): DisgoverError {
-  const detail = `no healthy instance or entity with an address has the name ${quote(name)}`;
+export function noEndpoint(name: string, hint = ''): DisgoverError {
+  const detail = `no healthy instance or entity with an address has the name ${quote(name)}${hint}`;
   return new DisgoverError('NO_ENDPOINT', detail);
 }

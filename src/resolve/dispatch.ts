@@ -40,7 +40,8 @@ export async function dispatchByName(call: Call): Promise<void> {
   const body = new RequestBody(request.body);
   try {
     let endpoint = await attempts.next();
-    if (endpoint === undefined && call.isStrict) throw noEndpoint(url.hostname);
+    if (endpoint === undefined && call.isStrict)
+      throw noEndpoint(url.hostname, ' (a URL turns its host into lower case)');
     if (endpoint === undefined) return void call.dispatch(request, handler);
     for (let sends = 0; ; ) {
       const failure = await send(call, endpoint, body);

@@ -39,6 +39,11 @@ export function sourceOf(directory: Directory, signal: AbortSignal): Source {
 
 function ofCluster(cluster: Cluster, signal: AbortSignal): Source {
   const { services } = cluster;
+  const instances = (name: string) => {
+    const exact = services.find(name);
+    const other = exact.length > 0 || cluster.get(idOf(name)) ? undefined : otherCase(name, services.names);
+    return other === undefined ? exact : services.find(other);
+  };
   const entity = (name: string, fresh: boolean): Contact | undefined | Promise<Contact | undefined> => {
     const id = idOf(name);
     const listed = cluster.get(id);
@@ -51,8 +56,7 @@ function ofCluster(cluster: Cluster, signal: AbortSignal): Source {
     });
   };
   return {
-    lookUp: (name, fresh) =>
-      resolveName({ instances: () => services.find(name), entity: () => entity(name, fresh) }, name),
+    lookUp: (name, fresh) => resolveName({ instances, entity: () => entity(name, fresh) }, name),
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,
@@ -77,13 +81,23 @@ function ofAgent(client: AgentClient, signal: AbortSignal): Source {
     const known = await client.find({ name }, call);
     return known && fresh ? client.find({ name }, { ...call, fresh }) : known;
   };
+  const instances = (name: string) => client.instances(name, { signal });
   return {
-    lookUp: (name, fresh) =>
-      resolveName(
-        { instances: () => client.instances(name, { signal }), entity: () => entity(name, fresh) },
-        name,
-      ),
+    async lookUp(name, fresh) {
+      const source = { instances, entity: (exact: string) => entity(exact, fresh) };
+      const found = await resolveName(source, name);
+      if (found.length > 0) return found;
+      const listed = (await client.services({ signal })).map((service) => service.name);
+      const other = otherCase(name, listed);
+      return other === undefined ? found : resolveName(source, other);
+    },
     maxAgeMs: MAX_AGE_MS,
     host: new URL(client.url).hostname,
   };
+}
+
+/** A URL turns its host into lower case. The service `Billing` must still be found. */
+function otherCase(name: string, services: readonly string[]): string | undefined {
+  const lower = name.toLowerCase();
+  return services.find((service) => service !== name && service.toLowerCase() === lower);
 }

@@ -285,6 +285,12 @@ describe('the resolver', function () {
       }
     });
 
+    it('finds a service with capitals by a URL', async () => {
+      await register('Billing', { port: await echoing('a') });
+      for (const each of [names, resolver(client)])
+        expect(await (await each.fetch('http://Billing/')).text()).to.equal('a billing/');
+    });
+
     it('asks again at once when all endpoints fail', async () => {
       names = resolver(client, { runtime: stoppedClock });
       await client.put({ name: 'web', data: { host, port: await freePort() } });
