@@ -8,9 +8,10 @@ import { AgentClient, resolver, startAgent, tcp } from './lib/disgover.js';
 import { choices, file, type Given, integer } from './lib/parameters.js';
 import { digits, printTable } from './lib/report.js';
 import { record } from './lib/results.js';
-import { fixture, SECURE_NAME, waysOf } from './resolve/calls.js';
+import { waysOf } from './resolve/calls.js';
 import { Instances, LABELS } from './resolve/instances.js';
 import { load, rateOf } from './resolve/load.js';
+import { fixture, SECURE_NAME } from './resolve/shared.js';
 
 const parts = ['restarts', 'speed'] as const;
 
@@ -24,6 +25,7 @@ export const flags = {
     1_000,
   ),
   pause: integer(0, 60_000, 'milliseconds between restarts', 1_000),
+  callers: integer(1, 1_000, 'calls in flight for each way and resolver', 3),
   rounds: integer(1, 1_000, 'of speed: rounds of 500 requests for each kind of fetch', 61),
   json: file('where the figures are written'),
 };
@@ -88,7 +90,7 @@ export async function measure(options: Options) {
   }
 }
 
-async function restart(resolvers: Resolvers, instances: Instances, { restarts, pause }: Options) {
+async function restart(resolvers: Resolvers, instances: Instances, { restarts, pause, callers }: Options) {
   const dispatcher = new Agent({ connect: { ca: readFileSync(fixture('ca.crt')) } });
   const secure = await resolvers.cluster.fetch(`https://${SECURE_NAME}/`, {
     dispatcher: dispatcher as never,
@@ -98,7 +100,7 @@ async function restart(resolvers: Resolvers, instances: Instances, { restarts, p
 
   const ways = Object.entries(resolvers).flatMap(([source, names]) => waysOf(names, source));
   const stop = new AbortController();
-  const outcomes = Promise.all(ways.map((way) => load(way, instances.kills, stop.signal)));
+  const outcomes = Promise.all(ways.map((way) => load(way, callers, instances.kills, stop.signal)));
   try {
     const signals = (['SIGTERM', 'SIGKILL'] as const).flatMap((signal) => Array(restarts).fill(signal));
     await instances.restart(signals, pause);

@@ -4,14 +4,9 @@ import { text } from 'node:stream/consumers';
 import * as grpc from '@grpc/grpc-js';
 import { Agent, request } from 'undici';
 import type { Resolver } from '../../src/resolve/index.js';
+import { encode, GRPC_PATH } from './shared.js';
 
-/** The name in the certificate of the tests. */
-export const SECURE_NAME = 'node.disgover.test';
-export const GRPC_PATH = '/bench/Call';
 const TIMEOUT_MS = 20_000;
-
-export const fixture = (name: string) => new URL(`../../test/fixtures/tls/${name}`, import.meta.url);
-export const encode = (value: string) => Buffer.from(value);
 
 export interface Way {
   readonly name: string;

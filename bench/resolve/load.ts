@@ -16,9 +16,12 @@ export interface Outcome {
   readonly uneven: number;
 }
 
-const CALLERS = 3;
-
-export async function load(way: Way, kills: readonly Kill[], signal: AbortSignal): Promise<Outcome> {
+export async function load(
+  way: Way,
+  callers: number,
+  kills: readonly Kill[],
+  signal: AbortSignal,
+): Promise<Outcome> {
   const served = new Map(LABELS.map((label) => [label, 0]));
   const others: string[] = [];
   let [calls, inFlight] = [0, 0];
@@ -33,7 +36,7 @@ export async function load(way: Way, kills: readonly Kill[], signal: AbortSignal
       else await sleep(10, others.push(label));
     }
   };
-  await Promise.all(Array.from({ length: CALLERS }, caller));
+  await Promise.all(Array.from({ length: callers }, caller));
   const counts = [...served.values()];
   const mean = counts.reduce((a, b) => a + b) / counts.length;
   const uneven = 100 * Math.max(...counts.map((count) => Math.abs(count / mean - 1)));

@@ -12,6 +12,7 @@ describe('calls by name while instances restart', function () {
       restarts: 1,
       drain: 100,
       pause: 100,
+      callers: 1,
       rounds: 1,
     });
     expect(restarts?.isSecure).to.equal(true);
