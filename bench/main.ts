@@ -32,6 +32,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   histories: () => import('./histories.js'),
   agent: () => import('./agent.js'),
   resolve: () => import('./resolve.js'),
+  dns: () => import('./dns.js'),
   faults: () => import('./faults.js'),
   upgrade: () => import('./upgrade.js'),
 };

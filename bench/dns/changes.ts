@@ -1,0 +1,47 @@
+// The time from a write at one agent until another agent answers it by DNS.
+
+import { Resolver } from 'node:dns/promises';
+import { until } from '../../test/support/until.js';
+import { AgentProcess } from '../agent/agent-process.js';
+import { median } from '../lib/stats.js';
+import type { Run } from '../processes/figures.js';
+import { startDnsAgent } from './servers.js';
+
+const PATH = '/v1/names/web-1';
+const instanceAt = (host: string) => ({ service: 'web', data: { host, port: 80 } });
+
+export async function measureChanges({ changes }: { changes: number }): Promise<Run> {
+  const { agent: asked, port } = await startDnsAgent();
+  const agents = [asked];
+  try {
+    while (agents.length < 3) agents.push(await AgentProcess.start('--seed', asked.listen));
+    const [, first, second] = agents as [AgentProcess, AgentProcess, AgentProcess];
+    const resolver = new Resolver();
+    resolver.setServers([`127.0.0.1:${port}`]);
+    const answer = () => resolver.resolve4('web.service.disgover').then(String, ({ code }) => code);
+    const steps = [
+      ['registered', () => first.ask('PUT', PATH, instanceAt('10.0.0.1')), '10.0.0.1'],
+      ['failing', () => first.ask('PUT', `${PATH}/maintenance`), 'ENOTFOUND'],
+      ['passing again', () => first.ask('DELETE', `${PATH}/maintenance`), '10.0.0.1'],
+      ['moved', () => second.ask('PUT', PATH, instanceAt('10.0.0.2')), '10.0.0.2'],
+      ['deleted', () => second.ask('DELETE', PATH), 'ENOTFOUND'],
+    ] as const;
+    const times = steps.map((): number[] => []);
+    for (let round = 0; round < changes; round++) {
+      for (const [i, [name, write, wanted]] of steps.entries()) {
+        const startedAt = performance.now();
+        const { status } = await write();
+        if (status >= 300) throw new Error(`the write for "${name}" has the status ${status}`);
+        await until(async () => (await answer()) === wanted);
+        times[i]?.push(performance.now() - startedAt);
+      }
+    }
+    const figures = steps.flatMap(([name], i) => [
+      { name: `${name}, the median`, value: Math.round(median(times[i] ?? [])), unit: 'ms' },
+      { name: '  the longest', value: Math.round(Math.max(...(times[i] ?? []))), unit: 'ms', most: 1_000 },
+    ]);
+    return { figures };
+  } finally {
+    await Promise.all(agents.map((agent) => agent.end()));
+  }
+}
