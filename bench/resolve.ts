@@ -72,7 +72,11 @@ export async function run(given: Given<typeof flags>): Promise<void> {
 export async function measure(options: Options) {
   const here = { host: '127.0.0.1', port: 0 };
   const agent = await startAgent({ node: { transport: tcp(here) }, http: here });
-  const instances = new Instances({ seed: agent.node.contact, drainMs: options.drain });
+  const [address] = [agent.node.contact.transport].flat();
+  const instances = new Instances({
+    seed: `tcp://${address?.host}:${address?.port}`,
+    drainMs: options.drain,
+  });
   const client = new AgentClient({ url: agent.http as string });
   const resolvers = { cluster: resolver(agent.cluster), agent: resolver(client) };
   try {

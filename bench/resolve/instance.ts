@@ -7,7 +7,7 @@ import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
-import { type Contact, Disgover } from 'disgover';
+import { Disgover } from 'disgover';
 import { joinCluster } from 'disgover/cluster';
 import { tcp } from 'disgover/transports/tcp';
 import { serve } from '../lib/child.js';
@@ -15,7 +15,8 @@ import { encode, fixture, GRPC_PATH, SECURE_NAME } from './shared.js';
 
 export interface Start {
   readonly label: string;
-  readonly seed: Contact;
+  /** The address of a node. */
+  readonly seed: string;
   /** After SIGTERM: from the end of the registrations until the servers close. */
   readonly drainMs: number;
 }
