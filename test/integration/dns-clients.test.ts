@@ -1,5 +1,6 @@
 import { Resolver } from 'node:dns/promises';
 import { expect } from 'chai';
+import { withAgents } from '../support/agents.js';
 import { type DnsCluster, MANY, startDnsCluster } from '../support/dns-cluster.js';
 import { type DigReply, dig, digAll, fromManual, needs, startDaemon } from '../support/dns-programs.js';
 import { freePort } from '../support/free-port.js';
@@ -108,6 +109,15 @@ describe('the DNS server of an agent', function () {
         expect(flags, text).to.deep.equal(['qr', 'aa', 'rd']);
         expect(authority.join(), text).to.match(answer.length > 0 ? /^$/ : /^(disgover|consul)\. SOA /);
       }
+    });
+
+    it('answers SERVFAIL while it has not reached its seed', async () => {
+      const host = '127.0.0.1';
+      const options = { dns: { host, port: 0 }, node: { seeds: [`tcp://${host}:${await freePort()}`] } };
+      await withAgents(1, options, async ([{ dns }]) => {
+        const { status } = await dig({ host, port: dns?.port as number }, 'web.service.disgover A');
+        expect(status).to.equal('SERVFAIL');
+      });
     });
 
     it('adds the addresses of SRV targets', async () => {

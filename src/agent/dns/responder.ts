@@ -27,7 +27,7 @@ export class Responder {
   /** `server`: the host of this DNS server. */
   constructor(parts: AgentParts, settings: DnsSettings, server: string) {
     this.#whyNotReady = parts.whyNotReady;
-    this.#random = () => randomFraction(parts.runtime);
+    this.#random = cheapRandom(randomFraction(parts.runtime) * 2 ** 32);
     this.#index = new NameIndex(parts.cluster);
     this.lookups = new Lookups(parts, settings.lookupsPerSecond);
     const { lookups } = this;
@@ -62,4 +62,13 @@ export class Responder {
     if (isTruncated(reply)) this.truncated++;
     return reply;
   }
+}
+
+/** A linear congruential generator. The order of records is no secret, and secure random bytes are slow. */
+function cheapRandom(seed: number): () => number {
+  let state = seed;
+  return () => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return state / 2 ** 32;
+  };
 }
