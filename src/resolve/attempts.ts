@@ -11,22 +11,24 @@ export class Attempts {
   readonly #pools: Pools;
   readonly #name: string;
   readonly #key: string | undefined;
+  readonly #isOptional: boolean;
   readonly #tried: Slot[] = [];
   #hasAskedAgain = false;
 
-  /** @throws DisgoverError `ERR_BAD_OPTION`. */
-  constructor(pools: Pools, name: string, key: string | undefined) {
+  /** `isOptional`: as in `Pools.get`. @throws DisgoverError `ERR_BAD_OPTION`. */
+  constructor(pools: Pools, name: string, key: string | undefined, isOptional = false) {
     if (key !== undefined && typeof key !== 'string')
       throw new DisgoverError('BAD_OPTION', `key must be a text, got ${shown(key)}`);
     this.#pools = pools;
     this.#name = name;
     this.#key = key;
+    this.#isOptional = isOptional;
   }
 
   /** An endpoint that this call has not tried. When none is left, it asks the source once for new ones. */
   async next(): Promise<Endpoint | undefined> {
     if (this.#tried.length === MAX_ATTEMPTS) return undefined;
-    const pool = await this.#pools.get(this.#name, this.#hasAskedAgain);
+    const pool = await this.#pools.get(this.#name, this.#hasAskedAgain, this.#isOptional);
     const slot = pool.choose(this.#pools.runtime.now(), this.#tried, this.#key);
     if (slot !== undefined) {
       this.#tried.push(slot);

@@ -1,5 +1,6 @@
 // Sends a request of undici to an endpoint of its name, and to others if that fails.
 
+import { abortable } from '../runtime/abort.js';
 import { type Attempts, noEndpoint } from './attempts.js';
 import { type Endpoint, targetOf } from './endpoint.js';
 import { RequestBody } from './request-body.js';
@@ -13,6 +14,7 @@ export interface HttpRequest {
   readonly headers?: unknown;
   readonly body?: unknown;
   readonly idempotent?: boolean;
+  readonly signal?: unknown;
 }
 
 export type Dispatch = (request: HttpRequest, handler: Handler) => unknown;
@@ -31,15 +33,20 @@ export interface Call {
 const MAX_SENDS = 3;
 const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
 const LOST = /^(?:ECONNRESET|EPIPE|UND_ERR_SOCKET)$/;
-const UNREACHABLE =
-  /^(?:ECONN|EHOST|ENET|ETIMEDOUT|ENOTFOUND|EAI_|EADDR|UND_ERR_(?:CONNECT|HEADERS)_TIMEOUT|ERR_(?:TLS|SSL))|CERT|SIGNATURE/;
+/** Errors of the system, of the HTTP parser, and time limits of undici. */
+const BROKEN = /^(?:E[A-Z]+$|HPE_|ERR_(?:TLS|SSL)|UND_ERR_(?:SOCKET|CONNECT_TIMEOUT|HEADERS_TIMEOUT))/;
+
+/** The origin of a request that is addressed to an endpoint. Another interceptor must not take it for a name. */
+export const ENDPOINT = Symbol.for('disgover.endpoint');
 
 /** Never rejects: the handler gets the error. */
 export async function dispatchByName(call: Call): Promise<void> {
   const { url, request, handler, attempts } = call;
   const body = new RequestBody(request.body);
+  const signal = request.signal instanceof AbortSignal ? request.signal : undefined;
   try {
-    let endpoint = await attempts.next();
+    signal?.throwIfAborted();
+    let endpoint = await abortable(attempts.next(), signal);
     if (endpoint === undefined && call.isStrict)
       throw noEndpoint(url.hostname, ' (a URL turns its host into lower case)');
     if (endpoint === undefined) return void call.dispatch(request, handler);
@@ -50,7 +57,7 @@ export async function dispatchByName(call: Call): Promise<void> {
       body.stop();
       const { error, isSent } = failure;
       const { code = '', name } = Object(error);
-      const isOfEndpoint = LOST.test(code) || UNREACHABLE.test(code);
+      const isOfEndpoint = !failure.isAborted && !body.hasFailed && isBroken(failure);
       // The caller's time limit ends this call. Later calls avoid the endpoint that hung.
       if (isOfEndpoint || name === 'TimeoutError') attempts.failed();
       const isIdempotent = request.idempotent ?? IDEMPOTENT.has(request.method);
@@ -58,13 +65,21 @@ export async function dispatchByName(call: Call): Promise<void> {
       if (!isOfEndpoint || !mayRepeat) throw error;
       // The only endpoint gets a second try: it may just have closed an idle connection.
       const again: Endpoint | undefined = isSent && sends === 1 && LOST.test(code) ? endpoint : undefined;
-      endpoint = (await attempts.next()) ?? again;
+      endpoint = (await abortable(attempts.next(), signal)) ?? again;
       if (endpoint === undefined) throw error;
     }
   } catch (error) {
     body.destroy();
     fail(handler, error);
   }
+}
+
+/** Before a request is sent, each error comes from connecting, except undici's own. TLS alone has dozens of codes. */
+function isBroken({ error, isSent }: Failure): boolean {
+  const { code = '', name } = Object(error);
+  return (
+    BROKEN.test(code) || name === 'HTTPParserError' || (!isSent && /^(?!UND_ERR|ERR_INVALID)./.test(code))
+  );
 }
 
 /** Resolves to the failure, or to `undefined` when the answer begins. From then on the handler gets errors. */
@@ -75,9 +90,11 @@ function send(
 ): Promise<Failure | undefined> {
   const isSecure = url.protocol === 'https:' || endpoint.scheme === 'https' || endpoint.scheme === 'wss';
   const port = endpoint.port === undefined && url.port !== '' ? `:${url.port}` : '';
+  const origin = `${isSecure ? 'https' : 'http'}://${targetOf(endpoint)}${port}`;
   const addressed = {
     ...request,
-    origin: `${isSecure ? 'https' : 'http'}://${targetOf(endpoint)}${port}`,
+    origin,
+    [ENDPOINT]: origin,
     path: `${endpoint.path.replace(/\/$/, '')}${request.path}`,
     // Undici takes the TLS name from the header `Host`.
     headers: withHost(request.headers ?? {}, url.host),

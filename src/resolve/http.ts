@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { DisgoverError, quote, typeName } from '../errors.js';
 import { checkOptionNames } from '../option-names.js';
 import { Attempts } from './attempts.js';
-import { type Dispatch, dispatchByName, type HttpRequest } from './dispatch.js';
+import { type Dispatch, dispatchByName, ENDPOINT, type HttpRequest } from './dispatch.js';
 import type { Pools } from './pools.js';
 import { type Handler, isOfUndici8 } from './watcher.js';
 
@@ -63,13 +63,14 @@ export async function fetchByName(
 function intercept(pools: Pools, dispatch: Dispatch, options: InterceptorOptions, required?: URL): Dispatch {
   const { isName = hasNoDot, key } = options;
   return (request, handler) => {
+    if (Reflect.get(request, ENDPOINT) === request.origin) return dispatch(request, handler);
     const url = required && request.origin === required.origin ? required : new URL(String(request.origin));
     const host = url.hostname;
     const isStrict = host === required?.hostname;
     const isAddress = host === 'localhost' || host.startsWith('[') || isIP(host) !== 0;
     if (isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
       return dispatch(request, handler);
-    const attempts = new Attempts(pools, host, key?.(request));
+    const attempts = new Attempts(pools, host, key?.(request), !isStrict);
     void dispatchByName({ url, request, handler, dispatch, attempts, isStrict });
     return true;
   };

@@ -12,7 +12,14 @@ interface Entry {
   version?: number | undefined;
   validUntil: number;
   /** The lookup under way. All calls share it. */
-  loading?: Promise<Pool> | undefined;
+  loading?: Loading | undefined;
+}
+
+interface Loading {
+  /** The result of the source. */
+  readonly exact: Promise<Pool>;
+  /** The last list, if the source is slow or away. */
+  readonly timely: Promise<Pool>;
 }
 
 const MAX_NAMES = 10_000;
@@ -36,18 +43,27 @@ export class Pools {
     return this.#closed.signal.aborted;
   }
 
-  /** `fresh`: asks the source even if the list is recent. */
-  async get(name: string, fresh = false): Promise<Pool> {
+  /**
+   * `fresh`: asks the source even if the list is recent. `isOptional`: the name may be one of DNS, so a recent
+   * miss counts too, and a source that is away is no error.
+   */
+  async get(name: string, fresh = false, isOptional = false): Promise<Pool> {
     this.#closed.signal.throwIfAborted();
     if (typeof name !== 'string' || name === '')
       throw new DisgoverError('BAD_OPTION', `a name must be a text, got ${shown(name)}`);
     const entry: Entry = this.#entries.get(name) ?? { pool: new Pool(), validUntil: 0 };
     const { pool, version, validUntil } = entry;
-    const isValid =
+    // Other calls do not rely on a miss: a name works as soon as it is registered.
+    const hasAnswer = pool.endpoints.length > 0 || (isOptional && validUntil > 0);
+    const isRecent =
       this.runtime.now() < validUntil && version === this.source.version?.(name, pool.endpoints);
-    if (isValid && !fresh) return pool;
+    if (hasAnswer && isRecent && !fresh) return pool;
     this.#entries.set(name, entry);
-    return entry.loading ?? this.#load(name, entry, fresh);
+    entry.loading ??= this.#load(name, entry, fresh);
+    if (entry.loading === undefined) return pool;
+    const { exact, timely } = entry.loading;
+    if (hasAnswer) return timely;
+    return isOptional ? exact.catch((error) => lastList(pool, error)) : exact;
   }
 
   close(): void {
@@ -55,37 +71,43 @@ export class Pools {
     this.#entries.clear();
   }
 
-  #load(name: string, entry: Entry, fresh: boolean): Pool | Promise<Pool> {
+  /** `undefined`: the source has answered at once. */
+  #load(name: string, entry: Entry, fresh: boolean): Loading | undefined {
     const { pool } = entry;
     entry.version = this.source.version?.(name, pool.endpoints);
     const found = this.source.lookUp(name, fresh);
-    if (!(found instanceof Promise)) return this.#keep(name, entry, found);
-    const hasList = pool.endpoints.length > 0;
-    entry.loading = new Promise((resolve, reject) => {
-      const timer = hasList ? this.runtime.setTimer(PATIENCE_MS, () => resolve(pool)) : undefined;
-      const end = (endpoints: readonly Endpoint[]) => {
-        timer?.cancel();
-        entry.loading = undefined;
-        return this.#keep(name, entry, endpoints);
-      };
-      found.then(
-        (endpoints) => resolve(end(endpoints)),
-        (error) => {
-          if (hasList && !LASTING.has(error?.code)) return resolve(end(pool.endpoints));
-          end([]);
-          reject(error);
-        },
-      );
+    if (!(found instanceof Promise)) return void this.#keep(entry, found);
+    const exact = found.then(
+      (endpoints) => this.#keep(entry, endpoints),
+      (error) => {
+        const isLasting = LASTING.has(error?.code);
+        this.#keep(entry, isLasting ? [] : pool.endpoints);
+        if (isLasting) entry.validUntil = 0;
+        throw error;
+      },
+    );
+    const timely = new Promise<Pool>((resolve, reject) => {
+      const timer = this.runtime.setTimer(PATIENCE_MS, () => resolve(pool));
+      void exact
+        .catch((error) => lastList(pool, error))
+        .then(resolve, reject)
+        .finally(() => timer.cancel());
     });
-    return entry.loading;
+    // All calls may wait for `exact`.
+    timely.catch(() => {});
+    return { exact, timely };
   }
 
-  #keep(name: string, entry: Entry, endpoints: readonly Endpoint[]): Pool {
+  #keep(entry: Entry, endpoints: readonly Endpoint[]): Pool {
     const [random = 0] = this.runtime.randomBytes(1);
     entry.pool.update(endpoints, random);
     entry.validUntil = this.runtime.now() + this.source.maxAgeMs;
-    // A miss is not kept: the name works as soon as it is registered.
-    if (endpoints.length === 0) this.#entries.delete(name);
+    entry.loading = undefined;
     return entry.pool;
   }
+}
+
+function lastList(pool: Pool, error: unknown): Pool {
+  if (LASTING.has(Object(error).code)) throw error;
+  return pool;
 }

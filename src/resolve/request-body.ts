@@ -7,6 +7,8 @@ type Chunk = string | { readonly byteLength: number };
 export class RequestBody {
   /** No further attempt follows. */
   isAnswered = false;
+  /** The caller's stream has ended with an error. */
+  hasFailed = false;
   readonly #body: unknown;
   /** Each attempt reads the same promises, so a read that a failed attempt has begun is not lost. */
   readonly #reads: Promise<IteratorResult<Chunk>>[] = [];
@@ -48,7 +50,10 @@ export class RequestBody {
         if (attempt !== this.#attempts) throw new Error('a later attempt sends the body');
         const read = this.#reads[i] ?? this.#iterator.next();
         if (this.canRepeat) this.#reads[i] = read;
-        const { done, value } = await read;
+        const { done, value } = await read.catch((error) => {
+          this.hasFailed = true;
+          throw error;
+        });
         if (done) return;
         yield value;
       }

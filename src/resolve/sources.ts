@@ -87,8 +87,12 @@ function ofAgent(client: AgentClient, signal: AbortSignal): Source {
       const source = { instances, entity: (exact: string) => entity(exact, fresh) };
       const found = await resolveName(source, name);
       if (found.length > 0) return found;
+      const { status } = await client.health({ signal });
+      if (status === 'waiting')
+        throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
+      // The agent may have got its list during the lookup of the entity.
       const listed = (await client.services({ signal })).map((service) => service.name);
-      const other = otherCase(name, listed);
+      const other = listed.includes(name) ? name : otherCase(name, listed);
       return other === undefined ? found : resolveName(source, other);
     },
     maxAgeMs: MAX_AGE_MS,

@@ -6,6 +6,8 @@ export interface Failure {
   readonly error: unknown;
   /** Whether the request may have reached the server. */
   readonly isSent: boolean;
+  /** Whether the caller's side has ended the request. */
+  readonly isAborted: boolean;
 }
 
 /** Called once: with the failure, or with `undefined` when the answer begins. */
@@ -18,18 +20,33 @@ function watcherClass(start: string, error: string, answers: readonly string[], 
     readonly settle: Settle;
     isSent = false;
     isAnswered = false;
+    /** Undici 8 has this object for each request. Undici 6 has only its function `abort`. */
+    controller = { aborted: false };
 
     constructor(handler: Handler, settle: Settle) {
       this.handler = handler;
       this.settle = settle;
     }
+
+    /** Returns what the handler gets in place of the first argument. */
+    onSent(abort: unknown): unknown {
+      this.isSent = true;
+      if (typeof abort !== 'function') {
+        this.controller = abort as Watcher['controller'];
+        return abort;
+      }
+      return (reason: unknown) => {
+        this.controller.aborted = true;
+        abort(reason);
+      };
+    }
   }
   for (const name of [start, error, ...answers, ...others]) {
     const isAnswer = answers.includes(name);
     (Watcher.prototype as unknown as Handler)[name] = function (this: Watcher, ...values) {
-      if (name === start) this.isSent = true;
+      if (name === start) values[0] = this.onSent(values[0]);
       if (!this.isAnswered && name === error)
-        return this.settle({ error: values.at(-1), isSent: this.isSent });
+        return this.settle({ error: values.at(-1), isSent: this.isSent, isAborted: this.controller.aborted });
       if (!this.isAnswered && isAnswer) {
         this.isAnswered = true;
         this.settle(undefined);

@@ -165,6 +165,40 @@ describe('the resolver', function () {
       expect(await get('http://web/')).to.equal('a web/');
     });
 
+    it("does not blame an endpoint for an error of the caller's body", async () => {
+      names = resolver(agent.cluster, { runtime: stoppedClock });
+      const breaking = async function* () {
+        yield Buffer.from('a');
+        throw Object.assign(new Error('aborted'), { code: 'ECONNRESET' });
+      };
+      const quiet: RequestListener = (asked, response) => asked.resume().on('end', () => response.end('a'));
+      await register('web', { port: await listen(createServer(quiet)), ...first });
+      await register('web', { port: await echoing('b') });
+      await failureOf(get('http://web/', { method: 'PUT', body: breaking(), duplex: 'half' }));
+      const body = Readable.from(breaking());
+      await failureOf(request('http://web/', { method: 'PUT', body, dispatcher: dispatcherOf() }));
+      expect(await get('http://web/')).to.equal('a');
+    });
+
+    it('goes on if an endpoint does not speak HTTP', async () => {
+      const other = createTcpServer((socket) => socket.on('error', () => {}).write('SSH-2.0\r\n'));
+      await register('web', { port: await listen(other), ...first });
+      await register('web', { port: await echoing('a') });
+      expect(await get('http://web/')).to.equal('a web/');
+    });
+
+    it('does not let an interceptor take the host of an endpoint for a name', async () => {
+      await register('shop', { url: `http://box:${await echoing('shop')}` });
+      await register('box', { port: await echoing('other') });
+      const lookup = (_name: string, _options: object, found: (...values: unknown[]) => void) =>
+        found(null, [{ address: host, family: 4 }]);
+      const inner = new Agent({ connect: { lookup, autoSelectFamily: true } as never });
+      ends.push(() => inner.destroy());
+      const dispatcher = inner.compose(names.interceptor());
+      const { body } = await request('http://shop/', { dispatcher: dispatcher.compose(names.interceptor()) });
+      expect(await body.text()).to.equal('shop shop/');
+    });
+
     it('says that a name has no endpoint, or why the last one has failed', async () => {
       await expectCode(get('http://web/'), 'ERR_NO_ENDPOINT');
       await expectCode(names.connect('web'), 'ERR_NO_ENDPOINT');
@@ -297,6 +331,37 @@ describe('the resolver', function () {
       await names.endpoints('web');
       await client.put({ name: 'web', data: { host, port: await echoing('a') } });
       expect(await get('http://web/')).to.equal('a web/');
+    });
+
+    it('leaves an unknown host to the next dispatcher while the agent is away', async () => {
+      const away = resolver(new AgentClient({ url: `http://${host}:${await freePort()}` }));
+      const origin = await new Promise((resolve) => {
+        const dispatch = away.interceptor()((sent: { origin: string }, _: object) =>
+          Boolean(resolve(sent.origin)),
+        );
+        dispatch({ origin: 'http://plain', path: '/' } as never, {});
+      });
+      expect(origin).to.equal('http://plain');
+    });
+
+    it('keeps the last list while a restarted agent does not know its cluster', async () => {
+      let now = 0;
+      const first = await startBeside(agent);
+      await register('web', { port: 80 });
+      await until(() => first.cluster.size === 1);
+      names = resolver(new AgentClient({ url: first.http }), {
+        runtime: { ...stoppedClock, now: () => now },
+      });
+      expect(await names.endpoints('web')).to.have.length(1);
+      await first.close();
+      const http = { host, port: Number(new URL(first.http).port) };
+      const second = await startBeside(undefined, {
+        http,
+        node: { seeds: [`tcp://${host}:${await freePort()}`] },
+      });
+      ends.push(() => second.close());
+      now += 1_000;
+      expect(await names.endpoints('web')).to.have.length(1);
     });
 
     it('keeps no program running', async () => {
