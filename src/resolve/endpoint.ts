@@ -37,11 +37,14 @@ const SCHEME = /^([a-z][a-z0-9+.-]*):\/\//i;
  */
 export function endpointOf(contact: Contact): Endpoint | undefined {
   const { url, address, host, port, weight } = Object(contact.data) as Readonly<Record<string, unknown>>;
-  const texts = [url, address, host, [contact.transport].flat()[0]?.host];
+  // An address with `via` is that of a relay, on another machine.
+  const own = [contact.transport].flat().find((one) => one?.via === undefined);
+  const texts = [url, address, host, own?.host];
   const text = texts.find((one): one is string => typeof one === 'string' && one !== '');
   const found = text === undefined ? undefined : read(text, port);
+  if (found === undefined || !isHost(found.host)) return undefined;
   // Weights have the range of ports, as in SRV records.
-  return found && { ...found, weight: portOf(weight) ?? 1, contact };
+  return { ...found, weight: portOf(weight) ?? 1, contact };
 }
 
 /** The strings in `data.tags`. */
@@ -54,6 +57,11 @@ export function tagsOf({ data }: Contact): readonly string[] {
 export function targetOf({ host, port }: Pick<Endpoint, 'host' | 'port'>): string {
   return port === undefined ? hostInUrl(host) : endpoint(host, port);
 }
+
+/** A name whose last label is a number is a mistyped IP address. */
+const isHost = (host: string) =>
+  canonicalIp(host) !== undefined ||
+  (host.length <= 253 && /^(?:[\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/.test(host));
 
 const hostInUrl = (host: string) => (host.includes(':') ? `[${host}]` : host);
 

@@ -27,6 +27,10 @@ describe('endpointOf', () => {
     [undefined, '127.0.0.1'],
     ['text', '127.0.0.1'],
     [{ address: 'Room 7' }, undefined],
+    [{ address: '999.1.1.1:80' }, undefined],
+    [{ address: '12345' }, undefined],
+    [{ address: 'a..b' }, undefined],
+    [{ address: 'my_db.example.:80' }, 'my_db.example.:80'],
     [{ address: 'a:99999' }, undefined],
     [{ address: 'somebody@example.com' }, undefined],
   ];
@@ -45,6 +49,11 @@ describe('endpointOf', () => {
       } as object as Contact)?.host,
     ).to.equal('127.0.0.1');
     expect(endpointOf({ id: 'YQ==' } as Contact)).to.equal(undefined);
+  });
+
+  it('does not take the host of a relay', () => {
+    const relayed = { ...contact({ port: 80 }), transport: [{ ...transport, via: 'Yg==' }] };
+    expect(endpointOf(relayed)).to.equal(undefined);
   });
 
   it('takes no host that is no text', () => {

@@ -33,7 +33,8 @@ export async function checkAddresses(
     ...dns.map((one) => ({ type: 'dns' as const, ...one })),
   ];
   const conflict = conflictAmong(listeners);
-  if (conflict !== undefined) findings.refuse('listen', 'PORT_CONFLICT', conflict);
+  if (conflict !== undefined)
+    findings.refuse(conflict.includes('dns') ? 'dns.listen' : 'listen', 'PORT_CONFLICT', conflict);
   if (listeners.some(needsRoot)) findings.notes.push(RUNNING_AS_ROOT);
   if (isRunning === true || findings.problems.length > 0) return;
   for (const one of listeners)

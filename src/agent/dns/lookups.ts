@@ -1,7 +1,7 @@
 // Looks names up in the network that the cluster does not list. DNS has no tokens, so these lookups are rationed.
 
 import { DisgoverError } from '../../errors.js';
-import { type Contact, idOf } from '../../index.js';
+import { type Contact, type ContactId, idOf } from '../../index.js';
 import { limits } from '../../limits.js';
 import { LatestMap } from '../../runtime/latest-map.js';
 import type { AgentParts } from '../agent.js';
@@ -42,8 +42,7 @@ export class Lookups {
   find(name: string): Promise<Contact | undefined> | undefined {
     const { cluster, registry, runtime } = this.#parts;
     const id = idOf(name);
-    // The entity is known, and fails its check.
-    if (cluster.healthOf(id) !== undefined) return undefined;
+    if (this.isFailing(id)) return undefined;
     const now = runtime.now();
     const last = this.#found.get(name) ?? this.#recent.get(name);
     if (last !== undefined && now < last.staleAt) return last.result;
@@ -64,6 +63,11 @@ export class Lookups {
     const lookup: Lookup = { result, staleAt: Number.POSITIVE_INFINITY };
     (this.#found.has(name) ? this.#found : this.#recent).set(name, lookup);
     return result;
+  }
+
+  /** Whether an entity that the list lacks is known, and fails its check. */
+  isFailing(id: ContactId): boolean {
+    return this.#parts.cluster.healthOf(id) !== undefined;
   }
 
   #takeTurn(now: number): boolean {

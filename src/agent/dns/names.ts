@@ -30,8 +30,10 @@ export class Names {
     );
     const entity = (name: string) => {
       const named = index.get(`${name}.entity`);
-      // Of names that differ only in case, that in lower case counts.
-      return (named.length > 1 && named.find(({ id }) => id === idOf(name))) || named[0];
+      if (named.length === 0) return undefined;
+      // Of names that differ only in case, that in lower case counts, also while it fails.
+      const id = idOf(name);
+      return named.find((one) => one.id === id) ?? (lookups.isFailing(id) ? undefined : named[0]);
     };
     this.#listed = { instances: (name) => index.get(`${name}.service`), entity };
     this.#all = { ...this.#listed, entity: (name) => entity(name) ?? lookups.find(name) };
@@ -42,10 +44,10 @@ export class Names {
     const index = this.#index;
     const name = relative.replace(this.#datacenter, '');
     const [, service, tag, suffix] = UNDERSCORED.exec(name) ?? [];
-    if (service !== undefined && tag === 'tcp' && suffix === undefined)
-      return this.#named(service, this.#all);
+    const isProtocol = tag === 'tcp' || tag === 'udp';
+    if (service !== undefined && isProtocol && suffix === undefined) return this.#named(service, this.#all);
     let keys: readonly string[] = [];
-    if (service !== undefined) keys = [tag === 'tcp' ? `${service}.service` : `${tag}.${service}.tag`];
+    if (service !== undefined) keys = [isProtocol ? `${service}.service` : `${tag}.${service}.tag`];
     else if (name.endsWith('.service')) keys = [name, name.replace(/service$/, 'tag')];
     else if (name.endsWith('.node')) keys = [name];
     else if (!INNER.test(name)) return addressIn(name) ?? this.#named(name, this.#all);

@@ -58,7 +58,7 @@ export class ZoneRecords {
     this.zone = zone;
     this.#ttl = ttl;
     this.#hasTxt = txt;
-    this.#server = this.#hostOf(server) ?? { name: zone, type: types.CNAME };
+    this.#server = this.#hostOf(server || zone);
     const times = { serial: 1, refresh: 3_600, retry: 600, expire: 86_400, minimum: ttl };
     this.soa = new DnsRecord('SOA', ttl, { mname: this.#server.name, rname: `hostmaster.${zone}`, ...times });
   }
@@ -104,12 +104,11 @@ export class ZoneRecords {
 
   /** Records of the types A, AAAA, CNAME and SRV. Equal ones come once. */
   #addresses(endpoints: readonly Endpoint[], type: number): DnsRecord[] {
-    const hosts = new Map<string, Host | undefined>();
+    const hosts = new Map<string, Host>();
     const records = new Map<string, DnsRecord>();
     for (const { host: text, port, weight } of endpoints) {
-      if (!hosts.has(text)) hosts.set(text, this.#hostOf(text));
-      const host = hosts.get(text);
-      if (host === undefined) continue;
+      const host = hosts.get(text) ?? this.#hostOf(text);
+      hosts.set(text, host);
       const { name, address } = host;
       if (host.type === type) records.set(name, address ?? new DnsRecord('CNAME', this.#ttl, name));
       if (type !== types.SRV || port === undefined) continue;
@@ -133,13 +132,9 @@ export class ZoneRecords {
     });
   }
 
-  #hostOf(text: string): Host | undefined {
+  #hostOf(text: string): Host {
     const ip = canonicalIp(text);
-    if (ip === undefined) {
-      const name = text.toLowerCase().replace(/\.$/, '');
-      // A last label of digits shows a mistyped address.
-      return isDnsName(name) && !/(?:^|\.)\d+$/.test(name) ? { name, type: types.CNAME } : undefined;
-    }
+    if (ip === undefined) return { name: text.toLowerCase().replace(/\.$/, ''), type: types.CNAME };
     const type = ip.includes(':') ? 'AAAA' : 'A';
     const name = `${Buffer.from(parseIp(ip) as Uint8Array).toString('hex')}.addr.${this.zone}`;
     return { name, type: types[type], address: new DnsRecord(type, this.#ttl, ip) };

@@ -20,8 +20,8 @@ OPT.writeUInt16BE(limits.dns.udpBytes, 3);
 
 export interface Answer {
   readonly rcode: Rcode;
-  /** A CNAME. `records` are then those of its target. */
-  readonly alias?: DnsRecord;
+  /** A chain of CNAMEs. `records` are then those of its last target. */
+  readonly aliases?: readonly DnsRecord[];
   /** Their order is changed in place. */
   readonly records?: DnsRecord[];
   /** For an answer without records: the zone and its SOA record. */
@@ -38,7 +38,7 @@ const scratch = Buffer.alloc(MAX_TCP_BYTES);
  */
 export function writeReply(query: Query, answer: Answer, maxBytes: number, random: () => number): Buffer {
   const { bytes, end, name, udpBytes } = query;
-  const { rcode, alias, records = [], authority } = answer;
+  const { rcode, aliases = [], records = [], authority } = answer;
   const room = maxBytes - (udpBytes === undefined ? 0 : OPT.length);
   let at = bytes.copy(scratch, 0, 0, end);
   const put = (owner: number, record: Buffer): boolean => {
@@ -50,9 +50,13 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
   };
   // Where each record ends.
   const ends: number[] = [];
-  const hasAlias = alias !== undefined && put(HEADER_BYTES, alias.bytes);
-  const [owner, start] = [hasAlias ? end + 2 + RECORD_HEAD_BYTES : HEADER_BYTES, at];
-  const lacksAlias = alias !== undefined && !hasAlias;
+  let [owner, linked] = [HEADER_BYTES, 0];
+  for (const { bytes: alias } of aliases) {
+    if (!put(owner, alias)) break;
+    owner = at - alias.length + RECORD_HEAD_BYTES;
+    linked++;
+  }
+  const [start, lacksAlias] = [at, linked < aliases.length];
   while (!lacksAlias && ends.length < records.length && put(owner, draw(records, ends.length, random).bytes))
     ends.push(at);
   const isPartial = lacksAlias || ends.length < records.length;
@@ -85,7 +89,7 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
     2,
   );
   scratch.writeUInt16BE(end > HEADER_BYTES ? 1 : 0, 4);
-  scratch.writeUInt16BE(Number(hasAlias) + ends.length, 6);
+  scratch.writeUInt16BE(linked + ends.length, 6);
   scratch.writeUInt16BE(hasSoa ? 1 : 0, 8);
   scratch.writeUInt16BE(additionals, 10);
   const reply = Buffer.allocUnsafe(at);

@@ -27,6 +27,9 @@ export interface ZonesParts {
   readonly random: () => number;
 }
 
+/** A longer chain of CNAMEs counts as a loop. */
+const MAX_ALIASES = 8;
+
 export class Zones {
   readonly #parts: ZonesParts;
   /** The longest first. */
@@ -51,8 +54,13 @@ export class Zones {
     return this.#zones.find(({ records, suffix }) => name.endsWith(suffix) || name === records.zone);
   }
 
-  /** Rejects if a lookup is not allowed or fails. `isTarget`: a CNAME has led to the name. */
-  answer(zone: Zone, name: string, type: number, isTarget = false): Answer | Promise<Answer> {
+  /** Rejects if a lookup is not allowed or fails. `aliases`: the CNAMEs that have led to the name. */
+  answer(
+    zone: Zone,
+    name: string,
+    type: number,
+    aliases: readonly DnsRecord[] = [],
+  ): Answer | Promise<Answer> {
     const { records, kind, suffix } = zone;
     const relative = name.slice(0, Math.max(0, name.length - suffix.length));
     if (relative === '' && type === types.SOA) return { rcode: 'NOERROR', records: [records.soa] };
@@ -68,17 +76,19 @@ export class Zones {
       if (first?.target === undefined || type === types.CNAME) return answerOf(zone, type, found);
       // A resolver that minimises names asks for A first, and would then ask the target for SRV.
       if (name.startsWith('_')) return answerOf(zone, type, []);
-      return isTarget ? answerOf(zone, type, found) : this.#follow(first, first.target, type);
+      return this.#follow([...aliases, first], first.target, type);
     };
     const found = kind === 'cluster' ? this.#names.inCluster(relative) : this.#names.whole(name, relative);
     return found instanceof Promise ? found.then(answer) : answer(found);
   }
 
   /** Adds the records of a CNAME's target if it is in a zone of this server. The C library does not ask for them. */
-  async #follow(alias: DnsRecord, target: string, type: number): Promise<Answer> {
+  async #follow(aliases: readonly DnsRecord[], target: string, type: number): Promise<Answer> {
     const zone = this.of(target);
-    const { records = [] } = zone === undefined ? {} : await this.answer(zone, target, type, true);
-    return { rcode: 'NOERROR', alias, records };
+    if (zone === undefined) return { rcode: 'NOERROR', aliases };
+    if (aliases.length > MAX_ALIASES) return { rcode: 'SERVFAIL' };
+    const { authority: _, ...answer } = await this.answer(zone, target, type, aliases);
+    return answer.rcode === 'SERVFAIL' ? answer : { aliases, ...answer };
   }
 
   /** The members at an address, or else its entities and services. */
@@ -89,7 +99,8 @@ export class Zones {
     const members = contacts.flatMap((one) => (index.isMember(one) ? `${one.member}.node.${zone}` : []));
     const nameOfEntity = ({ id, service }: Contact) => {
       const own = nameOf(id);
-      if (own === undefined || own.includes(' '))
+      // A service of the same name hides the entity.
+      if (own === undefined || own.includes(' ') || index.get(`${own.toLowerCase()}.service`).length > 0)
         return typeof service === 'string' ? `${service}.service.${zone}` : [];
       return this.of(own.toLowerCase())?.kind === 'entities' ? own : `${own}.${zone}`;
     };

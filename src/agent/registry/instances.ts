@@ -75,6 +75,9 @@ export class Instances {
     for (const { app_name } of [instance, standing ?? instance, ...unlisted.map(entryOf)])
       authorize(app_name);
     if (standing !== undefined && standing.last_update >= last_update) return standing;
+    // A late message must not put an address back that is in maintenance at another agent.
+    const newer = unlisted.find((row) => row.status === 'failing' && entryOf(row).last_update > last_update);
+    if (newer !== undefined) return entryOf(newer);
     const older = unlisted.filter((row) => entryOf(row).last_update < last_update);
     const health = older.find(({ origin }) => origin === node.id)?.state?.health;
     await registry.put(

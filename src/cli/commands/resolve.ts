@@ -80,6 +80,9 @@ function namedIn(contacts: readonly Contact[], name: string): Named {
 }
 
 async function namedAtAgent(agent: AgentClient, name: string, call: Call): Promise<Named> {
+  const { status } = await agent.health(call);
+  // Its list may be empty or old.
+  if (status === 'waiting') throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
   const query = { ...call, service: name, limit: limits.pageContacts };
   const instances = await listed(agent.list(query));
   const id = idOfName(name);

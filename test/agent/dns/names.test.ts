@@ -106,12 +106,14 @@ describe('DNS: an entity', () => {
       const chain = async (name: string) =>
         (await ask(name, 'A')).answers.map(({ name, data }) => `${name} ${data}`);
       await put('db', { data: { host: 'm0.node.disgover' } });
+      await put('alias', { data: { host: 'db.disgover' } });
       await put('loop', { data: { host: 'loop.disgover' } });
-      expect(await chain('db.disgover')).to.deep.equal([
+      expect(await chain('alias.disgover')).to.deep.equal([
+        'alias.disgover db.disgover',
         'db.disgover m0.node.disgover',
         'm0.node.disgover 127.1.0.1',
       ]);
-      expect(await chain('loop.disgover')).to.deep.equal(Array(2).fill('loop.disgover loop.disgover'));
+      expect(await ask('loop.disgover', 'A')).to.deep.include({ rcode: 'SERVFAIL', answers: [] });
     }),
   );
 
@@ -130,12 +132,15 @@ describe('DNS: an entity', () => {
 
   it(
     'is found in any case; of two names, that in lower case counts',
-    served(async ({ put, dig, ask }) => {
+    served(async ({ world, host, put, dig, ask }) => {
       await put('Billing', { data: { host: '10.0.0.1' } });
       expect(await dig('bILLing.DisGover')).to.equal('A 10.0.0.1');
       expect((await ask('bILLing.DisGover', 'A')).answers[0]?.name).to.equal('bILLing.DisGover');
       await put('billing', { data: { host: '10.0.0.2' } });
       expect(await dig('Billing.disgover')).to.equal('A 10.0.0.2');
+      await host.ask('PUT', '/v1/names/billing/maintenance', {});
+      await world.runtime.sleep(1_000);
+      expect(await dig('billing.disgover')).to.equal('NODATA');
     }),
   );
 

@@ -4,7 +4,7 @@ import type { Cluster } from '../../../cluster/index.js';
 import type { Condition } from '../../../contact-where.js';
 import { idOfName } from '../../../id/name.js';
 import type { Contact, ContactId } from '../../../index.js';
-import { type Endpoint, endpointOf, tagsOf } from '../../../resolve/endpoint.js';
+import { type Endpoint, endpointOf, tagsOf, targetOf } from '../../../resolve/endpoint.js';
 import { eachEndpoint } from '../../../resolve/endpoints.js';
 import type { AgentParts } from '../../agent.js';
 import { instanceOf } from '../../registry/instances.js';
@@ -39,8 +39,13 @@ export async function* exportedInstances(
   const { cluster, runtime } = parts;
   for await (const name of inTurns(namesOf(parts, service), runtime)) {
     const contacts = contactsOf(cluster, name).filter((contact) => meetsShown(contact, where));
-    for await (const endpoint of inTurns(eachEndpoint(contacts), runtime))
-      if (endpoint.port !== undefined) yield instanceAt(endpoint, name);
+    // These tools know no paths.
+    const targets = new Set<string>();
+    for await (const endpoint of inTurns(eachEndpoint(contacts), runtime)) {
+      const target = targetOf(endpoint);
+      if (endpoint.port !== undefined && !targets.has(target)) yield instanceAt(endpoint, name);
+      targets.add(target);
+    }
   }
   return undefined;
 }
