@@ -53,3 +53,6 @@ export function noEndpoint(name: string, hint = ''): DisgoverError {
   const detail = `no healthy instance or entity with an address has the name ${quote(name)}${hint}`;
   return new DisgoverError('NO_ENDPOINT', detail);
 }
+
+/** The time limit of a caller ends its call. Later calls avoid the endpoint that hung. */
+export const isTimeout = (reason: unknown): boolean => Object(reason).name === 'TimeoutError';

@@ -6,7 +6,7 @@ import { isPort } from '../address/host.js';
 import { checkDuration, checkSignal } from '../call-options.js';
 import { DisgoverError, quote, shown } from '../errors.js';
 import { abortable, onAbort } from '../runtime/abort.js';
-import { Attempts, noEndpoint } from './attempts.js';
+import { Attempts, isTimeout, noEndpoint } from './attempts.js';
 import { type Endpoint, targetOf } from './endpoint.js';
 import type { Pools } from './pools.js';
 
@@ -50,8 +50,8 @@ export async function connect(pools: Pools, name: string, options: ConnectOption
       attempts.worked();
       return socket as NodeSocket;
     } catch (error) {
+      if (!signal?.aborted || isTimeout(signal.reason)) attempts.failed();
       signal?.throwIfAborted();
-      attempts.failed();
       failure = error;
     }
   }

@@ -1,7 +1,7 @@
 // Sends a request of undici to an endpoint of its name, and to others if that fails.
 
-import { abortable } from '../runtime/abort.js';
-import { type Attempts, noEndpoint } from './attempts.js';
+import { abortable, onAbort } from '../runtime/abort.js';
+import { type Attempts, isTimeout, noEndpoint } from './attempts.js';
 import { type Endpoint, targetOf } from './endpoint.js';
 import { RequestBody } from './request-body.js';
 import { type Failure, fail, type Handler, watch } from './watcher.js';
@@ -25,6 +25,8 @@ export interface Call {
   readonly handler: Handler;
   readonly dispatch: Dispatch;
   readonly attempts: Attempts;
+  /** The caller's signal. `fetch` does not put it into the request. */
+  readonly signal: unknown;
   /** Whether a name without endpoints is an error. Otherwise the request goes on unchanged. */
   readonly isStrict: boolean;
 }
@@ -43,7 +45,7 @@ export const ENDPOINT = Symbol.for('disgover.endpoint');
 export async function dispatchByName(call: Call): Promise<void> {
   const { url, request, handler, attempts } = call;
   const body = new RequestBody(request.body);
-  const signal = request.signal instanceof AbortSignal ? request.signal : undefined;
+  const signal = call.signal instanceof AbortSignal ? call.signal : undefined;
   try {
     signal?.throwIfAborted();
     let endpoint = await abortable(attempts.next(), signal);
@@ -51,15 +53,15 @@ export async function dispatchByName(call: Call): Promise<void> {
       throw noEndpoint(url.hostname, ' (a URL turns its host into lower case)');
     if (endpoint === undefined) return void call.dispatch(request, handler);
     for (let sends = 0; ; ) {
-      const failure = await send(call, endpoint, body);
-      body.isAnswered = failure === undefined;
+      // Undici does not report an abort while it connects.
+      const removeAbort = onAbort(signal, () => isTimeout(signal?.reason) && attempts.failed());
+      const failure: Failure | undefined = await send(call, endpoint, body).finally(removeAbort);
       if (failure === undefined) return attempts.worked();
       body.stop();
       const { error, isSent } = failure;
-      const { code = '', name } = Object(error);
+      const { code = '' } = Object(error);
       const isOfEndpoint = !failure.isAborted && !body.hasFailed && isBroken(failure);
-      // The caller's time limit ends this call. Later calls avoid the endpoint that hung.
-      if (isOfEndpoint || name === 'TimeoutError') attempts.failed();
+      if (isOfEndpoint || isTimeout(error)) attempts.failed();
       const isIdempotent = request.idempotent ?? IDEMPOTENT.has(request.method);
       const mayRepeat = !isSent || (isIdempotent && body.canRepeat && ++sends < MAX_SENDS);
       if (!isOfEndpoint || !mayRepeat) throw error;
@@ -100,7 +102,7 @@ function send(
     headers: withHost(request.headers ?? {}, url.host),
     body: body.open(),
   };
-  return new Promise((resolve) => dispatch(addressed, watch(handler, resolve)));
+  return new Promise((resolve) => dispatch(addressed, watch(handler, resolve, body)));
 }
 
 /** Undici takes an object, pairs, or a flat list of names and values. Interceptors expect an object. */

@@ -50,7 +50,9 @@ export async function fetchByName(
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);
   const url = urlOf(typeof input === 'object' && 'url' in input ? input.url : input);
-  const dispatcher = { dispatch: intercept(pools, send, { key: () => init?.key }, url) };
+  const dispatcher = {
+    dispatch: intercept(pools, send, { key: () => init?.key, signal: init?.signal }, url),
+  };
   try {
     return await fetch(input, { ...init, dispatcher } as unknown as RequestInit);
   } catch (error) {
@@ -60,7 +62,12 @@ export async function fetchByName(
 }
 
 /** `required`: a URL whose host must have endpoints. A redirect may lead to other hosts. */
-function intercept(pools: Pools, dispatch: Dispatch, options: InterceptorOptions, required?: URL): Dispatch {
+function intercept(
+  pools: Pools,
+  dispatch: Dispatch,
+  options: InterceptorOptions & { readonly signal?: unknown },
+  required?: URL,
+): Dispatch {
   const { isName = hasNoDot, key } = options;
   return (request, handler) => {
     if (Reflect.get(request, ENDPOINT) === request.origin) return dispatch(request, handler);
@@ -71,7 +78,15 @@ function intercept(pools: Pools, dispatch: Dispatch, options: InterceptorOptions
     if (isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
       return dispatch(request, handler);
     const attempts = new Attempts(pools, host, key?.(request), !isStrict);
-    void dispatchByName({ url, request, handler, dispatch, attempts, isStrict });
+    void dispatchByName({
+      url,
+      request,
+      handler,
+      dispatch,
+      attempts,
+      isStrict,
+      signal: options.signal ?? request.signal,
+    });
     return true;
   };
 }

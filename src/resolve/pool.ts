@@ -37,6 +37,14 @@ export class Pool {
     });
   }
 
+  /** Takes endpoints out that are known to have ended, while the rest of a lookup may be slow or fail. */
+  drop(hasEnded: (endpoint: Endpoint) => boolean): void {
+    this.update(
+      this.endpoints.filter((endpoint) => !hasEnded(endpoint)),
+      0,
+    );
+  }
+
   /** Takes an endpoint that has failed only if no other one is left. */
   choose(now: number, tried: readonly Slot[], key: string | undefined): Slot | undefined {
     const left = tried.length === 0 ? this.#slots : this.#slots.filter((slot) => !tried.includes(slot));

@@ -75,7 +75,7 @@ export class Pools {
   #load(name: string, entry: Entry, fresh: boolean): Loading | undefined {
     const { pool } = entry;
     entry.version = this.source.version?.(name, pool.endpoints);
-    const found = this.source.lookUp(name, fresh);
+    const found = this.source.lookUp(name, fresh, pool);
     if (!(found instanceof Promise)) return void this.#keep(entry, found);
     const exact = found.then(
       (endpoints) => this.#keep(entry, endpoints),

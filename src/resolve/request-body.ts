@@ -4,9 +4,14 @@ const MAX_KEPT_BYTES = 1024 * 1024;
 
 type Chunk = string | { readonly byteLength: number };
 
+interface Stream {
+  destroy?(): void;
+  readonly readableEnded?: boolean;
+  readonly httpVersionMajor?: number;
+  socket?: unknown;
+}
+
 export class RequestBody {
-  /** No further attempt follows. */
-  isAnswered = false;
   /** The caller's stream has ended with an error. */
   hasFailed = false;
   readonly #body: unknown;
@@ -39,26 +44,26 @@ export class RequestBody {
 
   /** Frees a stream that was not read to its end, as undici does. */
   destroy(): void {
-    (this.#body as { destroy?(): void } | undefined)?.destroy?.();
+    const stream = this.#body as Stream | null | undefined;
+    if (stream?.destroy === undefined || stream.readableEnded) return;
+    // The request of a server would take its connection along, on which the caller still has to answer.
+    if (stream.httpVersionMajor === 1) stream.socket = null;
+    stream.destroy();
   }
 
   async *#read(source: AsyncIterable<Chunk>, attempt: number): AsyncGenerator<Chunk> {
     this.#iterator ??= this.#counted(source);
-    try {
-      for (let i = 0; ; i++) {
-        // A failed attempt must not take a chunk that is not kept for its successor.
-        if (attempt !== this.#attempts) throw new Error('a later attempt sends the body');
-        const read = this.#reads[i] ?? this.#iterator.next();
-        if (this.canRepeat) this.#reads[i] = read;
-        const { done, value } = await read.catch((error) => {
-          this.hasFailed = true;
-          throw error;
-        });
-        if (done) return;
-        yield value;
-      }
-    } finally {
-      if (this.isAnswered && attempt === this.#attempts) this.destroy();
+    for (let i = 0; ; i++) {
+      // A failed attempt must not take a chunk that is not kept for its successor.
+      if (attempt !== this.#attempts) throw new Error('a later attempt sends the body');
+      const read = this.#reads[i] ?? this.#iterator.next();
+      if (this.canRepeat) this.#reads[i] = read;
+      const { done, value } = await read.catch((error) => {
+        this.hasFailed = true;
+        throw error;
+      });
+      if (done) return;
+      yield value;
     }
   }
 

@@ -7,6 +7,7 @@ import { DisgoverError, typeName } from '../errors.js';
 import { idOf } from '../id/contact-id.js';
 import type { Endpoint } from './endpoint.js';
 import { resolveName } from './endpoints.js';
+import type { Pool } from './pool.js';
 
 type Node = Cluster['node'];
 
@@ -14,8 +15,8 @@ type Node = Cluster['node'];
 export type Directory = Cluster | Node | AgentClient;
 
 export interface Source {
-  /** `fresh`: all known endpoints have failed, so a cached entity may have moved. */
-  lookUp(name: string, fresh: boolean): readonly Endpoint[] | Promise<readonly Endpoint[]>;
+  /** `fresh`: all known endpoints have failed, so a cached entity may have moved. `last`: the last result. */
+  lookUp(name: string, fresh: boolean, last: Pool): readonly Endpoint[] | Promise<readonly Endpoint[]>;
   /** How long a result is used. */
   readonly maxAgeMs: number;
   /** A number that differs when `known` may be out of date. */
@@ -44,19 +45,20 @@ function ofCluster(cluster: Cluster, signal: AbortSignal): Source {
     const other = exact.length > 0 || cluster.get(idOf(name)) ? undefined : otherCase(name, services.names);
     return other === undefined ? exact : services.find(other);
   };
-  const entity = (name: string, fresh: boolean): Contact | undefined | Promise<Contact | undefined> => {
+  const entity = (
+    name: string,
+    fresh: boolean,
+    last: Pool,
+  ): Contact | undefined | Promise<Contact | undefined> => {
     const id = idOf(name);
     const listed = cluster.get(id);
     // An entity that fails its check is not listed, but caches of the network may still have it.
     if (listed !== undefined || cluster.healthOf(id) !== undefined) return listed;
-    return cluster.node.find(id, { fresh, signal }).catch((error: DisgoverError) => {
-      // The only member of a cluster knows all names.
-      if (error.code !== 'ERR_NO_NODES' || cluster.node.state !== 'alone') throw error;
-      return undefined;
-    });
+    last.drop(({ contact }) => String(contact.service).toLowerCase() === name.toLowerCase());
+    return cluster.node.find(id, { fresh, signal }).catch(missIfAlone);
   };
   return {
-    lookUp: (name, fresh) => resolveName({ instances, entity: () => entity(name, fresh) }, name),
+    lookUp: (name, fresh, last) => resolveName({ instances, entity: () => entity(name, fresh, last) }, name),
     maxAgeMs: MAX_AGE_MS,
     version: (name, [first]) =>
       first?.contact.service === name ? services.number(name) : cluster.changes.last,
@@ -74,6 +76,10 @@ function ofNode(node: Node, signal: AbortSignal): Source {
 
 /** Asks on use. A watch would keep a finished program running, since `fetch` cannot unref its socket. */
 function ofAgent(client: AgentClient, signal: AbortSignal): Source {
+  const checkReady = async () => {
+    const { status } = await client.health({ signal });
+    if (status === 'waiting') throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
+  };
   const entity = async (name: string, fresh: boolean) => {
     // A service of this name may have begun meanwhile, which is no reason for a warning.
     const call = { signal, onMiss: () => {} };
@@ -81,15 +87,26 @@ function ofAgent(client: AgentClient, signal: AbortSignal): Source {
     const known = await client.find({ name }, call);
     return known && fresh ? client.find({ name }, { ...call, fresh }) : known;
   };
-  const instances = (name: string) => client.instances(name, { signal });
+  const instances = async (name: string, last: Pool) => {
+    const listed = await client.instances(name, { signal });
+    const ids = new Set(listed.map(({ id }) => id));
+    const isGone = ({ contact }: Endpoint) => contact.service === name && !ids.has(contact.id);
+    if (!last.endpoints.some(isGone)) return listed;
+    // An agent that has just restarted lists only its own instances.
+    await checkReady();
+    const again = await client.instances(name, { signal });
+    if (again.length === 0) last.drop(isGone);
+    return again;
+  };
   return {
-    async lookUp(name, fresh) {
-      const source = { instances, entity: (exact: string) => entity(exact, fresh) };
+    async lookUp(name, fresh, last) {
+      const source = {
+        instances: (exact: string) => instances(exact, last),
+        entity: (exact: string) => entity(exact, fresh).catch(missIfAlone),
+      };
       const found = await resolveName(source, name);
       if (found.length > 0) return found;
-      const { status } = await client.health({ signal });
-      if (status === 'waiting')
-        throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
+      await checkReady();
       // The agent may have got its list during the lookup of the entity.
       const listed = (await client.services({ signal })).map((service) => service.name);
       const other = listed.includes(name) ? name : otherCase(name, listed);
@@ -98,6 +115,12 @@ function ofAgent(client: AgentClient, signal: AbortSignal): Source {
     maxAgeMs: MAX_AGE_MS,
     host: new URL(client.url).hostname,
   };
+}
+
+/** A member without peers knows all names that are left. */
+function missIfAlone(error: DisgoverError): undefined {
+  if (error.code !== 'ERR_NO_NODES') throw error;
+  return undefined;
 }
 
 /** A URL turns its host into lower case. The service `Billing` must still be found. */

@@ -13,17 +13,26 @@ export interface Failure {
 /** Called once: with the failure, or with `undefined` when the answer begins. */
 type Settle = (failure: Failure | undefined) => void;
 
+/** The body of the request, which is freed when the answer has ended. */
+interface Body {
+  destroy(): void;
+}
+
+const ENDS = ['onComplete', 'onResponseEnd'];
+
 /** The methods are made once for each generation of handlers: closures for each request slow `fetch` down. */
 function watcherClass(start: string, error: string, answers: readonly string[], others: readonly string[]) {
   class Watcher {
     readonly handler: Handler;
     readonly settle: Settle;
+    readonly body: Body;
     isSent = false;
     isAnswered = false;
     /** Undici 8 has this object for each request. Undici 6 has only its function `abort`. */
     controller = { aborted: false };
 
-    constructor(handler: Handler, settle: Settle) {
+    constructor(handler: Handler, settle: Settle, body: Body) {
+      this.body = body;
       this.handler = handler;
       this.settle = settle;
     }
@@ -43,6 +52,7 @@ function watcherClass(start: string, error: string, answers: readonly string[], 
   }
   for (const name of [start, error, ...answers, ...others]) {
     const isAnswer = answers.includes(name);
+    const isEnd = name === error || ENDS.includes(name);
     (Watcher.prototype as unknown as Handler)[name] = function (this: Watcher, ...values) {
       if (name === start) values[0] = this.onSent(values[0]);
       if (!this.isAnswered && name === error)
@@ -51,7 +61,9 @@ function watcherClass(start: string, error: string, answers: readonly string[], 
         this.isAnswered = true;
         this.settle(undefined);
       }
-      return this.handler[name]?.(...values);
+      const result = this.handler[name]?.(...values);
+      if (isEnd) this.body.destroy();
+      return result;
     };
   }
   return Watcher;
@@ -74,8 +86,8 @@ const OfUndici8 = watcherClass(
 /** Undici 7 has handlers of both generations, and tells them apart in this way. */
 export const isOfUndici8 = (handler: Handler): boolean => handler.onRequestStart !== undefined;
 
-export function watch(handler: Handler, settle: Settle): Handler {
-  return new (isOfUndici8(handler) ? OfUndici8 : OfUndici6)(handler, settle) as unknown as Handler;
+export function watch(handler: Handler, settle: Settle, body: Body): Handler {
+  return new (isOfUndici8(handler) ? OfUndici8 : OfUndici6)(handler, settle, body) as unknown as Handler;
 }
 
 export function fail(handler: Handler, error: unknown): void {

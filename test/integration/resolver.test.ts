@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
-import { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import * as grpc from '@grpc/grpc-js';
 import { expect } from 'chai';
@@ -244,6 +244,17 @@ describe('the resolver', function () {
       expect(await body.text()).to.equal('a web/ order');
     });
 
+    it('frees a stream that still waits when the answer has ended', async () => {
+      await register('web', {
+        port: await listen(createServer((_, response) => response.writeHead(413).end())),
+      });
+      const body = new PassThrough();
+      body.write('a');
+      const answer = await request('http://web/', { method: 'POST', body, dispatcher: dispatcherOf() });
+      await answer.body.dump();
+      await until(() => body.destroyed);
+    });
+
     it('leaves other hosts and unknown names to the next dispatcher', async () => {
       const port = await echoing('a');
       for (const name of ['web', 'shop.example', 'localhost']) await register(name, { port });
@@ -264,6 +275,24 @@ describe('the resolver', function () {
       await register('db', {});
       const port = await listen(createTcpServer((socket) => socket.end('hello')));
       expect(await text(await names.connect('db', { port }))).to.equal('hello');
+    });
+
+    it('avoids an endpoint whose handshake outlasts the time limit of a caller, as fetch does', async () => {
+      for (const way of ['connect', 'fetch']) {
+        const stop = new AbortController();
+        const timeOut = () => stop.abort(new DOMException('too late', 'TimeoutError'));
+        await register(way, { port: await listen(createTcpServer(timeOut)), ...first });
+        const port = await echoing('a');
+        await register(way, { port });
+        names = resolver(agent.cluster, { runtime: stoppedClock });
+        const { signal } = stop;
+        await failureOf(
+          way === 'fetch'
+            ? names.fetch('https://fetch/', { signal })
+            : names.connect(way, { tls: true, signal }),
+        );
+        expect(await get(`http://${way}/`)).to.equal(`a ${way}/`);
+      }
     });
 
     it('ends at its time limit or with its signal, and needs a port', async () => {
@@ -360,8 +389,9 @@ describe('the resolver', function () {
         node: { seeds: [`tcp://${host}:${await freePort()}`] },
       });
       ends.push(() => second.close());
+      for (const port of [81, 82]) await second.cluster.services.register('web', { data: { port } });
       now += 1_000;
-      expect(await names.endpoints('web')).to.have.length(1);
+      expect((await names.endpoints('web')).map(({ port }) => port)).to.deep.equal([80]);
     });
 
     it('keeps no program running', async () => {

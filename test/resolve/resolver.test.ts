@@ -23,7 +23,10 @@ function ofFakeAgent({ runtime }: SimulatedNodes) {
     agent.requests++;
     const { host, status, code, delayMs } = agent;
     await runtime.sleep(delayMs);
-    return Response.json(code ? { code } : { instances: [{ id: idOf(host), data: { host } }] }, { status });
+    return Response.json(
+      code ? { code } : { status: 'ok', instances: [{ id: idOf(host), data: { host } }] },
+      { status },
+    );
   };
   return { agent, names: resolver(new AgentClient({ fetch }), { runtime }) };
 }
@@ -46,6 +49,22 @@ describe('a resolver', () => {
       expect(await hostsOf(names, 'db')).to.deep.equal(['entity']);
     }),
   );
+
+  for (const end of ['closes', 'is cut off'])
+    it(
+      `drops the last instance with the list, when its member ${end} and no lookup succeeds`,
+      simulated(async (nodes) => {
+        const host = await joinCluster(await nodes.start('a', []));
+        const names = resolver(await joinCluster(await nodes.start('b', ['a'])), { runtime: nodes.runtime });
+        await host.services.register('web', { data: { host: 'one' } });
+        await nodes.runtime.sleep(1_000);
+        expect(await hostsOf(names, 'web')).to.deep.equal(['one']);
+        if (end === 'closes') await host.node.close();
+        else nodes.network.partition(['a'], ['b']);
+        await nodes.runtime.sleep(120_000);
+        expect(await hostsOf(names, 'web')).to.deep.equal([]);
+      }),
+    );
 
   it(
     'finds entities through a plain node, and rejects when that has closed',
