@@ -55,20 +55,19 @@ export async function dispatchByName(call: Call): Promise<void> {
     for (let sends = 0; ; ) {
       // Undici does not report an abort while it connects.
       const removeAbort = onAbort(signal, () => isTimeout(signal?.reason) && attempts.failed());
-      const failure: Failure | undefined = await send(call, endpoint, body).finally(removeAbort);
+      const failure = await send(call, endpoint, body).finally(removeAbort);
       if (failure === undefined) return attempts.worked();
       body.stop();
       const { error, isSent } = failure;
-      const { code = '' } = Object(error);
       const isOfEndpoint = !failure.isAborted && !body.hasFailed && isBroken(failure);
       if (isOfEndpoint || isTimeout(error)) attempts.failed();
       const isIdempotent = request.idempotent ?? IDEMPOTENT.has(request.method);
       const mayRepeat = !isSent || (isIdempotent && body.canRepeat && ++sends < MAX_SENDS);
       if (!isOfEndpoint || !mayRepeat) throw error;
       // The only endpoint gets a second try: it may just have closed an idle connection.
-      const again: Endpoint | undefined = isSent && sends === 1 && LOST.test(code) ? endpoint : undefined;
-      endpoint = (await abortable(attempts.next(), signal)) ?? again;
-      if (endpoint === undefined) throw error;
+      const next = await abortable(attempts.next(), signal);
+      if (next !== undefined) endpoint = next;
+      else if (!isSent || sends > 1 || !LOST.test(Object(error).code)) throw error;
     }
   } catch (error) {
     body.destroy();

@@ -40,8 +40,8 @@ export function endpointOf(contact: Contact): Endpoint | undefined {
   // An address with `via` is that of a relay, on another machine.
   const own = [contact.transport].flat().find((one) => one?.via === undefined);
   const texts = [url, address, host, own?.host];
-  const text = texts.find((one): one is string => typeof one === 'string' && one !== '');
-  const found = text === undefined ? undefined : read(text, port);
+  const text = texts.find((one) => (one ?? '') !== '');
+  const found = typeof text === 'string' ? read(text, port) : undefined;
   if (found === undefined || !isHost(found.host)) return undefined;
   // Weights have the range of ports, as in SRV records.
   return { ...found, weight: portOf(weight) ?? 1, contact };

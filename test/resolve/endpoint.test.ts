@@ -28,6 +28,8 @@ describe('endpointOf', () => {
     ['text', '127.0.0.1'],
     [{ address: 'Room 7' }, undefined],
     [{ address: '999.1.1.1:80' }, undefined],
+    [{ address: { ip: '10.0.0.7' }, port: 80 }, undefined],
+    [{ url: null, address: '', port: 80 }, '127.0.0.1:80'],
     [{ address: '12345' }, undefined],
     [{ address: 'a..b' }, undefined],
     [{ address: 'my_db.example.:80' }, 'my_db.example.:80'],

@@ -77,7 +77,7 @@ export class ZoneRecords {
     return [...new Set(names)].filter(isDnsName).map((name) => new DnsRecord('PTR', this.#ttl, name));
   }
 
-  /** The records of one type for the endpoints of a name. `random` chooses the one CNAME that a name can have. */
+  /** The records of one type for the endpoints of a name. A name can have one CNAME: these come with a random one first. */
   of(endpoints: readonly Endpoint[], type: number, random: () => number): DnsRecord[] {
     if (type === types.SRV || type === types.TXT) return this.#cached(endpoints, type);
     if (type !== types.A && type !== types.AAAA && type !== types.CNAME) return [];
@@ -85,7 +85,7 @@ export class ZoneRecords {
     if (hasAddress) return type === types.CNAME ? [] : this.#cached(endpoints, type);
     const aliases = this.#cached(endpoints, types.CNAME);
     const chosen = Math.floor(random() * aliases.length);
-    return aliases.slice(chosen, chosen + 1);
+    return [...aliases.slice(chosen), ...aliases.slice(0, chosen)];
   }
 
   #cached(endpoints: readonly Endpoint[], type: number): DnsRecord[] {

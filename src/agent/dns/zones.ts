@@ -73,17 +73,31 @@ export class Zones {
     const answer = (endpoints: Found) => {
       const found = endpoints && records.of(endpoints, type, this.#parts.random);
       const [first] = found ?? [];
-      if (first?.target === undefined || type === types.CNAME) return answerOf(zone, type, found);
+      if (found === undefined || first?.target === undefined) return answerOf(zone, type, found);
+      if (type === types.CNAME) return answerOf(zone, type, [first]);
       // A resolver that minimises names asks for A first, and would then ask the target for SRV.
       if (name.startsWith('_')) return answerOf(zone, type, []);
-      return this.#follow([...aliases, first], first.target, type);
+      return aliases.length > 0 ? this.#follow([...aliases, first], type) : this.#choose(found, type);
     };
     const found = kind === 'cluster' ? this.#names.inCluster(relative) : this.#names.whole(name, relative);
     return found instanceof Promise ? found.then(answer) : answer(found);
   }
 
+  /** Prefers a CNAME whose target has an address, as far as this server knows. */
+  async #choose(candidates: readonly DnsRecord[], type: number): Promise<Answer> {
+    let first: Answer | undefined;
+    for (const alias of candidates.slice(0, MAX_ALIASES)) {
+      const answer = await this.#follow([alias], type);
+      const last = answer.aliases?.at(-1)?.target;
+      if (answer.records !== undefined || (last !== undefined && this.of(last) === undefined)) return answer;
+      first ??= answer;
+    }
+    return first as Answer;
+  }
+
   /** Adds the records of a CNAME's target if it is in a zone of this server. The C library does not ask for them. */
-  async #follow(aliases: readonly DnsRecord[], target: string, type: number): Promise<Answer> {
+  async #follow(aliases: readonly DnsRecord[], type: number): Promise<Answer> {
+    const target = aliases.at(-1)?.target as string;
     const zone = this.of(target);
     if (zone === undefined) return { rcode: 'NOERROR', aliases };
     if (aliases.length > MAX_ALIASES) return { rcode: 'SERVFAIL' };

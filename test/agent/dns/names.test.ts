@@ -266,6 +266,16 @@ describe('DNS: a service', function () {
   );
 
   it(
+    'with host names of the zone gives one that has an address',
+    served(async ({ put, dig }) => {
+      await put('a', web('gone.node.disgover'));
+      await put('b', web('m0.node.disgover'));
+      for (let i = 0; i < 10; i++)
+        expect(await dig('web.service.disgover')).to.equal('A 127.1.0.1, CNAME m0.node.disgover');
+    }),
+  );
+
+  it(
     'has each address once, shuffled, and the addresses of its targets in the additional section',
     served(async ({ put, ask, dig }) => {
       for (const [i, address] of ['10.0.0.1:81', '10.0.0.1:82', '10.0.0.2:81', 'db.example:81'].entries())
