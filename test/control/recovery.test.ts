@@ -53,6 +53,22 @@ describe('a controller that returns with a new key', () => {
   );
 });
 
+describe('a controller that is the only member', () => {
+  it(
+    'is a member after its restart, although only a removed controller answers',
+    recovering(async (world) => {
+      const control = await world.begin('a', MANUAL);
+      await world.lead('b', ['a'], MANUAL);
+      await world.expectOne('ab');
+      await control.remove(world.idOf('b'));
+      await world.runtime.sleep(20_000);
+      await world.stop('a');
+      await world.lead('a', ['b'], MANUAL);
+      await world.expectOne('a');
+    }),
+  );
+});
+
 describe('a controller whose membership has ended', () => {
   it(
     'is a member again within 15 s, after the other controller has died',

@@ -136,7 +136,9 @@ export class Candidacy {
     if (answer === undefined) return this.#parts.isDeciding() ? 'member' : undefined;
     const { standing, leader } = answer;
     if (standing !== 'member') return standing === 'refused' ? standing : 'guest';
-    return (await this.#parts.onAdmitted(leader as ContactId | undefined)) ? 'member' : 'guest';
+    if (await this.#parts.onAdmitted(leader as ContactId | undefined)) return 'member';
+    // Only members name a position. A controller that is the only member has nobody to join.
+    return answer.position === undefined && this.#parts.isDeciding() ? 'member' : 'guest';
   }
 
   /**
