@@ -361,7 +361,7 @@ export const keys = {
   }),
   'dns.txt': one(boolean, {
     flag: '--dns-txt',
-    about: 'Show `data` in TXT records, to everybody who reaches the DNS server.',
+    about: 'Show `data` in TXT records. Every client of the DNS server can read them.',
     default: '`false`',
     example: 'true',
   }),

@@ -17,6 +17,9 @@ export interface Answered {
   readonly ms: number;
 }
 
+/** Returns each value of a label once, with its figure. */
+type ReadLabelled = () => Iterable<readonly [string, number]>;
+
 export class AgentMetrics implements Metrics {
   readonly #registry = new Registry();
   readonly #events: Counter;
@@ -98,31 +101,26 @@ export class AgentMetrics implements Metrics {
   }
 
   /** One gauge for each value of a label. The label must have few values. */
-  gauges(name: string, label: string, help: string, read: () => Iterable<readonly [string, number]>): void {
-    new Gauge({
-      name: `disgover_${name}`,
-      help,
-      labelNames: [label],
-      registers: [this.#registry],
-      collect() {
-        this.reset();
-        for (const [value, count] of read()) this.set({ [label]: value }, count);
-      },
-    });
+  gauges(name: string, label: string, help: string, read: ReadLabelled): void {
+    new Gauge(this.#labelled(name, label, help, read));
   }
 
   /** As `gauges`, for values that only grow. */
-  counters(name: string, label: string, help: string, read: () => Iterable<readonly [string, number]>): void {
-    new Counter({
+  counters(name: string, label: string, help: string, read: ReadLabelled): void {
+    new Counter(this.#labelled(name, label, help, read));
+  }
+
+  #labelled(name: string, label: string, help: string, read: ReadLabelled) {
+    return {
       name: `disgover_${name}`,
       help,
       labelNames: [label],
       registers: [this.#registry],
-      collect() {
+      collect(this: Counter | Gauge) {
         this.reset();
         for (const [value, count] of read()) this.inc({ [label]: value }, count);
       },
-    });
+    };
   }
 
   /** The content type of `text`. */
