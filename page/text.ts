@@ -1,8 +1,8 @@
 // Formats ids, addresses, numbers and times. Text from other nodes is escaped.
 
+import { textOf } from '../src/base/id/bytes.js';
+import { bytesOfContactId, type ContactId, idOf } from '../src/base/id/contact-id.js';
 import type { Contact } from '../src/client/index.js';
-import { textOf } from '../src/id/bytes.js';
-import { bytesOfContactId, type ContactId, idOf } from '../src/id/contact-id.js';
 
 /** Invisible characters and changes of direction, which could make a text look like another one. */
 const HIDDEN = /[\p{Cc}\p{Zl}\p{Zp}\p{Cs}\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff]/gu;

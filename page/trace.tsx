@@ -1,8 +1,8 @@
 // Traces a lookup: the nodes that were asked, which node named each, their response times, and the result.
 
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { bytesOfContactId, parseContactId } from '../src/base/id/contact-id.js';
 import type { ContactId, LookupTrace } from '../src/client/index.js';
-import { bytesOfContactId, parseContactId } from '../src/id/contact-id.js';
 import { ContactFacts } from './details.js';
 import { contactItem, type Lists } from './listing.js';
 import { Label } from './lists.js';

@@ -1,16 +1,6 @@
 // What an application imports.
 
-export type {
-  BootstrapFault,
-  BootstrapReport,
-  BootstrapView,
-  JoinState,
-  SeedReport,
-  SourceReport,
-} from './bootstrap/report.js';
-export type { CallOptions, CloseOptions, LookupOptions, RegisterOptions } from './call-options.js';
-export type { ArbiterFault } from './contacts/arbitrate.js';
-export type { Conflict, Displacement, Equivocation } from './contacts/conflict.js';
+export type { CallOptions, CloseOptions, LookupOptions, RegisterOptions } from './base/call-options.js';
 export type {
   AdmissionContext,
   Arbiter,
@@ -21,19 +11,19 @@ export type {
   RegistrationContext,
   SharedArbiter,
   Verdict,
-} from './contracts/arbiter.js';
+} from './base/contracts/arbiter.js';
 export type {
   BootstrapSource,
   Fallback,
   Seed,
   SeedUpdate,
   SourceContext,
-} from './contracts/bootstrap-source.js';
-export type { Contact, ContactInput, GivenContact, Json } from './contracts/contact.js';
-export type { Admission, Extension, ExtensionHost, NodeExtensionHost } from './contracts/extension.js';
-export type { Logger } from './contracts/logger.js';
-export type { Metrics } from './contracts/metrics.js';
-export type { Runtime, Timer } from './contracts/runtime.js';
+} from './base/contracts/bootstrap-source.js';
+export type { Contact, ContactInput, GivenContact, Json } from './base/contracts/contact.js';
+export type { Admission, Extension, ExtensionHost, NodeExtensionHost } from './base/contracts/extension.js';
+export type { Logger } from './base/contracts/logger.js';
+export type { Metrics } from './base/contracts/metrics.js';
+export type { Runtime, Timer } from './base/contracts/runtime.js';
 export type {
   DialGuard,
   DialOptions,
@@ -42,10 +32,8 @@ export type {
   LinkHandlers,
   Transport,
   TransportInfo,
-} from './contracts/transport.js';
-export { Disgover } from './disgover.js';
-export { DisgoverError, type ErrorCode, type FaultCode } from './errors.js';
-export type { DisgoverEvents } from './events.js';
+} from './base/contracts/transport.js';
+export { DisgoverError, type ErrorCode, type FaultCode } from './base/errors.js';
 export {
   bytesOfContactId,
   type ContactId,
@@ -53,13 +41,25 @@ export {
   type IdInput,
   idOf,
   parseContactId,
-} from './id/contact-id.js';
-export { Identity, idOfKey } from './identity/identity.js';
-export type { FindOptions } from './lookup/find.js';
-export type { LookupOutcome, LookupStep, LookupTrace } from './lookup/trace.js';
-export type { DialOption, DisgoverOptions } from './options.js';
-export type { BucketHealth, RoutingHealth } from './routing/health-report.js';
-export type { Secret, SecretRing } from './session/group-secrets.js';
-export type { Admit } from './session/session.js';
-export type { CollectionSize, Snapshot } from './snapshot.js';
-export type { Warning } from './warnings.js';
+} from './base/id/contact-id.js';
+export { Identity, idOfKey } from './base/identity/identity.js';
+export type {
+  BootstrapFault,
+  BootstrapReport,
+  BootstrapView,
+  JoinState,
+  SeedReport,
+  SourceReport,
+} from './dht/bootstrap/report.js';
+export type { ArbiterFault } from './dht/contacts/arbitrate.js';
+export type { Conflict, Displacement, Equivocation } from './dht/contacts/conflict.js';
+export type { DisgoverEvents } from './dht/events.js';
+export type { FindOptions } from './dht/lookup/find.js';
+export type { LookupOutcome, LookupStep, LookupTrace } from './dht/lookup/trace.js';
+export type { DialOption, DisgoverOptions } from './dht/options.js';
+export type { BucketHealth, RoutingHealth } from './dht/routing/health-report.js';
+export type { Warning } from './dht/warnings.js';
+export type { Secret, SecretRing } from './net/session/group-secrets.js';
+export type { Admit } from './net/session/session.js';
+export { Disgover } from './node/disgover.js';
+export type { CollectionSize, Snapshot } from './node/snapshot.js';

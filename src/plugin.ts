@@ -10,21 +10,21 @@ export {
   isPrivate,
   isWildcard,
   unmapped,
-} from './address/host.js';
-export { oldestOfMost } from './address/oldest-of-most.js';
-export { readHost } from './address/read-host.js';
-export { checkUrlPath } from './address/url-path.js';
-export { checkClock, isClock, successor } from './arbiter/clock.js';
-export { described, descriptionOf } from './arbiter/described.js';
-export { greatest, without } from './arbiter/greatest.js';
-export { canonicalText, compareText } from './arbiter/text.js';
+} from './base/address/host.js';
+export { oldestOfMost } from './base/address/oldest-of-most.js';
+export { readHost } from './base/address/read-host.js';
+export { checkUrlPath } from './base/address/url-path.js';
+export { checkClock, isClock, successor } from './base/arbiter/clock.js';
+export { described, descriptionOf } from './base/arbiter/described.js';
+export { greatest, without } from './base/arbiter/greatest.js';
+export { canonicalText, compareText } from './base/arbiter/text.js';
 export {
   advance,
   compareVectorClocks,
   type VectorClock,
   type VectorClockOrder,
   vectorClock,
-} from './arbiter/vector-clock.js';
+} from './base/arbiter/vector-clock.js';
 export type {
   AdmissionContext,
   Arbiter,
@@ -35,15 +35,15 @@ export type {
   RegistrationContext,
   SharedArbiter,
   Verdict,
-} from './contracts/arbiter.js';
+} from './base/contracts/arbiter.js';
 export type {
   BootstrapSource,
   Fallback,
   Seed,
   SeedUpdate,
   SourceContext,
-} from './contracts/bootstrap-source.js';
-export type { Contact, Json } from './contracts/contact.js';
+} from './base/contracts/bootstrap-source.js';
+export type { Contact, Json } from './base/contracts/contact.js';
 export type {
   Admission,
   AskOptions,
@@ -56,8 +56,8 @@ export type {
   SessionEnd,
   Staleness,
   Versions,
-} from './contracts/extension.js';
-export type { Attach, MemoryAddress, MemoryNetwork, Wire, WireEnd } from './contracts/memory-network.js';
+} from './base/contracts/extension.js';
+export type { Attach, MemoryAddress, MemoryNetwork, Wire, WireEnd } from './base/contracts/memory-network.js';
 export type {
   DialGuard,
   DialOptions,
@@ -66,16 +66,16 @@ export type {
   LinkHandlers,
   Transport,
   TransportInfo,
-} from './contracts/transport.js';
-export { DisgoverError, type ErrorCode, type FaultCode, quote, Refusal, typeName } from './errors.js';
-export { pemOf } from './files/pem.js';
-export { base64Of, bytesOfBase64 } from './id/base64.js';
-export { utf8 } from './id/bytes.js';
-export type { ContactId } from './id/contact-id.js';
-export { Identity, idOfKey, isSigned, KEY_ID_BYTES } from './identity/identity.js';
-export { limits } from './limits.js';
-export { Dials } from './links/dials.js';
-export { type MessageCarrier, MessageLink } from './links/message-link.js';
-export { WaitingFrames } from './links/waiting-frames.js';
-export { checkOptionNames, unknownName } from './option-names.js';
-export { canonicalJson } from './wire/json.js';
+} from './base/contracts/transport.js';
+export { DisgoverError, type ErrorCode, type FaultCode, quote, Refusal, typeName } from './base/errors.js';
+export { base64Of, bytesOfBase64 } from './base/id/base64.js';
+export { utf8 } from './base/id/bytes.js';
+export type { ContactId } from './base/id/contact-id.js';
+export { Identity, idOfKey, isSigned, KEY_ID_BYTES } from './base/identity/identity.js';
+export { limits } from './base/limits.js';
+export { Dials } from './base/links/dials.js';
+export { type MessageCarrier, MessageLink } from './base/links/message-link.js';
+export { WaitingFrames } from './base/links/waiting-frames.js';
+export { checkOptionNames, unknownName } from './base/option-names.js';
+export { canonicalJson } from './base/wire/json.js';
+export { pemOf } from './io/files/pem.js';

@@ -35,7 +35,7 @@ function importsOf(source: string): Import[] {
 }
 
 function targetOf(from: string, specifier: string): string {
-  if (specifier === '#platform') return 'src/platform/platform.ts';
+  if (specifier === '#platform') return 'src/base/platform/platform.ts';
   if (specifier.startsWith('.')) return posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts');
   if (specifier.startsWith('node:')) return specifier;
   return specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
@@ -77,45 +77,45 @@ const reserved =
 
 /** Sources of seeds that stand on sockets: entry points of their own, which the core does not know. */
 const nodeOnlySources = [
-  'src/bootstrap/dns/',
-  'src/bootstrap/file/',
-  'src/bootstrap/http/',
-  'src/bootstrap/kubernetes/',
-  'src/bootstrap/multicast/',
-  'src/bootstrap/registry/',
-  'src/bootstrap/serf/',
+  'src/sources/dns/',
+  'src/sources/file/',
+  'src/sources/http/',
+  'src/sources/kubernetes/',
+  'src/sources/multicast/',
+  'src/sources/registry/',
+  'src/sources/serf/',
 ];
 
-const base = ['src/contracts/', 'src/platform/', 'src/errors.ts', 'src/limits.ts'];
+const base = ['src/base/contracts/', 'src/base/platform/', 'src/base/errors.ts', 'src/base/limits.ts'];
 
 /** Each rule has a sample arrow that must offend it, so that a rule which no longer catches anything fails. */
 const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolean]> = {
   'only the agent and the command line choose transports and arbiters': [
-    'src/disgover.ts → transports/tcp/index.ts',
+    'src/node/disgover.ts → transports/tcp/index.ts',
     ({ from, to }) =>
       isIn(from, 'src/') &&
       !isIn(from, 'src/agent/', 'src/cli/') &&
       isIn(to, 'transports/', 'arbiters/') &&
       // Whole nodes on the simulated network, which one transport speaks.
-      !(isIn(from, 'src/simulation/scenario/') && isIn(to, 'transports/memory/')),
+      !(isIn(from, 'src/testing/scenario/') && isIn(to, 'transports/memory/')),
   ],
-  // What transports over the sockets of Node share stands in a folder beside them; what they share with sources of seeds, in src/sockets.
+  // What transports over the sockets of Node share stands in a folder beside them; what they share with sources of seeds, in src/io/sockets.
   'a plugin imports src/plugin.ts and its own folder': [
-    'transports/tcp/framing.ts → src/limits.ts',
+    'transports/tcp/framing.ts → src/base/limits.ts',
     ({ from, to }) => {
       const ownFolder = /^(?:transports\/[^/]+|arbiters)\//.exec(from)?.[0];
       const isSocket =
         (isIn(from, 'transports/tcp/', 'transports/ws/') && isIn(to, 'transports/sockets/')) ||
-        (isIn(from, 'transports/sockets/') && isIn(to, 'src/sockets/'));
+        (isIn(from, 'transports/sockets/') && isIn(to, 'src/io/sockets/'));
       return ownFolder !== undefined && isOurs(to) && !isIn(to, 'src/plugin.ts', ownFolder) && !isSocket;
     },
   ],
   'nothing inside knows the agent or the command line': [
-    'src/disgover.ts → src/cli/output.ts',
+    'src/node/disgover.ts → src/cli/output.ts',
     reserved(['src/agent/', 'src/cli/'], 'src/agent/', 'src/cli/'),
   ],
   'a node without a cluster loads nothing of it': [
-    'src/engine.ts → src/cluster/exchange.ts',
+    'src/node/engine.ts → src/cluster/exchange.ts',
     reserved(
       ['src/cluster/'],
       ...['src/cluster/', 'src/control/', 'src/agent/', 'src/cli/', 'src/client/', 'src/resolve/'],
@@ -128,19 +128,26 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       only(
         ['src/resolve/'],
         ...base,
-        ...['src/address/', 'src/id/', 'src/runtime/', 'src/call-options.ts', 'src/option-names.ts'],
+        ...[
+          'src/base/address/',
+          'src/base/id/',
+          'src/base/runtime/',
+          'src/base/call-options.ts',
+          'src/base/option-names.ts',
+        ],
       )(arrow),
   ],
   'the client of an agent rests on errors, ids and signals, and knows the engine by its types': [
     'src/client/agent-client.ts → src/cluster/changes.ts',
-    (arrow) => !arrow.isType && only(['src/client/'], ...base, 'src/id/', 'src/runtime/abort.ts')(arrow),
+    (arrow) =>
+      !arrow.isType && only(['src/client/'], ...base, 'src/base/id/', 'src/base/runtime/abort.ts')(arrow),
   ],
   'a node and a cluster without a control plane load nothing of it': [
     'src/cluster/join-cluster.ts → src/control/log/control-log.ts',
     (arrow) =>
       reserved(['src/control/'], 'src/control/', 'src/agent/', 'src/cli/')(arrow) &&
       // The suite of its back ends knows their types and ceilings.
-      !(isIn(arrow.from, 'src/simulation/') && (arrow.isType || arrow.to === 'src/control/limits.ts')),
+      !(isIn(arrow.from, 'src/testing/') && (arrow.isType || arrow.to === 'src/control/limits.ts')),
   ],
   'the log of the control plane rests on the contract of its back ends': [
     'src/control/log/control-log.ts → src/control/backends/sqlite.ts',
@@ -150,23 +157,23 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         ['src/control/log/'],
         ...base,
         'src/control/limits.ts',
-        'src/id/',
-        'src/runtime/',
-        'src/option-names.ts',
+        'src/base/id/',
+        'src/base/runtime/',
+        'src/base/option-names.ts',
       )(arrow),
   ],
   'a cluster reaches its node by the contract of extensions': [
-    'src/cluster/exchange.ts → src/routing/routing.ts',
+    'src/cluster/exchange.ts → src/dht/routing/routing.ts',
     (arrow) =>
-      !(arrow.isType && arrow.to === 'src/disgover.ts') &&
+      !(arrow.isType && arrow.to === 'src/node/disgover.ts') &&
       only(
         ['src/cluster/'],
         ...base,
-        'src/id/',
-        'src/runtime/',
-        'src/wire/',
-        'src/call-options.ts',
-        'src/option-names.ts',
+        'src/base/id/',
+        'src/base/runtime/',
+        'src/base/wire/',
+        'src/base/call-options.ts',
+        'src/base/option-names.ts',
       )(arrow),
   ],
   'members and the directory of a cluster do not know each other, nor the exchange between them': [
@@ -177,113 +184,127 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       ),
   ],
   'only parts that are built on a node import its class': [
-    'src/rpc/client.ts → src/disgover.ts',
+    'src/net/rpc/client.ts → src/node/disgover.ts',
     reserved(
-      ['src/disgover.ts'],
+      ['src/node/disgover.ts'],
       'src/index.ts',
-      'src/simulation/',
+      'src/testing/',
       'src/cluster/',
       'src/agent/',
       'src/cli/',
     ),
   ],
   'only the engine connects its parts': [
-    'src/lookup/find.ts → src/dispatcher.ts',
-    reserved(['src/inbound.ts', 'src/dispatcher.ts'], 'src/engine.ts'),
+    'src/dht/lookup/find.ts → src/node/dispatcher.ts',
+    reserved(['src/node/inbound.ts', 'src/node/dispatcher.ts'], 'src/node/engine.ts'),
   ],
   'contacts and the routing table do not know the parts that use them': [
-    'src/contacts/contacts.ts → src/lookup/find.ts',
+    'src/dht/contacts/contacts.ts → src/dht/lookup/find.ts',
     only(
-      ['src/contacts/', 'src/routing/'],
+      ['src/dht/contacts/', 'src/dht/routing/'],
       ...base,
-      'src/arbiter/',
-      'src/id/',
-      'src/runtime/',
-      'src/wire/',
-      'src/session/',
+      'src/base/arbiter/',
+      'src/base/id/',
+      'src/base/runtime/',
+      'src/base/wire/',
+      'src/net/session/',
     ),
   ],
   'sessions and requests do not know what the node does with them': [
-    'src/rpc/receive.ts → src/contacts/contacts.ts',
+    'src/net/rpc/receive.ts → src/dht/contacts/contacts.ts',
     only(
-      ['src/session/', 'src/rpc/', 'src/extensions/extensions.ts'],
+      ['src/net/session/', 'src/net/rpc/', 'src/net/extensions.ts'],
       ...base,
-      'src/address/',
-      'src/id/',
-      'src/identity/',
-      'src/runtime/',
-      'src/wire/',
+      'src/base/address/',
+      'src/base/id/',
+      'src/base/identity/',
+      'src/base/runtime/',
+      'src/base/wire/',
     ),
   ],
   'sources of seeds for Node are chosen by the application, the agent and the command line': [
-    'src/bootstrap/join.ts → src/bootstrap/dns/index.ts',
+    'src/dht/bootstrap/join.ts → src/sources/dns/index.ts',
     ({ from, to }) =>
       isIn(to, ...nodeOnlySources) &&
-      !isIn(from, 'src/agent/', 'src/cli/', 'src/bootstrap/source-of-url.ts', ...nodeOnlySources),
+      !isIn(from, 'src/agent/', 'src/cli/', 'src/sources/source-of-url.ts', ...nodeOnlySources),
   ],
   'nothing inside imports the entry point of applications': [
-    'src/simulation/testing.ts → src/index.ts',
+    'src/testing/index.ts → src/index.ts',
     reserved(['src/index.ts'], 'src/agent/', 'src/cli/'),
   ],
-  // The branded id is a type of src/id, where its checks live; a contact cannot be described without it.
+  // The branded id is a type of src/base/id, where its checks live; a contact cannot be described without it.
   'contracts are types, and import the types of contracts, ids, keys and codes': [
-    'src/contracts/contact.ts → src/id/contact-id.ts',
+    'src/base/contracts/contact.ts → src/base/id/contact-id.ts',
     ({ from, to, isType }) =>
-      isIn(from, 'src/contracts/') &&
+      isIn(from, 'src/base/contracts/') &&
       !(
         isType &&
-        isIn(to, 'src/contracts/', 'src/id/contact-id.ts', 'src/identity/identity.ts', 'src/errors.ts')
+        isIn(
+          to,
+          'src/base/contracts/',
+          'src/base/id/contact-id.ts',
+          'src/base/identity/identity.ts',
+          'src/base/errors.ts',
+        )
       ),
   ],
-  'the platform pair imports nothing': ['src/platform/warn.ts → src/errors.ts', only(['src/platform/'])],
+  'the platform pair imports nothing': [
+    'src/base/platform/warn.ts → src/base/errors.ts',
+    only(['src/base/platform/']),
+  ],
   'ids rest on contracts, errors and limits': [
-    'src/id/key.ts → src/wire/messages.ts',
-    only(['src/id/'], ...base),
+    'src/base/id/key.ts → src/base/wire/messages.ts',
+    only(['src/base/id/'], ...base),
   ],
   'links of plugins rest on contracts, errors and limits': [
-    'src/links/message-link.ts → src/session/session.ts',
-    only(['src/links/'], ...base),
+    'src/base/links/message-link.ts → src/net/session/session.ts',
+    only(['src/base/links/'], ...base),
   ],
   'addresses rest on contracts, errors and limits': [
-    'src/address/host.ts → src/id/bytes.ts',
-    only(['src/address/'], ...base),
+    'src/base/address/host.ts → src/base/id/bytes.ts',
+    only(['src/base/address/'], ...base),
   ],
   'runtimes rest on contracts, errors, limits and ids': [
-    'src/runtime/deadline.ts → src/rpc/client.ts',
-    only(['src/runtime/'], ...base, 'src/id/'),
+    'src/base/runtime/deadline.ts → src/net/rpc/client.ts',
+    only(['src/base/runtime/'], ...base, 'src/base/id/'),
   ],
   'readers of files rest on errors, and on the places of JSON faults': [
-    'src/files/pem.ts → src/identity/key-file.ts',
-    only(['src/files/'], ...base, 'src/wire/text-fault.ts'),
+    'src/io/files/pem.ts → src/io/key-file.ts',
+    only(['src/io/files/'], ...base, 'src/base/wire/text-fault.ts'),
   ],
   'keys rest on contracts, errors, limits, ids, the runtime and the readers of files': [
-    'src/identity/identity.ts → src/wire/json.ts',
-    only(['src/identity/'], ...base, 'src/id/', 'src/runtime/', 'src/files/'),
+    'src/base/identity/identity.ts → src/base/wire/json.ts',
+    only(['src/base/identity/'], ...base, 'src/base/id/', 'src/base/runtime/', 'src/io/files/'),
   ],
   'sockets are for transports, sources of seeds and the agent, and rest on contracts, limits and the runtime':
     [
-      'src/engine.ts → src/sockets/connect-any.ts',
+      'src/node/engine.ts → src/io/sockets/connect-any.ts',
       (arrow) =>
         reserved(
-          ['src/sockets/'],
-          'src/sockets/',
+          ['src/io/sockets/'],
+          'src/io/sockets/',
           'src/agent/',
           'transports/sockets/',
           ...nodeOnlySources,
-        )(arrow) || only(['src/sockets/'], ...base, 'src/runtime/')(arrow),
+        )(arrow) || only(['src/io/sockets/'], ...base, 'src/base/runtime/')(arrow),
     ],
   'the wire rests on contracts, errors, limits and ids': [
-    'src/wire/decode.ts → src/session/proof.ts',
-    only(['src/wire/'], ...base, 'src/id/'),
+    'src/base/wire/decode.ts → src/net/session/proof.ts',
+    only(['src/base/wire/'], ...base, 'src/base/id/'),
   ],
   'the state machine of a lookup knows ids, contracts, wire and limits': [
-    'src/lookup/lookup.ts → src/runtime/deadline.ts',
+    'src/dht/lookup/lookup.ts → src/base/runtime/deadline.ts',
     only(
-      ['src/lookup/lookup.ts', 'src/lookup/lookup-peer.ts', 'src/lookup/holders.ts', 'src/lookup/places.ts'],
-      'src/contracts/',
-      'src/limits.ts',
-      'src/id/',
-      'src/wire/',
+      [
+        'src/dht/lookup/lookup.ts',
+        'src/dht/lookup/lookup-peer.ts',
+        'src/dht/lookup/holders.ts',
+        'src/dht/lookup/places.ts',
+      ],
+      'src/base/contracts/',
+      'src/base/limits.ts',
+      'src/base/id/',
+      'src/base/wire/',
     ),
   ],
   'node: stays where no browser comes': [
@@ -298,15 +319,15 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         'src/cli/',
         'src/agent/',
         'src/control/backends/',
-        'src/sockets/',
+        'src/io/sockets/',
         ...nodeOnlySources,
         'src/resolve/connect.ts',
         'src/resolve/http.ts',
         'src/resolve/pool.ts',
-        'src/files/read-file.ts',
-        'src/files/sync-folder.ts',
-        'src/identity/key-file.ts',
-        'src/platform/',
+        'src/io/files/read-file.ts',
+        'src/io/files/sync-folder.ts',
+        'src/io/key-file.ts',
+        'src/base/platform/',
       ),
   ],
   'the WebSocket links of browsers import nothing of Node': [
@@ -318,12 +339,18 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
   ],
   // Files for browsers are bundled with the packages that they need; nobody installs those.
   'packages are dependencies': [
-    'src/disgover.ts → mocha',
+    'src/node/disgover.ts → mocha',
     ({ from, to }) => isPackage(to) && !Object.hasOwn(dependencies, to) && !from.endsWith('.browser.ts'),
   ],
   'lru-cache is for maps that say their bound': [
-    'src/wire/contact-codec.ts → lru-cache',
-    reserved(['lru-cache'], 'src/contacts/', 'src/routing/', 'src/session/', 'src/lookup/shared-walks.ts'),
+    'src/base/wire/contact-codec.ts → lru-cache',
+    reserved(
+      ['lru-cache'],
+      'src/dht/contacts/',
+      'src/dht/routing/',
+      'src/net/session/',
+      'src/dht/lookup/shared-walks.ts',
+    ),
   ],
   'SQLite is for what an agent keeps, and for the log of the control plane': [
     'src/agent/agent.ts → libsql',

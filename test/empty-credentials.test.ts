@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { configure, type Sources } from '../src/agent/config/configure.js';
 import { flagOf, keyNames, variableOf } from '../src/agent/config/keys.js';
-import { registry } from '../src/bootstrap/registry/index.js';
-import { serf } from '../src/bootstrap/serf/index.js';
 import { agentOf } from '../src/cli/agent-flags.js';
 import type { GroupFlags } from '../src/cli/group-flags.js';
 import { optionsOfFlags } from '../src/cli/group-options.js';
 import { Output } from '../src/cli/output.js';
 import { AgentClient } from '../src/client/index.js';
 import { Disgover, type DisgoverError } from '../src/index.js';
+import { registry } from '../src/sources/registry/index.js';
+import { serf } from '../src/sources/serf/index.js';
 import { Hub, memory } from '../transports/memory/index.js';
 import { withDataFolder } from './support/data-folder.js';
 

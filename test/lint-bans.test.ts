@@ -22,9 +22,9 @@ const offences = {
 };
 
 describe('the ban on clocks, timers and randomness', () => {
-  const banned = ['src/lookup/x.ts', 'transports/x/x.ts', 'arbiters/x.ts', 'src/disgover.ts'];
-  const allowed = ['src/runtime/system-runtime.ts', 'src/cli/x.ts', 'test/x.ts'];
-  const virtual = 'src/simulation/virtual-runtime.ts';
+  const banned = ['src/dht/lookup/x.ts', 'transports/x/x.ts', 'arbiters/x.ts', 'src/node/disgover.ts'];
+  const allowed = ['src/base/runtime/system-runtime.ts', 'src/cli/x.ts', 'test/x.ts'];
+  const virtual = 'src/testing/virtual-runtime.ts';
 
   /** `file: offence` of all that the linter refuses. */
   const refused = new Set<string>();

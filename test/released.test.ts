@@ -11,8 +11,8 @@ import { keyNames } from '../src/agent/config/keys.js';
 import { makeApp } from '../src/agent/http/app.js';
 import type { HttpParts } from '../src/agent/http/parts.js';
 import { startAgent } from '../src/agent/index.js';
+import { faults } from '../src/base/errors.js';
 import { AgentClient } from '../src/client/index.js';
-import { faults } from '../src/errors.js';
 
 const fixture = (name: string) => new URL(`./fixtures/released-${name}`, import.meta.url);
 const readJson = (name: string) => JSON.parse(readFileSync(fixture(name), 'utf8'));

@@ -11,7 +11,7 @@ const [directory] = process.argv.slice(2);
  * An arbiter from a file of the user's imports these through the package, and must get the instances that the command has: by the one an
  * error is known, by the other the name of an arbiter.
  */
-const shared = ['src/errors.ts', 'src/arbiter/described.ts'];
+const shared = ['src/base/errors.ts', 'src/base/arbiter/described.ts'];
 
 const outsideTheBundle = {
   name: 'outside the bundle',

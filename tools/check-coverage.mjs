@@ -4,7 +4,13 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const strict = new Set(['src/id', 'src/wire', 'src/lookup', 'src/routing', 'src/contacts']);
+const strict = new Set([
+  'src/base/id',
+  'src/base/wire',
+  'src/dht/lookup',
+  'src/dht/routing',
+  'src/dht/contacts',
+]);
 
 /** What a file of types compiles to has nothing to run, so nothing that could be covered. Twins for browsers have, and are bundled. */
 const isTypesOnly = (file) =>
@@ -19,7 +25,7 @@ for (const [path, { lines }] of Object.entries(summary)) {
   if (path === 'total') continue;
   const file = relative(root, path).replaceAll('\\', '/');
   if (isTypesOnly(file)) continue;
-  const name = /^src\/[^/]+(?=\/)|^[^/]+/.exec(file)[0];
+  const name = /^src\/(?:(?:base|io|net|dht)\/)?[^/]+(?=\/)|^[^/]+/.exec(file)[0];
   const group = groups.get(name) ?? { covered: 0, total: 0 };
   groups.set(name, { covered: group.covered + lines.covered, total: group.total + lines.total });
 }

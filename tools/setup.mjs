@@ -102,7 +102,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   chmodSync(join(fresh, 'cli', 'main.js'), 0o755);
 
   // What browsers load takes longest, and most changes leave it as it is.
-  const forNode = ['agent', 'cli', 'control', 'simulation'].map((name) => inRoot('src', name));
+  const forNode = ['agent', 'cli', 'control', 'testing'].map((name) => inRoot('src', name));
   const shared = sources.flatMap((name) => filesOf(inRoot(name)));
   const forBrowsers = shared.filter((file) => !forNode.some((folder) => file.startsWith(join(folder, '/'))));
   const build = (title, name, inputs, command) => {
@@ -117,8 +117,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   };
   const bundler = join(bundlers.browser, 'bundle.mjs');
   build('bundling for browsers', 'browser', [bundlers.browser], (directory) => [bundler, directory]);
-  const endpoints = join('src', 'agent', 'http', 'interop', 'endpoint.ts');
-  build('building the page of the agent', 'page', ['page', endpoints], (directory) => {
+  build('building the page of the agent', 'page', ['page'], (directory) => {
     const vite = inRoot('node_modules', 'vite', 'bin', 'vite.js');
     return [vite, 'build', 'page', '--outDir', directory, '--emptyOutDir', '--logLevel', 'warn'];
   });

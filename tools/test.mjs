@@ -1,5 +1,5 @@
 // `npm test`: all tests but those of the package, in two processes beside each other. The last line counts the tests of both.
-// `npm test -- test/lookup/*.test.ts --grep something` runs only these files, in one process. Other options are mocha's, too.
+// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files, in one process. Other options are mocha's, too.
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

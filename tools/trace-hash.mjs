@@ -1,6 +1,6 @@
 // Prints the trace hash of a small scenario with churn and loss: the same on every Node, and every machine.
 
-import { runScenario } from '../dist/src/simulation/testing.js';
+import { runScenario } from '../dist/src/testing/index.js';
 
 const { traceHash } = await runScenario({
   name: 'everything at once',

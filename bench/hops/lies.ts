@@ -1,6 +1,6 @@
 // What the adversaries of the simulated network say, once they begin: the same attacks as in the model.
 
-import type { Key } from '../../src/id/key.js';
+import type { Key } from '../../src/base/id/key.js';
 import { closestOf, EncodedContact, keyOf } from '../lib/internals.js';
 import type { Attack } from '../model/adversaries.js';
 

@@ -1,7 +1,7 @@
 // The transport of a node that lies: what its engine answers to FIND-NODE is replaced by contacts of the adversary's choice, and
 // what it holds is denied. Everything else is the engine's.
 
-import type { Key } from '../../src/id/key.js';
+import type { Key } from '../../src/base/id/key.js';
 import type { Link, Transport } from '../lib/disgover.js';
 import { decode, type EncodedContact, encode, keyOf, keyOfBytes } from '../lib/internals.js';
 

@@ -1,6 +1,6 @@
 // Nodes of the real engine on the simulated network, grown by a twentieth at a time: what the lookups are run in.
 
-import type { Key } from '../../src/id/key.js';
+import type { Key } from '../../src/base/id/key.js';
 import { CountingTransport } from '../lib/counting-transport.js';
 import { type Contact, Disgover, memory, SimulatedNetwork, VirtualRuntime } from '../lib/disgover.js';
 import type { Lies } from './lies.js';

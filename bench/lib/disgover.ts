@@ -10,10 +10,10 @@ export const { AgentClient } = (await load('/client')) as typeof import('../../s
 export const { resolver } = (await load('/resolve')) as typeof import('../../src/resolve/index.js');
 export const { runScenario, SimulatedNetwork, VirtualRuntime } = (await load(
   '/testing',
-)) as typeof import('../../src/simulation/testing.js');
+)) as typeof import('../../src/testing/index.js');
 export const { seedFile } = (await load(
   '/bootstrap/file',
-)) as typeof import('../../src/bootstrap/file/index.js');
+)) as typeof import('../../src/sources/file/index.js');
 export const { Hub, memory } = (await load(
   '/transports/memory',
 )) as typeof import('../../transports/memory/index.js');
@@ -40,4 +40,4 @@ export type {
   ScenarioResult,
   SeededRandom,
   Summary,
-} from '../../src/simulation/testing.js';
+} from '../../src/testing/index.js';

@@ -1,79 +1,99 @@
 // Parts of the engine that are measured by themselves: those of the build, since the package does not export them.
 
 const load = (path: string): Promise<unknown> =>
-  import(new URL(`../../dist/src/${path}.js`, import.meta.url).href);
+  import(new URL(`../../dist/${path}.js`, import.meta.url).href);
 
 export const { Sweep } = (await load(
-  'registrar/sweep/sweep',
-)) as typeof import('../../src/registrar/sweep/sweep.js');
-export const { converge } = (await load('lookup/converge')) as typeof import('../../src/lookup/converge.js');
-export const { Walker } = (await load('lookup/walker')) as typeof import('../../src/lookup/walker.js');
-export const { AbortScope } = (await load('runtime/abort')) as typeof import('../../src/runtime/abort.js');
+  'src/dht/registrar/sweep/sweep',
+)) as typeof import('../../src/dht/registrar/sweep/sweep.js');
+export const { converge } = (await load(
+  'src/dht/lookup/converge',
+)) as typeof import('../../src/dht/lookup/converge.js');
+export const { Walker } = (await load(
+  'src/dht/lookup/walker',
+)) as typeof import('../../src/dht/lookup/walker.js');
+export const { AbortScope } = (await load(
+  'src/base/runtime/abort',
+)) as typeof import('../../src/base/runtime/abort.js');
 export const { Identity } = (await load(
-  'identity/identity',
-)) as typeof import('../../src/identity/identity.js');
-export const { Alarms } = (await load('runtime/alarms')) as typeof import('../../src/runtime/alarms.js');
+  'src/base/identity/identity',
+)) as typeof import('../../src/base/identity/identity.js');
+export const { Alarms } = (await load(
+  'src/base/runtime/alarms',
+)) as typeof import('../../src/base/runtime/alarms.js');
 export const { SystemRuntime } = (await load(
-  'runtime/system-runtime',
-)) as typeof import('../../src/runtime/system-runtime.js');
+  'src/base/runtime/system-runtime',
+)) as typeof import('../../src/base/runtime/system-runtime.js');
 export const { Acquaintances } = (await load(
-  'session/acquaintances',
-)) as typeof import('../../src/session/acquaintances.js');
+  'src/net/session/acquaintances',
+)) as typeof import('../../src/net/session/acquaintances.js');
 export const { GroupSecrets } = (await load(
-  'session/group-secrets',
-)) as typeof import('../../src/session/group-secrets.js');
+  'src/net/session/group-secrets',
+)) as typeof import('../../src/net/session/group-secrets.js');
 export const { RoundTrip } = (await load(
-  'session/round-trip',
-)) as typeof import('../../src/session/round-trip.js');
+  'src/net/session/round-trip',
+)) as typeof import('../../src/net/session/round-trip.js');
 export const { SeenNonces } = (await load(
-  'session/seen-nonces',
-)) as typeof import('../../src/session/seen-nonces.js');
+  'src/net/session/seen-nonces',
+)) as typeof import('../../src/net/session/seen-nonces.js');
 export const { SessionPool } = (await load(
-  'session/session-pool',
-)) as typeof import('../../src/session/session-pool.js');
-export const { decode } = (await load('wire/decode')) as typeof import('../../src/wire/decode.js');
+  'src/net/session/session-pool',
+)) as typeof import('../../src/net/session/session-pool.js');
+export const { decode } = (await load(
+  'src/base/wire/decode',
+)) as typeof import('../../src/base/wire/decode.js');
 export const { EncodedContact } = (await load(
-  'wire/contact-codec',
-)) as typeof import('../../src/wire/contact-codec.js');
+  'src/base/wire/contact-codec',
+)) as typeof import('../../src/base/wire/contact-codec.js');
 
-export const { Lookup } = (await load('lookup/lookup')) as typeof import('../../src/lookup/lookup.js');
+export const { Lookup } = (await load(
+  'src/dht/lookup/lookup',
+)) as typeof import('../../src/dht/lookup/lookup.js');
 export const { likelyHolders } = (await load(
-  'lookup/holders',
-)) as typeof import('../../src/lookup/holders.js');
+  'src/dht/lookup/holders',
+)) as typeof import('../../src/dht/lookup/holders.js');
 export const { DisjointLookup } = (await load(
-  'lookup/disjoint-lookup',
-)) as typeof import('../../src/lookup/disjoint-lookup.js');
+  'src/dht/lookup/disjoint-lookup',
+)) as typeof import('../../src/dht/lookup/disjoint-lookup.js');
 export const { SeededRandom } = (await load(
-  'simulation/seeded-random',
-)) as typeof import('../../src/simulation/seeded-random.js');
-export const { closestOf } = (await load('id/closest-list')) as typeof import('../../src/id/closest-list.js');
-export const { keyOf, keyOfBytes } = (await load('id/key')) as typeof import('../../src/id/key.js');
-export const { encode } = (await load('wire/encode')) as typeof import('../../src/wire/encode.js');
-export const { limits } = (await load('limits')) as typeof import('../../src/limits.js');
+  'src/testing/seeded-random',
+)) as typeof import('../../src/testing/seeded-random.js');
+export const { closestOf } = (await load(
+  'src/base/id/closest-list',
+)) as typeof import('../../src/base/id/closest-list.js');
+export const { keyOf, keyOfBytes } = (await load(
+  'src/base/id/key',
+)) as typeof import('../../src/base/id/key.js');
+export const { encode } = (await load(
+  'src/base/wire/encode',
+)) as typeof import('../../src/base/wire/encode.js');
+export const { limits } = (await load('src/base/limits')) as typeof import('../../src/base/limits.js');
 export const { TimerHeap } = (await load(
-  'simulation/timer-heap',
-)) as typeof import('../../src/simulation/timer-heap.js');
+  'src/testing/timer-heap',
+)) as typeof import('../../src/testing/timer-heap.js');
 export const { Members } = (await load(
-  'cluster/members/members',
+  'src/cluster/members/members',
 )) as typeof import('../../src/cluster/members/members.js');
 export const { claimBytes } = (await load(
-  'cluster/members/claim',
+  'src/cluster/members/claim',
 )) as typeof import('../../src/cluster/members/claim.js');
 export const { areNeighbours, hashOf } = (await load(
-  'cluster/members/neighbours',
+  'src/cluster/members/neighbours',
 )) as typeof import('../../src/cluster/members/neighbours.js');
-export const { Pulse } = (await load('cluster/pulse')) as typeof import('../../src/cluster/pulse.js');
+export const { Pulse } = (await load('src/cluster/pulse')) as typeof import('../../src/cluster/pulse.js');
 
-export type Acquaintances = import('../../src/session/acquaintances.js').Acquaintances;
-export type GroupSecrets = import('../../src/session/group-secrets.js').GroupSecrets;
-export type Identity = import('../../src/identity/identity.js').Identity;
-export type EncodedContact = import('../../src/wire/contact-codec.js').EncodedContact;
-export type SessionPool = import('../../src/session/session-pool.js').SessionPool;
+export type Acquaintances = import('../../src/net/session/acquaintances.js').Acquaintances;
+export type GroupSecrets = import('../../src/net/session/group-secrets.js').GroupSecrets;
+export type Identity = import('../../src/base/identity/identity.js').Identity;
+export type EncodedContact = import('../../src/base/wire/contact-codec.js').EncodedContact;
+export type SessionPool = import('../../src/net/session/session-pool.js').SessionPool;
 
-export const { Fold } = (await load('control/log/state')) as typeof import('../../src/control/log/state.js');
+export const { Fold } = (await load(
+  'src/control/log/state',
+)) as typeof import('../../src/control/log/state.js');
 export const { nextOrders } = (await load(
-  'control/orders/next-orders',
+  'src/control/orders/next-orders',
 )) as typeof import('../../src/control/orders/next-orders.js');
 export const { defaultSizes } = (await load(
-  'control/orders/order-sizes',
+  'src/control/orders/order-sizes',
 )) as typeof import('../../src/control/orders/order-sizes.js');

@@ -1,10 +1,10 @@
 // The parts of a node that walks and contacts need, where the network around it is played: by a model of many nodes, or by a test.
 
-import type { Conflict, Displacement, Equivocation } from '../../src/contacts/conflict.js';
-import type { PartsForContacts } from '../../src/contacts/contacts.js';
-import type { Key } from '../../src/id/key.js';
-import type { PartsForWalker } from '../../src/lookup/walker.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Key } from '../../src/base/id/key.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Conflict, Displacement, Equivocation } from '../../src/dht/contacts/conflict.js';
+import type { PartsForContacts } from '../../src/dht/contacts/contacts.js';
+import type { PartsForWalker } from '../../src/dht/lookup/walker.js';
 
 export interface PlayedNode
   extends Pick<PartsForWalker, 'alarms' | 'findNode'>,

@@ -1,13 +1,13 @@
 // What the simulation is given of disgover: the tests take the source, the bench takes the build.
 
+import type { Alarms } from '../../src/base/runtime/alarms.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { claimBytes } from '../../src/cluster/members/claim.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';
 import type { Pulse } from '../../src/cluster/pulse.js';
-import type { Alarms } from '../../src/runtime/alarms.js';
-import type { SeededRandom } from '../../src/simulation/seeded-random.js';
-import type { TimerHeap } from '../../src/simulation/timer-heap.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { SeededRandom } from '../../src/testing/seeded-random.js';
+import type { TimerHeap } from '../../src/testing/timer-heap.js';
 
 export interface MembersParts {
   readonly Members: typeof Members;

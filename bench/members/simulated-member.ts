@@ -1,12 +1,12 @@
 // A member whose process can be killed or stopped, and its sessions with others. It does what the exchange of the cluster does over real ones.
 
+import type { Timer } from '../../src/base/contracts/runtime.js';
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Claim } from '../../src/cluster/members/claim.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { MemberNetwork } from '../../src/cluster/members/network.js';
 import type { Pulse } from '../../src/cluster/pulse.js';
-import type { Timer } from '../../src/contracts/runtime.js';
-import type { ContactId } from '../../src/id/contact-id.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
 import type { World } from './world.js';
 
 /** Measured on real sessions: a PING or its PONG, and all that a dial costs both ends beside them. */

@@ -11,21 +11,23 @@ export const { lastWriteWins } = (await load(
 )) as typeof import('../../arbiters/last-write-wins.js');
 export const { gSet } = (await load('arbiters/g-set')) as typeof import('../../arbiters/g-set.js');
 export const { Arbitration } = (await load(
-  'src/contacts/arbitrate',
-)) as typeof import('../../src/contacts/arbitrate.js');
+  'src/dht/contacts/arbitrate',
+)) as typeof import('../../src/dht/contacts/arbitrate.js');
 export const { Contacts } = (await load(
-  'src/contacts/contacts',
-)) as typeof import('../../src/contacts/contacts.js');
+  'src/dht/contacts/contacts',
+)) as typeof import('../../src/dht/contacts/contacts.js');
 export const { RoutingTable } = (await load(
-  'src/routing/routing-table',
-)) as typeof import('../../src/routing/routing-table.js');
-export const { Hints } = (await load('src/routing/hints')) as typeof import('../../src/routing/hints.js');
+  'src/dht/routing/routing-table',
+)) as typeof import('../../src/dht/routing/routing-table.js');
+export const { Hints } = (await load(
+  'src/dht/routing/hints',
+)) as typeof import('../../src/dht/routing/hints.js');
 export const { ClosestList, closestOf } = (await load(
-  'src/id/closest-list',
-)) as typeof import('../../src/id/closest-list.js');
+  'src/base/id/closest-list',
+)) as typeof import('../../src/base/id/closest-list.js');
 export const { bucketIndex, compareDistance } = (await load(
-  'src/id/distance',
-)) as typeof import('../../src/id/distance.js');
+  'src/base/id/distance',
+)) as typeof import('../../src/base/id/distance.js');
 export {
   Alarms,
   decode,
@@ -37,4 +39,4 @@ export {
   SeededRandom,
 } from '../lib/internals.js';
 
-export type Key = import('../../src/id/key.js').Key;
+export type Key = import('../../src/base/id/key.js').Key;

@@ -1,7 +1,7 @@
 // What nodes that lie answer.
 
-import type { Key } from '../../src/id/key.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Key } from '../../src/base/id/key.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { type Contacts, contactAt } from './contacts.js';
 import type { Nodes, Point } from './nodes.js';
 

@@ -1,8 +1,8 @@
 // The contacts of the model: only the fields that a lookup reads.
 
-import type { ContactId } from '../../src/id/contact-id.js';
-import type { Key } from '../../src/id/key.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import type { Key } from '../../src/base/id/key.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { keyOfPoint, type Nodes } from './nodes.js';
 
 class ModelContact {

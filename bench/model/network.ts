@@ -1,9 +1,9 @@
 // A network of the model: its nodes, which of them are dead or lie, and what each answers; and lookups in it.
 
-import type { Key } from '../../src/id/key.js';
-import type { LookupPeer } from '../../src/lookup/lookup-peer.js';
-import type { SeededRandom } from '../../src/simulation/seeded-random.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Key } from '../../src/base/id/key.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
+import type { SeededRandom } from '../../src/testing/seeded-random.js';
 import { checkLeft } from '../lib/check-left.js';
 import { type Attack, Lies } from './adversaries.js';
 import { Contacts, indexOf } from './contacts.js';

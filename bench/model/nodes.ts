@@ -1,8 +1,8 @@
 // A million nodes as sorted numbers: a node is the index of its key. Of the 256 bits of a key 64 are drawn: enough to tell all nodes
 // apart, and figures do not depend on the width of the key space.
 
-import type { Key } from '../../src/id/key.js';
-import type { SeededRandom } from '../../src/simulation/seeded-random.js';
+import type { Key } from '../../src/base/id/key.js';
+import type { SeededRandom } from '../../src/testing/seeded-random.js';
 
 const KEY_BYTES = 32;
 

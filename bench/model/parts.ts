@@ -1,10 +1,10 @@
 // What of the engine runs in the model: the lookups themselves, as the engine runs them, and the source of chance of its simulator.
 // Handed in, so that a bench takes the build and a test the sources.
 
-import type { DisjointLookup } from '../../src/lookup/disjoint-lookup.js';
-import type { likelyHolders } from '../../src/lookup/holders.js';
-import type { Lookup } from '../../src/lookup/lookup.js';
-import type { SeededRandom } from '../../src/simulation/seeded-random.js';
+import type { DisjointLookup } from '../../src/dht/lookup/disjoint-lookup.js';
+import type { likelyHolders } from '../../src/dht/lookup/holders.js';
+import type { Lookup } from '../../src/dht/lookup/lookup.js';
+import type { SeededRandom } from '../../src/testing/seeded-random.js';
 
 export interface Parts {
   readonly Lookup: typeof Lookup;

@@ -1,6 +1,6 @@
 // Ideal tables: of each sibling range as many nodes as fit in a bucket, uniformly at random.
 
-import type { SeededRandom } from '../../src/simulation/seeded-random.js';
+import type { SeededRandom } from '../../src/testing/seeded-random.js';
 import type { Nodes, Point } from './nodes.js';
 import { integerBelow } from './parts.js';
 

@@ -1,8 +1,8 @@
 // Drives the engine's own lookup in the model: a clock that jumps from reply to reply, in median round trips.
 
-import type { LookupPeer } from '../../src/lookup/lookup-peer.js';
-import type { Walk } from '../../src/lookup/run-lookup.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
+import type { Walk } from '../../src/dht/lookup/run-lookup.js';
 
 export interface WalkDependencies {
   /** What the node answers, or `undefined` when it is dead. */

@@ -2,6 +2,8 @@
 
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import type { ContactId } from '../base/id/contact-id.js';
+import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import type { Cluster } from '../cluster/index.js';
 import { joinAs } from '../cluster/join-cluster.js';
 import {
@@ -11,11 +13,9 @@ import {
   controller,
   type Permissions,
 } from '../control/index.js';
-import type { ContactId } from '../id/contact-id.js';
-import { openIdentity } from '../identity/key-file.js';
 import type { DisgoverError } from '../index.js';
 import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } from '../index.js';
-import { SystemRuntime } from '../runtime/system-runtime.js';
+import { openIdentity } from '../io/key-file.js';
 import { startBeacon } from './beacon.js';
 import { type DnsAddress, type DnsOptions, settingsOf } from './dns/options.js';
 import type { DnsServer } from './dns/server.js';

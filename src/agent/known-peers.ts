@@ -1,10 +1,10 @@
 // Stores the other members, so that the agent finds its cluster again after a restart even if no seed can be reached.
 
+import type { BootstrapSource } from '../base/contracts/bootstrap-source.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { sleep } from '../base/runtime/sleep.js';
 import { recalling } from '../cluster/recall.js';
-import type { BootstrapSource } from '../contracts/bootstrap-source.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { sleep } from '../runtime/sleep.js';
 import type { AgentParts } from './agent.js';
 import type { Store } from './store/store.js';
 

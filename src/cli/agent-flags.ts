@@ -1,9 +1,9 @@
 // The flags that select an agent and its token. No flag takes the token itself, because every user of the machine can read command lines.
 
 import type { Command } from 'commander';
+import { checkNotEmpty, DisgoverError, quote } from '../base/errors.js';
 import { AgentClient } from '../client/index.js';
-import { checkNotEmpty, DisgoverError, quote } from '../errors.js';
-import { readFileBytes } from '../files/read-file.js';
+import { readFileBytes } from '../io/files/read-file.js';
 import { fetchByHttp } from './fetch-by-http.js';
 import { flag, tokenFlag } from './flags.js';
 

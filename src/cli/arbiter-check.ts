@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { DisgoverError, quote } from '../errors.js';
-import type { ArbiterReport } from '../simulation/arbiter-kit/report.js';
+import { DisgoverError, quote } from '../base/errors.js';
+import type { ArbiterReport } from '../testing/arbiter-kit/report.js';
 import type { CheckAnswer, CheckRequest } from './arbiter-worker.js';
 import { NegativeAnswer } from './failure.js';
 

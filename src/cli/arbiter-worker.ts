@@ -2,9 +2,9 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { loadArbiter } from '../agent/config/arbiter-file.js';
-import { asDisgoverError, type FaultCode } from '../errors.js';
-import { type ArbiterCheckOptions, checkArbiter } from '../simulation/arbiter-kit/check-arbiter.js';
-import type { ArbiterReport } from '../simulation/arbiter-kit/report.js';
+import { asDisgoverError, type FaultCode } from '../base/errors.js';
+import { type ArbiterCheckOptions, checkArbiter } from '../testing/arbiter-kit/check-arbiter.js';
+import type { ArbiterReport } from '../testing/arbiter-kit/report.js';
 
 export interface CheckRequest {
   readonly file: string;

@@ -1,7 +1,7 @@
 // The readable notices of a running node: why seeds fail, when it joins, which nodes it refuses, and errors that lose contacts. Repeated
 // failures are printed once.
 
-import { type FaultCode, SAID_BY_PEER } from '../errors.js';
+import { type FaultCode, SAID_BY_PEER } from '../base/errors.js';
 import type { Disgover, Logger } from '../index.js';
 import { transportText } from './contact-text.js';
 import { inFlags } from './flag-names.js';

@@ -2,9 +2,9 @@
 
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
-import type { FaultCode } from '../errors.js';
+import type { FaultCode } from '../base/errors.js';
+import { limits } from '../base/limits.js';
 import { Disgover, DisgoverError } from '../index.js';
-import { limits } from '../limits.js';
 import type { Context } from './context.js';
 import { exitCodeOfSeeds } from './exit-codes.js';
 import { TurnedAway } from './failure.js';

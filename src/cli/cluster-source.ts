@@ -1,8 +1,8 @@
 // Reads the list of a cluster for a command: from an agent, or from members that are found through the seeds.
 
+import { DisgoverError } from '../base/errors.js';
 import type { HealthFilter, WatchOptions } from '../client/index.js';
 import type { ClusterChange } from '../cluster/index.js';
-import { DisgoverError } from '../errors.js';
 import type { Context } from './context.js';
 import { throwIfInterrupted } from './interruption.js';
 import { type AskFlags, askAgent, asksNetwork } from './question.js';

@@ -1,8 +1,8 @@
 // Formats contacts, ids and addresses for people.
 
+import { bytesOfContactId } from '../base/id/contact-id.js';
 import type { Entry, HealthFilter } from '../client/index.js';
 import type { Member } from '../cluster/index.js';
-import { bytesOfContactId } from '../id/contact-id.js';
 import type { Contact, ContactId, TransportInfo } from '../index.js';
 import { aligned, cut, printable } from './output.js';
 

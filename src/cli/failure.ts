@@ -3,9 +3,9 @@
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
 import { ConfigurationFault, textOfProblem } from '../agent/config/problem.js';
+import { DisgoverError, type FaultCode, quote } from '../base/errors.js';
 import { AgentError } from '../client/agent-error.js';
 import { withoutPassword } from '../control/backends/store-url.js';
-import { DisgoverError, type FaultCode, quote } from '../errors.js';
 import { exitCodeOf, exitCodes } from './exit-codes.js';
 import { inFlags } from './flag-names.js';
 import { version } from './version.js';

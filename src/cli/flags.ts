@@ -1,10 +1,10 @@
 // Flags that several commands share, and the parsers of their values.
 
 import { Option } from 'commander';
-import { parseDuration } from '../duration.js';
-import { DisgoverError, quote, Refusal } from '../errors.js';
-import { type ContactId, checkContactId, idOf } from '../id/contact-id.js';
-import { limits } from '../limits.js';
+import { parseDuration } from '../base/duration.js';
+import { DisgoverError, quote, Refusal } from '../base/errors.js';
+import { type ContactId, checkContactId, idOf } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
 import { idText, LEAST_RANDOM_BYTES, nameOf } from './contact-text.js';
 
 /** A flag that may be given once. Repetitions with the same value are accepted. */

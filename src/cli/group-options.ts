@@ -2,7 +2,7 @@
 
 import { Findings } from '../agent/config/findings.js';
 import { type GroupOptions, groupOptions } from '../agent/config/group-options.js';
-import { DisgoverError } from '../errors.js';
+import { DisgoverError } from '../base/errors.js';
 import type { GroupFlags } from './group-flags.js';
 import type { Output } from './output.js';
 

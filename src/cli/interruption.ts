@@ -1,7 +1,7 @@
 // Turns Ctrl-C, SIGTERM and SIGHUP into one AbortSignal. The first signal starts an orderly end with a time limit. The second ends the process at once.
 
 import { isatty } from 'node:tty';
-import { DisgoverError } from '../errors.js';
+import { DisgoverError } from '../base/errors.js';
 import { Interrupted } from './failure.js';
 
 const GRACE_MS = { SIGINT: 2_000, SIGTERM: 5_000, SIGHUP: 5_000 } as const;

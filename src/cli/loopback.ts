@@ -1,4 +1,4 @@
-import { isLoopback as isLoopbackHost } from '../address/host.js';
+import { isLoopback as isLoopbackHost } from '../base/address/host.js';
 
 /** Whether the address is on this host only. */
 export function isLoopback({ host = '' }: { readonly host?: string }): boolean {

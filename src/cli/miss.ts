@@ -1,8 +1,8 @@
 // Explains why an id is missing: its check fails, it is in maintenance, or its name is that of a service.
 
+import { quote } from '../base/errors.js';
+import { nameMeantBy } from '../base/id/name.js';
 import { type AgentClient, AgentError, type ContactId, type EntryHealth } from '../client/index.js';
-import { quote } from '../errors.js';
-import { nameMeantBy } from '../id/name.js';
 import type { Call } from './client.js';
 import { idText, nobodyHas } from './contact-text.js';
 import { NegativeAnswer } from './failure.js';

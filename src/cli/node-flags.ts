@@ -1,8 +1,8 @@
 // The flags of `disgover node`. `disgover doctor` accepts the same ones, so that it can examine the same command line.
 
 import type { Command } from 'commander';
-import { type Endpoint, parseEndpoint } from '../endpoint.js';
-import { DisgoverError, quote } from '../errors.js';
+import { type Endpoint, parseEndpoint } from '../agent/config/endpoint.js';
+import { DisgoverError, quote } from '../base/errors.js';
 import type { ContactInput } from '../index.js';
 import { expectFlag, listFlag, type Pair, parsePair, seedFlag } from './flags.js';
 import { addGroupFlags, type GroupFlags } from './group-flags.js';

@@ -1,11 +1,11 @@
 // Reads the list of a cluster from members that are found through the seeds, without becoming a member.
 
 import { shownContact } from '../agent/http/shown.js';
+import { nameMeantBy } from '../base/id/name.js';
 import type { HealthFilter } from '../client/index.js';
 import { isFailing } from '../cluster/directory/row-state.js';
 import type { ClusterChange } from '../cluster/index.js';
 import { observeCluster } from '../cluster/index.js';
-import { nameMeantBy } from '../id/name.js';
 import { type Contact, type ContactId, type Disgover, DisgoverError } from '../index.js';
 import { askNetwork, type Call, type ClientFlags } from './client.js';
 import type { Context } from './context.js';

@@ -1,10 +1,10 @@
 // Sends a command's question to an agent, or to the network through seeds. Only the network needs the engine, which is loaded on demand.
 
 import type { Command } from 'commander';
+import { DisgoverError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
 import type { AgentClient } from '../client/index.js';
-import { DisgoverError } from '../errors.js';
 import type { Disgover } from '../index.js';
-import { limits } from '../limits.js';
 import { type AgentFlags, addAgentFlags, agentOf } from './agent-flags.js';
 import type { Call, ClientFlags } from './client.js';
 import type { Context } from './context.js';

@@ -1,9 +1,9 @@
 // Parses an entity on the command line.
 
-import type { ContactInput } from '../contracts/contact.js';
-import { DisgoverError, quote, typeName } from '../errors.js';
-import { parseJson } from '../files/parse-json.js';
-import { idOf } from '../id/contact-id.js';
+import type { ContactInput } from '../base/contracts/contact.js';
+import { DisgoverError, quote, typeName } from '../base/errors.js';
+import { idOf } from '../base/id/contact-id.js';
+import { parseJson } from '../io/files/parse-json.js';
 
 /**
  * `{ "name": "printer", "data": … }` or `{ "id": "cHJpbnRlcg==", "data": … }`. The UTF-8 bytes of a name are the id. Without name and id,

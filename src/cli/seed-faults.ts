@@ -1,6 +1,6 @@
 // Collects the errors of seeds from the node's log. The node does not throw them, because one working seed is enough.
 
-import { type FaultCode, quote } from '../errors.js';
+import { type FaultCode, quote } from '../base/errors.js';
 import type { Logger, TransportInfo } from '../index.js';
 
 export interface SeedFault {

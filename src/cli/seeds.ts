@@ -1,8 +1,8 @@
 // The seeds of a command, from its flags or from the environment.
 
-import { parseAddress } from '../bootstrap/seed.js';
-import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../bootstrap/source-of-url.js';
+import { parseAddress } from '../dht/bootstrap/seed.js';
 import type { BootstrapSource, Seed } from '../index.js';
+import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../sources/source-of-url.js';
 
 /** The seeds as they were written. */
 export function seedTexts(flags: readonly string[] | undefined): readonly string[] {

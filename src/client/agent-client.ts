@@ -1,15 +1,15 @@
 // The client of an agent: one method for each request of its HTTP interface.
 
-import type { BootstrapReport } from '../bootstrap/report.js';
+import type { ContactInput } from '../base/contracts/contact.js';
+import { DisgoverError, quote } from '../base/errors.js';
+import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
+import { isWholeId } from '../base/id/whole-id.js';
 import type { Twin } from '../cluster/index.js';
 import type { Member } from '../cluster/member.js';
-import type { ContactInput } from '../contracts/contact.js';
-import { DisgoverError, quote } from '../errors.js';
-import { type ContactId, contactIdOf, type IdInput } from '../id/contact-id.js';
-import { isWholeId } from '../id/whole-id.js';
-import type { LookupTrace } from '../lookup/trace.js';
-import type { RoutingHealth } from '../routing/health-report.js';
-import type { Snapshot } from '../snapshot.js';
+import type { BootstrapReport } from '../dht/bootstrap/report.js';
+import type { LookupTrace } from '../dht/lookup/trace.js';
+import type { RoutingHealth } from '../dht/routing/health-report.js';
+import type { Snapshot } from '../node/snapshot.js';
 import { AgentError } from './agent-error.js';
 import { type AgentClientOptions, type CallOptions, Connection, type Query } from './connection.js';
 import type { Control, Decision, Orders, Place } from './control.js';

@@ -1,6 +1,6 @@
 // HTTP requests to an agent: its URL, the token, and the errors that its answers stand for.
 
-import { checkNotEmpty, DisgoverError, type FaultCode, quote, typeName } from '../errors.js';
+import { checkNotEmpty, DisgoverError, type FaultCode, quote, typeName } from '../base/errors.js';
 import { AgentError } from './agent-error.js';
 import { Deadline } from './timing.js';
 

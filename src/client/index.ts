@@ -1,13 +1,13 @@
 // The package path `disgover/client`: asks an agent from Node.js or from a web page.
 
-export type { BootstrapReport } from '../bootstrap/report.js';
+export type { Contact, ContactInput } from '../base/contracts/contact.js';
+export { DisgoverError, type ErrorCode } from '../base/errors.js';
+export { type ContactId, type IdInput, idOf } from '../base/id/contact-id.js';
 export type { ClusterChange } from '../cluster/changes.js';
 export type { Office, Order } from '../cluster/control/orders.js';
 export type { Member } from '../cluster/member.js';
-export type { Contact, ContactInput } from '../contracts/contact.js';
-export { DisgoverError, type ErrorCode } from '../errors.js';
-export { type ContactId, type IdInput, idOf } from '../id/contact-id.js';
-export type { LookupTrace } from '../lookup/trace.js';
+export type { BootstrapReport } from '../dht/bootstrap/report.js';
+export type { LookupTrace } from '../dht/lookup/trace.js';
 export {
   AgentClient,
   type ContactFilter,

@@ -1,10 +1,10 @@
 // Warns of a find that has missed because the caller has probably meant something else.
 
 import { warn } from '#platform';
-import { quote } from '../errors.js';
-import { contactIdOf, type IdInput } from '../id/contact-id.js';
-import { bareNameText, looksLikeName, nameMeantBy } from '../id/name.js';
-import { limits } from '../limits.js';
+import { quote } from '../base/errors.js';
+import { contactIdOf, type IdInput } from '../base/id/contact-id.js';
+import { bareNameText, looksLikeName, nameMeantBy } from '../base/id/name.js';
+import { limits } from '../base/limits.js';
 
 // Bounded by limits.warningsOfACode.
 const warned = new Set<string>();

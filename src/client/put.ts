@@ -1,6 +1,6 @@
 // The request that registers a contact.
 
-import type { ContactInput } from '../contracts/contact.js';
+import type { ContactInput } from '../base/contracts/contact.js';
 import type { CallOptions, Connection } from './connection.js';
 import type { Entry } from './entry.js';
 import { Deadline } from './timing.js';

@@ -1,7 +1,7 @@
 // A registration that lasts as long as the program: the agent grants a lease, and this file renews it.
 
-import type { ContactInput } from '../contracts/contact.js';
-import { onAbort } from '../runtime/abort.js';
+import type { ContactInput } from '../base/contracts/contact.js';
+import { onAbort } from '../base/runtime/abort.js';
 import { AgentError, isPassing } from './agent-error.js';
 import type { Connection } from './connection.js';
 import type { Entry } from './entry.js';

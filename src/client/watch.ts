@@ -1,7 +1,7 @@
 // Follows the changes of the cluster, also through restarts of the agent.
 
-import { DisgoverError } from '../errors.js';
-import { onAbort } from '../runtime/abort.js';
+import { DisgoverError } from '../base/errors.js';
+import { onAbort } from '../base/runtime/abort.js';
 import { AgentError, isPassing } from './agent-error.js';
 import type { CallOptions, Connection, Query } from './connection.js';
 import type { AgentChange } from './entry.js';

@@ -1,8 +1,8 @@
 // The parts of a cluster through which an agent lists its records. Not for applications.
 
-import type { NodeExtensionHost, Staleness } from '../contracts/extension.js';
-import type { ContactId } from '../id/contact-id.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { NodeExtensionHost, Staleness } from '../base/contracts/extension.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Page, PageOptions } from './cluster-list.js';
 import type { Directory } from './directory/directory.js';
 import type { Listing } from './directory/merged-contacts.js';

@@ -1,8 +1,8 @@
 // Attaches a member or an observer to a node. A node can have only one of them.
 
-import type { Extension, NodeExtensionHost } from '../contracts/extension.js';
-import type { Disgover } from '../disgover.js';
-import { DisgoverError } from '../errors.js';
+import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
+import { DisgoverError } from '../base/errors.js';
+import type { Disgover } from '../node/disgover.js';
 
 /** @throws DisgoverError `ERR_BAD_OPTION` if the node is already a member or an observer; `ERR_CLOSED`. */
 export function attach(node: Disgover, extension: Extension): NodeExtensionHost {

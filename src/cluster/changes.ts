@@ -1,7 +1,7 @@
 // The changes that `cluster.watch` reports.
 
-import type { Contact } from '../contracts/contact.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { Contact } from '../base/contracts/contact.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { ControlView } from './control/control-view.js';
 import type { Office, Order } from './control/orders.js';
 import type { Health } from './directory/row-state.js';

@@ -1,10 +1,10 @@
 // Saves bytes in the gossip of a large cluster. A member sends a claim a dozen times, mostly to members that
 // have it. After the first few times it only offers the claim by a fingerprint, and a member that lacks it asks.
 
-import type { ExtensionHost } from '../contracts/extension.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { LatestMap } from '../runtime/latest-map.js';
+import type { ExtensionHost } from '../base/contracts/extension.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
 import { type Item, itemBytes } from './codec.js';
 import { type Claim, fingerprintOf } from './members/claim.js';
 import type { MemberList } from './members/member-list.js';

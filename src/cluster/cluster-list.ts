@@ -1,12 +1,12 @@
 // The list of a cluster for its readers: the current members and contacts, and each change.
 
-import type { Contact } from '../contracts/contact.js';
-import type { NodeExtensionHost, Staleness } from '../contracts/extension.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { checkOptionNames } from '../option-names.js';
-import { wallClock } from '../runtime/wall-clock.js';
-import { EncodedContact } from '../wire/contact-codec.js';
+import type { Contact } from '../base/contracts/contact.js';
+import type { NodeExtensionHost, Staleness } from '../base/contracts/extension.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { checkOptionNames } from '../base/option-names.js';
+import { wallClock } from '../base/runtime/wall-clock.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
 import { type ClusterChange, type ClusterNews, replaced } from './changes.js';
 import { jsonOf } from './contact-json.js';
 import type { ControlView } from './control/control-view.js';

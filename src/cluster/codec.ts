@@ -2,12 +2,12 @@
 //
 // docs/PROTOCOL.md specifies the layout. `readItems` never throws: it skips malformed items and unknown kinds.
 
-import { Refusal } from '../errors.js';
-import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { ByteReader } from '../wire/byte-reader.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
-import { copyOf } from '../wire/slab.js';
+import { Refusal } from '../base/errors.js';
+import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { ByteReader } from '../base/wire/byte-reader.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
+import { copyOf } from '../base/wire/slab.js';
 import type { Batch } from './directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from './directory/tombstones.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';

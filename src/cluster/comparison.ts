@@ -2,15 +2,15 @@
 //
 // For equal lists, each side only sends a digest. Members are compared by hashes of groups, rows by the last known number of each origin.
 
-import type { Contact } from '../contracts/contact.js';
-import type { ExtensionHost } from '../contracts/extension.js';
-import { equalBytes } from '../id/bytes.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { abortable } from '../runtime/abort.js';
-import type { Alarm, Alarms } from '../runtime/alarms.js';
-import { jittered, picked } from '../runtime/random.js';
-import { EncodedContact } from '../wire/contact-codec.js';
+import type { Contact } from '../base/contracts/contact.js';
+import type { ExtensionHost } from '../base/contracts/extension.js';
+import { equalBytes } from '../base/id/bytes.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { abortable } from '../base/runtime/abort.js';
+import type { Alarm, Alarms } from '../base/runtime/alarms.js';
+import { jittered, picked } from '../base/runtime/random.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
 import { DIGEST_BYTES, type Item, Parcel, type Position, readItems } from './codec.js';
 import { Deliveries } from './deliveries.js';
 import { CONTROL } from './directory/control-origin.js';

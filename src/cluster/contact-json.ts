@@ -1,7 +1,7 @@
 // Converts encoded contacts to JSON without parsing them.
 
-import { textOf } from '../id/bytes.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import { textOf } from '../base/id/bytes.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 
 /** One line of JSON. The contact must be valid. Five times as fast as parsing it and writing it again. */
 export function jsonOf(contact: EncodedContact): string {

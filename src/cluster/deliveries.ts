@@ -1,10 +1,10 @@
 // Sends missing rows to a member, in order. Several messages are in flight at once, since each holds few rows.
 
-import type { ExtensionHost } from '../contracts/extension.js';
-import { DisgoverError } from '../errors.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import type { Alarm, Alarms } from '../runtime/alarms.js';
+import type { ExtensionHost } from '../base/contracts/extension.js';
+import { DisgoverError } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import type { Alarm, Alarms } from '../base/runtime/alarms.js';
 import { itemBytes, type Position } from './codec.js';
 import type { KnownMembers } from './comparison.js';
 import type { Directory } from './directory/directory.js';

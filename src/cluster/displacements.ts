@@ -3,10 +3,10 @@
 // Such a row usually stays: the arbiter leaves it out at each member, and it counts again when its rival ends.
 // It is ended only if the list would show it, as when the rival's host is no member.
 
-import type { NodeExtensionHost, Staleness } from '../contracts/extension.js';
-import type { ContactId } from '../id/contact-id.js';
-import { type Alarm, Alarms } from '../runtime/alarms.js';
-import { EncodedContact } from '../wire/contact-codec.js';
+import type { NodeExtensionHost, Staleness } from '../base/contracts/extension.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { type Alarm, Alarms } from '../base/runtime/alarms.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Directory } from './directory/directory.js';
 import type { OwnRows } from './own-rows.js';
 

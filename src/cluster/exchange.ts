@@ -1,13 +1,13 @@
 // The extension through which a member exchanges data: adds claims and rows to the node's messages, and distributes received ones.
 
-import type { Contact } from '../contracts/contact.js';
-import type { Extension, NodeExtensionHost, SessionEnd, Staleness } from '../contracts/extension.js';
-import type { ErrorCode } from '../errors.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { Alarms } from '../runtime/alarms.js';
-import { wallClock } from '../runtime/wall-clock.js';
-import { EncodedContact } from '../wire/contact-codec.js';
+import type { Contact } from '../base/contracts/contact.js';
+import type { Extension, NodeExtensionHost, SessionEnd, Staleness } from '../base/contracts/extension.js';
+import type { ErrorCode } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { Alarms } from '../base/runtime/alarms.js';
+import { wallClock } from '../base/runtime/wall-clock.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
 import { ClaimOffers, TAKES_OFFERS } from './claim-offers.js';
 import type { ClusterList } from './cluster-list.js';
 import { type Item, isQuestion, itemBytes, Parcel, readItems, TAG } from './codec.js';

@@ -1,6 +1,6 @@
 // Numbered changes in order. Readers get all of them. A reader that is too slow gets the whole list in place of the changes that it has missed.
 
-import { onAbort } from '../runtime/abort.js';
+import { onAbort } from '../base/runtime/abort.js';
 
 export interface ReadOptions {
   /** Continue after the change with this number. Without it, or if later changes are no longer kept, the whole list comes first. */

@@ -1,12 +1,12 @@
 // A member of a cluster: connects the list, the exchange with other members, and the control plane.
 
-import type { Contact } from '../contracts/contact.js';
-import type { Disgover } from '../disgover.js';
-import { asDisgoverError, DisgoverError, type ErrorCode } from '../errors.js';
-import { type ContactId, contactIdOf, type IdInput } from '../id/contact-id.js';
-import { checkOptionNames } from '../option-names.js';
-import { abortable } from '../runtime/abort.js';
-import { EncodedContact } from '../wire/contact-codec.js';
+import type { Contact } from '../base/contracts/contact.js';
+import { asDisgoverError, DisgoverError, type ErrorCode } from '../base/errors.js';
+import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
+import { checkOptionNames } from '../base/option-names.js';
+import { abortable } from '../base/runtime/abort.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
+import type { Disgover } from '../node/disgover.js';
 import type { AgentRows, RowListener } from './agent-rows.js';
 import { attach } from './attach.js';
 import type { ClusterChange } from './changes.js';

@@ -1,7 +1,7 @@
 // The options of `joinCluster`, and their check.
 
-import { checkSignal } from '../call-options.js';
-import { DisgoverError, shown, typeName } from '../errors.js';
+import { checkSignal } from '../base/call-options.js';
+import { DisgoverError, shown, typeName } from '../base/errors.js';
 import type { Authority } from './control/authority.js';
 import type { DirectoryStore } from './directory/store.js';
 import type { Cluster } from './join-cluster.js';

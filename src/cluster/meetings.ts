@@ -1,9 +1,9 @@
 // Compares the lists with nodes that are new or back. Many come at the same time, after a join or a partition,
 // and one comparison tells of all of them.
 
-import type { ContactId } from '../id/contact-id.js';
-import type { Alarms } from '../runtime/alarms.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import type { Alarms } from '../base/runtime/alarms.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { type Comparison, FEW } from './comparison.js';
 
 /** Time for the claim of a new member to arrive by gossip. */

@@ -1,10 +1,10 @@
 // Connects the list of members to the network, through the extension of the node.
 
-import type { AskOptions, NodeExtensionHost } from '../contracts/extension.js';
-import { DisgoverError, type ErrorCode, isRefused } from '../errors.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { AskOptions, NodeExtensionHost } from '../base/contracts/extension.js';
+import { DisgoverError, type ErrorCode, isRefused } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { itemBytes, Parcel, readItems } from './codec.js';
 import type { Claim } from './members/claim.js';
 import type { MemberNetwork } from './members/network.js';

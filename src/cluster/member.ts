@@ -1,7 +1,7 @@
 // A member in the form for applications.
 
-import type { Contact } from '../contracts/contact.js';
-import type { ContactId } from '../id/contact-id.js';
+import type { Contact } from '../base/contracts/contact.js';
+import type { ContactId } from '../base/id/contact-id.js';
 import { type Claim, LONG_AGO, type MemberState } from './members/claim.js';
 
 export interface Member {

@@ -1,11 +1,11 @@
 // Reads the list of a cluster without becoming a member. Observers appear in no list and do not watch members.
 
-import type { Contact } from '../contracts/contact.js';
-import type { Extension, NodeExtensionHost } from '../contracts/extension.js';
-import type { Disgover } from '../disgover.js';
-import type { ContactId } from '../id/contact-id.js';
-import { Alarms } from '../runtime/alarms.js';
-import { EncodedContact } from '../wire/contact-codec.js';
+import type { Contact } from '../base/contracts/contact.js';
+import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { Alarms } from '../base/runtime/alarms.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
+import type { Disgover } from '../node/disgover.js';
 import { attach } from './attach.js';
 import type { ClusterChange } from './changes.js';
 import type { WatchOptions } from './cluster-list.js';

@@ -1,9 +1,9 @@
 // Writes this node's registrations as rows of the directory. If the directory is full, new registrations wait. `node.find` still finds them in the network.
 
-import type { RegistrationChange, Registrations } from '../contracts/extension.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { RegistrationChange, Registrations } from '../base/contracts/extension.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Batch, Row } from './directory/batch.js';
 import type { Directory } from './directory/directory.js';
 

@@ -1,9 +1,9 @@
 // Sends news at once: while there is some, members with open sessions get PINGs that carry it.
 
-import type { Runtime } from '../contracts/runtime.js';
-import type { ContactId } from '../id/contact-id.js';
-import type { Alarm, Alarms } from '../runtime/alarms.js';
-import { randomFraction } from '../runtime/random.js';
+import type { Runtime } from '../base/contracts/runtime.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import type { Alarm, Alarms } from '../base/runtime/alarms.js';
+import { randomFraction } from '../base/runtime/random.js';
 import { NEIGHBOURS } from './members/neighbours.js';
 
 const ROUND_MS = 200;

@@ -1,10 +1,10 @@
 // Asks a missing member whether it still belongs to this cluster. It may have moved to another one, with its
 // id and its address. The question travels over a visit, so that it introduces neither side to the other.
 
-import type { Fallback } from '../contracts/bootstrap-source.js';
-import type { Runtime } from '../contracts/runtime.js';
-import type { ContactId } from '../id/contact-id.js';
-import { picked } from '../runtime/random.js';
+import type { Fallback } from '../base/contracts/bootstrap-source.js';
+import type { Runtime } from '../base/contracts/runtime.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { picked } from '../base/runtime/random.js';
 import { type Item, itemBytes, readItems, TAG } from './codec.js';
 
 /** Most members that an answer names. */

@@ -3,10 +3,10 @@
 // States are an item of their own behind the batch. A member that skips it still has a valid batch, in which
 // failing rows and standbys have ended.
 
-import { Refusal } from '../errors.js';
-import { utf8 } from '../id/bytes.js';
-import { bytesOfContactId } from '../id/contact-id.js';
-import type { ByteReader } from '../wire/byte-reader.js';
+import { Refusal } from '../base/errors.js';
+import { utf8 } from '../base/id/bytes.js';
+import { bytesOfContactId } from '../base/id/contact-id.js';
+import type { ByteReader } from '../base/wire/byte-reader.js';
 import type { Batch, Row } from './directory/batch.js';
 import { type Health, isWithheld, type RowState, unhealthy } from './directory/row-state.js';
 import type { Tombstone } from './directory/tombstones.js';

@@ -1,6 +1,6 @@
 // Spreads new rows to other members. New rows of the same origin are sent together.
 
-import type { ContactId } from '../id/contact-id.js';
+import type { ContactId } from '../base/id/contact-id.js';
 import type { Parcel } from './codec.js';
 import type { Directory } from './directory/directory.js';
 

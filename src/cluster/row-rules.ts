@@ -1,12 +1,12 @@
 // Decides which rows readers may see: those without a tombstone that pass the arbiter's admission.
 // All rows are replicated either way.
 
-import type { NodeExtensionHost } from '../contracts/extension.js';
-import type { Timer } from '../contracts/runtime.js';
-import { type ContactId, contactIdOfBytes } from '../id/contact-id.js';
-import { wallClock } from '../runtime/wall-clock.js';
-import { haveSameAddresses } from '../wire/addresses.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { NodeExtensionHost } from '../base/contracts/extension.js';
+import type { Timer } from '../base/contracts/runtime.js';
+import { type ContactId, contactIdOfBytes } from '../base/id/contact-id.js';
+import { wallClock } from '../base/runtime/wall-clock.js';
+import { haveSameAddresses } from '../base/wire/addresses.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { hashOf, ownerOf, type Tombstone, Tombstones } from './directory/tombstones.js';
 
 const RETRY_MS = 250;

@@ -1,9 +1,9 @@
 // Chooses the members that send all rows to a newcomer. The leader of the control plane is asked last, because it also writes the decisions.
 
-import type { Runtime } from '../contracts/runtime.js';
-import type { ContactId } from '../id/contact-id.js';
-import { picked } from '../runtime/random.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { Runtime } from '../base/contracts/runtime.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { picked } from '../base/runtime/random.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { KnownMembers } from './comparison.js';
 import { isOver } from './members/claim.js';
 

@@ -1,12 +1,12 @@
 // Shows and hides the rows of members. Rows belong to a run: one process of a member, from its start to its end.
 
-import type { ExtensionHost } from '../contracts/extension.js';
-import type { Timer } from '../contracts/runtime.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { LatestMap } from '../runtime/latest-map.js';
-import { placeOf } from '../wire/addresses.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { ExtensionHost } from '../base/contracts/extension.js';
+import type { Timer } from '../base/contracts/runtime.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
+import { placeOf } from '../base/wire/addresses.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Directory } from './directory/directory.js';
 import { isOver } from './members/claim.js';
 import type { Member, MemberList } from './members/member-list.js';

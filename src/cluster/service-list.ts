@@ -1,10 +1,10 @@
 // The instances of each service, derived from the changes of the directory.
 
-import type { Contact } from '../contracts/contact.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import { LatestMap } from '../runtime/latest-map.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { Contact } from '../base/contracts/contact.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { firstIndex } from './directory/first-index.js';
 import type { Change } from './directory/merged-contacts.js';
 import { Feed } from './feed.js';

@@ -6,13 +6,13 @@ import {
   checkDuration,
   checkSignal,
   type RegisterOptions,
-} from '../call-options.js';
-import type { Contact, ContactInput } from '../contracts/contact.js';
-import type { Runtime } from '../contracts/runtime.js';
-import { DisgoverError, shown } from '../errors.js';
-import { contactIdOf, type IdInput, idOf } from '../id/contact-id.js';
-import { checkOptionNames } from '../option-names.js';
-import { AbortScope, abortable, onAbort } from '../runtime/abort.js';
+} from '../base/call-options.js';
+import type { Contact, ContactInput } from '../base/contracts/contact.js';
+import type { Runtime } from '../base/contracts/runtime.js';
+import { DisgoverError, shown } from '../base/errors.js';
+import { contactIdOf, type IdInput, idOf } from '../base/id/contact-id.js';
+import { checkOptionNames } from '../base/option-names.js';
+import { AbortScope, abortable, onAbort } from '../base/runtime/abort.js';
 import { Reader } from './feed.js';
 import { ANY_SERVICE, type ServiceList } from './service-list.js';
 

@@ -1,10 +1,10 @@
 // Replicates tombstones. A member gossips only their digest, and a member with another digest fetches the
 // difference. That takes a round trip, so the new row of a move arrives before the tombstone of the old one.
 
-import type { ExtensionHost } from '../contracts/extension.js';
-import type { ContactId } from '../id/contact-id.js';
-import { limits } from '../limits.js';
-import type { EncodedContact } from '../wire/contact-codec.js';
+import type { ExtensionHost } from '../base/contracts/extension.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { type Item, itemBytes, Parcel, readItems } from './codec.js';
 import { type Cursor, cursorOf } from './directory/tombstones.js';
 import type { RowRules } from './row-rules.js';

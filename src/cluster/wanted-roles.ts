@@ -1,7 +1,7 @@
 // The roles that a member depends on: to do its work (`requires`) or to start at all (`needs`). The missing roles are in its contact, so that all
 // members see what it waits for.
 
-import type { ContactId } from '../id/contact-id.js';
+import type { ContactId } from '../base/id/contact-id.js';
 import { isOver } from './members/claim.js';
 import type { Member } from './members/member-list.js';
 

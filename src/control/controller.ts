@@ -1,13 +1,13 @@
 // A controller: publishes the decisions in the log to all members, and decides about admissions while it leads.
 
 import { warn } from '#platform';
+import { asDisgoverError, DisgoverError, detailOf, quote, shown } from '../base/errors.js';
+import { checkOptionNames } from '../base/option-names.js';
+import { Alarms } from '../base/runtime/alarms.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
 import { certify, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
 import type { LogPosition } from '../cluster/control/decisions.js';
-import { asDisgoverError, DisgoverError, detailOf, quote, shown } from '../errors.js';
-import { checkOptionNames } from '../option-names.js';
-import { Alarms } from '../runtime/alarms.js';
-import { LatestMap } from '../runtime/latest-map.js';
 import type { ControlBackend } from './backends/backend.js';
 import { checkRows, rowsAfter } from './decided-rows.js';
 import { Departures } from './departures.js';

@@ -1,5 +1,6 @@
 // Converts log entries to rows of the directory, which all members receive. Every controller makes the same rows from the same entries.
 
+import { DisgoverError } from '../base/errors.js';
 import {
   admittedRow,
   endedRow,
@@ -11,7 +12,6 @@ import {
 } from '../cluster/control/decisions.js';
 import { idOfOrder, orderContacts } from '../cluster/control/orders.js';
 import type { Batch, Row } from '../cluster/directory/batch.js';
-import { DisgoverError } from '../errors.js';
 import type { Decision, LogEntry } from './log/entry.js';
 import type { ControlState } from './log/state.js';
 

@@ -1,4 +1,4 @@
-// The limits of the control plane. They are separate from src/limits.ts, so that nodes without a control plane do not load them.
+// The limits of the control plane. They are separate from src/base/limits.ts, so that nodes without a control plane do not load them.
 
 /** Names that end in `Bytes` are sizes, all others are counts. */
 export const controlLimits = /* @__PURE__ */ Object.freeze({

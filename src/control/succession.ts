@@ -1,9 +1,9 @@
 // Notices decisions at members that the log does not have, and begins an epoch above them. This happens after a
 // backup was restored, or the store was lost.
 
+import type { Alarms } from '../base/runtime/alarms.js';
 import type { AuthorityHost } from '../cluster/control/authority.js';
 import type { LogPosition } from '../cluster/control/decisions.js';
-import type { Alarms } from '../runtime/alarms.js';
 import type { ControlLog } from './log/control-log.js';
 
 /** Time between two checks during a conflict. Usually the log has caught up before the first one. */

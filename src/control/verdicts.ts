@@ -1,7 +1,7 @@
 // Decisions of operators about single nodes. Any controller accepts them and passes them to the leader through the store. The leader writes them to the log.
 
-import { DisgoverError } from '../errors.js';
-import { parseContactId } from '../id/contact-id.js';
+import { DisgoverError } from '../base/errors.js';
+import { parseContactId } from '../base/id/contact-id.js';
 import type { ControlLog } from './log/control-log.js';
 import type { Verdict } from './log/replica.js';
 import { isApproved, memberOf } from './log/state.js';

@@ -1,6 +1,6 @@
 // The endpoints that one call tries, one after the other.
 
-import { DisgoverError, quote, shown } from '../errors.js';
+import { DisgoverError, quote, shown } from '../base/errors.js';
 import type { Endpoint } from './endpoint.js';
 import { markFailed, markWorking, type Slot } from './pool.js';
 import type { Pools } from './pools.js';

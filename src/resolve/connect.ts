@@ -2,10 +2,10 @@
 
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { isPort } from '../address/host.js';
-import { checkDuration, checkSignal } from '../call-options.js';
-import { DisgoverError, quote, shown } from '../errors.js';
-import { abortable, onAbort } from '../runtime/abort.js';
+import { isPort } from '../base/address/host.js';
+import { checkDuration, checkSignal } from '../base/call-options.js';
+import { DisgoverError, quote, shown } from '../base/errors.js';
+import { abortable, onAbort } from '../base/runtime/abort.js';
 import { Attempts, isTimeout, noEndpoint } from './attempts.js';
 import { type Endpoint, targetOf } from './endpoint.js';
 import type { Pools } from './pools.js';

@@ -1,6 +1,6 @@
 // Sends a request of undici to an endpoint of its name, and to others if that fails.
 
-import { abortable, onAbort } from '../runtime/abort.js';
+import { abortable, onAbort } from '../base/runtime/abort.js';
 import { type Attempts, isTimeout, noEndpoint } from './attempts.js';
 import { type Endpoint, targetOf } from './endpoint.js';
 import { RequestBody } from './request-body.js';

@@ -1,8 +1,8 @@
 // Reads the address at which an entity serves its callers.
 
-import { endpoint, isPort } from '../address/host.js';
-import { canonicalIp } from '../address/ip.js';
-import type { Contact } from '../contracts/contact.js';
+import { endpoint, isPort } from '../base/address/host.js';
+import { canonicalIp } from '../base/address/ip.js';
+import type { Contact } from '../base/contracts/contact.js';
 
 export interface Endpoint {
   /** The entity that serves here. */

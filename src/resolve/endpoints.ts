@@ -1,6 +1,6 @@
 // Turns a name into endpoints. DNS, the resolver, the exports and the command all use this rule.
 
-import type { Contact } from '../contracts/contact.js';
+import type { Contact } from '../base/contracts/contact.js';
 import { type Endpoint, endpointOf, targetOf } from './endpoint.js';
 
 /** Where names are looked up. Both functions leave out entities that fail their check or are in maintenance. */

@@ -1,8 +1,8 @@
 // A name resolver for @grpc/grpc-js. The channel balances and repeats calls itself.
 
-import type { Timer } from '../contracts/runtime.js';
-import { DisgoverError, shown } from '../errors.js';
-import { checkOptionNames } from '../option-names.js';
+import type { Timer } from '../base/contracts/runtime.js';
+import { DisgoverError, shown } from '../base/errors.js';
+import { checkOptionNames } from '../base/option-names.js';
 import { noEndpoint } from './attempts.js';
 import type { Endpoint } from './endpoint.js';
 import type { Pools } from './pools.js';

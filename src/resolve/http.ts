@@ -1,8 +1,8 @@
 // `fetch` by name, and the interceptor for undici. Both decide which hosts are names.
 
 import { isIP } from 'node:net';
-import { DisgoverError, quote, typeName } from '../errors.js';
-import { checkOptionNames } from '../option-names.js';
+import { DisgoverError, quote, typeName } from '../base/errors.js';
+import { checkOptionNames } from '../base/option-names.js';
 import { Attempts } from './attempts.js';
 import { type Dispatch, dispatchByName, ENDPOINT, type HttpRequest } from './dispatch.js';
 import type { Pools } from './pools.js';

@@ -1,10 +1,10 @@
 // The package path `disgover/resolve`: reaches services and entities by name.
 
-import { type CallOptions, checkCall } from '../call-options.js';
-import type { Runtime } from '../contracts/runtime.js';
-import { checkOptionNames } from '../option-names.js';
-import { abortable } from '../runtime/abort.js';
-import { SystemRuntime } from '../runtime/system-runtime.js';
+import { type CallOptions, checkCall } from '../base/call-options.js';
+import type { Runtime } from '../base/contracts/runtime.js';
+import { checkOptionNames } from '../base/option-names.js';
+import { abortable } from '../base/runtime/abort.js';
+import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import { type ConnectOptions, connect, type NodeSocket } from './connect.js';
 import type { Endpoint } from './endpoint.js';
 import { type GrpcModule, type GrpcOptions, registerGrpc } from './grpc.js';

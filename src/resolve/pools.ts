@@ -1,8 +1,8 @@
 // Keeps the pools of the latest names up to date, and keeps them while the source is away.
 
-import type { Runtime } from '../contracts/runtime.js';
-import { DisgoverError, shown } from '../errors.js';
-import { LatestMap } from '../runtime/latest-map.js';
+import type { Runtime } from '../base/contracts/runtime.js';
+import { DisgoverError, shown } from '../base/errors.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Endpoint } from './endpoint.js';
 import { Pool } from './pool.js';
 import { type Directory, type Source, sourceOf } from './sources.js';

@@ -1,10 +1,10 @@
 // Looks names up in a cluster, through a plain node, or at an agent.
 
+import type { Contact } from '../base/contracts/contact.js';
+import { DisgoverError, typeName } from '../base/errors.js';
+import { idOf } from '../base/id/contact-id.js';
 import type { AgentClient } from '../client/agent-client.js';
 import type { Cluster } from '../cluster/index.js';
-import type { Contact } from '../contracts/contact.js';
-import { DisgoverError, typeName } from '../errors.js';
-import { idOf } from '../id/contact-id.js';
 import type { Endpoint } from './endpoint.js';
 import { resolveName } from './endpoints.js';
 import type { Pool } from './pool.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 

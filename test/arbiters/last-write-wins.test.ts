@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
-import type { Contact } from '../../src/contracts/contact.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
 import { expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 

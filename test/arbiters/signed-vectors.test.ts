@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { readSigned, sign } from '../../arbiters/lib/signature.js';
 import { signed } from '../../arbiters/signed.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import { type FaultCode, Refusal } from '../../src/errors.js';
-import { Identity, isSigned } from '../../src/identity/identity.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import { type FaultCode, Refusal } from '../../src/base/errors.js';
+import { Identity, isSigned } from '../../src/base/identity/identity.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { expectRefusal } from '../support/expect-code.js';
 import { bytesOfHex, hexOf, readVectors } from '../support/vectors.js';
 

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { signed } from '../../arbiters/signed.js';
-import type { AdmissionContext, Verdict } from '../../src/contracts/arbiter.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import type { Refusal } from '../../src/errors.js';
-import { contactIdOfBytes } from '../../src/id/contact-id.js';
-import { Identity } from '../../src/identity/identity.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { AdmissionContext, Verdict } from '../../src/base/contracts/arbiter.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import type { Refusal } from '../../src/base/errors.js';
+import { contactIdOfBytes } from '../../src/base/id/contact-id.js';
+import { Identity } from '../../src/base/identity/identity.js';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { expectRefusal, expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 

@@ -1,7 +1,7 @@
 // Arbiters as users of disgover write them, plain functions with no types in mind; they need no law to be called.
 
 import { expect } from 'chai';
-import type { ArbiterFunction } from '../../src/contracts/arbiter.js';
+import type { ArbiterFunction } from '../../src/base/contracts/arbiter.js';
 import { idOf } from '../support/ids.js';
 
 const id = idOf('foo');

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { DisgoverError, faultOfPeer } from '../../src/base/errors.js';
 import { Bulletin } from '../../src/cli/bulletin.js';
-import { DisgoverError, faultOfPeer } from '../../src/errors.js';
-import { Events } from '../../src/events.js';
+import { Events } from '../../src/dht/events.js';
 
 const SEED = { type: 'tcp', host: '10.0.0.7', port: 6742 };
 const peerSays = 'said by the peer';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { CommanderError } from 'commander';
+import { DisgoverError, type FaultCode } from '../../src/base/errors.js';
 import { exitCodeOf, exitCodeOfSeeds } from '../../src/cli/exit-codes.js';
 import { failureOf, Interrupted, NegativeAnswer, TurnedAway } from '../../src/cli/failure.js';
-import { DisgoverError, type FaultCode } from '../../src/errors.js';
 
 describe('exitCodeOf', () => {
   const cases: [number, FaultCode[]][] = [

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import type { ErrorCode } from '../../src/base/errors.js';
 import { type Input, readJson } from '../../src/cli/json-input.js';
-import type { ErrorCode } from '../../src/errors.js';
 import { expectCode } from '../support/expect-code.js';
 
 /** Another program's output, in two pieces. */

@@ -1,8 +1,8 @@
 // `cluster.forget`, in virtual time.
 
 import { expect } from 'chai';
+import { wallClock } from '../../src/base/runtime/wall-clock.js';
 import { type Cluster, observeCluster } from '../../src/cluster/index.js';
-import { wallClock } from '../../src/runtime/wall-clock.js';
 import { count, listed, names, SimulatedClusters, stateOf } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 import { outcome, put, remove, story } from '../support/simulated-agents.js';

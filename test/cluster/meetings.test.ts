@@ -1,8 +1,8 @@
 import { expect } from 'chai';
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
 import { Meetings } from '../../src/cluster/meetings.js';
-import type { ContactId } from '../../src/id/contact-id.js';
-import { Alarms } from '../../src/runtime/alarms.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { idOf } from '../support/ids.js';
 import { memberContact } from '../support/members.js';
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { type Item, itemBytes, readItems } from '../../src/cluster/codec.js';
 import { type Batch, split } from '../../src/cluster/directory/batch.js';
 import type { RowState } from '../../src/cluster/directory/row-state.js';
 import { idOf } from '../../src/index.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
 import { batch, batchWithStates, plain, tombstone } from '../support/cluster-items.js';
 
 const [BATCH, STATES, EVICTED, TOMBSTONE, DIGEST, GROUPS] = [2, 12, 13, 14, 15, 16];

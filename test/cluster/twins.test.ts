@@ -3,9 +3,9 @@
 import { expect } from 'chai';
 import { Guard } from '../../src/agent/http/guards/guard.js';
 import { whySecond } from '../../src/agent/readiness.js';
+import { limits } from '../../src/base/limits.js';
 import type { ClusterChange } from '../../src/cluster/index.js';
 import type { DisgoverOptions } from '../../src/index.js';
-import { limits } from '../../src/limits.js';
 import { memory } from '../../transports/memory/index.js';
 import { identityOf, Machine, World } from '../histories/machine.js';
 import { expectCode } from '../support/expect-code.js';

@@ -1,5 +1,5 @@
 import { etcd } from '../../src/control/backends/etcd.js';
-import { backendSuite } from '../../src/simulation/backend-suite.js';
+import { backendSuite } from '../../src/testing/backend-suite.js';
 import { EtcdServers, hasEtcd } from '../support/etcd-servers.js';
 
 describe('three etcd servers', function () {

@@ -1,6 +1,6 @@
-import { SimulatedNetwork } from '../../src/simulation/network.js';
-import { transportSuite } from '../../src/simulation/transport-suite.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { SimulatedNetwork } from '../../src/testing/network.js';
+import { transportSuite } from '../../src/testing/transport-suite.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { Hub, memory } from '../../transports/memory/index.js';
 
 const hub = new Hub();

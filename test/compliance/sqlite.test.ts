@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sqlite } from '../../src/control/backends/sqlite.js';
-import { backendSuite } from '../../src/simulation/backend-suite.js';
+import { backendSuite } from '../../src/testing/backend-suite.js';
 
 describe('the file of the control plane', function () {
   this.timeout(15_000);

@@ -1,4 +1,4 @@
-import { transportSuite } from '../../src/simulation/transport-suite.js';
+import { transportSuite } from '../../src/testing/transport-suite.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { mutualTls, serverTls } from '../support/certificates.js';
 

@@ -1,5 +1,5 @@
 import WebSocket from 'ws';
-import { transportSuite } from '../../src/simulation/transport-suite.js';
+import { transportSuite } from '../../src/testing/transport-suite.js';
 import { ws as browserWs } from '../../transports/ws/index.browser.js';
 import { ws } from '../../transports/ws/index.js';
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 
 import { createServer, type Server } from 'node:http';
-import { transportSuite } from '../../src/simulation/transport-suite.js';
+import { transportSuite } from '../../src/testing/transport-suite.js';
 import { ws } from '../../transports/ws/index.js';
 import { serverTls } from '../support/certificates.js';
 

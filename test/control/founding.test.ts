@@ -1,8 +1,8 @@
 // Where several controllers start together, there must be one control plane. `npm run bench -- control --runs founding` tries a thousand seeds.
 
 import { expect } from 'chai';
+import { DisgoverError } from '../../src/base/errors.js';
 import { controller, sqlite } from '../../src/control/index.js';
-import { DisgoverError } from '../../src/errors.js';
 import { SimulatedClusters } from '../support/clusters.js';
 import { controlled } from '../support/controlled-clusters.js';
 import { expectCode } from '../support/expect-code.js';

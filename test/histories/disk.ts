@@ -5,8 +5,8 @@ import Sqlite, { type Database } from 'libsql';
 import { FileStore } from '../../src/agent/store/file-store.js';
 import { GroupCommit } from '../../src/agent/store/group-commit.js';
 import { migrate } from '../../src/agent/store/schema.js';
+import { sleep } from '../../src/base/runtime/sleep.js';
 import type { Logger, Runtime } from '../../src/index.js';
-import { sleep } from '../../src/runtime/sleep.js';
 
 /** The rows of each table. */
 export type Image = readonly (readonly [table: string, rows: readonly unknown[][]])[];

@@ -1,6 +1,6 @@
 // Random histories as plain data. A step that does not apply does nothing, so any part of a history is a history.
 
-import { SeededRandom } from '../../src/simulation/seeded-random.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 
 /** How often each kind of step comes. */
 const weights = {

@@ -5,7 +5,7 @@ import { getEventListeners, once } from 'node:events';
 import { connect } from 'node:net';
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
-import { compareDistance } from '../../src/id/distance.js';
+import { compareDistance } from '../../src/base/id/distance.js';
 import type { ArbiterFunction, Contact } from '../../src/index.js';
 import { contactWith } from '../support/bad-json.js';
 import { expectCode } from '../support/expect-code.js';

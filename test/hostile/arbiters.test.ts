@@ -4,9 +4,9 @@ import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { vectorClock } from '../../arbiters/vector-clock.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import { utf8 } from '../../src/id/bytes.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import { utf8 } from '../../src/base/id/bytes.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { expectRefusal, expectThrowsCode } from '../support/expect-code.js';
 
 /** The contact of a peer that wrote its JSON by hand. */

@@ -2,13 +2,13 @@
 
 import { type AddressInfo, createServer } from 'node:net';
 import { expect } from 'chai';
-import { HeldContacts } from '../../src/contacts/held-contacts.js';
-import { bytesOfContactId } from '../../src/id/contact-id.js';
-import { compareDistance } from '../../src/id/distance.js';
-import { keyOf } from '../../src/id/key.js';
+import { bytesOfContactId } from '../../src/base/id/contact-id.js';
+import { compareDistance } from '../../src/base/id/distance.js';
+import { keyOf } from '../../src/base/id/key.js';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { HeldContacts } from '../../src/dht/contacts/held-contacts.js';
 import { Disgover, type Transport } from '../../src/index.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { contactWith } from '../support/bad-json.js';
 import { expectCode } from '../support/expect-code.js';

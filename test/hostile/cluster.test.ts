@@ -1,10 +1,10 @@
 // What a peer that lies or errs can do to the list of a cluster.
 
 import { expect } from 'chai';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { type Item, itemBytes } from '../../src/cluster/codec.js';
 import type { ExtensionHost } from '../../src/index.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
 import { count, listed, names, SimulatedClusters } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 

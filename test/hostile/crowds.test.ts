@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect } from 'chai';
+import { limits } from '../../src/base/limits.js';
 import { Disgover } from '../../src/index.js';
-import { limits } from '../../src/limits.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
 import { serverTls } from '../support/certificates.js';

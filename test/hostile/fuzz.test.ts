@@ -2,8 +2,8 @@
 
 import { expect } from 'chai';
 import { Disgover, type Link, type Transport, type TransportInfo } from '../../src/index.js';
-import { SeededRandom } from '../../src/simulation/seeded-random.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { Hub, memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { type RawContact, type RawFrame, frames as raw, readFrame } from '../support/raw-peer.js';

@@ -3,9 +3,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';
-import type { FaultCode } from '../../src/errors.js';
+import type { FaultCode } from '../../src/base/errors.js';
+import { limits } from '../../src/base/limits.js';
 import { type Admit, type Contact, type DisgoverOptions, Identity, type Link } from '../../src/index.js';
-import { limits } from '../../src/limits.js';
 import { memory } from '../../transports/memory/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
+import { limits } from '../../src/base/limits.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { FindNode, Message, Nodes } from '../../src/base/wire/messages.js';
 import type { Disgover } from '../../src/index.js';
-import { limits } from '../../src/limits.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
-import type { FindNode, Message, Nodes } from '../../src/wire/messages.js';
 import { memory } from '../../transports/memory/index.js';
 import { encodedOf } from '../support/contacts.js';
 import { expectCode } from '../support/expect-code.js';

@@ -1,7 +1,7 @@
 // Links that are full of frames: what one of them has sent does not keep the others waiting.
 
 import { expect } from 'chai';
-import { limits } from '../../src/limits.js';
+import { limits } from '../../src/base/limits.js';
 import type { Link, Transport } from '../../src/plugin.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';

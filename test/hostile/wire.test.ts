@@ -4,7 +4,7 @@
 // are about: limits of rate and of addresses (30, 31) and UDP (35, 36).
 
 import { expect } from 'chai';
-import type { FaultCode } from '../../src/errors.js';
+import type { FaultCode } from '../../src/base/errors.js';
 import { badJson, contactWith } from '../support/bad-json.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';

@@ -74,7 +74,7 @@ describe('the bundle for browsers', () => {
       const map = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
       return map.sources.map((source: string) => join(path, '..', source));
     });
-    expect(sources.filter((source) => source.endsWith('src/errors.ts'))).to.have.lengthOf(1);
+    expect(sources.filter((source) => source.endsWith('src/base/errors.ts'))).to.have.lengthOf(1);
     expect(sources.filter((source, i) => sources.indexOf(source) < i)).to.deep.equal([]);
   });
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { dnsNames, dnsSrv } from '../../src/bootstrap/dns/index.js';
+import { dnsNames, dnsSrv } from '../../src/sources/dns/index.js';
 import { Reading } from '../support/sources.js';
 import { hasUnbound, Unbound } from '../support/unbound.js';
 

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { Command } from 'commander';
-import { eventNames } from '../../src/events.js';
+import { eventNames } from '../../src/dht/events.js';
 import { built, Command as DisgoverCommand, endAll } from '../support/command.js';
 import { linesOf, readInRoot, root } from '../support/programs.js';
 

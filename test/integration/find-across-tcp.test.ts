@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Disgover } from '../../src/index.js';
-import { SeededRandom } from '../../src/simulation/seeded-random.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from '../support/ids.js';
 import { seed } from '../support/seed.js';

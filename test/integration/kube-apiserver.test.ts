@@ -1,7 +1,7 @@
 // Long, and only where a kube-apiserver has been built: DISGOVER_KUBE_APISERVER=/path/to/kube-apiserver.
 import { expect } from 'chai';
-import { kubernetes } from '../../src/bootstrap/kubernetes/index.js';
-import type { Seed } from '../../src/contracts/bootstrap-source.js';
+import type { Seed } from '../../src/base/contracts/bootstrap-source.js';
+import { kubernetes } from '../../src/sources/kubernetes/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { hasKubeApiserver, KubeApiserver, tokens } from '../support/kube-apiserver.js';
 import { Reading } from '../support/sources.js';

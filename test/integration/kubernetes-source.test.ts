@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { kubernetes } from '../../src/bootstrap/kubernetes/index.js';
+import { kubernetes } from '../../src/sources/kubernetes/index.js';
 import { ApiServer } from '../support/api-server.js';
 import { Reading } from '../support/sources.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Disgover, type DisgoverOptions, idOf } from '../../src/index.js';
-import { SeededRandom } from '../../src/simulation/seeded-random.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
 import {

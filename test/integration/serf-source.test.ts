@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { serf } from '../../src/bootstrap/serf/index.js';
-import type { Seed } from '../../src/contracts/bootstrap-source.js';
+import type { Seed } from '../../src/base/contracts/bootstrap-source.js';
+import { serf } from '../../src/sources/serf/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { hasSerf, SerfAgent } from '../support/serf-agents.js';
 import { Reading } from '../support/sources.js';

@@ -7,11 +7,11 @@ import { gSet } from '../../arbiters/g-set.js';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { union } from '../../arbiters/union.js';
 import { compareVectorClocks, vectorClock } from '../../arbiters/vector-clock.js';
-import type { Arbiter, ArbiterFunction } from '../../src/contracts/arbiter.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import { Refusal } from '../../src/errors.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import { canonicalJson } from '../../src/wire/json.js';
+import type { Arbiter, ArbiterFunction } from '../../src/base/contracts/arbiter.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import { Refusal } from '../../src/base/errors.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { canonicalJson } from '../../src/base/wire/json.js';
 import { idOf } from '../support/ids.js';
 
 const id = idOf('foo');

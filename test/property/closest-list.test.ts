@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { ClosestList, closestOf } from '../../src/id/closest-list.js';
-import type { Key } from '../../src/id/key.js';
+import { ClosestList, closestOf } from '../../src/base/id/closest-list.js';
+import type { Key } from '../../src/base/id/key.js';
 import { key, nearKey } from '../support/arbitraries.js';
 import { distanceOf } from '../support/ids.js';
 

@@ -1,9 +1,14 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { Refusal } from '../../src/errors.js';
-import { bytesOfContactId, checkContactId, contactIdOf, contactIdOfBytes } from '../../src/id/contact-id.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import { Refusal } from '../../src/base/errors.js';
+import {
+  bytesOfContactId,
+  checkContactId,
+  contactIdOf,
+  contactIdOfBytes,
+} from '../../src/base/id/contact-id.js';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { contact, encodedContact, idBytes } from '../support/arbitraries.js';
 
 describe('ContactId', () => {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { faults, Refusal } from '../../src/errors.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import { decode } from '../../src/wire/decode.js';
-import { encode } from '../../src/wire/encode.js';
-import { type BadFrame, Kind, type Message } from '../../src/wire/messages.js';
+import { faults, Refusal } from '../../src/base/errors.js';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { decode } from '../../src/base/wire/decode.js';
+import { encode } from '../../src/base/wire/encode.js';
+import { type BadFrame, Kind, type Message } from '../../src/base/wire/messages.js';
 import { message } from '../support/arbitraries.js';
 import { seed } from '../support/seed.js';
 import { bytesOfHex, readVectors } from '../support/vectors.js';

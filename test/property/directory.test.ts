@@ -8,12 +8,12 @@ import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import { union } from '../../arbiters/union.js';
 import { vectorClock } from '../../arbiters/vector-clock.js';
+import type { Arbiter } from '../../src/base/contracts/arbiter.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import { Identity } from '../../src/base/identity/identity.js';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Batch } from '../../src/cluster/directory/batch.js';
-import type { Arbiter } from '../../src/contracts/arbiter.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import { Identity } from '../../src/identity/identity.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
 import { DirectoryMember } from '../support/directory-members.js';
 import { idOf } from '../support/ids.js';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Disgover } from '../../src/disgover.js';
-import { DisgoverError } from '../../src/errors.js';
+import { DisgoverError } from '../../src/base/errors.js';
+import type { Disgover } from '../../src/node/disgover.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { bucketIndex, compareDistance, keyInBucket } from '../../src/id/distance.js';
+import { bucketIndex, compareDistance, keyInBucket } from '../../src/base/id/distance.js';
 import { key, nearKey } from '../support/arbitraries.js';
 import { distanceOf, keyAtDistance } from '../support/ids.js';
 

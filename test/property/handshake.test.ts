@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { Identity } from '../../src/identity/identity.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import { encode } from '../../src/wire/encode.js';
-import type { Message } from '../../src/wire/messages.js';
+import { Identity } from '../../src/base/identity/identity.js';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { encode } from '../../src/base/wire/encode.js';
+import type { Message } from '../../src/base/wire/messages.js';
 import { Shaking, type ShakingOptions, shake } from '../support/handshakes.js';
 import { idBytesOf, idOf } from '../support/ids.js';
 import { addressOf, freshNonce, type PeerOptions, SessionNetwork } from '../support/sessions.js';

@@ -1,11 +1,11 @@
 import { isIP, isIPv4, isIPv6, SocketAddress } from 'node:net';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { holds, masked } from '../../src/address/cidr.js';
-import { checkHost } from '../../src/address/host.js';
-import { parseIp, printIp, unmappedIp } from '../../src/address/ip.js';
-import { rangeOf } from '../../src/address/ranges.js';
-import { DisgoverError } from '../../src/errors.js';
+import { holds, masked } from '../../src/base/address/cidr.js';
+import { checkHost } from '../../src/base/address/host.js';
+import { parseIp, printIp, unmappedIp } from '../../src/base/address/ip.js';
+import { rangeOf } from '../../src/base/address/ranges.js';
+import { DisgoverError } from '../../src/base/errors.js';
 
 /** What the system makes of a text, if it is the text that the system would print. */
 function systemAccepts(text: string): boolean {

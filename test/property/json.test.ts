@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { Refusal } from '../../src/errors.js';
-import { utf8 } from '../../src/id/bytes.js';
-import { canonicalJson, parseJson } from '../../src/wire/json.js';
+import { Refusal } from '../../src/base/errors.js';
+import { utf8 } from '../../src/base/id/bytes.js';
+import { canonicalJson, parseJson } from '../../src/base/wire/json.js';
 import { json } from '../support/arbitraries.js';
 
 describe('canonicalJson', () => {

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { DisjointLookup } from '../../src/lookup/disjoint-lookup.js';
-import { Lookup, type LookupEnd } from '../../src/lookup/lookup.js';
-import type { LookupPeer } from '../../src/lookup/lookup-peer.js';
-import { runLookup, type WalkStep } from '../../src/lookup/run-lookup.js';
-import { AbortScope } from '../../src/runtime/abort.js';
-import { Alarms } from '../../src/runtime/alarms.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
-import type { Nodes } from '../../src/wire/messages.js';
+import { AbortScope } from '../../src/base/runtime/abort.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
+import type { Nodes } from '../../src/base/wire/messages.js';
+import { DisjointLookup } from '../../src/dht/lookup/disjoint-lookup.js';
+import { Lookup, type LookupEnd } from '../../src/dht/lookup/lookup.js';
+import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
+import { runLookup, type WalkStep } from '../../src/dht/lookup/run-lookup.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { keyOfName } from '../support/ids.js';
 import { type Network, type Topology, topology } from '../support/topology.js';
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { bucketIndex, compareDistance } from '../../src/id/distance.js';
-import type { Key } from '../../src/id/key.js';
-import { RoutingTable } from '../../src/routing/routing-table.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import { bucketIndex, compareDistance } from '../../src/base/id/distance.js';
+import type { Key } from '../../src/base/id/key.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { RoutingTable } from '../../src/dht/routing/routing-table.js';
 import { contactAtDistance } from '../support/contacts.js';
 import { keyAtDistance, keyOfName } from '../support/ids.js';
 

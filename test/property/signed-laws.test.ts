@@ -5,10 +5,10 @@ import fc from 'fast-check';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import { vectorClock } from '../../arbiters/vector-clock.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import { Refusal } from '../../src/errors.js';
-import { Identity } from '../../src/identity/identity.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import { Refusal } from '../../src/base/errors.js';
+import { Identity } from '../../src/base/identity/identity.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { contact as anyContact } from '../support/arbitraries.js';
 import { idOf } from '../support/ids.js';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Contact } from '../../src/contracts/contact.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
 import { endpointsOf } from '../../src/resolve/endpoints.js';
 import { markFailed, markWorking, Pool, type Slot } from '../../src/resolve/pool.js';
 import { idOf } from '../support/ids.js';

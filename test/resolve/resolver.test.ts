@@ -1,9 +1,9 @@
 // Where a resolver finds names, in virtual time.
 
 import { expect } from 'chai';
+import { idOf } from '../../src/base/id/contact-id.js';
 import { AgentClient } from '../../src/client/index.js';
 import { joinCluster } from '../../src/cluster/index.js';
-import { idOf } from '../../src/id/contact-id.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';

@@ -1,11 +1,11 @@
 // What fast-check makes contacts, ids, keys and messages of.
 
 import fc from 'fast-check';
-import { type ContactId, contactIdOfBytes } from '../../src/id/contact-id.js';
-import { type Key, keyOfBytes } from '../../src/id/key.js';
-import { limits } from '../../src/limits.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import type { Message } from '../../src/wire/messages.js';
+import { type ContactId, contactIdOfBytes } from '../../src/base/id/contact-id.js';
+import { type Key, keyOfBytes } from '../../src/base/id/key.js';
+import { limits } from '../../src/base/limits.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Message } from '../../src/base/wire/messages.js';
 
 const forbidden = ['__proto__', 'constructor', 'prototype'];
 

@@ -1,6 +1,6 @@
 // JSON parts of contacts that no contact may have, with the code and the detail of their refusal.
 
-import type { FaultCode } from '../../src/errors.js';
+import type { FaultCode } from '../../src/base/errors.js';
 import { short } from './raw-peer.js';
 
 export interface BadJson {

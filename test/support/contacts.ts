@@ -1,8 +1,8 @@
 // Contacts for tests.
 
-import type { Contact } from '../../src/contracts/contact.js';
-import type { Key } from '../../src/id/key.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import type { Key } from '../../src/base/id/key.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { idInBucket, idOf, keyAtDistance } from './ids.js';
 
 /** A contact whose id is that of `name`. */

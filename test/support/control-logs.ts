@@ -1,10 +1,10 @@
 // Controllers of one log in virtual time, each of which can be cut off from the store.
 
+import { DisgoverError } from '../../src/base/errors.js';
 import type { ControlBackend } from '../../src/control/backends/backend.js';
 import { sqlite } from '../../src/control/backends/sqlite.js';
 import { ControlLog } from '../../src/control/log/control-log.js';
-import { DisgoverError } from '../../src/errors.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { idOf } from './ids.js';
 
 export interface Controller {

@@ -1,8 +1,8 @@
 // Clusters with a control plane, on a simulated network, in virtual time.
 
+import { Identity } from '../../src/base/identity/identity.js';
 import type { ClusterOptions } from '../../src/cluster/index.js';
 import { type ControllerOptions, controller, sqlite } from '../../src/control/index.js';
-import { Identity } from '../../src/identity/identity.js';
 import { SimulatedClusters } from './clusters.js';
 
 export const identityOf = (name: string) => new Identity(Buffer.from(name.padEnd(32, '.')));

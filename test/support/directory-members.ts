@@ -1,11 +1,11 @@
 // Members with a directory each. Batches between them travel in any order, twice, or not at all.
 
+import type { ArbiterFunction } from '../../src/base/contracts/arbiter.js';
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Row } from '../../src/cluster/directory/batch.js';
 import { Directory } from '../../src/cluster/directory/directory.js';
 import type { DirectoryStore, StoredRow, StoredRows } from '../../src/cluster/directory/store.js';
-import type { ArbiterFunction } from '../../src/contracts/arbiter.js';
-import type { ContactId } from '../../src/id/contact-id.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
 import { idOf } from './ids.js';
 
 /** Keeps what a directory saves, as a file would. */

@@ -1,16 +1,16 @@
 // A finder in front of the network of `walks.ts`.
 
 import { partsOfHolder } from '../../bench/lib/played-node.js';
-import { Arbitration } from '../../src/contacts/arbitrate.js';
-import { Contacts } from '../../src/contacts/contacts.js';
-import type { ArbiterFunction, ArbiterParts } from '../../src/contracts/arbiter.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import { DisgoverError, type Refusal } from '../../src/errors.js';
-import { Extensions } from '../../src/extensions/extensions.js';
-import { Finder, type FindOptions } from '../../src/lookup/find.js';
-import { Quarantine } from '../../src/routing/quarantine.js';
-import { abortable } from '../../src/runtime/abort.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { ArbiterFunction, ArbiterParts } from '../../src/base/contracts/arbiter.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import { DisgoverError, type Refusal } from '../../src/base/errors.js';
+import { abortable } from '../../src/base/runtime/abort.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { Arbitration } from '../../src/dht/contacts/arbitrate.js';
+import { Contacts } from '../../src/dht/contacts/contacts.js';
+import { Finder, type FindOptions } from '../../src/dht/lookup/find.js';
+import { Quarantine } from '../../src/dht/routing/quarantine.js';
+import { Extensions } from '../../src/net/extensions.js';
 import { encodedNodeOf } from './contacts.js';
 import { WalkNetwork, type WalkNetworkOptions } from './walks.js';
 

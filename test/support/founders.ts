@@ -1,8 +1,8 @@
 // Controllers with a store each that start together, in virtual time: they name each other, and no control plane is there yet.
 
+import { Identity } from '../../src/base/identity/identity.js';
 import { type Cluster, joinCluster } from '../../src/cluster/index.js';
 import { type ControlBackend, type Controller, controller, sqlite } from '../../src/control/index.js';
-import { Identity } from '../../src/identity/identity.js';
 import { SimulatedNodes } from './simulated-nodes.js';
 
 export interface Founder {

@@ -1,15 +1,15 @@
 // Handshakes of two nodes wired together: no link and no session, each frame as the bytes that would travel.
 
-import type { Refusal } from '../../src/errors.js';
-import type { Identity } from '../../src/identity/identity.js';
-import { Acquaintances } from '../../src/session/acquaintances.js';
-import { GroupSecrets, type SecretRing } from '../../src/session/group-secrets.js';
-import { Handshake, type HandshakeContext } from '../../src/session/handshake.js';
-import { SeenNonces } from '../../src/session/seen-nonces.js';
-import { SeededRandom } from '../../src/simulation/seeded-random.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import { decode } from '../../src/wire/decode.js';
-import type { Hello, Proof } from '../../src/wire/messages.js';
+import type { Refusal } from '../../src/base/errors.js';
+import type { Identity } from '../../src/base/identity/identity.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { decode } from '../../src/base/wire/decode.js';
+import type { Hello, Proof } from '../../src/base/wire/messages.js';
+import { Acquaintances } from '../../src/net/session/acquaintances.js';
+import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
+import { Handshake, type HandshakeContext } from '../../src/net/session/handshake.js';
+import { SeenNonces } from '../../src/net/session/seen-nonces.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { idOf } from './ids.js';
 
 export interface ShakingOptions {

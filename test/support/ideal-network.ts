@@ -2,16 +2,16 @@
 
 import { IdealTables } from '../../bench/lib/ideal-tables.js';
 import { partsOf } from '../../bench/lib/played-node.js';
-import { DisgoverError, type FaultCode, RequestRefused } from '../../src/errors.js';
-import type { ContactId } from '../../src/id/contact-id.js';
-import { keyOf } from '../../src/id/key.js';
-import { Walker } from '../../src/lookup/walker.js';
-import type { SweepDependencies } from '../../src/registrar/sweep/sweep.js';
-import type { NodesQuery } from '../../src/rpc/client.js';
-import { type Abortable, abortable } from '../../src/runtime/abort.js';
-import { Alarms } from '../../src/runtime/alarms.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
-import type { Nodes } from '../../src/wire/messages.js';
+import { DisgoverError, type FaultCode, RequestRefused } from '../../src/base/errors.js';
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import { keyOf } from '../../src/base/id/key.js';
+import { type Abortable, abortable } from '../../src/base/runtime/abort.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Nodes } from '../../src/base/wire/messages.js';
+import { Walker } from '../../src/dht/lookup/walker.js';
+import type { SweepDependencies } from '../../src/dht/registrar/sweep/sweep.js';
+import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { BusyRuntime } from './busy-runtime.js';
 import { encodedNodeOf } from './contacts.js';
 import { keyOfName } from './ids.js';

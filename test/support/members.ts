@@ -1,14 +1,14 @@
 // Claims on members, and the parts that their simulation takes of the source.
 
 import type { MembersParts } from '../../bench/members/parts.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { type Claim, claimBytes, type MemberState } from '../../src/cluster/members/claim.js';
 import { Members } from '../../src/cluster/members/members.js';
 import { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';
 import { Pulse } from '../../src/cluster/pulse.js';
-import { Alarms } from '../../src/runtime/alarms.js';
-import { SeededRandom } from '../../src/simulation/seeded-random.js';
-import { TimerHeap } from '../../src/simulation/timer-heap.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
+import { SeededRandom } from '../../src/testing/seeded-random.js';
+import { TimerHeap } from '../../src/testing/timer-heap.js';
 import { idOf } from './ids.js';
 
 export const membersParts: MembersParts = {

@@ -2,8 +2,8 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { multicast } from '../../src/bootstrap/multicast/index.js';
-import { idOf } from '../../src/id/contact-id.js';
+import { idOf } from '../../src/base/id/contact-id.js';
+import { multicast } from '../../src/sources/multicast/index.js';
 import { bundled } from './bundled.js';
 import { type ContextOptions, sourceContext } from './sources.js';
 

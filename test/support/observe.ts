@@ -1,10 +1,10 @@
 // What a node may learn of contacts, as values: for tests that go through several kinds of it.
 
-import type { Found, HandedOver, Observed, Stood } from '../../src/contacts/contact-rules.js';
-import type { Contacts } from '../../src/contacts/contacts.js';
-import type { Sender } from '../../src/contacts/rights.js';
-import type { Refusal } from '../../src/errors.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
+import type { Refusal } from '../../src/base/errors.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Found, HandedOver, Observed, Stood } from '../../src/dht/contacts/contact-rules.js';
+import type { Contacts } from '../../src/dht/contacts/contacts.js';
+import type { Sender } from '../../src/dht/contacts/rights.js';
 
 export type Observation =
   | { readonly type: 'registered' }

@@ -1,6 +1,6 @@
 // A transport under another name: nodes that speak different ones, on one simulated network.
 
-import type { Link, Transport, TransportInfo } from '../../src/contracts/transport.js';
+import type { Link, Transport, TransportInfo } from '../../src/base/contracts/transport.js';
 
 /** The same links, dialled at addresses of the type `name`. A node with one of the two transports cannot dial the other. */
 export function renamed(inner: Transport, name: string): Transport {

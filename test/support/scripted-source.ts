@@ -1,8 +1,8 @@
 // A source of seeds that says what a test tells it to.
 
-import type { BootstrapSource, Seed, SeedUpdate } from '../../src/contracts/bootstrap-source.js';
-import { DisgoverError, type FaultCode } from '../../src/errors.js';
-import { onAbort } from '../../src/runtime/abort.js';
+import type { BootstrapSource, Seed, SeedUpdate } from '../../src/base/contracts/bootstrap-source.js';
+import { DisgoverError, type FaultCode } from '../../src/base/errors.js';
+import { onAbort } from '../../src/base/runtime/abort.js';
 
 export class ScriptedSource implements BootstrapSource {
   readonly name: string;

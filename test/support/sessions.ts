@@ -1,23 +1,23 @@
 // Two or more pools of sessions on the simulated network, with the one door of rpc behind each, and nothing else of a node.
 
-import type { Link, LinkHandlers, TransportInfo } from '../../src/contracts/transport.js';
-import type { Refusal } from '../../src/errors.js';
-import type { ContactId } from '../../src/id/contact-id.js';
-import type { Identity } from '../../src/identity/identity.js';
-import { makeReceive, type ReceiveDependencies } from '../../src/rpc/receive.js';
-import { Alarms } from '../../src/runtime/alarms.js';
-import { Acquaintances } from '../../src/session/acquaintances.js';
-import { GroupSecrets, type SecretRing } from '../../src/session/group-secrets.js';
-import { RoundTrip } from '../../src/session/round-trip.js';
-import { SeenNonces } from '../../src/session/seen-nonces.js';
-import type { Admit, Session } from '../../src/session/session.js';
-import { SessionPool } from '../../src/session/session-pool.js';
-import { SimulatedNetwork, type SimulatedNetworkOptions } from '../../src/simulation/network.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import { decode } from '../../src/wire/decode.js';
-import { encode } from '../../src/wire/encode.js';
-import type { Message, Nodes, Pong } from '../../src/wire/messages.js';
+import type { Link, LinkHandlers, TransportInfo } from '../../src/base/contracts/transport.js';
+import type { Refusal } from '../../src/base/errors.js';
+import type { ContactId } from '../../src/base/id/contact-id.js';
+import type { Identity } from '../../src/base/identity/identity.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { decode } from '../../src/base/wire/decode.js';
+import { encode } from '../../src/base/wire/encode.js';
+import type { Message, Nodes, Pong } from '../../src/base/wire/messages.js';
+import { makeReceive, type ReceiveDependencies } from '../../src/net/rpc/receive.js';
+import { Acquaintances } from '../../src/net/session/acquaintances.js';
+import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
+import { RoundTrip } from '../../src/net/session/round-trip.js';
+import { SeenNonces } from '../../src/net/session/seen-nonces.js';
+import type { Admit, Session } from '../../src/net/session/session.js';
+import { SessionPool } from '../../src/net/session/session-pool.js';
+import { SimulatedNetwork, type SimulatedNetworkOptions } from '../../src/testing/network.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { memory } from '../../transports/memory/index.js';
 import { idBytesOf, idOf } from './ids.js';
 

@@ -2,8 +2,8 @@
 
 import type { DisgoverOptions } from '../../src/index.js';
 import { Disgover } from '../../src/index.js';
-import { SimulatedNetwork, type SimulatedNetworkOptions } from '../../src/simulation/network.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { SimulatedNetwork, type SimulatedNetworkOptions } from '../../src/testing/network.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from './ids.js';
 

@@ -1,10 +1,10 @@
 // A source as a node reads it: what it is told, and what it says, one update after the other.
 
 import { createHmac } from 'node:crypto';
-import type { BootstrapSource, Seed, SourceContext } from '../../src/contracts/bootstrap-source.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import type { Timer } from '../../src/contracts/runtime.js';
-import { SystemRuntime } from '../../src/runtime/system-runtime.js';
+import type { BootstrapSource, Seed, SourceContext } from '../../src/base/contracts/bootstrap-source.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import type { Timer } from '../../src/base/contracts/runtime.js';
+import { SystemRuntime } from '../../src/base/runtime/system-runtime.js';
 
 export interface ContextOptions extends Partial<Omit<SourceContext, 'contact' | 'seal'>> {
   readonly secret?: string;

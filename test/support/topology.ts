@@ -1,8 +1,8 @@
 // Networks as tables of the nodes that each node knows, in distances from the target of a lookup.
 
-import type { Key } from '../../src/id/key.js';
-import type { EncodedContact } from '../../src/wire/contact-codec.js';
-import type { Nodes } from '../../src/wire/messages.js';
+import type { Key } from '../../src/base/id/key.js';
+import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Nodes } from '../../src/base/wire/messages.js';
 import { contactAtDistance } from './contacts.js';
 
 /** Node → the nodes that it names. A node is written as its distance from the target. */

@@ -1,10 +1,10 @@
 // Reads the language-neutral vectors of test/vectors, and turns their form of a message into ours.
 
 import { readFileSync } from 'node:fs';
-import { contactIdOfBytes, parseContactId } from '../../src/id/contact-id.js';
-import { keyOfBytes } from '../../src/id/key.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import type { Claim, Message, Target } from '../../src/wire/messages.js';
+import { contactIdOfBytes, parseContactId } from '../../src/base/id/contact-id.js';
+import { keyOfBytes } from '../../src/base/id/key.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Claim, Message, Target } from '../../src/base/wire/messages.js';
 import { idBytesOf } from './ids.js';
 
 type Json = Record<string, unknown>;

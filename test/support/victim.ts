@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { Disgover, type DisgoverEvents, type DisgoverOptions } from '../../src/index.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from './ids.js';
 import { RawPeer } from './raw-peer.js';

@@ -1,16 +1,16 @@
 // A network of nodes that answer FIND-NODE in virtual time, and a walker in front of it.
 
 import { type PlayedNode, partsOf } from '../../bench/lib/played-node.js';
-import type { Contact } from '../../src/contracts/contact.js';
-import type { Timer } from '../../src/contracts/runtime.js';
-import { DisgoverError, type FaultCode, RequestRefused } from '../../src/errors.js';
-import { Walker } from '../../src/lookup/walker.js';
-import type { NodesQuery } from '../../src/rpc/client.js';
-import { type Abortable, abortable, onAbort } from '../../src/runtime/abort.js';
-import { Alarms } from '../../src/runtime/alarms.js';
-import { VirtualRuntime } from '../../src/simulation/virtual-runtime.js';
-import { EncodedContact } from '../../src/wire/contact-codec.js';
-import type { Nodes } from '../../src/wire/messages.js';
+import type { Contact } from '../../src/base/contracts/contact.js';
+import type { Timer } from '../../src/base/contracts/runtime.js';
+import { DisgoverError, type FaultCode, RequestRefused } from '../../src/base/errors.js';
+import { type Abortable, abortable, onAbort } from '../../src/base/runtime/abort.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
+import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Nodes } from '../../src/base/wire/messages.js';
+import { Walker } from '../../src/dht/lookup/walker.js';
+import type { NodesQuery } from '../../src/net/rpc/client.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { contactOf } from './contacts.js';
 import { idOf, keyOfName } from './ids.js';
 import { type Network, type Topology, topology } from './topology.js';

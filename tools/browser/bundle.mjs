@@ -70,7 +70,7 @@ const settings = {
   legalComments: 'none', // in the file of notices
   metafile: true,
   logLevel: 'warning',
-  plugins: [forBuckets, unusedRandom, await inlineLimits(join(root, 'src/limits.ts'))],
+  plugins: [forBuckets, unusedRandom, await inlineLimits(join(root, 'src/base/limits.ts'))],
 };
 const pointsOf = (given) => Object.entries(given).map(([out, source]) => ({ in: source, out }));
 const built = [

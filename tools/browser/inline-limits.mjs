@@ -1,4 +1,4 @@
-// Writes the numbers of src/limits.ts where they are used. Pages would load all of them with their names, for every file imports them.
+// Writes the numbers of src/base/limits.ts where they are used. Pages would load all of them with their names, for every file imports them.
 // Code that browsers load writes `limits.name`: `const { name } = limits` would find no `limits`.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 // From a server to an address that it listens at.
 import type { Server } from 'node:net';
+import { listenFault } from '../../src/io/sockets/listen-fault.js';
 import { endpoint } from '../../src/plugin.js';
-import { listenFault } from '../../src/sockets/listen-fault.js';
 
 /** @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`. */
 export function bind(

@@ -1,8 +1,8 @@
 // From an address to a connected socket, encrypted or not; what is sent over it is the transport's business.
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { type Attempt, connectAny } from '../../src/io/sockets/connect-any.js';
 import { type DialGuard, DisgoverError, endpoint, isLiteral } from '../../src/plugin.js';
-import { type Attempt, connectAny } from '../../src/sockets/connect-any.js';
 import type { CheckedTls } from './check-tls.js';
 import { guardedLookup } from './guarded-lookup.js';
 import { tlsFault } from './tls-faults.js';

@@ -1,9 +1,9 @@
 // Checks that the agent can listen at its addresses, and that other nodes can dial the advertised ones.
 
 import { createServer } from 'node:net';
-import { endpoint, isLoopback, isWildcard } from '../../address/host.js';
-import type { DisgoverError } from '../../errors.js';
-import { listenFault } from '../../sockets/listen-fault.js';
+import { endpoint, isLoopback, isWildcard } from '../../base/address/host.js';
+import type { DisgoverError } from '../../base/errors.js';
+import { listenFault } from '../../io/sockets/listen-fault.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';
 import type { HostAndPort } from './kinds.js';

@@ -6,9 +6,9 @@ import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { DisgoverError, quote, quoteThrown, typeName } from '../../errors.js';
-import { reasonOf } from '../../files/read-file.js';
+import { DisgoverError, quote, quoteThrown, typeName } from '../../base/errors.js';
 import type { Arbiter, DisgoverOptions, SharedArbiter } from '../../index.js';
+import { reasonOf } from '../../io/files/read-file.js';
 
 /** Possible exports of the file: `arbiter` alone, or all fields that a module in `arbiters/` returns. */
 export type ArbiterModule = Pick<Arbiter, 'arbiter'> &

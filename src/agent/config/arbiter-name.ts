@@ -1,6 +1,6 @@
 // Checks the name of an arbiter. Separate from arbiter-choice.ts, which loads the arbiters' code.
 
-import { DisgoverError, quote } from '../../errors.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 
 /** `name`: the option, for messages. A module's file is not read here. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkArbiter(name: string, text: string): string {

@@ -1,9 +1,9 @@
 // Reads the configuration file, in any Unicode encoding and with any line ends.
 
 import { dirname, resolve } from 'node:path';
-import { DisgoverError, quote } from '../../errors.js';
-import { decodeText } from '../../files/decode-text.js';
-import { readFileBytes } from '../../files/read-file.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { decodeText } from '../../io/files/decode-text.js';
+import { readFileBytes } from '../../io/files/read-file.js';
 import type { ConfigFile } from './settings.js';
 
 const MOST_BYTES = 262_144;

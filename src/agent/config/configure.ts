@@ -1,7 +1,7 @@
 // Turns the configuration (file, environment variables, flags) into the options of an agent.
 
 import { join } from 'node:path';
-import { asDisgoverError } from '../../errors.js';
+import { asDisgoverError } from '../../base/errors.js';
 import type { AgentOptions } from '../agent.js';
 import { type DnsOptions, settingsOf } from '../dns/options.js';
 import { checkAddresses } from './addresses.js';

@@ -4,8 +4,8 @@ import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
-import { DisgoverError, quote } from '../../errors.js';
-import { reasonOf } from '../../files/read-file.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { reasonOf } from '../../io/files/read-file.js';
 import type { Environment } from './settings.js';
 
 /**

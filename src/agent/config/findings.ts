@@ -1,6 +1,6 @@
 // Collects problems and advice while the configuration becomes the options of an agent.
 
-import { asDisgoverError, DisgoverError, detailOf, type FaultCode } from '../../errors.js';
+import { asDisgoverError, DisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
 import type { KeyName } from './keys.js';
 import type { Place, Problem } from './problem.js';
 

@@ -2,11 +2,11 @@
 // of the key, the secrets, the certificates and the arbiter.
 
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
-import { checkNotEmpty, type DisgoverError } from '../../errors.js';
-import { readFileBytes } from '../../files/read-file.js';
-import { loadSecrets, openIdentity } from '../../identity/key-file.js';
+import { checkNotEmpty, type DisgoverError } from '../../base/errors.js';
 import type { DisgoverOptions, SharedArbiter } from '../../index.js';
-import { bytesOfSecret } from '../../session/group-secrets.js';
+import { readFileBytes } from '../../io/files/read-file.js';
+import { loadSecrets, openIdentity } from '../../io/key-file.js';
+import { bytesOfSecret } from '../../net/session/group-secrets.js';
 import { arbiterNamed } from './arbiter-choice.js';
 import type { Findings } from './findings.js';
 import type { KeyName, Settings } from './keys.js';

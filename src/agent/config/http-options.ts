@@ -1,10 +1,10 @@
 // Makes the options of the HTTP interface from the settings.
 
-import { isLoopback } from '../../address/host.js';
-import { DisgoverError, quote } from '../../errors.js';
-import { decodeText } from '../../files/decode-text.js';
-import { readFileBytes } from '../../files/read-file.js';
-import { limits } from '../../limits.js';
+import { isLoopback } from '../../base/address/host.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { decodeText } from '../../io/files/decode-text.js';
+import { readFileBytes } from '../../io/files/read-file.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
 import type { HttpLimits, HttpOptions } from '../http/options.js';
 import type { Findings } from './findings.js';

@@ -1,7 +1,7 @@
 // All configuration keys. Flags, environment variables, the TOML file, its example and the table in docs/AGENT.md derive from this table.
 
+import { limits } from '../../base/limits.js';
 import { defaultSizes, orderRanges } from '../../control/orders/order-sizes.js';
-import { limits } from '../../limits.js';
 import type { HttpLimits } from '../http/options.js';
 import {
   advertised,

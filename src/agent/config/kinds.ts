@@ -2,17 +2,17 @@
 
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { resolveSeed } from '../../bootstrap/seed.js';
-import { isSourceUrl, seedOfUrl } from '../../bootstrap/source-of-url.js';
+import { parseDuration } from '../../base/duration.js';
+import { checkNotEmpty, DisgoverError, detailOf, Refusal, shown, typeName } from '../../base/errors.js';
+import { type ContactId, checkContactId } from '../../base/id/contact-id.js';
 import { backendOfUrl } from '../../control/backends/backend-of-url.js';
 import { resolvePaths } from '../../control/backends/store-url.js';
-import { parseDuration } from '../../duration.js';
-import { type Endpoint, parseEndpoint } from '../../endpoint.js';
-import { checkNotEmpty, DisgoverError, detailOf, Refusal, shown, typeName } from '../../errors.js';
-import { type ContactId, checkContactId } from '../../id/contact-id.js';
+import { resolveSeed } from '../../dht/bootstrap/seed.js';
 import type { BootstrapSource, Seed } from '../../index.js';
+import { isSourceUrl, seedOfUrl } from '../../sources/source-of-url.js';
 import { parseLabel, parseNetwork, parseZone } from '../dns/options.js';
 import { checkArbiter } from './arbiter-name.js';
+import { type Endpoint, parseEndpoint } from './endpoint.js';
 
 export interface Where {
   /** The name of the value, for messages. */

@@ -1,6 +1,6 @@
 // Makes the options of the agent's node.
 
-import { asDisgoverError } from '../../errors.js';
+import { asDisgoverError } from '../../base/errors.js';
 import type { DisgoverOptions } from '../../index.js';
 import type { Findings } from './findings.js';
 import { groupOptions } from './group-options.js';

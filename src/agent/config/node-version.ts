@@ -1,6 +1,6 @@
 // Checks the version of Node.js.
 
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError } from '../../base/errors.js';
 
 /** Must match `engines` in package.json. */
 export const LEAST_NODE = '20.19';

@@ -1,6 +1,6 @@
 // Problems of a configuration. They are collected, so that the user sees all of them at once.
 
-import { DisgoverError, detailOf } from '../../errors.js';
+import { DisgoverError, detailOf } from '../../base/errors.js';
 
 /** Where a value was given. */
 export interface Place {

@@ -1,7 +1,7 @@
 // Finds mistakes in a valid list of seeds, such as duplicates or the node's own address.
 
-import { isLoopback } from '../../address/host.js';
-import { parseAddress } from '../../bootstrap/seed.js';
+import { isLoopback } from '../../base/address/host.js';
+import { parseAddress } from '../../dht/bootstrap/seed.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';
 import { DEFAULT_LISTEN } from './transports.js';

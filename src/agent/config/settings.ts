@@ -1,8 +1,8 @@
 // Reads the settings from the file, the environment variables and the flags. Later ones override earlier ones. Problems are collected, not thrown.
 
-import { urlsOfEnvironment } from '../../bootstrap/source-of-url.js';
-import { DisgoverError, detailOf, quote, typeName } from '../../errors.js';
-import { nearest } from '../../option-names.js';
+import { DisgoverError, detailOf, quote, typeName } from '../../base/errors.js';
+import { nearest } from '../../base/option-names.js';
+import { urlsOfEnvironment } from '../../sources/source-of-url.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
 import { credentialPath } from './kinds.js';
 import type { Place, Problem } from './problem.js';

@@ -1,6 +1,6 @@
 // Translates errors of the transports, which name the transports' options, into errors about configuration keys.
 
-import { type DisgoverError, detailOf, type FaultCode } from '../../errors.js';
+import { type DisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
 import type { KeyName } from './keys.js';
 
 const keyOfOption: readonly (readonly [option: RegExp, key: KeyName])[] = [

@@ -3,8 +3,8 @@
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { ws } from '../../../transports/ws/index.js';
-import type { Endpoint } from '../../endpoint.js';
 import { DisgoverError, type Transport } from '../../index.js';
+import type { Endpoint } from './endpoint.js';
 
 export const DEFAULT_LISTEN: readonly Endpoint[] = [{ type: 'tcp', host: '127.0.0.1', port: 0 }];
 

@@ -1,7 +1,7 @@
 // The error for an unknown key, with the key that was probably meant.
 
-import { DisgoverError, quote } from '../../errors.js';
-import { nearest } from '../../option-names.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { nearest } from '../../base/option-names.js';
 import { type KeyName, keyNames } from './keys.js';
 
 /** Names of the same settings in other programs. */

@@ -1,12 +1,12 @@
 // Limits the clients of the DNS server. The sender of a datagram can be forged, so without a limit the server
 // could be used to flood others.
 
-import { type Cidr, holds, masked } from '../../address/cidr.js';
-import { canonicalIp, parseIp } from '../../address/ip.js';
+import { type Cidr, holds, masked } from '../../base/address/cidr.js';
+import { canonicalIp, parseIp } from '../../base/address/ip.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Runtime } from '../../index.js';
-import { limits } from '../../limits.js';
-import { LatestMap } from '../../runtime/latest-map.js';
-import { TokenBuckets } from '../../session/token-buckets.js';
+import { TokenBuckets } from '../../net/session/token-buckets.js';
 
 const ALLOWANCE = { atOnce: limits.dns.queriesPerSecond, perSecond: limits.dns.queriesPerSecond };
 /** Bits of the networks that share a limit, by the bytes of an address. */

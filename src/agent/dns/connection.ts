@@ -1,8 +1,8 @@
 // Answers the queries of one TCP connection, in their order. Each message has its length in front (RFC 7766).
 
 import type { Socket } from 'node:net';
+import { limits } from '../../base/limits.js';
 import type { Runtime, Timer } from '../../index.js';
-import { limits } from '../../limits.js';
 import type { Responder } from './responder.js';
 
 /** Does not reject. */

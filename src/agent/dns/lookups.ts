@@ -1,9 +1,9 @@
 // Looks names up in the network that the cluster does not list. DNS has no tokens, so these lookups are rationed.
 
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { type Contact, type ContactId, idOf } from '../../index.js';
-import { limits } from '../../limits.js';
-import { LatestMap } from '../../runtime/latest-map.js';
 import type { AgentParts } from '../agent.js';
 
 /** For this time after a lookup, its result answers further queries. */

@@ -2,9 +2,9 @@
 //
 //   NAME.entity · NAME.service · TAG.NAME.tag · NAME.node · the reverse name of each IP address
 
-import { canonicalIp, parseIp } from '../../address/ip.js';
+import { canonicalIp, parseIp } from '../../base/address/ip.js';
+import { nameOf } from '../../base/id/name.js';
 import type { Cluster, Member } from '../../cluster/index.js';
-import { nameOf } from '../../id/name.js';
 import type { Contact } from '../../index.js';
 import { endpointOf, tagsOf } from '../../resolve/endpoint.js';
 

@@ -1,6 +1,6 @@
 // What a name in a zone of the DNS server stands for: a service, a member, an address or an entity.
 
-import { printIp } from '../../address/ip.js';
+import { printIp } from '../../base/address/ip.js';
 import { idOf } from '../../index.js';
 import type { Endpoint } from '../../resolve/endpoint.js';
 import { endpointsOf, type NameSource, resolveName } from '../../resolve/endpoints.js';

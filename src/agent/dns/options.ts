@@ -1,9 +1,9 @@
 // The options of the DNS server, and their defaults.
 
-import { type Cidr, parseCidr } from '../../address/cidr.js';
-import { DisgoverError, shown } from '../../errors.js';
-import { limits } from '../../limits.js';
-import { checkOptionNames } from '../../option-names.js';
+import { type Cidr, parseCidr } from '../../base/address/cidr.js';
+import { DisgoverError, shown } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { checkOptionNames } from '../../base/option-names.js';
 
 export interface DnsAddress {
   readonly host: string;

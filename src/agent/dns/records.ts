@@ -1,8 +1,8 @@
 // Makes the DNS records of endpoints and zones.
 
 import packet, { type Answer } from 'dns-packet';
-import { canonicalIp, parseIp } from '../../address/ip.js';
-import { limits } from '../../limits.js';
+import { canonicalIp, parseIp } from '../../base/address/ip.js';
+import { limits } from '../../base/limits.js';
 import type { Endpoint } from '../../resolve/endpoint.js';
 import { HEADER_BYTES, types } from './query.js';
 

@@ -1,7 +1,7 @@
 // Puts the answer to a query together from encoded records. `dns-packet` does not compress names, so the names
 // of the records are written here, as pointers.
 
-import { limits } from '../../limits.js';
+import { limits } from '../../base/limits.js';
 import { HEADER_BYTES, type Query, type Rcode, rcodes, types } from './query.js';
 import type { DnsRecord } from './records.js';
 

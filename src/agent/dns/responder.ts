@@ -1,6 +1,6 @@
 // Answers DNS messages. It has no sockets, so simulations use it too.
 
-import { randomFraction } from '../../runtime/random.js';
+import { randomFraction } from '../../base/runtime/random.js';
 import type { AgentParts } from '../agent.js';
 import { Lookups } from './lookups.js';
 import { NameIndex } from './name-index.js';

@@ -3,11 +3,11 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { checkHost, endpoint, isWildcard } from '../../address/host.js';
-import { DisgoverError, shown } from '../../errors.js';
-import { limits } from '../../limits.js';
+import { checkHost, endpoint, isWildcard } from '../../base/address/host.js';
+import { DisgoverError, shown } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { listenFault } from '../../io/sockets/listen-fault.js';
 import { endpointOf } from '../../resolve/endpoint.js';
-import { listenFault } from '../../sockets/listen-fault.js';
 import type { AgentParts } from '../agent.js';
 import { Clients } from './clients.js';
 import { serveConnection } from './connection.js';

@@ -1,6 +1,6 @@
 // Answers questions about the zones of the DNS server.
 
-import { nameOf } from '../../id/name.js';
+import { nameOf } from '../../base/id/name.js';
 import type { Contact } from '../../index.js';
 import type { Lookups } from './lookups.js';
 import type { NameIndex } from './name-index.js';

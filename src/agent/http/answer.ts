@@ -1,8 +1,8 @@
 // Makes JSON answers, and the error answers in their common form.
 
 import { randomUUID } from 'node:crypto';
-import type { Logger } from '../../contracts/logger.js';
-import { asDisgoverError, type FaultCode } from '../../errors.js';
+import type { Logger } from '../../base/contracts/logger.js';
+import { asDisgoverError, type FaultCode } from '../../base/errors.js';
 
 export const JSON_TYPE = 'application/json; charset=utf-8';
 /** `no-cache`: clients ask each time, because the list changes at any moment. */

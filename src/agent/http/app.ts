@@ -1,7 +1,7 @@
 // The HTTP application: all routes, and the answers to unknown paths, wrong methods and errors.
 
 import { Hono } from 'hono';
-import { DisgoverError, quote } from '../../errors.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 import { pageRoutes } from '../page/routes.js';
 import { whySecond } from '../readiness.js';
 import { failure } from './answer.js';

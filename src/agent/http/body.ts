@@ -1,9 +1,9 @@
 // Parses the JSON object in the body of a request, in any Unicode encoding. Refuses input that would lose information, such as too large numbers.
 
-import { DisgoverError, Refusal, typeName } from '../../errors.js';
-import { decodeText } from '../../files/decode-text.js';
-import { utf8 } from '../../id/bytes.js';
-import { parseJson } from '../../wire/json.js';
+import { DisgoverError, Refusal, typeName } from '../../base/errors.js';
+import { utf8 } from '../../base/id/bytes.js';
+import { parseJson } from '../../base/wire/json.js';
+import { decodeText } from '../../io/files/decode-text.js';
 
 /** The body that front.ts has read. */
 export function bytesOf(incoming: object): Uint8Array {

@@ -3,8 +3,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
-import { DisgoverError } from '../../errors.js';
-import { type ContactId, contactIdOf } from '../../id/contact-id.js';
+import { DisgoverError } from '../../base/errors.js';
+import { type ContactId, contactIdOf } from '../../base/id/contact-id.js';
 import type { ContactInput } from '../../index.js';
 import { bytesOf, readObject } from './body.js';
 import { callerOf } from './guards/guard.js';

@@ -1,6 +1,6 @@
 // Conditional requests: `If-Match` and `If-None-Match` against the `ETag` of a contact (RFC 9110 §13).
 
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/etag.js';
 import type { Call } from './call.js';

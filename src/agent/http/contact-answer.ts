@@ -1,9 +1,9 @@
 // Answers with a contact. The serialized text is cached as long as the contact object lives, because the same contacts are requested often.
 
+import { DisgoverError, quote } from '../../base/errors.js';
+import { nameMeantBy, nameOf } from '../../base/id/name.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Cluster, Health } from '../../cluster/index.js';
-import { DisgoverError, quote } from '../../errors.js';
-import { nameMeantBy, nameOf } from '../../id/name.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/etag.js';
 import { describeHealth } from '../registry/record.js';

@@ -1,10 +1,10 @@
 // Finds the node that an operator approves, denies or removes.
 
+import type { ContactId } from '../../base/id/contact-id.js';
+import { isWholeId } from '../../base/id/whole-id.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Cluster } from '../../cluster/index.js';
 import type { Controller } from '../../control/index.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { isWholeId } from '../../id/whole-id.js';
-import { LatestMap } from '../../runtime/latest-map.js';
 import { ambiguous, type NamedNode, nodesCalled, notFound } from './named-nodes.js';
 
 export type Verb = 'approve' | 'deny' | 'remove';

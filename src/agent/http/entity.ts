@@ -1,9 +1,9 @@
 // Reads the entity that a client registers from the body of the request.
 
-import { DisgoverError, quote, shown } from '../../errors.js';
-import { type ContactId, contactIdOf } from '../../id/contact-id.js';
+import { DisgoverError, quote, shown } from '../../base/errors.js';
+import { type ContactId, contactIdOf } from '../../base/id/contact-id.js';
+import { unknownName } from '../../base/option-names.js';
 import type { ContactInput } from '../../index.js';
-import { unknownName } from '../../option-names.js';
 import type { Check } from '../registry/check.js';
 
 export interface Entity {

@@ -3,7 +3,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { getRequestListener } from '@hono/node-server';
 import type { Hono } from 'hono';
-import { Refusal } from '../../errors.js';
+import { Refusal } from '../../base/errors.js';
 import { failure, failureText, headersOf, statusOf } from './answer.js';
 import { hasBody, readBody, refusalOfBody } from './guards/body.js';
 import type { Guard } from './guards/guard.js';

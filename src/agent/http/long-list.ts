@@ -1,6 +1,6 @@
 // Answers with long lists. The list is written in small parts, with turns of the event loop between them, so that other requests are not held up.
 
-import type { Runtime } from '../../contracts/runtime.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
 import { JSON_HEADERS } from './answer.js';
 
 /** Longest time without a turn for other requests. */

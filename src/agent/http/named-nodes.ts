@@ -1,7 +1,7 @@
 // Finds the nodes that an operator means by a name, an id, or the start of an id.
 
-import { DisgoverError, quote } from '../../errors.js';
-import type { ContactId } from '../../id/contact-id.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Schema } from './route.js';
 
 export interface NamedNode {

@@ -1,6 +1,6 @@
 // Options of the HTTP interface.
 
-import type { limits } from '../../limits.js';
+import type { limits } from '../../base/limits.js';
 import type { Token } from './guards/tokens.js';
 
 /** The end of each name tells the unit: `Bytes`, `Ms`; all others are counts. */

@@ -1,11 +1,11 @@
 // Makes one page of the cluster's contacts.
 
-import type { Condition } from '../../contact-where.js';
-import { DisgoverError } from '../../errors.js';
-import { type ContactId, checkContactId } from '../../id/contact-id.js';
+import type { Condition } from '../../base/contact-where.js';
+import { DisgoverError } from '../../base/errors.js';
+import { type ContactId, checkContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import type { Contact } from '../../index.js';
-import { limits } from '../../limits.js';
-import { sleep } from '../../runtime/sleep.js';
 import type { AgentParts } from '../agent.js';
 import {
   byId,

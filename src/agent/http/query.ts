@@ -1,10 +1,10 @@
 // Reads the query parameters of a URL. Unknown parameters and wrong types are refused.
 
-import { type Condition, parseCondition } from '../../contact-where.js';
-import { parseDuration } from '../../duration.js';
-import { DisgoverError, quote } from '../../errors.js';
-import { parseContactId } from '../../id/contact-id.js';
-import { unknownName } from '../../option-names.js';
+import { type Condition, parseCondition } from '../../base/contact-where.js';
+import { parseDuration } from '../../base/duration.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { parseContactId } from '../../base/id/contact-id.js';
+import { unknownName } from '../../base/option-names.js';
 import type { Schema } from './route.js';
 import type { HealthQuery } from './shown.js';
 import { type ChangeType, changeTypes } from './watch/change-filter.js';

@@ -2,11 +2,11 @@
 
 import { createServer, type Server, STATUS_CODES } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { endpoint, isLoopback } from '../../address/host.js';
-import { DisgoverError, Refusal } from '../../errors.js';
-import { limits } from '../../limits.js';
-import { checkOptionNames } from '../../option-names.js';
-import { listenFault } from '../../sockets/listen-fault.js';
+import { endpoint, isLoopback } from '../../base/address/host.js';
+import { DisgoverError, Refusal } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { checkOptionNames } from '../../base/option-names.js';
+import { listenFault } from '../../io/sockets/listen-fault.js';
 import type { AgentParts } from '../agent.js';
 import { whySecond } from '../readiness.js';
 import { failureText, headersOf, statusOf } from './answer.js';

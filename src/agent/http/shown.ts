@@ -1,9 +1,9 @@
 // Contacts as answers show them: with the name beside the id, and on request with their health.
 
+import { type Condition, meets } from '../../base/contact-where.js';
+import { nameOf } from '../../base/id/name.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Cluster, Health } from '../../cluster/index.js';
-import { type Condition, meets } from '../../contact-where.js';
-import { nameOf } from '../../id/name.js';
 import type { Contact, ContactId } from '../../index.js';
 
 /** `failing`: only entries that lists leave out. `any`: these too, unless another entry is listed for the id. */

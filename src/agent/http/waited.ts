@@ -1,7 +1,7 @@
 // Limits how long a request waits for a change.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { limits } from '../../limits.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { limits } from '../../base/limits.js';
 import type { Call } from './call.js';
 
 /** Calls `wait` with a signal that aborts when the time is over or the client disconnects. */

@@ -1,11 +1,11 @@
 // The definition of a health check, and the validation of checks and leases.
 
 import { isIP } from 'node:net';
-import { isLoopback, isPort, unmapped } from '../../address/host.js';
+import { isLoopback, isPort, unmapped } from '../../base/address/host.js';
+import { DisgoverError, shown, typeName } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { unknownName } from '../../base/option-names.js';
 import type { Check } from '../../client/put.js';
-import { DisgoverError, shown, typeName } from '../../errors.js';
-import { limits } from '../../limits.js';
-import { unknownName } from '../../option-names.js';
 
 export type { Check };
 

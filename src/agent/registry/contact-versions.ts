@@ -1,10 +1,10 @@
 // Makes the versions of a record's contact.
 
 import { hash } from 'node:crypto';
-import type { NodeExtensionHost } from '../../contracts/extension.js';
+import type { NodeExtensionHost } from '../../base/contracts/extension.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { canonicalJson } from '../../base/wire/json.js';
 import type { Contact, ContactId, ContactInput } from '../../index.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
-import { canonicalJson } from '../../wire/json.js';
 import type { Terms } from './record.js';
 
 /** A contact as the client gave it, with its id. */

@@ -1,8 +1,8 @@
 // The version of a contact for HTTP. It is the same at all agents, because it leaves out the address of the host.
 
 import { hash } from 'node:crypto';
+import { canonicalJsonWithout } from '../../base/wire/json.js';
 import type { Contact } from '../../index.js';
-import { canonicalJsonWithout } from '../../wire/json.js';
 
 const LENGTH = 22;
 

@@ -1,6 +1,6 @@
 // The handle of a registration, as clients get it. It says enough to judge it after its record has gone.
 
-import { DisgoverError, quote } from '../../errors.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 import type { Terms } from './record.js';
 
 export type Handle = Pick<Terms, 'handle' | 'stamp' | 'isStandby'>;

@@ -2,11 +2,11 @@
 // is an entity of its own, so the arbiter never has to decide between two of them.
 
 import { createHash } from 'node:crypto';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Cluster } from '../../cluster/index.js';
 import { type Contact, type ContactId, contactIdOfBytes } from '../../index.js';
-import { limits } from '../../limits.js';
-import { LatestMap } from '../../runtime/latest-map.js';
 import type { Registry } from './registry.js';
 
 /** An entry in its JSON form, with field names for programs in other languages. */

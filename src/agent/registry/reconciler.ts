@@ -1,12 +1,12 @@
 // Brings a record in line with what other hosts have, and the DHT in line with the record.
 
+import type { RegistrationChange } from '../../base/contracts/extension.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
-import type { RegistrationChange } from '../../contracts/extension.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
-import { sleep } from '../../runtime/sleep.js';
-import { wallClock } from '../../runtime/wall-clock.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
 import { versionAfter } from './contact-versions.js';
 import { healthOf, type RecordEvent, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';

@@ -1,7 +1,7 @@
 // The record of a registration, and the one function that changes it. No clock, store or network is used here.
 
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Health, RowState } from '../../cluster/directory/row-state.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
 import type { Check } from './check.js';
 
 /** What a put decides. */

@@ -1,12 +1,12 @@
 // The records of this agent. Each event goes through `transition`; its result is stored, then published.
 
+import { nameOf } from '../../base/id/name.js';
+import { limits } from '../../base/limits.js';
+import { randomFraction } from '../../base/runtime/random.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
-import { nameOf } from '../../id/name.js';
 import { type ContactId, DisgoverError, type Logger, type Runtime } from '../../index.js';
-import { limits } from '../../limits.js';
-import { randomFraction } from '../../runtime/random.js';
-import { wallClock } from '../../runtime/wall-clock.js';
 import type { Store } from '../store/store.js';
 import type { Probe } from './probe.js';
 import { Queues } from './queues.js';

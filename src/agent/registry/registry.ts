@@ -1,5 +1,6 @@
 // The writes of clients. Each is checked against the record and the list, and becomes an event of the record.
 
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
 import type { Row } from '../../cluster/directory/batch.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
@@ -19,7 +20,6 @@ import {
   parseContactId,
   type Runtime,
 } from '../../index.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
 import type { Store } from '../store/store.js';
 import { type Check, checkCheck, checkTtl } from './check.js';
 import { contains, digestOf, filledFields, type Given, nextVersion } from './contact-versions.js';

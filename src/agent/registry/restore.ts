@@ -1,10 +1,10 @@
 // Takes over the stored records at the start.
 
-import type { NodeExtensionHost } from '../../contracts/extension.js';
+import type { NodeExtensionHost } from '../../base/contracts/extension.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Contact, DisgoverError, Logger } from '../../index.js';
-import { sleep } from '../../runtime/sleep.js';
-import { wallClock } from '../../runtime/wall-clock.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
 import { consulId } from './consul-id.js';
 import { digestOf, filledFields, nextVersion, versionAfter } from './contact-versions.js';

@@ -1,19 +1,18 @@
 // The other registrations of an id, as the list has them: which of them a write meets, ends or loses to.
 
-import { endpoint } from '../../address/host.js';
+import { endpoint } from '../../base/address/host.js';
+import { quote } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import { memberOf } from '../../cluster/member.js';
 import { isOver } from '../../cluster/members/claim.js';
 import { runOf } from '../../cluster/runs.js';
-
-import { quote } from '../../errors.js';
 import { type Contact, type ContactId, DisgoverError } from '../../index.js';
-import { limits } from '../../limits.js';
-import { sleep } from '../../runtime/sleep.js';
-import { wallClock } from '../../runtime/wall-clock.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
 import type { Handle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
 

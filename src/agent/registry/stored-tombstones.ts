@@ -1,9 +1,9 @@
 // Loads the tombstones of the last run. An agent that has moved to another cluster must not bring them along,
 // so they wait until it meets a member of that run.
 
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
-import type { ContactId } from '../../id/contact-id.js';
 import type { Store } from '../store/store.js';
 
 export interface StoredTombstonesParts {

@@ -1,8 +1,8 @@
 // The timers of leases and checks. They only send events; `transition` decides what these mean.
 
+import { type Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
 import type { ContactId, Runtime } from '../../index.js';
-import { type Alarm, Alarms } from '../../runtime/alarms.js';
 import type { Check } from './check.js';
 import type { Probe } from './probe.js';
 import type { TimerEvent, Transition } from './record.js';

@@ -2,11 +2,11 @@
 
 import { join } from 'node:path';
 import type { Database } from 'libsql';
+import type { Logger } from '../../base/contracts/logger.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { jsonOf } from '../../cluster/contact-json.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
-import type { Logger } from '../../contracts/logger.js';
 import type { Contact, ContactId, DisgoverError, Runtime } from '../../index.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
 import { shared } from '../registry/contact-versions.js';
 import type { RegistrationRecord } from '../registry/record.js';
 import { DirectoryRows } from './directory-rows.js';

@@ -4,11 +4,11 @@
 import { type FileHandle, open, realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Database } from 'libsql';
-import type { Logger } from '../../contracts/logger.js';
-import type { Runtime, Timer } from '../../contracts/runtime.js';
-import type { FaultCode } from '../../errors.js';
-import { DisgoverError } from '../../errors.js';
-import { syncFolder } from '../../files/sync-folder.js';
+import type { Logger } from '../../base/contracts/logger.js';
+import type { Runtime, Timer } from '../../base/contracts/runtime.js';
+import type { FaultCode } from '../../base/errors.js';
+import { DisgoverError } from '../../base/errors.js';
+import { syncFolder } from '../../io/files/sync-folder.js';
 
 interface Write {
   run(): void;

@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import Sqlite, { type Database } from 'libsql';
-import type { Logger } from '../../contracts/logger.js';
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError, quote } from '../../errors.js';
-import { reasonOf } from '../../files/read-file.js';
-import { wallClock } from '../../runtime/wall-clock.js';
+import type { Logger } from '../../base/contracts/logger.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { reasonOf } from '../../io/files/read-file.js';
 import { migrate } from './schema.js';
 
 export const FILE = 'disgover.db';

@@ -1,7 +1,6 @@
 // `disgover agent`: runs a member of the cluster with an HTTP interface until a signal ends it.
 
 import { type Command, Option } from 'commander';
-import { endpoint } from '../../address/host.js';
 import { type Configuration, configure, type Sources } from '../../agent/config/configure.js';
 import { exampleOfConfiguration, plain } from '../../agent/config/example.js';
 import { type Key, keyNames, keys } from '../../agent/config/keys.js';
@@ -9,10 +8,11 @@ import { ConfigurationFault, textOfProblem } from '../../agent/config/problem.js
 import { changesForLater } from '../../agent/config/reload.js';
 import type { Flags } from '../../agent/config/settings.js';
 import { type Agent, startAgent } from '../../agent/index.js';
-import { asDisgoverError } from '../../errors.js';
-import { randomFraction } from '../../runtime/random.js';
-import { sleep } from '../../runtime/sleep.js';
-import { SystemRuntime } from '../../runtime/system-runtime.js';
+import { endpoint } from '../../base/address/host.js';
+import { asDisgoverError } from '../../base/errors.js';
+import { randomFraction } from '../../base/runtime/random.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { AgentLog } from '../agent-log.js';
 import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';

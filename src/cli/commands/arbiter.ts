@@ -1,10 +1,10 @@
 // `disgover arbiter check`: tests whether all nodes agree under an arbiter, and prints contacts that show where they do not.
 
 import { type Command, Option } from 'commander';
-import { quote } from '../../errors.js';
-import { parseJson } from '../../files/parse-json.js';
-import { readFileBytes } from '../../files/read-file.js';
+import { quote } from '../../base/errors.js';
 import type { ContactInput } from '../../index.js';
+import { parseJson } from '../../io/files/parse-json.js';
+import { readFileBytes } from '../../io/files/read-file.js';
 import { checkFile } from '../arbiter-check.js';
 import type { Context } from '../context.js';
 import { NegativeAnswer } from '../failure.js';

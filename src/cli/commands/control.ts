@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentClient, Control, Member } from '../../client/index.js';
 import { withoutPassword } from '../../control/backends/store-url.js';
-import { DisgoverError, quote } from '../../errors.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import type { Call } from '../client.js';
 import { transportText } from '../contact-text.js';

@@ -1,10 +1,10 @@
 // `disgover doctor`: explains why a node joins or does not join.
 
 import type { Command } from 'commander';
+import { DisgoverError } from '../../base/errors.js';
 import type { AgentClient, Control, Health } from '../../client/index.js';
 import { type Pass, readPasses } from '../../cluster/control/passes.js';
 import type { Twin } from '../../cluster/index.js';
-import { DisgoverError } from '../../errors.js';
 import type {
   BootstrapFault,
   BootstrapReport,

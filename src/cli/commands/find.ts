@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander';
 import { shownContact } from '../../agent/http/shown.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Contact } from '../../client/index.js';
-import type { ContactId } from '../../id/contact-id.js';
 import { contactLines } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { flag, nameFlag, parseCount, targetOf } from '../flags.js';

@@ -1,8 +1,8 @@
 // `disgover help`. It replaces commander's own help command, which reports no error for an unknown command.
 
 import type { Command } from 'commander';
-import { DisgoverError } from '../../errors.js';
-import { unknownName } from '../../option-names.js';
+import { DisgoverError } from '../../base/errors.js';
+import { unknownName } from '../../base/option-names.js';
 
 /** `load` adds the flags to a command that has not been loaded yet. */
 export function addHelp(program: Command, load: (command: Command) => Promise<void>): void {

@@ -1,9 +1,9 @@
 // `disgover log`: prints the decisions of the control plane.
 
 import { type Command, Option } from 'commander';
+import { sleep } from '../../base/runtime/sleep.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { AgentClient, Decision } from '../../client/index.js';
-import { sleep } from '../../runtime/sleep.js';
-import { SystemRuntime } from '../../runtime/system-runtime.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import type { Call } from '../client.js';
 import { checkEnd } from '../cluster-source.js';

@@ -1,11 +1,11 @@
 // `disgover ls`: lists the registered contacts.
 
 import type { Command } from 'commander';
+import { meets } from '../../base/contact-where.js';
+import { quote } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import type { HealthFilter } from '../../client/index.js';
-import { meets } from '../../contact-where.js';
-import { quote } from '../../errors.js';
 import type { Contact } from '../../index.js';
-import { limits } from '../../limits.js';
 import { type Listing, listed, printList } from '../cluster-table.js';
 import { healthCells, idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';

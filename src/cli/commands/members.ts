@@ -1,10 +1,10 @@
 // `disgover members`: lists the members of the cluster, and forgets those that have ended.
 
 import type { Command } from 'commander';
+import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentClient } from '../../client/index.js';
 import type { Guest, Member } from '../../cluster/index.js';
 import { memberStates, summedUp } from '../../cluster/member-states.js';
-import { DisgoverError, quote } from '../../errors.js';
 import { addAgentFlags } from '../agent-flags.js';
 import type { Call } from '../client.js';
 import { type Listing, printChanges, printList } from '../cluster-table.js';

@@ -3,10 +3,10 @@
 import type { Command } from 'commander';
 import { LOG_LEVELS, type LogLevel } from '../../agent/config/log-levels.js';
 import { DEFAULT_LISTEN, makeTransports, needsRoot, RUNNING_AS_ROOT } from '../../agent/config/transports.js';
-import { parseAddress } from '../../bootstrap/seed.js';
-import { isSourceUrl } from '../../bootstrap/source-of-url.js';
-import { quote } from '../../errors.js';
+import { quote } from '../../base/errors.js';
+import { parseAddress } from '../../dht/bootstrap/seed.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
+import { isSourceUrl } from '../../sources/source-of-url.js';
 import { ALONE, Bulletin } from '../bulletin.js';
 import { idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';

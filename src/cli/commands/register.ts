@@ -1,9 +1,9 @@
 // `disgover register`: keeps an entity registered while the command runs.
 
 import { type Command, Option } from 'commander';
+import { parseDuration } from '../../base/duration.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentClient, Check, ContactId, ContactInput } from '../../client/index.js';
-import { parseDuration } from '../../duration.js';
-import { DisgoverError, quote } from '../../errors.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import type { Call } from '../client.js';
 import { connectionNotices } from '../cluster-source.js';

@@ -1,12 +1,12 @@
 // `disgover resolve`: prints the endpoints of a name, as DNS and the resolver give them.
 
 import type { Command } from 'commander';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { idOfName } from '../../base/id/name.js';
+import { limits } from '../../base/limits.js';
 import type { AgentClient, Entry } from '../../client/index.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
-import { DisgoverError, quote } from '../../errors.js';
-import { idOfName } from '../../id/name.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
-import { limits } from '../../limits.js';
 import { type Endpoint, targetOf } from '../../resolve/endpoint.js';
 import { resolveName } from '../../resolve/endpoints.js';
 import type { Call } from '../client.js';

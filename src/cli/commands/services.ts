@@ -1,10 +1,10 @@
 // `disgover services`: lists the living instances of services.
 
 import type { Command } from 'commander';
+import { quote } from '../../base/errors.js';
+import { limits } from '../../base/limits.js';
 import type { HealthFilter } from '../../client/index.js';
-import { quote } from '../../errors.js';
 import type { Contact } from '../../index.js';
-import { limits } from '../../limits.js';
 import { type Listing, listed, printChanges, printList } from '../cluster-table.js';
 import { healthCells, idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';

@@ -1,9 +1,9 @@
 // `disgover top`: a live view of members, services and the control plane.
 
 import type { Command } from 'commander';
+import { sleep } from '../../base/runtime/sleep.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { ClusterChange } from '../../cluster/index.js';
-import { sleep } from '../../runtime/sleep.js';
-import { SystemRuntime } from '../../runtime/system-runtime.js';
 import { checkEnd, readCluster } from '../cluster-source.js';
 import { ClusterState } from '../cluster-state.js';
 import type { Context } from '../context.js';

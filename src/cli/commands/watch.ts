@@ -1,8 +1,8 @@
 // `disgover watch`: prints each change of members and contacts.
 
 import type { Command } from 'commander';
+import { type Condition, meets } from '../../base/contact-where.js';
 import type { Contact, Member } from '../../client/index.js';
-import { type Condition, meets } from '../../contact-where.js';
 import { checkEnd, readCluster } from '../cluster-source.js';
 import { printChanges, type Table } from '../cluster-table.js';
 import { idText, rolesText, transportText } from '../contact-text.js';

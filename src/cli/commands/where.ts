@@ -1,8 +1,8 @@
 // `disgover where`: prints the replica group that is responsible for a name or an id.
 
 import type { Command } from 'commander';
-import { Refusal } from '../../errors.js';
-import { bytesOfContactId, checkContactId, idOf } from '../../id/contact-id.js';
+import { Refusal } from '../../base/errors.js';
+import { bytesOfContactId, checkContactId, idOf } from '../../base/id/contact-id.js';
 import type { ContactId } from '../../index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import { idText, LEAST_RANDOM_BYTES, nameOf, transportText } from '../contact-text.js';

@@ -2,9 +2,9 @@
 
 import { Resolver } from 'node:dns/promises';
 import { setTimeout } from 'node:timers/promises';
+import { idOf } from '../../base/id/contact-id.js';
 import type { Check } from '../../client/index.js';
 import type { ClusterChange } from '../../cluster/changes.js';
-import { idOf } from '../../id/contact-id.js';
 import type { Contact } from '../../index.js';
 import { transportText } from '../contact-text.js';
 import type { DemoProcess } from './demo-process.js';

@@ -1,6 +1,6 @@
 // Prints the demo: chapters with aligned lines for their steps, or one JSON object per step.
 
-import { abortable } from '../../runtime/abort.js';
+import { abortable } from '../../base/runtime/abort.js';
 import { cut, jsonText, milliseconds, type Output, printable } from '../output.js';
 
 /** The result of a step. */

@@ -1,11 +1,11 @@
 // The control plane at one member: admits other nodes, asks for this node's own admission, and starts the controller.
 
-import type { Contact } from '../../contracts/contact.js';
-import type { ExtensionHost } from '../../contracts/extension.js';
-import type { ErrorCode } from '../../errors.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { Alarms } from '../../runtime/alarms.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { ErrorCode } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { Alarms } from '../../base/runtime/alarms.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Batch } from '../directory/batch.js';
 import { memberOf } from '../member.js';
 import type { Member } from '../members/member-list.js';

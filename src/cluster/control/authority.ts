@@ -1,7 +1,7 @@
 // The contract between a cluster and its controller, which `controller()` of disgover/control creates. The cluster itself decides nothing.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import type { ContactId } from '../../id/contact-id.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Batch } from '../directory/batch.js';
 import type { Member } from '../member.js';
 import type { LogPosition } from './decisions.js';

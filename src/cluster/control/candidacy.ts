@@ -1,12 +1,12 @@
 // Asks for the admission of this node until it is admitted.
 
-import type { Contact } from '../../contracts/contact.js';
-import type { ExtensionHost } from '../../contracts/extension.js';
-import { DisgoverError } from '../../errors.js';
-import type { ContactId } from '../../id/contact-id.js';
-import type { Alarm, Alarms } from '../../runtime/alarms.js';
-import { jittered } from '../../runtime/random.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { jittered } from '../../base/runtime/random.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Standing } from './authority.js';
 import { whyRefused } from './control-view.js';
 import { areRelated, isLater, positionIn } from './decisions.js';

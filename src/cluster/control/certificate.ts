@@ -2,9 +2,9 @@
 // members know its public key. So they recognize a controller that their decisions do not list yet.
 
 import { isSignedBy, signBytes, signingKeyOf } from '#platform';
-import { base64Of, bytesOfBase64 } from '../../id/base64.js';
-import { utf8 } from '../../id/bytes.js';
-import type { ContactId } from '../../id/contact-id.js';
+import { base64Of, bytesOfBase64 } from '../../base/id/base64.js';
+import { utf8 } from '../../base/id/bytes.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 
 const statement = (node: ContactId) => utf8(`disgover controller ${node}`);
 

@@ -1,7 +1,7 @@
 // The state of the control plane at one node, with the cause and the remedy if it is not normal.
 
-import type { Contact } from '../../contracts/contact.js';
-import type { ContactId } from '../../id/contact-id.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { ControlHealth, Standing } from './authority.js';
 import type { Controllers } from './controllers.js';
 import type { Decisions } from './decisions.js';

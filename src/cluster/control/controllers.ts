@@ -1,7 +1,7 @@
 // The living members that are or want to be controllers. Their contacts say whether they can decide.
 
-import type { ContactId } from '../../id/contact-id.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isOver } from '../members/claim.js';
 import type { Member } from '../members/member-list.js';
 import type { AuthorityHost } from './authority.js';

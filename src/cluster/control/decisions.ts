@@ -1,10 +1,10 @@
 // The decisions of the control plane at each member: a row for the cluster, and a row for each admitted node.
 
-import type { Contact } from '../../contracts/contact.js';
-import { Refusal } from '../../errors.js';
-import { type ContactId, checkContactId, idOf } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import { Refusal } from '../../base/errors.js';
+import { type ContactId, checkContactId, idOf } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
 
 export interface Lineage {

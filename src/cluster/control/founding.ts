@@ -1,13 +1,13 @@
 // Of controllers that start together where there is no control plane yet, one begins it, and the others follow. Where all of them use one
 // store, it decides by itself. This is for those that have a store each, by mistake: there would be two control planes.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError, detailOf } from '../../errors.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { AbortScope } from '../../runtime/abort.js';
-import { jittered } from '../../runtime/random.js';
-import { sleep } from '../../runtime/sleep.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, detailOf } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { AbortScope } from '../../base/runtime/abort.js';
+import { jittered } from '../../base/runtime/random.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /** The value in a controller's contact while it knows no control plane. */
 export const FOUNDING = 'founding';

@@ -1,10 +1,10 @@
 // Decides which peers a member accepts if there is a control plane. Nodes that are not admitted are guests,
 // which can only ask for admission.
 
-import type { Admission } from '../../contracts/extension.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
-import { LatestMap } from '../../runtime/latest-map.js';
+import type { Admission } from '../../base/contracts/extension.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { areRelated, type Decisions } from './decisions.js';
 import { greetingOf, type Pass, passIn, VERSION } from './greeting.js';
 

@@ -1,6 +1,6 @@
 // A member's part of HELLO: the version of its messages, and its pass if it belongs to a control plane.
 
-import { textOf, utf8 } from '../../id/bytes.js';
+import { textOf, utf8 } from '../../base/id/bytes.js';
 import type { Lineage } from './decisions.js';
 
 /** Version of the cluster's messages. */

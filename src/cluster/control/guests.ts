@@ -1,7 +1,7 @@
 // The guests that have asked this member. They ask again each second, so the list need not be stored.
 
-import type { ContactId } from '../../id/contact-id.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Member, memberOf } from '../member.js';
 
 /** A node that waits for admission. */

@@ -3,12 +3,12 @@
 // The member keeps the position that it had at the loss, and shows it to the next controller. That controller
 // may have an older log, or a new one. It then begins an epoch above the position.
 
-import type { Contact } from '../../contracts/contact.js';
-import type { ExtensionHost } from '../../contracts/extension.js';
-import type { ContactId } from '../../id/contact-id.js';
-import type { Alarms } from '../../runtime/alarms.js';
-import { jittered, picked } from '../../runtime/random.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { jittered, picked } from '../../base/runtime/random.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Authority } from './authority.js';
 import { areRelated, type Decisions, type LogPosition } from './decisions.js';
 import type { Gate } from './gate.js';

@@ -1,10 +1,10 @@
 // The orders of a cluster at each member: replica groups, each with a herald and a part of the key space.
 
-import type { Contact } from '../../contracts/contact.js';
-import { bytesOfContactId, type ContactId, idOf } from '../../id/contact-id.js';
-import { keyOf } from '../../id/key.js';
-import { limits } from '../../limits.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import { bytesOfContactId, type ContactId, idOf } from '../../base/id/contact-id.js';
+import { keyOf } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
 import { ROWS_OF_ONE } from './decisions.js';
 

@@ -1,7 +1,7 @@
 // Keeps nodes that are not admitted out of the list of members, even if other members send claims about them.
 
-import type { ContactId } from '../../id/contact-id.js';
-import type { Alarm, Alarms } from '../../runtime/alarms.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { type Claim, isOver } from '../members/claim.js';
 import type { Members } from '../members/members.js';
 import type { Gate } from './gate.js';

@@ -1,7 +1,7 @@
 // Reads which control planes the peers of a node belong to, from their greetings. For programs that are not members.
 
-import type { Contact } from '../../contracts/contact.js';
-import type { Disgover } from '../../disgover.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import type { Disgover } from '../../node/disgover.js';
 import { attach } from '../attach.js';
 import { TAG } from '../codec.js';
 import { greetingOf, passIn } from './greeting.js';

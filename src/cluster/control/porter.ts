@@ -1,9 +1,9 @@
 // Answers nodes that ask for admission. The leading controller decides; all other members pass the question on to it.
 
-import type { Contact } from '../../contracts/contact.js';
-import type { ExtensionHost } from '../../contracts/extension.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { itemBytes, readItems } from '../codec.js';
 import type { Authority, JoinRequest } from './authority.js';
 import { isCertified } from './certificate.js';

@@ -1,7 +1,7 @@
 // Rows of the directory, and the batches in which they are sent. Each origin is a node and numbers its own rows.
 
-import type { ContactId } from '../../id/contact-id.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isWithheld, type RowState } from './row-state.js';
 
 export interface Row {

@@ -1,5 +1,5 @@
 // The origin of the control plane's decisions. It is not a node, so its rows are never hidden by the end of a member.
 
-import { idOf } from '../../id/contact-id.js';
+import { idOf } from '../../base/id/contact-id.js';
 
 export const CONTROL = idOf('disgover control');

@@ -1,10 +1,10 @@
 // The table of all registrations, which every member has: rows by origin. For each id, readers see the arbiter's merge of the rows of all visible origins.
 
 import { sha256 } from '#platform';
-import { utf8 } from '../../id/bytes.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import { utf8 } from '../../base/id/bytes.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Batch, type Row, split } from './batch.js';
 import { CONTROL } from './control-origin.js';
 import type { Listing, MergeRules } from './merged-contacts.js';

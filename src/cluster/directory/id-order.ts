@@ -1,6 +1,6 @@
 // Sorted ids, for reading in pages. Changes are merged at the next read, so that a change itself is cheap.
 
-import type { ContactId } from '../../id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { firstIndex } from './first-index.js';
 
 export class IdOrder {

@@ -1,7 +1,7 @@
 // The contact that readers see for each id: the arbiter's merge of all visible rows. Merged contacts are neither stored nor sent.
 
-import type { ContactId } from '../../id/contact-id.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Row } from './batch.js';
 import { IdOrder } from './id-order.js';
 import type { OriginRows } from './origin-rows.js';

@@ -1,6 +1,6 @@
 // The rows of one origin, sorted by number.
 
-import type { ContactId } from '../../id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Batch, Row } from './batch.js';
 import { firstIndex } from './first-index.js';
 

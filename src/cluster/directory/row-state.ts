@@ -1,6 +1,6 @@
 // What an agent says about a registration beside its contact. A change of it makes no new version.
 
-import { limits } from '../../limits.js';
+import { limits } from '../../base/limits.js';
 
 /** The health of an entry that does not simply pass. Lists leave out `critical` and `maintenance`. */
 export interface Health {

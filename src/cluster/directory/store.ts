@@ -1,6 +1,6 @@
 // The contract of stores that keep the rows of a directory through restarts. Without a store, the rows are only in memory.
 
-import type { ContactId } from '../../id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { RowState } from './row-state.js';
 
 /** Rows of one current or former member. They include all its changes up to the number `upTo`. */

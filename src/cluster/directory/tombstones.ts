@@ -1,10 +1,10 @@
 // The tombstones of agents' rows: a set that all members replicate, and that outlives the deleting agent.
 
 import { sha256 } from '#platform';
-import { utf8 } from '../../id/bytes.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import { utf8 } from '../../base/id/bytes.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { firstIndex } from './first-index.js';
 
 export interface Tombstone {

@@ -1,8 +1,8 @@
 // Collects the parts of an origin's whole table. The table is applied only when it is complete, because a missing row can mean that it has ended
 // or that its part has not arrived.
 
-import type { ContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
 import type { Batch, Row } from './batch.js';
 
 interface Begun {

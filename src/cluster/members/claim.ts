@@ -1,8 +1,8 @@
 // A claim: one member's knowledge about another one. Joining two claims gives the same result in any order.
 
-import type { ContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { hashOf, mixed } from './neighbours.js';
 
 export type MemberState = 'alive' | 'suspect' | 'dead' | 'left';

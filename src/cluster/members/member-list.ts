@@ -1,11 +1,11 @@
 // The known members, each with its latest claim. Claims are joined by the rules of claim.ts.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
-import { LatestMap } from '../../runtime/latest-map.js';
-import { shuffled } from '../../runtime/random.js';
-import { wallClock } from '../../runtime/wall-clock.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { shuffled } from '../../base/runtime/random.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
 import { type Claim, fingerprintOf, isOver, joined, LONG_AGO } from './claim.js';
 import { hashOf, mixed } from './neighbours.js';
 

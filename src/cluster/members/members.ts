@@ -1,12 +1,12 @@
 // Tracks the members of a cluster: SWIM (Das, Gupta, Motivala 2002) with Lifeguard, over sessions. `heard` receives claims, `claimsFor` hands
 // them out, and the prober detects failures. Time, random numbers and the network are passed in.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { Alarms } from '../../runtime/alarms.js';
-import { picked, randomFraction } from '../../runtime/random.js';
-import { wallClock } from '../../runtime/wall-clock.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { Alarms } from '../../base/runtime/alarms.js';
+import { picked, randomFraction } from '../../base/runtime/random.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Claim, claimBytes, isOver, joined, LONG_AGO } from './claim.js';
 import { type Member, MemberList } from './member-list.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';

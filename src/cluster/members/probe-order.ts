@@ -1,8 +1,8 @@
 // Selects the next member to probe: each member once per round, in random order. So no member waits longer than two rounds.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { randomFraction, shuffled } from '../../runtime/random.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { randomFraction, shuffled } from '../../base/runtime/random.js';
 
 export class ProbeOrder {
   readonly #runtime: Runtime;

@@ -1,9 +1,9 @@
 // Probes one member per period, in three ways: over the open session, over a new link, and through other members. The member is suspected if no
 // answer comes by the end of the period.
 
-import type { ContactId } from '../../id/contact-id.js';
-import type { Alarm, Alarms } from '../../runtime/alarms.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { MemberNetwork } from './network.js';
 import type { OwnHealth } from './own-health.js';
 

@@ -1,7 +1,7 @@
 // Spreads news about members. News that was sent least often goes first, so that old news does not delay new.
 
-import type { ContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
 import { type Claim, claimBytes } from './claim.js';
 import { NEIGHBOURS } from './neighbours.js';
 

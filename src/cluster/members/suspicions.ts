@@ -1,8 +1,8 @@
 // The suspected members, each with a timer after which it counts as dead.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import type { ContactId } from '../../id/contact-id.js';
-import type { Alarm, Alarms } from '../../runtime/alarms.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Member, MemberList } from './member-list.js';
 import { neededConfirmations, suspicionMs } from './suspicion.js';
 

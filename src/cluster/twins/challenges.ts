@@ -1,9 +1,9 @@
 // Protects a living member from a later process with its id, which has taken its place beyond a partition.
 // The claim of that process waits until the member has had the chance to refute it.
 
-import type { ExtensionHost } from '../../contracts/extension.js';
-import type { ContactId } from '../../id/contact-id.js';
-import { wallClock } from '../../runtime/wall-clock.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
 import { itemBytes } from '../codec.js';
 import type { Claim } from '../members/claim.js';
 import type { Members } from '../members/members.js';

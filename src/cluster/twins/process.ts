@@ -1,7 +1,7 @@
 // Tells the processes of one id apart, by the contacts in their claims.
 
-import { addressesOf, haveSameAddresses } from '../../wire/addresses.js';
-import type { EncodedContact } from '../../wire/contact-codec.js';
+import { addressesOf, haveSameAddresses } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /**
  * When the process has started, in milliseconds since the Unix epoch. A contact has `born` where its run

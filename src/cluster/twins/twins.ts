@@ -5,15 +5,15 @@
 // address, it asks there. Twins that can dial each other compare their ranks in the handshake. Others learn
 // of each other by their claims.
 
-import type { Contact } from '../../contracts/contact.js';
-import type { Admission, NodeExtensionHost } from '../../contracts/extension.js';
-import { DisgoverError, isRefused } from '../../errors.js';
-import type { ContactId } from '../../id/contact-id.js';
-import type { Alarms } from '../../runtime/alarms.js';
-import { picked } from '../../runtime/random.js';
-import { wallClock } from '../../runtime/wall-clock.js';
-import { placeOf } from '../../wire/addresses.js';
-import { EncodedContact } from '../../wire/contact-codec.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import type { Admission, NodeExtensionHost } from '../../base/contracts/extension.js';
+import { DisgoverError, isRefused } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { picked } from '../../base/runtime/random.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { placeOf } from '../../base/wire/addresses.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Claim, isOver } from '../members/claim.js';
 import type { Members } from '../members/members.js';
 import { runOf } from '../runs.js';

@@ -1,6 +1,6 @@
 // Creates a store from a URL, for command lines and configuration files.
 
-import { DisgoverError, quote, typeName } from '../../errors.js';
+import { DisgoverError, quote, typeName } from '../../base/errors.js';
 import type { ControlBackend } from './backend.js';
 import { type EtcdOptions, etcd } from './etcd.js';
 import { sqlite } from './sqlite.js';

@@ -1,4 +1,4 @@
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import { controlLimits } from '../limits.js';
 import type { Commit } from './backend.js';
 

@@ -1,8 +1,8 @@
 // Repeats transactions until they are answered, but lets them take effect only once. Each transaction also writes a mark, on condition that the mark
 // is unchanged. So at most one of several attempts takes effect, even if a server processes the others much later.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError } from '../../errors.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
 import type { Revision } from './backend.js';
 import type { EtcdGateway } from './etcd-gateway.js';
 import { decode, encode, type Header, type KeyValue } from './etcd-keys.js';

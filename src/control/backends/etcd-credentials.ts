@@ -5,10 +5,10 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { DisgoverError, quote, typeName } from '../../errors.js';
-import { decodeText } from '../../files/decode-text.js';
-import { pemOf } from '../../files/pem.js';
-import { reasonOf } from '../../files/read-file.js';
+import { DisgoverError, quote, typeName } from '../../base/errors.js';
+import { decodeText } from '../../io/files/decode-text.js';
+import { pemOf } from '../../io/files/pem.js';
+import { reasonOf } from '../../io/files/read-file.js';
 import type { EtcdOptions } from './etcd.js';
 
 export const CREDENTIALS = ['user', 'password', 'passwordFile', 'caFile', 'certFile', 'keyFile'] as const;

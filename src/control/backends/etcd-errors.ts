@@ -1,7 +1,7 @@
 // What the errors of etcd and of the connections to it mean. etcd uses one gRPC code for several errors, so
 // some are recognised by their text.
 
-import { DisgoverError, quote } from '../../errors.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 
 /** gRPC codes in etcd's answers. */
 export const INVALID = 3;

@@ -2,10 +2,10 @@
 // asked as well. The first answer that begins is read, and the other requests end.
 
 import type { IncomingMessage } from 'node:http';
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError } from '../../errors.js';
-import { AbortScope } from '../../runtime/abort.js';
-import { sleep } from '../../runtime/sleep.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
+import { AbortScope } from '../../base/runtime/abort.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import { EtcdMismatch, throwIfFinal } from './etcd-errors.js';
 import type { EtcdServer } from './etcd-server.js';
 import { pause } from './pause.js';

@@ -1,6 +1,6 @@
 // Reads all keys with a prefix, in pages at one revision.
 
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import type { Entry, Reading } from './backend.js';
 import { isRefusal, OUT_OF_RANGE } from './etcd-errors.js';
 import type { EtcdGateway } from './etcd-gateway.js';

@@ -3,9 +3,9 @@
 
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError, quote } from '../../errors.js';
-import { type Abortable, AbortScope, onAbort } from '../../runtime/abort.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
 import type { EtcdCredentials } from './etcd-credentials.js';
 import {
   answerIn,

@@ -1,10 +1,10 @@
 // A watch that survives failures of servers. A server that is stopped or cut off leaves the stream open and
 // silent, so it is also asked a question regularly.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError } from '../../errors.js';
-import { AbortScope, onAbort } from '../../runtime/abort.js';
-import { sleep } from '../../runtime/sleep.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
+import { AbortScope, onAbort } from '../../base/runtime/abort.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import type { Change, Entry, Revision } from './backend.js';
 import { isRefusal, OUT_OF_RANGE } from './etcd-errors.js';
 import type { EtcdGateway } from './etcd-gateway.js';

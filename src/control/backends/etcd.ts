@@ -1,9 +1,9 @@
 // The store of the control plane in etcd 3.4 or later. It works while more than half of the servers are running.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError, quote, shown } from '../../errors.js';
-import { checkOptionNames } from '../../option-names.js';
-import { SystemRuntime } from '../../runtime/system-runtime.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, quote, shown } from '../../base/errors.js';
+import { checkOptionNames } from '../../base/option-names.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { Change, Commit, ControlBackend, Lease, Reading, Revision } from './backend.js';
 import { checkCommit } from './check-commit.js';
 import { EtcdCommits } from './etcd-commits.js';

@@ -1,6 +1,6 @@
 import { clearTimeout, setTimeout } from 'node:timers';
-import type { Runtime } from '../../contracts/runtime.js';
-import { sleep } from '../../runtime/sleep.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { sleep } from '../../base/runtime/sleep.js';
 
 /**
  * A pause between two attempts of a call. The timers of a runtime keep no process alive, so a script that awaits

@@ -10,7 +10,7 @@
 import { realpathSync, statSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import type Sqlite from 'libsql';
-import { DisgoverError, quote } from '../../errors.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 
 /** A longer write-ahead log gets a checkpoint. Half of the size at which SQLite would start one by itself. */
 const MAX_LOG_BYTES = 2_000_000;

@@ -2,7 +2,7 @@
 // lock. For the same reason, no transaction waits for the disk.
 
 import type { Database, Statement } from 'libsql';
-import { DisgoverError } from '../../errors.js';
+import { DisgoverError } from '../../base/errors.js';
 import { controlLimits } from '../limits.js';
 import type { Change, Commit, Entry, Put, Reading, Revision } from './backend.js';
 

@@ -1,11 +1,11 @@
 // The store of the control plane in a SQLite file, for controllers on one machine.
 
-import type { Runtime, Timer } from '../../contracts/runtime.js';
-import { DisgoverError, quote, shown } from '../../errors.js';
-import { checkOptionNames } from '../../option-names.js';
-import { onAbort } from '../../runtime/abort.js';
-import { sleep } from '../../runtime/sleep.js';
-import { SystemRuntime } from '../../runtime/system-runtime.js';
+import type { Runtime, Timer } from '../../base/contracts/runtime.js';
+import { DisgoverError, quote, shown } from '../../base/errors.js';
+import { checkOptionNames } from '../../base/option-names.js';
+import { onAbort } from '../../base/runtime/abort.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { Change, Commit, ControlBackend, Lease, Reading, Revision } from './backend.js';
 import { checkCommit } from './check-commit.js';
 import { pause } from './pause.js';

@@ -2,7 +2,7 @@
 // several hosts.
 
 import { resolve } from 'node:path';
-import { DisgoverError, quote } from '../../errors.js';
+import { DisgoverError, quote } from '../../base/errors.js';
 import type { EtcdOptions } from './etcd.js';
 
 /** The user and the password end at the last `@` before the query, so a password may hold `@` and `/`. */

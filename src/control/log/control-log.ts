@@ -1,16 +1,16 @@
 // The log of decisions at one controller: follows the log, tries to become the leader, and appends entries while it leads.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { asDisgoverError, DisgoverError, detailOf, shown } from '../../errors.js';
-import { base64Of } from '../../id/base64.js';
-import { type ContactId, parseContactId } from '../../id/contact-id.js';
-import { limits } from '../../limits.js';
-import { checkOptionNames } from '../../option-names.js';
-import { AbortScope } from '../../runtime/abort.js';
-import { sleep } from '../../runtime/sleep.js';
-import { Slots } from '../../runtime/slots.js';
-import { SystemRuntime } from '../../runtime/system-runtime.js';
-import { wallClock } from '../../runtime/wall-clock.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { asDisgoverError, DisgoverError, detailOf, shown } from '../../base/errors.js';
+import { base64Of } from '../../base/id/base64.js';
+import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { checkOptionNames } from '../../base/option-names.js';
+import { AbortScope } from '../../base/runtime/abort.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import { Slots } from '../../base/runtime/slots.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { Commit, ControlBackend, Put } from '../backends/backend.js';
 import { controlLimits } from '../limits.js';
 import {

@@ -1,10 +1,10 @@
 // Copies a log to another store, for example from a file to etcd.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError } from '../../errors.js';
-import { sleep } from '../../runtime/sleep.js';
-import { SystemRuntime } from '../../runtime/system-runtime.js';
-import { wallClock } from '../../runtime/wall-clock.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
+import { sleep } from '../../base/runtime/sleep.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { ControlBackend } from '../backends/backend.js';
 import { controlLimits } from '../limits.js';
 import { encodeEntry, type LogEntry } from './entry.js';

@@ -1,7 +1,7 @@
 // The entries of the log, and their validation.
 
-import { DisgoverError, shown, typeName } from '../../errors.js';
-import { type ContactId, parseContactId } from '../../id/contact-id.js';
+import { DisgoverError, shown, typeName } from '../../base/errors.js';
+import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
 import { controlLimits } from '../limits.js';
 
 /** The common fields of all entries. */

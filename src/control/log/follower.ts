@@ -1,9 +1,9 @@
 // Keeps a controller's copy of the log up to date, and notifies listeners and readers of each change.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import { DisgoverError } from '../../errors.js';
-import { onAbort } from '../../runtime/abort.js';
-import { sleep } from '../../runtime/sleep.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
+import { onAbort } from '../../base/runtime/abort.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import type { ControlBackend, Revision } from '../backends/backend.js';
 import type { LogEntry } from './entry.js';
 import { Replica } from './replica.js';

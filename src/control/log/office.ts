@@ -1,7 +1,7 @@
 // The leadership: a key with a lease that only one controller at a time can create.
 
-import type { Runtime } from '../../contracts/runtime.js';
-import type { ContactId } from '../../id/contact-id.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { ControlBackend, Lease } from '../backends/backend.js';
 import { keys } from './replica.js';
 

@@ -1,6 +1,6 @@
 // A controller's copy of the log. It is updated by the changes of the store.
 
-import type { ContactId } from '../../id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Change } from '../backends/backend.js';
 import type { LogEntry } from './entry.js';
 import { Fold } from './state.js';

@@ -1,6 +1,6 @@
 // Computes the current state from the entries of a log. Pure: no clock, no store.
 
-import type { ContactId } from '../../id/contact-id.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Arranged, Join, LeaderSettings, LogEntry } from './entry.js';
 
 export interface ControlMember extends Omit<Join, 'type'> {

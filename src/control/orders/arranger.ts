@@ -1,7 +1,7 @@
 // Updates the orders while this controller leads: at once if a herald has ended, and after a short delay if members join or leave.
 
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Member } from '../../cluster/member.js';
-import type { Alarm, Alarms } from '../../runtime/alarms.js';
 import type { ControlLog } from '../log/control-log.js';
 import { lacksHerald, nextOrders } from './next-orders.js';
 import type { OrderSizes } from './order-sizes.js';

@@ -1,8 +1,8 @@
 // The options for the size and number of orders.
 
+import { DisgoverError, shown } from '../../base/errors.js';
+import { checkOptionNames } from '../../base/option-names.js';
 import { ROWS_OF_ONE } from '../../cluster/control/decisions.js';
-import { DisgoverError, shown } from '../../errors.js';
-import { checkOptionNames } from '../../option-names.js';
 
 export interface OrderSizes {
   /** Members of an order. Another order begins when there are enough members to give each order this many. Default 3. */

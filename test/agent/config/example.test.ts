@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { exampleOfConfiguration, tableOfKeys } from '../../../src/agent/config/example.js';
 import { keyNames, nameOfLimit } from '../../../src/agent/config/keys.js';
 import { readSettings } from '../../../src/agent/config/settings.js';
-import { limits } from '../../../src/limits.js';
+import { limits } from '../../../src/base/limits.js';
 
 const readInRoot = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 

@@ -1,10 +1,10 @@
 // The DNS server with messages that are wrong, odd or random, and its limits for clients.
 
 import { expect } from 'chai';
-import { parseCidr } from '../../../src/address/cidr.js';
 import { Clients } from '../../../src/agent/dns/clients.js';
-import { SeededRandom } from '../../../src/simulation/seeded-random.js';
-import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
+import { parseCidr } from '../../../src/base/address/cidr.js';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { World } from '../../histories/machine.js';
 import { opt, queryOf, replyOf, responderOf } from '../../support/responders.js';
 import { seed } from '../../support/seed.js';

@@ -9,7 +9,7 @@ import { expect } from 'chai';
 import { configure } from '../../../src/agent/config/configure.js';
 import { serveConnection } from '../../../src/agent/dns/connection.js';
 import { type Agent, type DnsOptions, startAgent } from '../../../src/agent/index.js';
-import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { queryOf } from '../../support/responders.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Agent, AgentOptions } from '../../../src/agent/index.js';
-import { DisgoverError } from '../../../src/errors.js';
+import { DisgoverError } from '../../../src/base/errors.js';
 import { idOf } from '../../../src/index.js';
 import { NO_END, NO_HOST, send, start } from './running-agent.js';
 

@@ -6,7 +6,7 @@ import { connectionCounter } from '../../../src/agent/http/guards/connections.js
 import { Guard, type GuardOptions } from '../../../src/agent/http/guards/guard.js';
 import type { Agent, AgentOptions } from '../../../src/agent/index.js';
 import { parseTokens } from '../../../src/agent/index.js';
-import { limits } from '../../../src/limits.js';
+import { limits } from '../../../src/base/limits.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { Events } from './events.js';
 import { ask, start } from './running-agent.js';

@@ -8,9 +8,9 @@ import {
   type Transition,
   transition,
 } from '../../../src/agent/registry/record.js';
+import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Health } from '../../../src/cluster/index.js';
 import { idOf } from '../../../src/index.js';
-import { EncodedContact } from '../../../src/wire/contact-codec.js';
 
 const START = 1_767_225_600_000;
 const contact = EncodedContact.from({ id: idOf('db'), vectorClock: 0 });

@@ -7,9 +7,9 @@ import type { RegistrationRecord } from '../../../src/agent/registry/record.js';
 import { FileStore } from '../../../src/agent/store/file-store.js';
 import { FILE } from '../../../src/agent/store/open-database.js';
 import { steps } from '../../../src/agent/store/schema.js';
+import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
+import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { idOf, type Logger } from '../../../src/index.js';
-import { SystemRuntime } from '../../../src/runtime/system-runtime.js';
-import { EncodedContact } from '../../../src/wire/contact-codec.js';
 import { withDataFolder } from '../../support/data-folder.js';
 import { expectCode } from '../../support/expect-code.js';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import Sqlite from 'libsql';
 import { GroupCommit } from '../../../src/agent/store/group-commit.js';
-import { SystemRuntime } from '../../../src/runtime/system-runtime.js';
+import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
 import { expectCode } from '../../support/expect-code.js';
 
 function table() {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { type ModelOptions, runModel } from '../../../bench/model/model.js';
 import type { Outcome } from '../../../bench/model/network.js';
-import { limits } from '../../../src/limits.js';
-import { DisjointLookup } from '../../../src/lookup/disjoint-lookup.js';
-import { likelyHolders } from '../../../src/lookup/holders.js';
-import { Lookup } from '../../../src/lookup/lookup.js';
-import { SeededRandom } from '../../../src/simulation/seeded-random.js';
+import { limits } from '../../../src/base/limits.js';
+import { DisjointLookup } from '../../../src/dht/lookup/disjoint-lookup.js';
+import { likelyHolders } from '../../../src/dht/lookup/holders.js';
+import { Lookup } from '../../../src/dht/lookup/lookup.js';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 
 const parts = {
   Lookup,

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { keyOfPoint, Nodes, randomPoint } from '../../../bench/model/nodes.js';
 import { Tables } from '../../../bench/model/tables.js';
-import { bucketIndex, compareDistance } from '../../../src/id/distance.js';
-import { SeededRandom } from '../../../src/simulation/seeded-random.js';
+import { bucketIndex, compareDistance } from '../../../src/base/id/distance.js';
+import { SeededRandom } from '../../../src/testing/seeded-random.js';
 
 const networks = fc.record({ count: fc.integer({ min: 1, max: 120 }), seed: fc.nat() });
 

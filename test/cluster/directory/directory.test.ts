@@ -1,10 +1,10 @@
 import { expect } from 'chai';
+import type { ContactId } from '../../../src/base/id/contact-id.js';
+import { limits } from '../../../src/base/limits.js';
+import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Batch, Row } from '../../../src/cluster/directory/batch.js';
 import { Directory, type DirectoryParts } from '../../../src/cluster/directory/directory.js';
 import type { Change } from '../../../src/cluster/directory/merged-contacts.js';
-import type { ContactId } from '../../../src/id/contact-id.js';
-import { limits } from '../../../src/limits.js';
-import { EncodedContact } from '../../../src/wire/contact-codec.js';
 import { encodedOf } from '../../support/contacts.js';
 import { StoreInMemory } from '../../support/directory-members.js';
 import { idOf } from '../../support/ids.js';

@@ -1,5 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { limits } from '../../../src/base/limits.js';
+import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { Item } from '../../../src/cluster/codec.js';
 import {
   type Cursor,
@@ -9,8 +11,6 @@ import {
   Tombstones,
 } from '../../../src/cluster/directory/tombstones.js';
 import { type ContactId, idOf } from '../../../src/index.js';
-import { limits } from '../../../src/limits.js';
-import { EncodedContact } from '../../../src/wire/contact-codec.js';
 import { readVectors } from '../../support/vectors.js';
 
 /** In seconds, like `at`. */

@@ -1,11 +1,11 @@
 // One member among others that are only named: what it says and asks, by a network that a test answers for.
 
 import { expect } from 'chai';
+import type { ContactId } from '../../../src/base/id/contact-id.js';
 import type { MemberState } from '../../../src/cluster/members/claim.js';
 import { Members } from '../../../src/cluster/members/members.js';
 import type { MemberNetwork } from '../../../src/cluster/members/network.js';
-import type { ContactId } from '../../../src/id/contact-id.js';
-import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { idOf } from '../../support/ids.js';
 import { claimOn, memberContact } from '../../support/members.js';
 

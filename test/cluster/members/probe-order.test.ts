@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { ProbeOrder } from '../../../src/cluster/members/probe-order.js';
-import type { ContactId } from '../../../src/id/contact-id.js';
-import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { idOf } from '../../support/ids.js';
 
 const ids = Array.from({ length: 20 }, (_, i) => idOf(`member-${i}`));

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { limits } from '../../../src/base/limits.js';
 import { claimBytes } from '../../../src/cluster/members/claim.js';
 import { Spread } from '../../../src/cluster/members/spread.js';
-import { limits } from '../../../src/limits.js';
 import { idOf } from '../../support/ids.js';
 import { claimOn } from '../../support/members.js';
 

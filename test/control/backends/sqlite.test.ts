@@ -23,7 +23,7 @@ import type { Change, ControlBackend } from '../../../src/control/backends/backe
 import { sqlite } from '../../../src/control/backends/sqlite.js';
 import { SqliteFile } from '../../../src/control/backends/sqlite-file.js';
 import { controlLimits } from '../../../src/control/limits.js';
-import { VirtualRuntime } from '../../../src/simulation/virtual-runtime.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { linesOf } from '../../support/programs.js';
 import { until } from '../../support/until.js';

@@ -1,8 +1,8 @@
 // The control plane of one history: its controllers, the model of its decisions, and what each member has seen.
 
 import assert from 'node:assert/strict';
+import { DisgoverError } from '../../../src/base/errors.js';
 import type { Cluster } from '../../../src/cluster/index.js';
-import { DisgoverError } from '../../../src/errors.js';
 import type { Control } from '../history.js';
 import type { Machine } from '../machine.js';
 import type { Scene } from '../scene.js';

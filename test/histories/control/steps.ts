@@ -1,7 +1,7 @@
 // The steps of an operator, and the faults of the control plane's store.
 
 import assert from 'node:assert/strict';
-import { DisgoverError } from '../../../src/errors.js';
+import { DisgoverError } from '../../../src/base/errors.js';
 import { start, stop } from '../faults.js';
 import type { Choose } from '../history.js';
 import type { Machine } from '../machine.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { Link } from '../../../src/contracts/transport.js';
-import { limits } from '../../../src/limits.js';
+import type { Link } from '../../../src/base/contracts/transport.js';
+import { limits } from '../../../src/base/limits.js';
 import { Hub, memory } from '../../../transports/memory/index.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { bytes, record } from '../../support/recorder.js';

@@ -1,7 +1,7 @@
 // Reads the whole body of a request, up to a limit.
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import { quote, Refusal } from '../../../errors.js';
+import { quote, Refusal } from '../../../base/errors.js';
 
 export function hasBody({
   'content-length': length,

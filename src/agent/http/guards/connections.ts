@@ -1,7 +1,7 @@
 // Limits the connections of one client.
 
 import type { Socket } from 'node:net';
-import { isLoopback } from '../../../address/host.js';
+import { isLoopback } from '../../../base/address/host.js';
 
 /** Closes connections above the limit. Loopback is exempt, because all programs of the host share that address. */
 export function connectionCounter(most: () => number): (socket: Socket) => void {

@@ -1,9 +1,9 @@
 // Accepts or refuses each request by its headers, before a route runs.
 
 import type { IncomingMessage } from 'node:http';
-import type { Runtime } from '../../../contracts/runtime.js';
-import { Refusal } from '../../../errors.js';
-import { TokenBuckets } from '../../../session/token-buckets.js';
+import type { Runtime } from '../../../base/contracts/runtime.js';
+import { Refusal } from '../../../base/errors.js';
+import { TokenBuckets } from '../../../net/session/token-buckets.js';
 import type { AgentState } from '../../agent.js';
 import type { HttpLimits, HttpOptions } from '../options.js';
 import { Hosts } from './hosts.js';

@@ -2,7 +2,7 @@
 // a domain that resolves to 127.0.0.1 (DNS rebinding).
 
 import { isIP } from 'node:net';
-import { quote, Refusal } from '../../../errors.js';
+import { quote, Refusal } from '../../../base/errors.js';
 
 export interface HostOptions {
   /** The host that the agent listens on. */

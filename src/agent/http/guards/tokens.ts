@@ -1,12 +1,12 @@
 // Tokens and their scopes.
 
 import { sha256 } from '#platform';
-import { DisgoverError, quote, Refusal } from '../../../errors.js';
-import { decodeText } from '../../../files/decode-text.js';
-import { utf8 } from '../../../id/bytes.js';
-import type { ContactId } from '../../../id/contact-id.js';
-import { nameOf } from '../../../id/name.js';
-import { unknownName } from '../../../option-names.js';
+import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
+import { utf8 } from '../../../base/id/bytes.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { nameOf } from '../../../base/id/name.js';
+import { unknownName } from '../../../base/option-names.js';
+import { decodeText } from '../../../io/files/decode-text.js';
 
 /**
  * `read`: all requests that change nothing. `write`: register and withdraw any entity. `register:web-*`: register and withdraw entities whose names

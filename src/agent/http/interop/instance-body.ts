@@ -1,8 +1,8 @@
 // Reads the body of a registration in the list of servers.
 
-import { DisgoverError, type FaultCode, quote, shown } from '../../../errors.js';
-import { decodeText } from '../../../files/decode-text.js';
-import { unknownName } from '../../../option-names.js';
+import { DisgoverError, type FaultCode, quote, shown } from '../../../base/errors.js';
+import { unknownName } from '../../../base/option-names.js';
+import { decodeText } from '../../../io/files/decode-text.js';
 import type { Instance } from '../../registry/instances.js';
 import { readObject } from '../body.js';
 

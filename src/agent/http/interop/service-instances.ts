@@ -1,8 +1,8 @@
 // The living instances of services, in a simple form for other tools: service, address, tags and details.
 
+import type { Condition } from '../../../base/contact-where.js';
+import { idOfName } from '../../../base/id/name.js';
 import type { Cluster } from '../../../cluster/index.js';
-import type { Condition } from '../../../contact-where.js';
-import { idOfName } from '../../../id/name.js';
 import type { Contact, ContactId } from '../../../index.js';
 import { type Endpoint, endpointOf, tagsOf, targetOf } from '../../../resolve/endpoint.js';
 import { eachEndpoint } from '../../../resolve/endpoints.js';

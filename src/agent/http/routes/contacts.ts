@@ -1,8 +1,8 @@
 // Routes that list, register, change, renew and withdraw contacts.
 
-import { DisgoverError } from '../../../errors.js';
+import { DisgoverError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
 import type { Contact } from '../../../index.js';
-import { limits } from '../../../limits.js';
 import { etagOf } from '../../registry/etag.js';
 import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/registry.js';

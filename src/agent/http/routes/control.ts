@@ -1,8 +1,8 @@
 // Routes of the control plane: its state, its log, and the decisions of operators.
 
+import { DisgoverError, quote } from '../../../base/errors.js';
 import type { Controller } from '../../../control/index.js';
 import { controlLimits } from '../../../control/limits.js';
-import { DisgoverError, quote } from '../../../errors.js';
 import { json } from '../answer.js';
 import { targetOf, type Verb } from '../decision-target.js';
 import { nodeParameter } from '../named-nodes.js';

@@ -1,7 +1,7 @@
 // Routes of the replica groups (orders).
 
+import { DisgoverError } from '../../../base/errors.js';
 import type { Cluster, Order } from '../../../cluster/index.js';
-import { DisgoverError } from '../../../errors.js';
 import type { AgentParts } from '../../agent.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';

@@ -1,7 +1,7 @@
 // The route that reports changes of the cluster: as a stream of server-sent events, or as one answer when changes have come (long polling).
 
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
-import { DisgoverError, quote } from '../../../errors.js';
+import { DisgoverError, quote } from '../../../base/errors.js';
 import { jsonText } from '../answer.js';
 import { duration, health, integer, text, types, where } from '../query.js';
 import { type Route, route } from '../route.js';

@@ -1,9 +1,9 @@
 // Sends each change to all watchers. A change is serialized once for all of them. With many watchers, several changes share one write.
 
+import type { Runtime, Timer } from '../../../base/contracts/runtime.js';
+import { DisgoverError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
 import type { Cluster, ClusterChange } from '../../../cluster/index.js';
-import type { Runtime, Timer } from '../../../contracts/runtime.js';
-import { DisgoverError } from '../../../errors.js';
-import { limits } from '../../../limits.js';
 import { shownChange } from '../shown.js';
 import type { ChangeFilter, ChangeType } from './change-filter.js';
 

@@ -1,9 +1,9 @@
 // Selects the changes for a watcher, by type and by contact.
 
+import type { Condition } from '../../../base/contact-where.js';
+import type { Runtime } from '../../../base/contracts/runtime.js';
 import { replaced } from '../../../cluster/changes.js';
 import type { Cluster, ClusterChange } from '../../../cluster/index.js';
-import type { Condition } from '../../../contact-where.js';
-import type { Runtime } from '../../../contracts/runtime.js';
 import type { Contact } from '../../../index.js';
 import { inTurns, longBytes } from '../long-list.js';
 import { type HealthQuery, meetsShown, shownChange, shownJson } from '../shown.js';

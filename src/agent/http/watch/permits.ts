@@ -1,6 +1,6 @@
 // Limits the requests that wait for changes: in total, and per token.
 
-import { DisgoverError } from '../../../errors.js';
+import { DisgoverError } from '../../../base/errors.js';
 import { anybody, type Caller } from '../guards/tokens.js';
 import type { HttpLimits } from '../options.js';
 

@@ -1,8 +1,8 @@
 // Long polling: answers with the changes since a number, as soon as there are some.
 
+import { DisgoverError } from '../../../base/errors.js';
+import { limits } from '../../../base/limits.js';
 import type { Cluster } from '../../../cluster/index.js';
-import { DisgoverError } from '../../../errors.js';
-import { limits } from '../../../limits.js';
 import type { AgentParts } from '../../agent.js';
 import { textOfJson } from '../answer.js';
 import { shownChange } from '../shown.js';

@@ -3,8 +3,8 @@
 import type { ServerResponse } from 'node:http';
 import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
-import { DisgoverError, quote } from '../../../../errors.js';
-import { randomFraction } from '../../../../runtime/random.js';
+import { DisgoverError, quote } from '../../../../base/errors.js';
+import { randomFraction } from '../../../../base/runtime/random.js';
 import { version } from '../../../version.js';
 import { json } from '../../answer.js';
 import { callerOf } from '../../guards/guard.js';

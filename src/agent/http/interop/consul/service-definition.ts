@@ -1,8 +1,8 @@
 // Reads the service definition that Consul's clients send. As in Consul, names of fields are case-insensitive and may have underscores.
 
+import { DisgoverError, quote, shown, typeName } from '../../../../base/errors.js';
+import { limits } from '../../../../base/limits.js';
 import { type Health, unhealthy } from '../../../../cluster/directory/row-state.js';
-import { DisgoverError, quote, shown, typeName } from '../../../../errors.js';
-import { limits } from '../../../../limits.js';
 import type { Check } from '../../../registry/check.js';
 import { parseGoDuration } from './go-duration.js';
 

@@ -2,8 +2,8 @@
 
 import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
+import { DisgoverError, quote } from '../../../../base/errors.js';
 import { unhealthy } from '../../../../cluster/directory/row-state.js';
-import { DisgoverError, quote } from '../../../../errors.js';
 import type { Contact } from '../../../../index.js';
 import type { AgentParts } from '../../../agent.js';
 import { consulId } from '../../../registry/consul-id.js';

@@ -1,0 +1,39 @@
+// Where to listen, and what to advertise, as people write it: in flags, variables and files.
+
+import { addressText } from '../../base/address/address-text.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { parseAddress } from '../../dht/bootstrap/seed.js';
+
+const LAST_PORT = 65_535;
+
+export interface Endpoint {
+  readonly type: 'tcp' | 'ws';
+  readonly host: string;
+  readonly port: number;
+  /** Of a WebSocket. */
+  readonly path?: string;
+  /** Of a WebSocket that others dial as wss://. */
+  readonly tls?: true;
+}
+
+/** Where to listen or what to advertise: as a seed. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_PORT`. */
+export function parseEndpoint(name: string): (text: string) => Endpoint {
+  return (written) => {
+    const text = addressText(written);
+    const [, port] = /^[^/]*:([^:/\]]*)(?:\/|$)/.exec(text.replace(/^\w+:\/\//, '')) ?? [];
+    if (port === undefined) {
+      const expected = 'expected tcp://HOST:PORT or ws://HOST:PORT';
+      throw new DisgoverError('BAD_OPTION', `${name}: ${quote(text)}: ${expected}`);
+    }
+    if (!/^\d{1,5}$/.test(port) || Number(port) > LAST_PORT) {
+      throw new DisgoverError('BAD_PORT', `${name}: integer 0..${LAST_PORT}, got ${quote(port)}`);
+    }
+    const endpoint = parseAddress(text, 'tcp');
+    if (endpoint.tls === true && name === '--listen') {
+      const instead = 'ws://HOST:PORT with --tls-cert and --tls-key';
+      throw new DisgoverError('BAD_OPTION', `${name}: ${instead}, got ${quote(text)}`);
+    }
+    if (endpoint.type === 'tcp' || endpoint.type === 'ws') return endpoint as unknown as Endpoint;
+    throw new DisgoverError('BAD_OPTION', `${name}: tcp://HOST:PORT or ws://HOST:PORT, got ${quote(text)}`);
+  };
+}

@@ -1,0 +1,105 @@
+// What is passed to a call beside its subject: signals, deadlines, counts. A slip there would be an option that does nothing.
+
+import type { FindOptions } from '../dht/lookup/find.js';
+import { DisgoverError, shown, typeName } from './errors.js';
+import { limits } from './limits.js';
+import { checkOptionNames } from './option-names.js';
+
+export interface CallOptions {
+  /** Ends the call: it rejects with the signal's reason. */
+  readonly signal?: AbortSignal;
+}
+
+export interface RegisterOptions extends CallOptions {
+  /**
+   * How long other nodes keep the contact after this node has last announced it. The node announces it at least three times within that
+   * time. After a crash of the host, the entity is found for up to this long. Milliseconds from 10000 to 3600000 (an hour, the default).
+   * Each announce costs some 20 requests: use short times for few entities. Nodes of version 0.1.0 keep the contact for an hour.
+   */
+  readonly ttlMs?: number;
+}
+
+export interface CloseOptions {
+  /** Whether what the node has registered is withdrawn. Default the option `withdrawOnClose` of the node. */
+  readonly withdraw?: boolean;
+}
+
+export interface LookupOptions extends CallOptions {
+  /** Milliseconds, default 10000. */
+  readonly timeoutMs?: number;
+  /** Disjoint paths, default 1. */
+  readonly paths?: number;
+}
+
+/** For calls without any: nothing is left to check. */
+export const NO_OPTIONS: CallOptions = Object.freeze({});
+
+const CALL = ['signal'] satisfies (keyof CallOptions)[];
+const REGISTER = [...CALL, 'ttlMs'] satisfies (keyof RegisterOptions)[];
+const LOOKUP = [...CALL, 'timeoutMs', 'paths'] satisfies (keyof LookupOptions)[];
+const FIND = [...LOOKUP, 'fresh', 'agree'] satisfies (keyof FindOptions)[];
+
+/** Returns them. `call`: its name, for the message. @throws DisgoverError `ERR_BAD_OPTION`. */
+export function checkCall(call: string, options: CallOptions): CallOptions {
+  return options === NO_OPTIONS ? options : checkSignal(call, options, CALL);
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
+export function checkRegister(options: RegisterOptions): RegisterOptions {
+  if (options === NO_OPTIONS) return options;
+  checkSignal('register', options, REGISTER);
+  checkDuration('ttlMs', options.ttlMs, limits.registrationLeastMs, limits.registrationMs);
+  return options;
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
+export function checkLookup(call: string, options: LookupOptions): LookupOptions {
+  return checkWalk(call, options, LOOKUP);
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
+export function checkFind(call: string, options: FindOptions): FindOptions {
+  checkWalk(call, options, FIND);
+  const { fresh, agree } = options;
+  if (fresh !== undefined && typeof fresh !== 'boolean')
+    throw new DisgoverError('BAD_OPTION', `fresh must be a boolean, got ${typeName(fresh)}`);
+  checkCount('agree', agree);
+  return options;
+}
+
+function checkWalk<Options extends LookupOptions>(
+  call: string,
+  options: Options,
+  known: readonly string[],
+): Options {
+  checkSignal(call, options, known);
+  checkCount('paths', options.paths);
+  checkDuration('timeoutMs', options.timeoutMs);
+  return options;
+}
+
+/** `known`: names of all options of the call. @throws DisgoverError `ERR_BAD_OPTION`. */
+export function checkSignal<Options extends CallOptions>(
+  call: string,
+  options: Options,
+  known: readonly string[],
+): Options {
+  checkOptionNames(call, options, known);
+  const { signal } = options;
+  const { addEventListener, throwIfAborted } = Object(signal) as Partial<AbortSignal>;
+  const isSignal = typeof addEventListener === 'function' && typeof throwIfAborted === 'function';
+  if (signal === undefined || isSignal) return options;
+  throw new DisgoverError('BAD_OPTION', `${call}: signal must be an AbortSignal, got ${typeName(signal)}`);
+}
+
+function checkCount(name: string, value: number | undefined): void {
+  const most = limits.contactsInReply;
+  if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= most)) return;
+  throw new DisgoverError('BAD_OPTION', `${name} must be an integer 1..${most}, got ${shown(value)}`);
+}
+
+/** @throws DisgoverError `ERR_BAD_DURATION`. */
+export function checkDuration(name: string, value: number | undefined, least = 1, most = 2 ** 31 - 1): void {
+  if (value === undefined || (Number.isFinite(value) && value >= least && value <= most)) return;
+  throw new DisgoverError('BAD_DURATION', `${name}: ${least}..${most} ms, got ${shown(value)}`);
+}

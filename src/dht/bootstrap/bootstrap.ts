@@ -1,0 +1,208 @@
+// How a node finds its first peers, and goes on finding them: its seeds, the sources of more, and what is done with them.
+
+import { type CallOptions, NO_OPTIONS } from '../../base/call-options.js';
+import type { Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
+import type { DisgoverError } from '../../base/errors.js';
+import { utf8 } from '../../base/id/bytes.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { compareDistance } from '../../base/id/distance.js';
+import type { Abortable } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { shuffled } from '../../base/runtime/random.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { addressesOf, addressKey } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { DialTarget } from '../../net/session/dialler.js';
+import type { Walker } from '../lookup/walker.js';
+import type { ResolvedOptions } from '../options.js';
+import type { OwnNode } from '../own-node.js';
+import type { Peers } from '../peers.js';
+import type { Reports } from '../reports.js';
+import type { Routing } from '../routing/routing.js';
+import { explain } from './explain.js';
+import { Join } from './join.js';
+import type { BootstrapReport, BootstrapView, JoinState } from './report.js';
+import { resolveSeed } from './seed.js';
+import type { Namer } from './seed-list.js';
+import { Sources } from './sources.js';
+
+/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
+export interface PartsForBootstrap {
+  readonly options: ResolvedOptions;
+  readonly self: OwnNode;
+  readonly alarms: Alarms;
+  readonly reports: Reports;
+  readonly routing: Routing;
+  readonly walker: Walker;
+  readonly peers: Peers;
+}
+
+/** What the application names itself. */
+const OPTION: Namer = { name: 'option seeds' };
+/** Before what sources seal, so that it is never a proof in a HELLO. */
+const SEALED = utf8('disgover seeds\0');
+/** For a program that has started its node to ask for admission. */
+const ADMITTED_MS = 3_000;
+
+export class Bootstrap implements BootstrapView {
+  readonly #parts: PartsForBootstrap;
+  readonly #join: Join;
+  readonly #sources: Sources;
+  #isStarted = false;
+  #hasJoined = false;
+
+  constructor(parts: PartsForBootstrap) {
+    const { options, alarms, reports, routing, peers } = parts;
+    const { runtime, expected, logger } = options;
+    this.#parts = parts;
+    this.#sources = new Sources(options.sources, {
+      context: this.#context(),
+      alarms,
+      transports: options.transports.map(({ name }) => name),
+      onSeeds: (watch, seeds) => this.#join.offer(watch, seeds),
+      onFault: ({ name }, { code, message }) => {
+        logger.warn({ source: name, code, detail: message }, 'source failed');
+        this.#join.onSource();
+      },
+    });
+    this.#join = new Join({
+      runtime,
+      alarms,
+      expected,
+      ask: (seed, fallback) => peers.askSeed(seed, fallback),
+      walkHome: (named) => peers.walkHome(named, true),
+      hasNodes: () => routing.size > 0,
+      isKnown: (seed, id) => this.#isKnown(seed, id),
+      idAt: (seed) => peers.idAt(seed),
+      isNews: (named) => this.#isNews(named),
+      sources: () => this.#sources,
+      onState: (state) => {
+        // A group of one that was not asked for is most likely a mistake.
+        if (state === 'alone' && expected !== 1) logger.warn({ state }, 'alone: a group of its own');
+        if (!this.#hasJoined) this.#warnOfNobody(state);
+        reports.state(state);
+        if (state !== 'joined') return;
+        this.#hasJoined = true;
+        void routing.joined();
+      },
+      onMerged: () => void routing.joined(),
+      onSeedFailed: (seed, fault) => reports.seedFailed(seed, fault),
+    });
+  }
+
+  get state(): JoinState {
+    return this.#join.state;
+  }
+
+  /** How many seeds there are, and why the last that failed did. */
+  get tried(): { readonly count: number; readonly fault: DisgoverError | undefined } {
+    return { count: this.#join.seeds.all.length, fault: this.#join.lastFault };
+  }
+
+  /** Whether a seed is at the address, by its key. */
+  isSeed(address: string): boolean {
+    return this.#join.seeds.has(address);
+  }
+
+  /** Asks the seeds, and reads the sources from the first time on. Resolves when one has answered, or none does. @throws the signal's reason. */
+  async start(signal?: Abortable): Promise<void> {
+    if (!this.#isStarted) {
+      this.#isStarted = true;
+      const { runtime, seeds } = this.#parts.options;
+      this.#join.offer(OPTION, shuffled(runtime, seeds));
+      this.#sources.start();
+    }
+    await this.#join.join(signal);
+  }
+
+  /** In place of those of the options. @throws DisgoverError `ERR_BAD_SEED`. */
+  setSeeds(seeds: readonly Seed[]): void {
+    const { runtime, transports } = this.#parts.options;
+    const names = transports.map(({ name }) => name);
+    this.#join.offer(
+      OPTION,
+      shuffled(
+        runtime,
+        seeds.map((seed) => resolveSeed(seed, names)),
+      ),
+    );
+  }
+
+  retry({ signal }: CallOptions = NO_OPTIONS): Promise<void> {
+    return this.#join.askAll(signal);
+  }
+
+  /** A node has entered the table, through a seed or otherwise. */
+  onNode(): void {
+    this.#join.onNode();
+  }
+
+  /** A node has left the table. */
+  onNodeGone(id: ContactId): void {
+    this.#join.onNodeGone(id);
+  }
+
+  explain(): BootstrapReport {
+    const { runtime, expected } = this.#parts.options;
+    const isKnown = (seed: DialTarget, id: ContactId | undefined) => this.#isKnown(seed, id);
+    return explain({
+      join: this.#join,
+      sources: this.#sources.all,
+      expected,
+      isKnown,
+      clockShiftMs: wallClock(runtime) - runtime.now(),
+    });
+  }
+
+  /** Resolves when the sources have ended: some of them say goodbye. */
+  close(): Promise<void> {
+    this.#join.close();
+    return this.#sources.close();
+  }
+
+  /** Seeds that fail later are told by the log and by the state: the other nodes may just have been stopped. */
+  #warnOfNobody(state: JoinState): void {
+    const { seeds, lastFault } = this.#join;
+    const hasFailed = seeds.others.some(({ fault }) => fault !== undefined);
+    if (state !== 'isolated' && !(state === 'alone' && hasFailed)) return;
+    const warn = () => this.#parts.reports.isolated(hasFailed ? lastFault : undefined);
+    if (lastFault?.fault !== 'NOT_ADMITTED') return warn();
+    // Where a control plane lets nodes in, `joinCluster` asks it: that comes after the start.
+    this.#parts.alarms.after(ADMITTED_MS, () => {
+      if (this.state !== 'joined') warn();
+    });
+  }
+
+  #context(): SourceContext {
+    const { options, self } = this.#parts;
+    const { runtime, group, secrets, transports } = options;
+    return {
+      runtime,
+      group,
+      transport: transports[0]?.name as string,
+      contact: () => self.contact.contact,
+      seal: (bytes) => secrets.prover()?.(Uint8Array.from([...SEALED, ...bytes])),
+    };
+  }
+
+  #isKnown(seed: DialTarget, id: ContactId | undefined): boolean {
+    const { routing } = this.#parts;
+    if (id !== undefined) return routing.get(id) !== undefined;
+    const keys = new Set(addressesOf(seed).map(addressKey));
+    for (const contact of routing.contacts())
+      if (addressesOf(contact).some((address) => keys.has(addressKey(address)))) return true;
+    return false;
+  }
+
+  #isNews(named: readonly EncodedContact[]): boolean {
+    const { routing, options, self, walker } = this.#parts;
+    const { key } = self.contact;
+    const furthest = routing.closest(key, options.k)[options.k - 1];
+    return named.some(
+      (contact) =>
+        walker.isEligible(contact) &&
+        routing.known(contact) === undefined &&
+        (furthest === undefined || compareDistance(key, contact.key, furthest.key) < 0),
+    );
+  }
+}

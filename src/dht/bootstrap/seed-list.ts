@@ -1,0 +1,159 @@
+// The seeds of all sources as one list, each once, with how each has fared. Decides nothing.
+
+import { isLiteral } from '../../base/address/host.js';
+import type { Fallback } from '../../base/contracts/bootstrap-source.js';
+import type { TransportInfo } from '../../base/contracts/transport.js';
+import type { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { addressesOf, addressKey } from '../../base/wire/addresses.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { DialTarget } from '../../net/session/dialler.js';
+import { overSockets } from './dialable.js';
+
+/** A source of seeds, or the options of the node. */
+export interface Namer {
+  readonly name: string;
+  readonly fallback?: Fallback | undefined;
+}
+
+export interface KnownSeed {
+  target: DialTarget;
+  /** The sources that name it, each with its place in their list. Empty for a former seed: it has answered before, and no other node is named. */
+  readonly namedBy: Map<Namer, number>;
+  isAsked: boolean;
+  /** It turned out to be this node. */
+  isSelf: boolean;
+  /** The id of the node that answered. */
+  id: ContactId | undefined;
+  triedAt: number | undefined;
+  /** Why it failed when it was last asked. */
+  fault: DisgoverError | undefined;
+  /** In a row. */
+  failures: number;
+  /** When it is asked next. */
+  nextAt: number;
+}
+
+export class SeedList {
+  // By addresses. Bounded by limits.seedsPerSource for each source.
+  readonly #byKey = new Map<string, KnownSeed>();
+  #addresses: ReadonlySet<string> = new Set();
+  readonly #holdsFallback: () => boolean;
+
+  /** `holdsFallback`: whether the seeds of fallbacks have to wait, although all others have failed. */
+  constructor(holdsFallback: () => boolean = () => false) {
+    this.#holdsFallback = holdsFallback;
+  }
+
+  /** Those that may be asked: all but this node itself, and but those of a fallback while another seed may answer. */
+  get others(): readonly KnownSeed[] {
+    const others = [...this.#byKey.values()].filter(({ isSelf }) => !isSelf);
+    const first = others.filter((seed) => fallbackOf(seed) === undefined);
+    if (first.length === others.length) return others;
+    return !this.#holdsFallback() && first.every(({ failures }) => failures > 0) ? others : first;
+  }
+
+  /**
+   * How many other nodes are named. An address of IPv4 and one of IPv6 may be of one node, as A and AAAA records are: the longer list of the
+   * two counts. Where this node has found itself in one family, one address of the other may be its own, too.
+   */
+  get otherNodes(): number {
+    const named = this.all.filter(({ namedBy }) => namedBy.size > 0);
+    const others = { 4: 0, 6: 0, names: 0 };
+    const own = { 4: 0, 6: 0, names: 0 };
+    for (const { target, isSelf } of named) (isSelf ? own : others)[familyOf(target)]++;
+    const ipv4 = others[4] - (own[6] > 0 && own[4] === 0 ? 1 : 0);
+    const ipv6 = others[6] - (own[4] > 0 && own[6] === 0 ? 1 : 0);
+    return others.names + Math.max(ipv4, ipv6, 0);
+  }
+
+  get all(): readonly KnownSeed[] {
+    return [...this.#byKey.values()];
+  }
+
+  /** Whether one of the seeds is at the address. */
+  has(address: string): boolean {
+    return this.#addresses.has(address);
+  }
+
+  /**
+   * What `by` names now, in the place of what it named before. `nextAt`: of those that are new. Returns whether any came or went. Seeds that
+   * have answered stay as long as no other node is named: a node that loses its last peer asks them.
+   */
+  offer(by: Namer, targets: readonly DialTarget[], nextAt: number): boolean {
+    const before = new Set(this.#byKey.values());
+    const named = new Set<KnownSeed>();
+    for (const [rank, target] of targets.entries()) {
+      const seed = this.#seedOf(by, target, nextAt);
+      if (!named.has(seed)) seed.namedBy.set(by, rank);
+      named.add(seed);
+    }
+    for (const seed of this.#byKey.values()) if (!named.has(seed)) seed.namedBy.delete(by);
+    const isAnyNamed = this.others.some(({ namedBy }) => namedBy.size > 0);
+    for (const [key, { namedBy, id, isSelf }] of this.#byKey)
+      if (namedBy.size === 0 && (isAnyNamed || isSelf || id === undefined)) this.#byKey.delete(key);
+    const all = this.all;
+    this.#addresses = new Set(all.flatMap(({ target }) => addressesOf(target).map(addressKey)));
+    return all.length !== before.size || all.some((seed) => !before.has(seed));
+  }
+
+  /** The seed to ask next: of those that are due, the first of each source, then the second of each; otherwise the one that is due first. */
+  next(now: number): KnownSeed | undefined {
+    let next: KnownSeed | undefined;
+    for (const seed of this.others)
+      if (!seed.isAsked && (next === undefined || isBefore(seed, next, now))) next = seed;
+    return next;
+  }
+
+  #seedOf(by: Namer, target: DialTarget, nextAt: number): KnownSeed {
+    const key = addressesOf(target).map(seedKey).sort().join();
+    let seed = this.#byKey.get(key);
+    if (seed === undefined) {
+      const fresh = { id: undefined, triedAt: undefined, fault: undefined, failures: 0, nextAt };
+      seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, ...fresh };
+      this.#byKey.set(key, seed);
+    }
+    // Another node has this address by now. A fallback does not narrow what another source has named.
+    const isOutranked = by.fallback !== undefined && seed.namedBy.size > 0 && fallbackOf(seed) === undefined;
+    if (target instanceof EncodedContact && idOf(seed.target) !== target.id && !isOutranked)
+      seed.target = target;
+    if (by.fallback === undefined && fallbackOf(seed) !== undefined) seed.target = target;
+    return seed;
+  }
+}
+
+/** Present if only fallbacks name the seed. */
+export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
+  let found: Fallback | undefined;
+  for (const { fallback } of namedBy.keys()) {
+    if (fallback === undefined) return undefined;
+    found = fallback;
+  }
+  return found;
+}
+
+/** Names of hosts are the same in capitals. */
+function seedKey(address: TransportInfo): string {
+  const { type, host } = address;
+  const isName = overSockets.has(type) && typeof host === 'string';
+  return addressKey(isName ? { ...address, host: host.toLowerCase() } : address);
+}
+
+function familyOf(target: DialTarget): 4 | 6 | 'names' {
+  const [{ host } = {}, ...others] = addressesOf(target);
+  if (others.length > 0 || typeof host !== 'string' || !isLiteral(host)) return 'names';
+  return host.includes(':') ? 6 : 4;
+}
+
+function idOf(target: DialTarget): ContactId | undefined {
+  return target instanceof EncodedContact ? target.id : undefined;
+}
+
+function isBefore(a: KnownSeed, b: KnownSeed, now: number): boolean {
+  const [atA, atB] = [Math.max(a.nextAt, now), Math.max(b.nextAt, now)];
+  return atA === atB ? rankOf(a) < rankOf(b) : atA < atB;
+}
+
+function rankOf({ namedBy }: KnownSeed): number {
+  return Math.min(...namedBy.values());
+}

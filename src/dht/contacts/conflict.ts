@@ -1,0 +1,44 @@
+// Conflicts between two contacts of one id, as events report them.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Arbitration } from './arbitrate.js';
+
+/** Two contacts of one id met, and the arbiter did not return the arriving one. */
+export interface Conflict {
+  readonly incumbent: Contact;
+  readonly candidate: Contact;
+  /** The contact that is kept: the incumbent, or a merge of both. */
+  readonly standing: Contact;
+}
+
+/** The owner of an id signed two different contacts for it, and neither is newer. */
+export interface Equivocation {
+  readonly incumbent: Contact;
+  readonly candidate: Contact;
+}
+
+/** A registration of this node has lost to a contact from elsewhere: the entity has moved, or another node claims it. */
+export interface Displacement {
+  readonly own: Contact;
+  readonly standing: Contact;
+}
+
+interface PartsForConflicts {
+  readonly arbitration: Arbitration;
+  readonly reports: { happened(name: 'conflict', conflict: Conflict): void };
+}
+
+/** The contact that the arbiter keeps. Emits `conflict` when that is not the candidate. */
+export function settle(
+  { arbitration, reports }: PartsForConflicts,
+  incumbent: EncodedContact | undefined,
+  candidate: EncodedContact,
+): EncodedContact {
+  const standing = arbitration.decide(incumbent, candidate);
+  if (incumbent !== undefined && !standing.equals(candidate) && !incumbent.equals(candidate)) {
+    const [before, arrived] = [incumbent.contact, candidate.contact];
+    reports.happened('conflict', { incumbent: before, candidate: arrived, standing: standing.contact });
+  }
+  return standing;
+}

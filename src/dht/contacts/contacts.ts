@@ -1,0 +1,347 @@
+// All contacts that a node knows. Each event in the life of a contact has one method here: it checks what the sender may say, then the rules
+// for the id write the result. (Nodes that have proved themselves go to the routing table, by the same arbiter.)
+
+import type { Verdict } from '../../base/contracts/arbiter.js';
+import type { Staleness } from '../../base/contracts/extension.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Key } from '../../base/id/key.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Reach } from '../routing/reach.js';
+import type { Admission, Circumstances } from './admission.js';
+import type { Arbitration } from './arbitrate.js';
+import type { Conflict, Equivocation } from './conflict.js';
+import { ContactCache } from './contact-cache.js';
+import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
+import { DeadHosts } from './dead-hosts.js';
+import { HeldContacts, type Known } from './held-contacts.js';
+import { LocalRegistrations } from './local-registrations.js';
+import { foreign, hostOf, isHostOrRelay, refusalOfAnnounce, type Sender } from './rights.js';
+import { SharedContacts } from './shared-contacts.js';
+import { SingleContacts } from './single-contacts.js';
+
+/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
+export interface PartsForContacts {
+  readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'> };
+  readonly self: { readonly contact: EncodedContact };
+  readonly arbitration: Arbitration;
+  /** Asked before the arbiter about each contact from another node. Absent: all are admitted. */
+  readonly admission?: Admission | undefined;
+  /** The list of a cluster, or another extension that knows contacts. */
+  readonly extensions?: {
+    readonly isEmpty: boolean;
+    find(id: ContactId): EncodedContact | undefined;
+    latest(id: ContactId): EncodedContact | undefined;
+    vet(copy: EncodedContact): Staleness | undefined;
+    covers(node: ContactId): boolean;
+  };
+  readonly routing: { isTooFarToHold(key: Key, reach: Reach | undefined): boolean };
+  readonly reports: {
+    happened(name: 'conflict', conflict: Conflict): void;
+    happened(name: 'equivocation', equivocation: Equivocation): void;
+  };
+  readonly registrar: {
+    /** Another node claimed an id that is registered here, and lost. The holders should be told our contact again. */
+    onClaimRefused(id: ContactId): void;
+    /** A registration has lost to the contact of another node. */
+    onDisplaced(own: EncodedContact, standing: EncodedContact): void;
+  };
+}
+
+/** Where contacts are kept. Written by their rules alone. */
+export interface ContactStores {
+  readonly registrations: LocalRegistrations;
+  readonly held: HeldContacts;
+  readonly cache: ContactCache;
+  readonly deadHosts: DeadHosts;
+}
+
+type From = Partial<Pick<Circumstances, 'isWithdrawal' | 'isAnnounced' | 'isFromHost'>> & {
+  readonly from?: EncodedContact | undefined;
+};
+
+export class Contacts implements ContactStores {
+  readonly registrations: LocalRegistrations;
+  readonly held: HeldContacts;
+  readonly cache: ContactCache;
+  readonly deadHosts = new DeadHosts();
+  readonly #parts: PartsForContacts;
+  readonly #single: SingleContacts;
+  readonly #shared: SharedContacts;
+
+  constructor(parts: PartsForContacts) {
+    const { options, self, arbitration } = parts;
+    const { runtime } = options;
+    const now = () => runtime.now();
+    this.#parts = parts;
+    this.registrations = new LocalRegistrations(now, wallClock(runtime));
+    this.held = new HeldContacts(
+      self.contact.key,
+      now,
+      (a, b) => arbitration.decide(a, b),
+      (contact) => arbitration.isOfSeveral(contact),
+    );
+    this.cache = new ContactCache(now);
+    this.#single = new SingleContacts(parts, this);
+    this.#shared = new SharedContacts(parts, this);
+  }
+
+  // What is known
+
+  /** The contact of an id that this node hosts: its own, or the current one of a registration. */
+  hosted(id: ContactId): EncodedContact | undefined {
+    const own = this.#parts.self.contact;
+    if (id === own.id) return own;
+    const current = this.registrations.current(id);
+    return current && this.staleness(current) === 'ended' ? this.registrations.own(id) : current;
+  }
+
+  /** The current contact of an id that is registered here. For a set, the union of the parts of all hosts. */
+  registered(id: ContactId): EncodedContact | undefined {
+    const known = this.registrations.has(id) ? this.known(id) : undefined;
+    return known && this.staleness(known) === 'ended' ? this.registrations.own(id) : known;
+  }
+
+  /** The contact that this node can vouch for: hosted here, or held for another node. */
+  exact(id: ContactId): Known | undefined {
+    return this.#rulesOf(id).exact(id);
+  }
+
+  /** The contact that this node knows: hosted, held or cached. */
+  known(id: ContactId): EncodedContact | undefined {
+    return this.#rulesOf(id).known(id);
+  }
+
+  /** The version that a new registration has to follow. */
+  latest(id: ContactId): EncodedContact | undefined {
+    const known = this.known(id) ?? this.held.tombstones.of(id);
+    const listed = this.#parts.extensions?.latest(id);
+    return known && listed ? this.#parts.arbitration.decide(listed, known) : (known ?? listed);
+  }
+
+  /** Whether extensions know better than a copy. No single host speaks for a set, so sets are not judged. */
+  staleness(copy: EncodedContact): Staleness | undefined {
+    const { extensions, arbitration, self } = this.#parts;
+    if (this.isOfDeadHost(copy)) return 'ended';
+    if (extensions?.isEmpty !== false) return undefined;
+    const staleness = extensions.vet(copy);
+    if (staleness === undefined || this.isShared(copy) || arbitration.isOfSeveral(copy)) return undefined;
+    if (staleness === 'ended' || !haveSameAddresses(copy, self.contact)) return staleness;
+    return this.registrations.own(copy.id)?.equals(copy) ? undefined : 'ended';
+  }
+
+  /** The copy is outdated. */
+  drop(copy: EncodedContact): void {
+    this.held.drop(copy);
+    if (this.cache.get(copy.id)?.equals(copy)) this.cache.delete(copy.id);
+    const own = this.registrations.own(copy.id);
+    if (own && !own.equals(copy) && this.registrations.current(copy.id)?.equals(copy))
+      this.registrations.set(own, own, 0);
+  }
+
+  /** Whether a dead node has hosted the contact, alone: what several hosts share outlives one of them. */
+  isOfDeadHost(contact: EncodedContact): boolean {
+    return this.deadHosts.host(contact) && !this.#parts.arbitration.isOfSeveral(contact);
+  }
+
+  /** Whether several hosts may have a part in the contact's id, as in a set. */
+  isShared(contact: EncodedContact): boolean {
+    return this.#shared.isShared(contact);
+  }
+
+  /** The contact that a find returns without asking other nodes. For a set, only one found a moment ago: its hosts come and go. */
+  believed(id: ContactId): EncodedContact | undefined {
+    if (this.#shared.has(id) && this.cache.get(id) === undefined) return undefined;
+    const known = this.known(id);
+    return known !== undefined && this.isOthersToHold(known) ? this.cache.get(id) : known;
+  }
+
+  /** Whether this node is neither the host of the contact nor one of its k holders. A former holder hears of no later changes. */
+  isOthersToHold(contact: EncodedContact): boolean {
+    return (
+      this.hosted(contact.id) === undefined && this.#parts.routing.isTooFarToHold(contact.key, undefined)
+    );
+  }
+
+  /** The contact that displaces our own registration: the current one, or one that was withdrawn, whichever is newer. */
+  against(own: EncodedContact): EncodedContact | undefined {
+    const current = this.registrations.current(own.id);
+    const standing = current?.equals(own) ? undefined : current;
+    const isPart = this.registrations.isPart(own.id);
+    const buried = isPart ? this.#shared.tombstone(own) : this.held.tombstones.of(own.id);
+    return buried !== undefined && this.isBuriedBy(buried, standing ?? own) ? buried : standing;
+  }
+
+  /** Whether the contact is the withdrawn one, or the arbiter prefers the withdrawn one. */
+  isBuriedBy(withdrawn: EncodedContact, contact: EncodedContact): boolean {
+    return this.#single.isBuriedBy(withdrawn, contact);
+  }
+
+  /** The number of the last tombstone, if an announced contact is buried by a withdrawal of its own host. */
+  markFor(announced: readonly EncodedContact[], from: ContactId): number | undefined {
+    const { tombstones } = this.held;
+    const isLiftable = (contact: EncodedContact) => {
+      if (tombstones.of(contact.id, from) === undefined || contact.parse() instanceof Refusal) return false;
+      const withdrawn = this.isShared(contact) ? undefined : tombstones.ownOf(contact, from);
+      return withdrawn !== undefined && this.isBuriedBy(withdrawn, contact);
+    };
+    return tombstones.size > 0 && announced.some(isLiftable) ? tombstones.mark : undefined;
+  }
+
+  // Calls of the application. Each returns a Refusal when the contact cannot be read.
+
+  register(contact: EncodedContact): Observed | Refusal {
+    const { admission, extensions } = this.#parts;
+    // The name may belong to another key, which only the list knows here.
+    const listed =
+      admission && !this.registrations.has(contact.id) ? extensions?.find(contact.id) : undefined;
+    if (listed !== undefined) this.pinged(listed);
+    this.#dropStale(contact);
+    return this.#refused(contact) ?? this.#rulesFor(contact).register(contact);
+  }
+
+  /** `withdrawal`: the contact to remember as withdrawn. Default: `contact`. */
+  unregister(contact: EncodedContact, withdrawal?: EncodedContact): Observed | Refusal {
+    return this.#refused(contact) ?? this.#rulesFor(contact).unregister(contact, withdrawal);
+  }
+
+  /** Ends the registration `own`, also when other nodes have a newer contact. `withdrawal`: as for `unregister`. */
+  release(own: EncodedContact, withdrawal?: EncodedContact): Observed | Refusal {
+    return this.#refused(own) ?? this.#rulesFor(own).release(own, withdrawal);
+  }
+
+  // News from other nodes. Each returns a Refusal when the contact cannot be read, is not admitted, or is not the sender's to announce.
+
+  /** A lookup has found the contact. */
+  found(contact: EncodedContact, how: Found): Observed | Refusal {
+    this.#dropStale(contact);
+    return this.#stopped(contact, how) ?? this.#rulesFor(contact).found(contact, how);
+  }
+
+  /** A host answered a ping with the contact of its entity. */
+  pinged(contact: EncodedContact): Observed | Refusal {
+    return this.#stopped(contact, {}) ?? this.#rulesFor(contact).pinged(contact);
+  }
+
+  /** A holder has the contact of an id that this node announces. */
+  stood(contact: EncodedContact, how: Stood): Observed | Refusal {
+    return this.#stopped(contact, how) ?? this.#rulesFor(contact).stood(contact, how);
+  }
+
+  /** A holder refuses our contact because this one was withdrawn. */
+  buried(contact: EncodedContact, from?: EncodedContact): Observed | Refusal {
+    return this.#stopped(contact, { from, isWithdrawal: true }) ?? this.#rulesFor(contact).buried(contact);
+  }
+
+  /** A holder passes on a contact that it held until now. */
+  handedOver(contact: EncodedContact, how: HandedOver): Observed | Refusal {
+    return this.#stopped(contact, how) ?? this.#rulesFor(contact).handedOver(contact, how);
+  }
+
+  /** A node announces an entity that it hosts. */
+  announced(contact: EncodedContact, sender: Sender): Observed | Refusal {
+    const verdict = this.#judge(contact, { from: sender.from, isAnnounced: true }, sender);
+    if (!isVerdict(verdict)) return verdict;
+    if (verdict.isEcho) return this.#echoed(contact);
+    const refusal = verdict.isVouched ? undefined : refusalOfAnnounce(contact, sender);
+    if (refusal === undefined) this.#dropStale(contact);
+    return refusal ?? this.#rulesFor(contact).announced(contact, sender);
+  }
+
+  /** A node withdraws an entity that it hosted. */
+  withdrawn(contact: EncodedContact, sender: Sender): Observed | Refusal {
+    const how = { from: sender.from, isAnnounced: true, isWithdrawal: true };
+    const verdict = this.#judge(contact, how, sender);
+    if (!isVerdict(verdict)) return verdict;
+    const { isVouched } = verdict;
+    const refusal = isVouched ? undefined : foreign(contact, sender);
+    return refusal ?? this.#rulesFor(contact).withdrawn(contact, sender, isVouched);
+  }
+
+  /** Another node answers at the address of `node`: the parts of sets that `node` hosted have ended. */
+  replaced(node: EncodedContact): void {
+    this.held.endHost(hostOf(node, node.id), node.id);
+  }
+
+  /** Drops a copy that must not win against the arriving contact. A signed copy stays: it proves the owner. */
+  #dropStale(arriving: EncodedContact): void {
+    const { extensions, admission } = this.#parts;
+    if (extensions?.isEmpty !== false || admission !== undefined) return;
+    const copy = this.held.get(arriving.id)?.contact ?? this.cache.get(arriving.id);
+    if (copy === undefined || copy.equals(arriving) || this.isShared(copy)) return;
+    if (this.staleness(copy) === 'ended') this.drop(copy);
+  }
+
+  #rulesOf(id: ContactId): ContactRules {
+    return this.#shared.has(id) ? this.#shared : this.#single;
+  }
+
+  #rulesFor(contact: EncodedContact): ContactRules {
+    return this.#shared.isShared(contact) ? this.#shared : this.#single;
+  }
+
+  /** The result when nothing is to be written: the contact cannot be read, or is that of this node. */
+  #refused(contact: EncodedContact): Observed | Refusal | undefined {
+    const parsed = contact.parse();
+    if (parsed instanceof Refusal) return parsed;
+    return contact.id === this.#parts.self.contact.id ? this.#aboutOurselves(contact) : undefined;
+  }
+
+  /** The result when a contact from another node is not to be written. */
+  #stopped(contact: EncodedContact, how: From): Observed | Refusal | undefined {
+    const verdict = this.#judge(contact, how);
+    return isVerdict(verdict) ? undefined : verdict;
+  }
+
+  /** Whether a contact from another node may go to the arbiter. `sender`: the node that announces or withdraws it. */
+  #judge(contact: EncodedContact, how: From, sender?: Sender): Verdict | Observed | Refusal {
+    const refused = this.#refused(contact);
+    if (refused !== undefined) return refused;
+    const { admission, reports } = this.#parts;
+    if (admission === undefined) return NOT_VOUCHED;
+    const { from, isWithdrawal = false, isAnnounced = false } = how;
+    const known = this.known(contact.id) ?? this.held.tombstones.of(contact.id);
+    const isFromHost = sender !== undefined && isHostOrRelay(contact, sender);
+    const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });
+    if (known === undefined) return verdict;
+    if (verdict instanceof Refusal) this.#notAdmitted(verdict, known, contact);
+    else if (verdict.isEquivocal)
+      reports.happened('equivocation', { incumbent: known.contact, candidate: contact.contact });
+    return verdict;
+  }
+
+  #notAdmitted({ code }: Refusal, known: EncodedContact, contact: EncodedContact): void {
+    // Two owners claim the id, and this node cannot tell which of them is right.
+    if (code === 'ID_KEY_MISMATCH') {
+      const incumbent = known.contact;
+      const conflict = { incumbent, candidate: contact.contact, standing: incumbent };
+      this.#parts.reports.happened('conflict', conflict);
+    }
+    known.forgetParsed();
+  }
+
+  /** Another node repeats a held contact: that does not extend its lifetime. */
+  #echoed({ id }: EncodedContact): Observed {
+    const standing = this.exact(id)?.contact;
+    standing?.forgetParsed();
+    return { ...(standing && { standing }), isEcho: true };
+  }
+
+  /** No other node can change this node's own contact. */
+  #aboutOurselves(contact: EncodedContact): Observed {
+    const own = this.#parts.self.contact;
+    if (own.equals(contact)) return { standing: own };
+    const conflict = { incumbent: own.contact, candidate: contact.contact, standing: own.contact };
+    this.#parts.reports.happened('conflict', conflict);
+    return { standing: own, before: own };
+  }
+}
+
+const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
+
+function isVerdict(outcome: Verdict | Observed | Refusal): outcome is Verdict {
+  return 'isVouched' in outcome;
+}

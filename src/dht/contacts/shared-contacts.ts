@@ -1,0 +1,203 @@
+// Ids that several hosts share, such as sets. What each host registers is a part, kept apart from the others; what a find gets is the
+// arbiter's merge of the parts that live. So a part can end, which no merge could take out again.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
+import type { ContactStores, PartsForContacts } from './contacts.js';
+import { type Known, lifetimeMsOf } from './held-contacts.js';
+import { hostOf, mayWithdraw, type Sender } from './rights.js';
+
+/** After this time, all members have the row of a part that was announced. */
+const LISTED_MS = 5_000;
+
+export class SharedContacts implements ContactRules {
+  readonly #parts: PartsForContacts;
+  readonly #stores: ContactStores;
+
+  constructor(parts: PartsForContacts, stores: ContactStores) {
+    this.#parts = parts;
+    this.#stores = stores;
+  }
+
+  /** Whether a part of the id is registered or held here. */
+  has(id: ContactId): boolean {
+    return this.#stores.registrations.isPart(id) || this.#stores.held.hasParts(id);
+  }
+
+  /** Whether the contact is a part, or has the id of parts. */
+  isShared(contact: EncodedContact): boolean {
+    return this.#parts.arbitration.isPart(contact) || this.has(contact.id);
+  }
+
+  /**
+   * The merge of the parts that are registered and held here, until the first of them ends. Nothing where this node is none of the holders,
+   * or no longer: then it does not hear of every change.
+   */
+  exact(id: ContactId): Known | undefined {
+    const { registrations } = this.#stores;
+    const own = registrations.own(id);
+    const others = this.#held(id);
+    const contact = own ?? others?.contact;
+    if (contact === undefined || this.#parts.routing.isTooFarToHold(contact.key, undefined)) return undefined;
+    if (own === undefined) return others;
+    const ttlMs = Math.min(limits.registrationMs, registrations.ttlMs(id), others?.ttlMs ?? Infinity);
+    return { contact: this.#merge(others?.contact, own), ttlMs };
+  }
+
+  /** The merge of the held parts. The list of a cluster outranks those of its members, which may have ended. */
+  #held(id: ContactId): Known | undefined {
+    const { extensions, options } = this.#parts;
+    const { held, deadHosts } = this.#stores;
+    const all = held.get(id);
+    if (all === undefined || extensions?.isEmpty !== false) return all;
+    const parts = held.partsOf(id);
+    const now = options.runtime.now();
+    const unlisted = parts.filter(({ contact, announcer, until }) => {
+      if (deadHosts.host(contact)) return false;
+      const isNew = now < until - lifetimeMsOf(contact) + LISTED_MS;
+      // A relay announces the parts of other nodes.
+      return isNew || announcer === undefined || isRelayedOnly(contact) || !extensions.covers(announcer);
+    });
+    if (unlisted.length === parts.length) return all;
+    let contact = extensions.find(id);
+    for (const part of unlisted) contact = this.#merge(contact, part.contact);
+    return contact && { contact, ttlMs: all.ttlMs };
+  }
+
+  /** `exact`, or else the own part, merged with the answers of holders in the cache. */
+  known(id: ContactId): EncodedContact | undefined {
+    const { registrations, cache } = this.#stores;
+    const stored = this.exact(id)?.contact ?? registrations.own(id);
+    const heard = cache.get(id);
+    return heard === undefined ? stored : this.#merge(stored, heard);
+  }
+
+  register(own: EncodedContact): Observed {
+    const { registrations, held, cache } = this.#stores;
+    const { id } = own;
+    const host = this.#ownHost(own);
+    registrations.setPart(own);
+    held.tombstones.forget(id, host);
+    // Announced by this host before it was started anew.
+    held.endPart(id, host);
+    cache.delete(id);
+    return { standing: this.known(id) ?? own };
+  }
+
+  unregister(contact: EncodedContact, withdrawal: EncodedContact | undefined): Observed {
+    const own = this.#stores.registrations.own(contact.id);
+    if (own !== undefined && this.#parts.arbitration.keeps(own, contact)) return { standing: own };
+    return this.release(contact, withdrawal);
+  }
+
+  release({ id }: EncodedContact, withdrawal: EncodedContact | undefined): Observed {
+    const { registrations, held, cache } = this.#stores;
+    const own = registrations.own(id);
+    registrations.delete(id);
+    cache.delete(id);
+    if (own !== undefined) held.tombstones.add(withdrawal ?? own, this.#ownHost(own));
+    return {};
+  }
+
+  found(part: EncodedContact, { ttlMs, earlier }: Found): Observed {
+    return { standing: this.#found(part, ttlMs, earlier) };
+  }
+
+  stood(part: EncodedContact, { ttlMs }: Stood): Observed {
+    return { standing: this.#found(part, ttlMs, this.#stores.cache.get(part.id)) };
+  }
+
+  /** A host answers with its own part only, which tells nothing of the others. */
+  pinged(): Observed {
+    return {};
+  }
+
+  /** Holders report only a withdrawal of our own part. */
+  buried(part: EncodedContact): Observed {
+    this.#stores.held.tombstones.add(part, this.#ownHost(part));
+    return {};
+  }
+
+  /** An earlier withdrawal does not count against a later announce of the same host. */
+  announced(part: EncodedContact, { from, reach }: Sender): Observed {
+    const { held, cache } = this.#stores;
+    if (this.#parts.routing.isTooFarToHold(part.key, reach)) return {};
+    const host = hostOf(part, from.id);
+    if (!held.partOf(part.id, host)?.contact.equals(part)) {
+      cache.delete(part.id);
+      this.#dropFormer(part, from.id);
+    }
+    held.keepPart(host, { contact: part, ttlMs: lifetimeMsOf(part), announcer: from.id });
+    return { standing: part };
+  }
+
+  /** The host has confirmed that it has this part. A part that the host announced here itself keeps its own lifetime. */
+  handedOver(part: EncodedContact, { ttlMs, announcer, from }: HandedOver): Observed {
+    const { self, routing } = this.#parts;
+    const { held } = this.#stores;
+    const { id, key } = part;
+    const host = hostOf(part, announcer ?? from.id);
+    const isHeard = held.partOf(id, host)?.contact.equals(part);
+    if (isHeard || haveSameAddresses(part, self.contact) || routing.isTooFarToHold(key, undefined)) return {};
+    held.keepPart(host, { contact: part, ttlMs: Math.min(ttlMs, limits.registrationMs), announcer });
+    return { standing: part };
+  }
+
+  withdrawn(part: EncodedContact, sender: Sender): Observed {
+    const { held, cache } = this.#stores;
+    const host = hostOf(part, sender.from.id);
+    const standing = held.partOf(part.id, host);
+    if (standing !== undefined && !mayWithdraw(standing.contact, standing.announcer, sender))
+      return { standing: standing.contact };
+    held.endPart(part.id, host);
+    this.#dropFormer(part, sender.from.id);
+    held.tombstones.add(part, host);
+    // The next find asks the network.
+    cache.delete(part.id);
+    return {};
+  }
+
+  /**
+   * A holder's answer replaces those of former lookups: a merge with them would bring back parts that have ended. `earlier`: the merge of
+   * the answers that this lookup got before. Returns the merge with the part that is registered here.
+   */
+  #found(answer: EncodedContact, ttlMs: number, earlier: EncodedContact | undefined): EncodedContact {
+    const { cache, registrations } = this.#stores;
+    const { id } = answer;
+    const merged = this.#merge(earlier, answer);
+    const isCached = earlier !== undefined && cache.get(id) !== undefined;
+    const mostMs = isCached ? cache.ttlMs(id) : limits.setMs;
+    cache.set(merged, Math.min(ttlMs, mostMs));
+    const own = registrations.own(id);
+    return own === undefined ? merged : this.#merge(merged, own);
+  }
+
+  /** Ends the part that a host has announced from an earlier address. A relay announces those of other nodes. */
+  #dropFormer(part: EncodedContact, host: ContactId): void {
+    const { held } = this.#stores;
+    for (const { contact, announcer } of held.partsOf(part.id))
+      if (
+        announcer === host &&
+        !isRelayedOnly(contact) &&
+        !isRelayedOnly(part) &&
+        !haveSameAddresses(contact, part)
+      )
+        held.drop(contact);
+  }
+
+  /** The withdrawn contact of our own part, if one is remembered. */
+  tombstone(own: EncodedContact): EncodedContact | undefined {
+    return this.#stores.held.tombstones.of(own.id, this.#ownHost(own));
+  }
+
+  #ownHost(own: EncodedContact): string {
+    return hostOf(own, this.#parts.self.contact.id);
+  }
+
+  #merge(known: EncodedContact | undefined, part: EncodedContact): EncodedContact {
+    return known === undefined ? part : this.#parts.arbitration.decide(known, part);
+  }
+}

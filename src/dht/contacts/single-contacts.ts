@@ -1,0 +1,203 @@
+// The rules for ids with a single contact, which are all but sets. They cover registrations, contacts held for other nodes, and the cache.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { haveSameAddresses, isRelocated } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { settle } from './conflict.js';
+import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
+import type { ContactStores, PartsForContacts } from './contacts.js';
+import { type Known, lifetimeMsOf } from './held-contacts.js';
+import { OwnContacts } from './own-contacts.js';
+import { mayWithdraw, type Sender } from './rights.js';
+
+export class SingleContacts implements ContactRules {
+  readonly #parts: PartsForContacts;
+  readonly #stores: ContactStores;
+  readonly #own: OwnContacts;
+
+  constructor(parts: PartsForContacts, stores: ContactStores) {
+    this.#parts = parts;
+    this.#stores = stores;
+    this.#own = new OwnContacts(parts, stores);
+  }
+
+  exact(id: ContactId): Known | undefined {
+    const { self } = this.#parts;
+    const { registrations, held } = this.#stores;
+    const hosted = id === self.contact.id ? self.contact : registrations.current(id);
+    if (hosted === undefined) return held.get(id);
+    // Vouch for a contact from other nodes no longer than they did: otherwise two hosts could keep a dead one alive for ever.
+    return { contact: hosted, ttlMs: Math.min(limits.registrationMs, registrations.ttlMs(id)) };
+  }
+
+  known(id: ContactId): EncodedContact | undefined {
+    return this.exact(id)?.contact ?? this.#stores.cache.get(id);
+  }
+
+  register(contact: EncodedContact): Observed {
+    const { id } = contact;
+    const exact = this.exact(id);
+    const { cache } = this.#stores;
+    return this.#own.register(contact, exact?.contact ?? cache.get(id), exact?.ttlMs ?? cache.ttlMs(id));
+  }
+
+  unregister(contact: EncodedContact, withdrawal = contact): Observed {
+    const { registrations, cache, held } = this.#stores;
+    const stored = this.known(contact.id);
+    if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { standing: stored };
+    registrations.delete(contact.id);
+    cache.delete(contact.id);
+    held.bury(withdrawal);
+    return {};
+  }
+
+  release(own: EncodedContact, withdrawal = own): Observed {
+    return this.#own.release(own, withdrawal);
+  }
+
+  found(contact: EncodedContact, { ttlMs }: Found): Observed {
+    if (this.#isWithdrawn(contact)) return {};
+    const mostMs = boundedTtl(ttlMs);
+    return this.#meet(contact, mostMs, (standing) => this.#stores.cache.set(standing, mostMs));
+  }
+
+  pinged(contact: EncodedContact): Observed {
+    return this.found(contact, { ttlMs: limits.cacheMs });
+  }
+
+  stood(contact: EncodedContact, { ttlMs, isFormer = false }: Stood): Observed {
+    return this.#own.stood(contact, boundedTtl(ttlMs), isFormer);
+  }
+
+  /** Holders may remember different contacts of the id: the newest counts. */
+  buried(contact: EncodedContact): Observed {
+    const { held } = this.#stores;
+    const known = held.tombstones.of(contact.id);
+    held.bury(known !== undefined && this.isBuriedBy(known, contact) ? known : contact);
+    return {};
+  }
+
+  announced(contact: EncodedContact, { from, reach, afterMark }: Sender): Observed {
+    const { registrations, held, cache } = this.#stores;
+    const { id, key } = contact;
+    this.#dropRelocated(contact, from.id);
+    if (afterMark !== undefined) held.tombstones.lift(contact, afterMark, from.id);
+    const buried = held.tombstones.of(id, from.id);
+    if (buried !== undefined && this.isBuriedBy(buried, contact)) return { before: buried };
+    if (!registrations.has(id) && this.#parts.routing.isTooFarToHold(key, reach))
+      return this.#heardInPassing(contact);
+    const observed = this.#meet(contact, lifetimeMsOf(contact), (standing, before) => {
+      held.announce(before, contact, standing, from.id);
+      // Where none is held, the cache may have a newer contact, which stays.
+      if (held.get(id) !== undefined) cache.delete(id);
+    });
+    // Report the previous contact only while one is still held; alone it would mean "withdrawn".
+    return this.exact(id) === undefined ? {} : observed;
+  }
+
+  /** A contact from another holder is never newer than one that the host itself announced here. */
+  handedOver(contact: EncodedContact, { ttlMs, announcer, afterMark }: HandedOver): Observed {
+    const { routing, self } = this.#parts;
+    const { registrations, held } = this.#stores;
+    const { id, key } = contact;
+    if (afterMark !== undefined) held.tombstones.lift(contact, afterMark, announcer);
+    const isOurs = registrations.has(id) || haveSameAddresses(contact, self.contact);
+    if (isOurs || this.#isWithdrawn(contact) || routing.isTooFarToHold(key, undefined)) return {};
+    const before = held.get(id);
+    const standing = settle(this.#parts, before?.contact, contact);
+    if (!before?.contact.equals(contact)) {
+      const mostMs = Math.max(boundedTtl(ttlMs), before?.ttlMs ?? 0);
+      held.announce(before?.contact, contact, standing, announcer, mostMs);
+    }
+    return { standing };
+  }
+
+  withdrawn(contact: EncodedContact, sender: Sender, isVouched: boolean): Observed {
+    const { registrations, held, cache } = this.#stores;
+    const { id } = contact;
+    const mayEnd = (standing: EncodedContact, announcer?: ContactId) =>
+      isVouched || mayWithdraw(standing, announcer, sender);
+    const own = registrations.own(id);
+    if (own !== undefined) {
+      const standing = registrations.current(id) as EncodedContact;
+      if (mayEnd(standing)) this.#own.withdrawn(contact, own, standing);
+      return { standing: own };
+    }
+    this.#dropRelocated(contact, sender.from.id);
+    const kept = held.get(id)?.contact;
+    const stored = kept ?? cache.get(id);
+    if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { standing: stored };
+    if (kept !== undefined && !mayEnd(kept, held.announcerOf(id))) return { standing: kept };
+    // Any node can cause this, since it only makes the next find ask the network.
+    cache.delete(id);
+    const by = sender.from.id;
+    if (kept === undefined && !isVouched) held.tombstones.add(contact, by, by);
+    else held.bury(contact, by);
+    return {};
+  }
+
+  /** A host has restarted at a new address with the same version. The arbiter might keep the copy at the old one. */
+  #dropRelocated(contact: EncodedContact, host: ContactId): void {
+    const { held, cache } = this.#stores;
+    const copy = held.announcerOf(contact.id) === host ? held.get(contact.id)?.contact : undefined;
+    if (copy === undefined || !isRelocated(copy, contact)) return;
+    held.delete(contact.id);
+    cache.delete(contact.id);
+  }
+
+  /** Whether the contact is the withdrawn one, or is older. */
+  isBuriedBy(withdrawn: EncodedContact, contact: EncodedContact): boolean {
+    return withdrawn.equals(contact) || this.#parts.arbitration.decide(withdrawn, contact) === withdrawn;
+  }
+
+  /**
+   * Whether this node remembers that a contact was withdrawn which another node still has. A later registration by another host may look
+   * older: after a restart, that host no longer learns from holders which version came before. Signed contacts are always in order.
+   */
+  #isWithdrawn(contact: EncodedContact): boolean {
+    const { held, registrations } = this.#stores;
+    const buried = held.tombstones.of(contact.id);
+    if (buried === undefined || !this.isBuriedBy(buried, contact)) return false;
+    if (registrations.own(contact.id)?.equals(contact)) return false;
+    return this.#parts.admission !== undefined || haveSameAddresses(buried, contact);
+  }
+
+  /** An announce of a contact that other nodes have to hold. It only updates a contact that this node already knows. */
+  #heardInPassing(contact: EncodedContact): Observed {
+    const { held, cache } = this.#stores;
+    const { id } = contact;
+    if (this.known(id) === undefined) return {};
+    const isHeld = held.get(id) !== undefined;
+    const observed = this.#meet(contact, lifetimeMsOf(contact), (standing) => {
+      if (!isHeld) cache.set(standing, cache.ttlMs(id));
+    });
+    return isHeld ? observed : {};
+  }
+
+  /**
+   * Lets the arbiter decide between the known contact and one from another node. `ttlMs`: how long the sender vouches for it. `write` stores
+   * the result when the id is not registered here.
+   */
+  #meet(
+    contact: EncodedContact,
+    ttlMs: number,
+    write: (standing: EncodedContact, before: EncodedContact | undefined) => void,
+  ): Observed {
+    const { registrations, held } = this.#stores;
+    const { id } = contact;
+    const before = this.known(id);
+    const standing = settle(this.#parts, before, contact);
+    if (registrations.has(id)) this.#own.met(contact, before as EncodedContact, standing, ttlMs);
+    else {
+      if (held.get(id) !== undefined && standing !== before) held.replace(standing);
+      write(standing, before);
+    }
+    return { standing, ...(before && !before.equals(contact) && { before }) };
+  }
+}
+
+/** A peer vouches for a contact no longer than an announced contact lives. */
+function boundedTtl(ttlMs: number): number {
+  return Math.min(ttlMs, limits.registrationMs);
+}

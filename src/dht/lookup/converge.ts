@@ -1,0 +1,37 @@
+// The k closest nodes to a target, in two steps: an ordinary walk until the nearest few have answered, then one burst to all of
+// the k closest. A walk that asks three at a time certifies them in 9 to 10 round trips, the burst in 1.
+//
+// Only the burst carries what the query announces or withdraws: nodes that a walk merely passes would hold copies that
+// the next announce, coming another way, does not reach.
+
+import { keyOf } from '../../base/id/key.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { NodesQuery } from '../../net/rpc/client.js';
+import type { WalkStep } from './run-lookup.js';
+import type { Walker, WalkOptions } from './walker.js';
+
+export interface ConvergeOptions extends Pick<WalkOptions, 'signal' | 'count'> {
+  /** Hears of each node that was known or named on the way, whether it works or not. */
+  readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
+}
+
+/** Yields the answers and failures of the burst. `count`: how many of the closest it goes to, default k. @throws as `Walker.walk`. */
+export async function* converge(
+  walker: Walker,
+  query: NodesQuery,
+  { signal, count = walker.k, onNamed = () => {} }: ConvergeOptions = {},
+): AsyncGenerator<WalkStep, void, undefined> {
+  const { target } = query;
+  const nearest = walker.nearest('key' in target ? target.key : keyOf(target.id), count);
+  onNamed(nearest.items);
+  await walker.run({ target }, { signal, count: walker.alpha }, (step) => {
+    if (step.type === 'failed') return false;
+    onNamed(step.nodes.contacts);
+    // It has answered at this address. Another node may have named it at a former one.
+    nearest.remove(step.peer.key);
+    nearest.add(step.peer.contact);
+    for (const contact of step.nodes.contacts) if (walker.isEligible(contact)) nearest.add(contact);
+    return false;
+  });
+  yield* walker.walk(query, { signal, count, start: nearest.items, concurrency: count });
+}

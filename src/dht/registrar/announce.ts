@@ -1,0 +1,142 @@
+// Tells the holders: a lookup towards the key, and one burst to the k closest that carries the contact.
+
+import type { TransportInfo } from '../../base/contracts/transport.js';
+import {
+  type DisgoverError,
+  type FaultCode,
+  isContactRefused,
+  type Refusal,
+  RequestRefused,
+} from '../../base/errors.js';
+import { bytesOfContactId } from '../../base/id/contact-id.js';
+import { keyOf } from '../../base/id/key.js';
+import type { Abortable } from '../../base/runtime/abort.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Nodes } from '../../base/wire/messages.js';
+import type { NodesQuery } from '../../net/rpc/client.js';
+import { wasNotDialled } from '../../net/session/dial-policy.js';
+import type { Contacts } from '../contacts/contacts.js';
+import { converge } from '../lookup/converge.js';
+import type { Walker, WalkOptions } from '../lookup/walker.js';
+import { Answers, KNOWS_BETTER } from './answers.js';
+import { Audience } from './audience.js';
+import type { Hearing } from './hearing.js';
+
+export interface AnnounceDependencies {
+  readonly contacts: Contacts;
+  readonly walker: Walker;
+  /** What a holder has answered is no contact that may be used. */
+  readonly onRefused: (from: EncodedContact, refusal: Refusal) => void;
+  /** A holder that is alive does not take ours, for this reason. Called for each holder. */
+  readonly onNotHeld: (own: EncodedContact, holder: EncodedContact, code: FaultCode) => void;
+  /** Tells the host of a contact that ours has replaced. Resolves either way. */
+  readonly tell: (host: TransportInfo, query: NodesQuery, signal: Abortable | undefined) => Promise<void>;
+}
+
+/** Enough to tell holders; without `onRefused` and `tell`, their answers are not followed. */
+type Parts = Pick<AnnounceDependencies, 'contacts' | 'walker'>;
+
+/** Hosts of older contacts that are told of ours directly, at most. */
+const HOSTS_TOLD = 8;
+
+/**
+ * Announces a registration to its k holders.
+ * @throws as the walk does: `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_CLOSED`, the signal's reason.
+ */
+export async function announce(
+  own: EncodedContact,
+  deps: AnnounceDependencies,
+  options: Pick<WalkOptions, 'signal'> = {},
+): Promise<Hearing> {
+  const query = { target: { id: bytesOfContactId(own.id) }, announced: [own] };
+  // Bounded by HOSTS_TOLD.
+  const displaced = new Map<string, TransportInfo>();
+  const answers = new Answers(deps, (_own, host) => {
+    if (displaced.size < HOSTS_TOLD) displaced.set(JSON.stringify(host), host);
+  });
+  // One holder for each reason. Bounded by the codes.
+  const refusedBy = new Map<FaultCode, EncodedContact>();
+  const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => refusedBy.set(fault, holder);
+  const onNodes = (nodes: Nodes, from: EncodedContact) => answers.hear(own, nodes, from);
+  const hearing = await tellHolders(query, deps, options, onNodes, onRefused);
+  // A refusal does not carry the contact that the holder has instead.
+  if ([...refusedBy.keys()].some((code) => KNOWS_BETTER.has(code)))
+    await askFirst(query, deps, options, (nodes, from) => answers.hearExact(own, nodes, from));
+  for (const [code, holder] of refusedBy) deps.onNotHeld(own, holder, code);
+  await Promise.all(Array.from(displaced.values(), (host) => deps.tell(host, query, options.signal)));
+  return hearing;
+}
+
+/** Announces a contact for its host, to which this node is a relay. What holders answer is not followed. @throws as `announce`. */
+export function announceFor(contact: EncodedContact, deps: Parts): Promise<Hearing> {
+  const query = { target: { id: bytesOfContactId(contact.id) }, announced: [contact] };
+  return tellHolders(query, deps, {}, () => {});
+}
+
+/**
+ * How many nodes are told of a withdrawal. More than the k that are told of a registration: nodes that have joined since then are closer
+ * than some of the holders, which have the contact all the same.
+ */
+export function toldOfWithdrawal(k: number): number {
+  return Math.ceil(1.5 * k);
+}
+
+/** Tells the holders that the contact is no more. @throws as `announce`. */
+export function withdraw(
+  own: EncodedContact,
+  deps: Parts,
+  options: Pick<WalkOptions, 'signal'> = {},
+): Promise<Hearing> {
+  const query = { target: { id: bytesOfContactId(own.id) }, withdrawn: [own] };
+  const count = toldOfWithdrawal(deps.walker.k);
+  return tellHolders(query, deps, { ...options, count }, () => {});
+}
+
+/** Walks to the target, until `isOne` is true of an answer. Carries no contact. */
+async function askFirst(
+  { target }: NodesQuery,
+  { walker }: Parts,
+  options: Pick<WalkOptions, 'signal'>,
+  isOne: (nodes: Nodes, from: EncodedContact) => boolean,
+): Promise<void> {
+  try {
+    await walker.run(
+      { target },
+      options,
+      (step) => step.type !== 'failed' && isOne(step.nodes, step.peer.contact),
+    );
+  } catch {
+    // The contact was announced; the node that could say more is gone.
+  }
+}
+
+async function tellHolders(
+  query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
+  { walker, contacts }: Parts,
+  options: Pick<WalkOptions, 'signal' | 'count'>,
+  onNodes: (nodes: Nodes, from: EncodedContact) => void,
+  onRefused: (holder: EncodedContact, refusal: RequestRefused) => void = () => {},
+): Promise<Hearing> {
+  const audience = new Audience(keyOf(query.target.id), walker.k, (id) => contacts.hosted(id) !== undefined);
+  const onNamed = (nodes: readonly EncodedContact[]) => audience.add(nodes);
+  try {
+    for await (const step of converge(walker, query, { ...options, onNamed })) {
+      const { contact } = step.peer;
+      if (step.type === 'answered') {
+        onNodes(step.nodes, contact);
+        audience.add([contact, ...step.nodes.contacts]);
+      } else {
+        const { fault } = step;
+        if (fault instanceof RequestRefused) onRefused(contact, fault);
+        else if (wasNotDialled(fault)) audience.bar(contact);
+        if (!isContactRefused(fault)) continue;
+      }
+      audience.heard(contact);
+    }
+  } catch (fault) {
+    // To a walk, a refusal is no answer.
+    const isHeard = audience.hearing !== 'none' && (fault as DisgoverError).code === 'ERR_NO_NODES';
+    if (!isHeard) throw fault;
+  }
+  return audience.hearing;
+}

@@ -1,0 +1,95 @@
+// PING to the host of a contact: at its address, or where nobody can dial it, through the nodes that the contact names as relays,
+// one after the other.
+
+import { DisgoverError, Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { type Abortable, abortable } from '../../base/runtime/abort.js';
+import { addressesOf, type RelayAddress, relaysOf } from '../../base/wire/addresses.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Pong } from '../../base/wire/messages.js';
+import type { RpcClient } from '../../net/rpc/client.js';
+import type { OwnNode } from '../own-node.js';
+import type { Routing } from '../routing/routing.js';
+import type { RelayService } from './relay-service.js';
+
+interface PartsForAsking {
+  readonly self: OwnNode;
+  readonly client: RpcClient;
+  readonly routing: Routing;
+  /** For hosts that have announced over a session of their own. */
+  readonly relayService: RelayService;
+}
+
+/**
+ * Resolves to what `read` makes of the contact as its host has it now, or of `undefined` where it does not host the id, or relays answered and none of
+ * them brought a contact. @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`, as a ping does; the signal's reason.
+ */
+export function askHost<Result>(
+  asked: EncodedContact,
+  parts: PartsForAsking,
+  signal: Abortable | undefined,
+  read: (contact: EncodedContact | undefined) => Result,
+): Promise<Result> {
+  const addresses = addressesOf(asked);
+  for (const { type } of addresses) {
+    if (!parts.self.speaks(type)) continue;
+    return parts.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
+      // The host is the node that was asked for, so it is no stranger.
+      if (isVisit && peer?.id === asked.id) parts.routing.verify(peer);
+      return read(contactIn(pong, asked));
+    });
+  }
+  return askRelays(asked, parts, signal).then(read);
+}
+
+async function askRelays(
+  asked: EncodedContact,
+  parts: PartsForAsking,
+  signal: Abortable | undefined,
+): Promise<EncodedContact | undefined> {
+  let isAnswered = false;
+  let last: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
+  for (const relay of relaysOf(asked)) {
+    const ask = askerOf(relay, asked, parts, signal);
+    if (ask === undefined) continue;
+    try {
+      const contact = await ask();
+      if (contact !== undefined) return contact;
+      isAnswered = true;
+    } catch (fault) {
+      if (signal?.aborted || (fault instanceof DisgoverError && fault.code === 'ERR_CLOSED')) throw fault;
+      last = fault;
+    }
+  }
+  if (!isAnswered) throw last;
+  return undefined;
+}
+
+/** How a relay is asked; `undefined` when there is no way. */
+function askerOf(
+  { via, address }: RelayAddress,
+  asked: EncodedContact,
+  { self, client, routing, relayService }: PartsForAsking,
+  signal: Abortable | undefined,
+): (() => Promise<EncodedContact | undefined>) | undefined {
+  if (via === self.contact.id) {
+    return async () => {
+      const passed = await abortable(Promise.resolve(relayService.ping(asked.id)), signal);
+      if (passed instanceof Refusal) throw DisgoverError.from(passed);
+      return passed;
+    };
+  }
+  // The relay may have other addresses here than for the host.
+  const relay = routing.get(via) ?? (self.speaks(address.type) ? relayAt(via, address) : undefined);
+  if (relay === undefined) return undefined;
+  return async () => contactIn(await client.pingThrough(relay, asked.idBytes, { signal }), asked);
+}
+
+function relayAt(id: ContactId, transport: RelayAddress['address']): EncodedContact {
+  return EncodedContact.from({ id, transport });
+}
+
+function contactIn({ contact }: Pong, asked: EncodedContact): EncodedContact | undefined {
+  if (contact === undefined || contact.id === asked.id) return contact;
+  throw new DisgoverError('ID_MISMATCH', `asked ${asked.id} got ${contact.id}`);
+}

@@ -1,0 +1,109 @@
+// What this node does for nodes that reach less than it does: it passes PINGs on to hosts that nobody can dial, tells what they announce to
+// holders that they cannot dial, and looks for ids among nodes beyond their reach.
+
+import type { Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Exact } from '../../net/rpc/handlers/find-node.js';
+import type { Session } from '../../net/session/session.js';
+import type { Arbitration } from '../contacts/arbitrate.js';
+import type { Contacts } from '../contacts/contacts.js';
+import type { Finder } from '../lookup/find.js';
+import type { Walker } from '../lookup/walker.js';
+import type { ResolvedOptions } from '../options.js';
+import type { OwnNode } from '../own-node.js';
+import { announceFor, withdraw } from '../registrar/announce.js';
+import { reachOf } from '../routing/reach.js';
+import type { Routing } from '../routing/routing.js';
+import { FindsForOthers } from './finds-for-others.js';
+import { Onward } from './onward.js';
+import { RelayedHosts } from './relayed-hosts.js';
+
+/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
+export interface PartsForRelayService {
+  readonly options: Pick<ResolvedOptions, 'runtime'>;
+  readonly self: Pick<OwnNode, 'contact'>;
+  readonly alarms: Alarms;
+  readonly arbitration: Pick<Arbitration, 'decide'>;
+  readonly contacts: Contacts;
+  readonly routing: Pick<Routing, 'isBeyond'>;
+  readonly walker: Walker;
+  readonly finder: Pick<Finder, 'findFor'>;
+}
+
+export class RelayService {
+  readonly #hosts: RelayedHosts;
+  readonly #onward: Onward;
+  readonly #finds: FindsForOthers<Exact>;
+  readonly #arbitration: Pick<Arbitration, 'decide'>;
+
+  constructor(parts: PartsForRelayService) {
+    const { alarms, arbitration, self } = parts;
+    const { runtime } = parts.options;
+    this.#arbitration = arbitration;
+    this.#hosts = new RelayedHosts(self.contact.id);
+    this.#finds = new FindsForOthers((id, signal) => parts.finder.findFor(id, signal));
+    this.#onward = new Onward({
+      now: () => runtime.now(),
+      alarms,
+      randomBytes: (count) => runtime.randomBytes(count),
+      isBeyond: (host) => parts.routing.isBeyond(reachOf(host)),
+      announce: (contact) => announceFor(contact, parts),
+      withdraw: (contact) => withdraw(contact, parts),
+    });
+  }
+
+  /** As `RelayedHosts.ping`. */
+  ping(id: ContactId, asker?: Session): Promise<EncodedContact | undefined> | Refusal | undefined {
+    return this.#hosts.ping(id, asker);
+  }
+
+  /** Whether a host with an open session has announced this very contact, and not withdrawn it. */
+  isRelayed(contact: EncodedContact): boolean {
+    return this.#hosts.get(contact.id)?.contact.equals(contact) === true;
+  }
+
+  /** As `FindsForOthers.run`. */
+  find(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal {
+    return this.#finds.run(id, asker);
+  }
+
+  /** A contact that was announced over the session stands here. Where it names this node as a relay, PINGs for it go to that host from now on. */
+  announced(contact: EncodedContact, session: Session): void {
+    const host = this.#hosts.get(contact.id);
+    const isAnother = host !== undefined && host.session.peer?.id !== session.peer?.id;
+    if (isAnother && this.#arbitration.decide(host.contact, contact) === host.contact)
+      void this.#replaceSilent(contact, session);
+    else this.#take(contact, session);
+  }
+
+  withdrawn(contact: EncodedContact, session: Session): void {
+    if (this.#hosts.remove(contact.id, session)) this.#onward.add('withdrawn', contact, session);
+  }
+
+  /** The session has ended. */
+  forget(session: Session): void {
+    for (const part of [this.#hosts, this.#onward, this.#finds]) part.forget(session);
+  }
+
+  /** How much is kept of each kind. */
+  sizes() {
+    const { size: waiting, hosts, shares } = this.#onward;
+    return { finds: this.#finds.size, relayed: this.#hosts.size, onward: { waiting, hosts, shares } };
+  }
+
+  close(): void {
+    this.#onward.close();
+  }
+
+  #take(contact: EncodedContact, session: Session): void {
+    if (this.#hosts.add(contact, session)) this.#onward.add('announced', contact, session);
+  }
+
+  /** Two hosts say the same of an entity: the first one stays as long as it answers for it. */
+  async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
+    const answer = await this.#hosts.ping(contact.id);
+    if (answer === undefined && session.endedBy === undefined) this.#take(contact, session);
+  }
+}

@@ -1,0 +1,186 @@
+// Tells observers of the node what happens: by events, counters, the log and warnings. The engine waits for none of them.
+
+import { warn } from '#platform';
+import type { Logger } from '../base/contracts/logger.js';
+import type { Metrics } from '../base/contracts/metrics.js';
+import {
+  asDisgoverError,
+  DisgoverError,
+  detailOf,
+  type FaultCode,
+  quote,
+  quoteThrown,
+  type Refusal,
+} from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import { addressesOf } from '../base/wire/addresses.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
+import type { DialTarget } from '../net/session/dialler.js';
+import type { JoinState } from './bootstrap/report.js';
+import type { ArbiterFault } from './contacts/arbitrate.js';
+import { type DisgoverEvents, Events } from './events.js';
+import { Warnings } from './warnings.js';
+
+const MOST_TOLD = 100;
+/**
+ * Messages that the process has warned of, for all its nodes without a logger: a thousand nodes with one faulty arbiter warn once.
+ * Bounded by MOST_TOLD: then it is emptied.
+ */
+const toldToProcess = new Set<string>();
+
+/** What a refusal by a holder means, where this node can do something about it. */
+const reasonsOfRefusal: Partial<Record<FaultCode, string>> = {
+  DIAL_FAILED: 'nobody answers at the address that this node names; see the option `advertise`',
+  ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
+  ID_KEY_MISMATCH: 'the id belongs to another key',
+  BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
+};
+
+const TAKEN: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
+
+export class Reports {
+  readonly events = new Events((event, cause) => this.#listenerThrew(event, cause));
+  readonly warnings = new Warnings();
+  readonly #logger: Logger;
+  readonly #metrics: Metrics;
+  readonly #hasLogger: boolean;
+  #isIsolationTold = false;
+
+  /** `hasLogger`: false where the logger only stands in for one, and warnings go to the process. */
+  constructor(logger: Logger, metrics: Metrics, hasLogger = true) {
+    this.#logger = logger;
+    this.#metrics = metrics;
+    this.#hasLogger = hasLogger;
+  }
+
+  count(name: string, code?: string): void {
+    this.#metrics.increment(name, code === undefined ? undefined : { code });
+  }
+
+  /** Whether anybody wants to know how long things take. */
+  get isTimed(): boolean {
+    return this.#metrics.timing !== undefined;
+  }
+
+  took(name: 'request' | 'find', ms: number): void {
+    this.#metrics.timing?.(name, ms);
+  }
+
+  /** An event that is counted under its own name. */
+  happened<Name extends 'conflict' | 'equivocation' | 'displaced'>(
+    name: Name,
+    event: DisgoverEvents[Name],
+  ): void {
+    this.count(name);
+    if (name === 'equivocation') this.#keyUsedTwice(event as DisgoverEvents['equivocation']);
+    this.events.emit(name, event);
+  }
+
+  table(name: 'nodeAdded' | 'nodeRemoved', { contact }: EncodedContact): void {
+    this.events.emit(name, { contact });
+  }
+
+  state(state: JoinState): void {
+    this.#logger.info({ state }, 'state');
+    this.events.emit('state', { state });
+  }
+
+  seedFailed(seed: DialTarget, { code, message }: DisgoverError): void {
+    // A guest asks again each second, until it is let in.
+    const level = code === 'ERR_GUEST' ? 'debug' : 'warn';
+    this.#logger[level]({ seed: addressesOf(seed), code, detail: message }, 'seed failed');
+  }
+
+  /** `remote`: the address or the id of the peer. */
+  refused(remote: string, { code, detail }: Refusal): void {
+    this.count('refused', code);
+    this.#logger.debug({ remote, code, detail }, 'refused');
+    this.events.emit('refused', { remote, code, detail });
+  }
+
+  registrationRefused(event: DisgoverEvents['registrationRefused']): void {
+    const { id, code } = event;
+    this.count('registrationRefused', code);
+    const why = reasonsOfRefusal[code] ?? 'docs/ERRORS.md has the code';
+    const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${why}`;
+    const fields = { ...event, detail };
+    // An id that belongs to somebody else is no fault of a node.
+    if (TAKEN.has(code)) this.#logger.warn(fields, 'registration refused');
+    else this.#warn(new DisgoverError(code, detail), fields, 'registration refused');
+    this.events.emit('registrationRefused', event);
+  }
+
+  arbiterFault(fault: ArbiterFault): void {
+    const { code, detail, candidate } = fault;
+    this.count('arbiterFault', code);
+    const outcome = 'the known contact is kept, the arriving one ignored';
+    const hint = candidate.data === undefined ? ' (it has no data: nodes are contacts, too)' : '';
+    const warning = new DisgoverError(code, `${detail}; ${outcome}${hint}`, { cause: fault.cause });
+    this.#warn(warning, { code, detail, id: candidate.id }, 'arbiter fault');
+    this.events.emit('arbiterFault', fault);
+  }
+
+  /** The node has nobody to tell or to ask. `fault`: why the last seed failed. */
+  isolated(fault: DisgoverError | undefined): void {
+    if (this.#isIsolationTold) return;
+    this.#isIsolationTold = true;
+    const why =
+      fault === undefined
+        ? 'no source names another node'
+        : `no seed lets this node in, last: ${fault.message}`;
+    const detail = `${why}; nobody finds what is registered here. node.bootstrap.explain() tells about each seed`;
+    const warning = new DisgoverError('NO_NODES', detail);
+    this.#warn(warning, { state: 'isolated', code: warning.fault, detail }, 'nobody is reached');
+  }
+
+  /** The peer decides by another arbiter than this node. Both as HELLO has them. */
+  otherArbiter(peer: EncodedContact, own: string, other: string): void {
+    const [here, there] = [own, other].map(readable);
+    const detail = `a node of the group decides by ${there}, this one by ${here}: start all with the same arbiter`;
+    const warning = new DisgoverError('ARBITER_MISMATCH', detail);
+    this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
+  }
+
+  /** A bug, or a plugin or a hook of the application that breaks its contract. */
+  fault(cause: unknown): void {
+    const isOfHook = cause instanceof DisgoverError && cause.code === 'ERR_NOT_ADMITTED';
+    this.count('fault', isOfHook ? cause.fault : undefined);
+    this.#logger.error({ cause }, isOfHook ? 'fault of the hook admit' : 'fault of our own');
+    const warning = asDisgoverError(cause);
+    if (this.warnings.add(warning) && !this.#hasLogger) warnProcess(warning);
+  }
+
+  /** A warning without an event. */
+  warn(warning: DisgoverError): void {
+    this.#warn(warning, { code: warning.fault, detail: detailOf(warning) }, warning.message);
+  }
+
+  #keyUsedTwice({ candidate: { id } }: DisgoverEvents['equivocation']): void {
+    const detail = 'a key has signed two contacts with one seq: two processes use it, or it was stolen';
+    this.#warn(new DisgoverError('KEY_USED_TWICE', detail), { id }, 'a key is used twice');
+  }
+
+  #listenerThrew(event: keyof DisgoverEvents, cause: unknown): void {
+    const detail = `a listener of ${event} threw ${quoteThrown(cause)}`;
+    this.#warn(new DisgoverError('LISTENER_THREW', detail, { cause }), { event, cause }, 'listener threw');
+  }
+
+  /** Tells the first fault of each cause; the log has the others at its lowest level. */
+  #warn(warning: DisgoverError, fields: object, title: string): void {
+    if (!this.warnings.add(warning)) this.#logger.debug(fields, title);
+    else if (this.#hasLogger) this.#logger.warn(fields, title);
+    else warnProcess(warning);
+  }
+}
+
+/** The text of an arbiter, which may come from a peer: escaped, but for the quotation marks of its options. */
+function readable(text: string): string {
+  return `\`${quote(text, limits.arbiterTextBytes).slice(1, -1).replaceAll('\\"', '"')}\``;
+}
+
+function warnProcess({ code, message, cause }: DisgoverError): void {
+  if (toldToProcess.has(message)) return;
+  if (toldToProcess.size >= MOST_TOLD) toldToProcess.clear();
+  toldToProcess.add(message);
+  warn(message, code, cause instanceof Error ? cause.stack : undefined);
+}

@@ -1,0 +1,109 @@
+// Keeps the buckets of the table filled: walks home, and fills buckets that have room and were not walked to for long.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { Key } from '../../base/id/key.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { Filler } from './filler.js';
+import { healthReport, type RoutingHealth } from './health-report.js';
+import { Refresh } from './refresh.js';
+import type { RoutingPeers } from './routing.js';
+import type { RoutingTable } from './routing-table.js';
+import { walkAfterMs } from './upkeep.js';
+
+export interface BucketUpkeepDependencies {
+  readonly own: Key;
+  readonly k: number;
+  readonly runtime: Runtime;
+  readonly alarms: Alarms;
+  readonly peers: RoutingPeers;
+  readonly table: RoutingTable;
+  /** Whether buckets with room are filled beyond what walks bring. */
+  readonly fillsBuckets: boolean;
+  /** Whether a contact that another node has named may be asked. */
+  readonly isEligible: (contact: EncodedContact) => boolean;
+  /** Whether a contact has failed a short while ago, and may be asked again soon. */
+  readonly isHeldBack: (contact: EncodedContact) => boolean;
+}
+
+export class BucketUpkeep {
+  readonly #deps: BucketUpkeepDependencies;
+  readonly #refresh: Refresh;
+  readonly #filler: Filler;
+  /** When nodes that the walk home has passed over may be asked again. */
+  #walkAgainAt: number | undefined;
+  #isRefreshing = false;
+  #isClosed = false;
+
+  constructor(deps: BucketUpkeepDependencies) {
+    this.#deps = deps;
+    this.#refresh = new Refresh(deps.own);
+    this.#filler = new Filler({
+      ...deps,
+      findNode: (contact, target) => deps.peers.findNode(contact, target),
+      due: () => this.#due(),
+      wasFilled: (bucket) => this.#refresh.wasFilled(bucket),
+      onFilled: (bucket) => this.#refresh.filled(bucket, deps.runtime.now()),
+    });
+  }
+
+  /** A lookup has walked towards `target`: its bucket is fresh. */
+  walked(target: Key): void {
+    this.#refresh.walked(target, this.#deps.runtime.now());
+  }
+
+  /** The bucket has lost an entry, and no node waits for the place. */
+  lost(bucket: number): void {
+    this.#refresh.lost(bucket);
+  }
+
+  /** The node has left. */
+  forget(contact: EncodedContact): void {
+    this.#filler.forget(contact);
+  }
+
+  /**
+   * This node reaches the network again. Buckets that were filled meanwhile count as not filled, since nobody answered. `passedOverUntil`:
+   * when the last node that has failed may be asked again; another walk home follows then.
+   */
+  joined(passedOverUntil: number | undefined): Promise<void> {
+    this.#refresh.forgetFilled();
+    this.#walkAgainAt = passedOverUntil;
+    return this.refresh();
+  }
+
+  /** Walks home for the first time, or where that is due, and begins to fill the buckets that have room and were not walked to for long. */
+  async refresh(): Promise<void> {
+    const { table, runtime, peers, fillsBuckets } = this.#deps;
+    if (this.#isRefreshing || this.#isClosed || table.size === 0) return;
+    this.#isRefreshing = true;
+    try {
+      const isDue = runtime.now() >= (this.#walkAgainAt ?? Number.POSITIVE_INFINITY);
+      if (isDue) this.#walkAgainAt = undefined;
+      // A restarted node may be dialled before it has asked a seed. It holds nothing all the same.
+      const isJoining = !this.#refresh.hasWalkedHome;
+      if (isDue || isJoining) await peers.walkHome([], isJoining);
+    } finally {
+      this.#isRefreshing = false;
+    }
+    if (fillsBuckets && !this.#isClosed && this.#due().length > 0) this.#filler.start();
+  }
+
+  health(): RoutingHealth {
+    const { table, own, runtime } = this.#deps;
+    return healthReport(table, own, this.#refresh, runtime.now());
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#filler.close();
+  }
+
+  /** The buckets to fill now, furthest first. */
+  #due(): readonly number[] {
+    const { table, own, k, runtime } = this.#deps;
+    const nearest = table.bucketOfNearest(k);
+    if (nearest === undefined) return [];
+    return this.#refresh.stale(nearest, runtime.now(), (bucket) => walkAfterMs(own, bucket));
+  }
+}

@@ -1,0 +1,118 @@
+// Checks contacts by asking them: newcomers at their own address, doubtful entries, contacts that the application names. The queue
+// and its rate are bounded, so that no peer can use the node as a port scanner.
+
+import { limits } from '../../base/limits.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { addressKey } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+
+export interface VerifierDependencies {
+  readonly now: () => number;
+  readonly alarms: Alarms;
+  /** Most checks under way: each may hold a dial for as long as one takes. */
+  readonly atOnce: number;
+  /** Asks the contact whether it is there. Resolves either way. */
+  readonly check: (contact: EncodedContact) => Promise<unknown>;
+}
+
+interface Check {
+  readonly key: string;
+  readonly contact: EncodedContact;
+  /** The check leads to the host that it was asked from: no third host is scanned, and no rate is needed. */
+  readonly isAtAsker: boolean;
+  readonly done: Promise<unknown>;
+  readonly end: (outcome?: unknown) => void;
+}
+
+export class Verifier {
+  readonly #deps: VerifierDependencies;
+  // Bounded by limits.verifications: what comes later is not checked.
+  readonly #queue = new LazyMap<string, Check>();
+  // Bounded by `atOnce`.
+  readonly #underWay = new Set<Check>();
+  #tokens: number = limits.verificationsPerSecond;
+  #filledAt: number;
+  #alarm: Alarm | undefined;
+
+  constructor(deps: VerifierDependencies) {
+    this.#deps = deps;
+    this.#filledAt = deps.now();
+  }
+
+  /** How many wait. */
+  get size(): number {
+    return this.#queue.size;
+  }
+
+  /** The check of the contact that waits or is under way; see `add`. */
+  pending(contact: EncodedContact): Promise<unknown> | undefined {
+    const key = keyOf(contact);
+    const check = this.#queue.get(key) ?? [...this.#underWay].find((other) => other.key === key);
+    return check?.done;
+  }
+
+  /**
+   * Checks the contact soon. The promise resolves to the outcome of the check, or when the verifier is closed. `undefined` when the
+   * queue is full. `isAtAsker`: the host in the contact is the one that dialled this node.
+   */
+  add(contact: EncodedContact, isAtAsker = false): Promise<unknown> | undefined {
+    const key = keyOf(contact);
+    const waiting = this.#queue.get(key);
+    if (waiting !== undefined) return waiting.done;
+    if (this.#queue.size >= limits.verifications) return undefined;
+    let end: Check['end'] = () => {};
+    const done = new Promise((resolve) => {
+      end = resolve;
+    });
+    this.#queue.set(key, { key, contact, isAtAsker, done, end });
+    this.#run();
+    return done;
+  }
+
+  /** A check of the contact that has not begun is not made. */
+  drop(contact: EncodedContact): void {
+    const key = keyOf(contact);
+    this.#queue.get(key)?.end();
+    this.#queue.delete(key);
+  }
+
+  /** Resolves when nothing waits or is under way that is there now. */
+  async settled(): Promise<void> {
+    await Promise.all([...this.#queue.values(), ...this.#underWay].map(({ done }) => done));
+  }
+
+  close(): void {
+    for (const { end } of this.#queue.values()) end(undefined);
+    this.#queue.clear();
+    this.#alarm?.cancel();
+  }
+
+  async #check(check: Check): Promise<void> {
+    this.#underWay.add(check);
+    const outcome = await this.#deps.check(check.contact);
+    this.#underWay.delete(check);
+    check.end(outcome);
+    this.#run();
+  }
+
+  #run(): void {
+    const now = this.#deps.now();
+    const rate = limits.verificationsPerSecond;
+    this.#tokens = Math.min(rate, this.#tokens + ((now - this.#filledAt) * rate) / 1_000);
+    this.#filledAt = now;
+    for (const [key, check] of this.#queue) {
+      if (this.#underWay.size >= this.#deps.atOnce) break;
+      if (!check.isAtAsker && this.#tokens < 1) continue;
+      if (!check.isAtAsker) this.#tokens--;
+      this.#queue.delete(key);
+      void this.#check(check);
+    }
+    this.#alarm?.cancel();
+    if (this.#queue.size > 0) this.#alarm = this.#deps.alarms.after(1_000 / rate, () => this.#run());
+  }
+}
+
+function keyOf(contact: EncodedContact): string {
+  return `${contact.id} ${contact.addresses.map(addressKey).join()}`;
+}

@@ -1,0 +1,33 @@
+// JSON that people write, on a command line or in a file: a mistake is told by its place and its cause.
+
+import { DisgoverError, quote } from '../../base/errors.js';
+import { jsonFaultPosition } from '../../base/wire/text-fault.js';
+import { decodeText } from './decode-text.js';
+
+const SHOWN = 12;
+
+/** `where` begins the message: `--register`, `"seeds.json"`. @throws DisgoverError `ERR_BAD_ENCODING`, `ERR_BAD_JSON`. */
+export function parseJson(saved: string | Uint8Array, where: string): unknown {
+  const { text, fault } = decodeText(saved);
+  if (fault !== undefined) throw new DisgoverError('BAD_ENCODING', `${where}: ${fault}`);
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    const position = jsonFaultPosition(text);
+    const lines = text.slice(0, position).split('\n');
+    const at = `${lines.length}:${(lines.at(-1) ?? '').length + 1}`;
+    throw new DisgoverError('BAD_JSON', `${where}: line:column ${at}: ${faultAt(text, position)}`, {
+      cause,
+    });
+  }
+}
+
+/** Describes the character that ends valid JSON. Shells remove quotes, and word processors replace them. */
+function faultAt(text: string, position: number): string {
+  const rest = text.slice(position);
+  if (rest === '') return 'the text ends too early';
+  const unexpected = `unexpected ${quote(rest.length > SHOWN ? `${rest.slice(0, SHOWN)}…` : rest)}`;
+  if (/^[\]}]/.test(rest) && /,\s*$/.test(text.slice(0, position)))
+    return `${unexpected} (remove the comma before it)`;
+  return /^[\w'‘’“”„«»]/.test(rest) ? `${unexpected} (keys and texts stand in double quotes)` : unexpected;
+}

@@ -1,0 +1,56 @@
+// Files that the user names. Node only.
+
+import { type FileHandle, open } from 'node:fs/promises';
+import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
+
+const MOST_BYTES = 1_048_576;
+
+const reasons: Readonly<Record<string, string>> = {
+  ENOENT: 'no such file or folder',
+  EISDIR: 'it is a folder',
+  EACCES: 'permission denied',
+};
+
+/**
+ * All bytes of a file. `code`: of the error, which quotes the path and says why; `ofLength`: of that of a file that is too long.
+ * @throws DisgoverError `code`, with the system's error as its `cause`.
+ */
+export async function readFileBytes(
+  path: string,
+  code: FaultCode,
+  mostBytes = MOST_BYTES,
+  ofLength = code,
+): Promise<Uint8Array> {
+  let bytes: Uint8Array;
+  try {
+    const file = await open(path, 'r');
+    try {
+      bytes = await readBytes(file, mostBytes + 1);
+    } finally {
+      await file.close();
+    }
+  } catch (cause) {
+    throw new DisgoverError(code, `${quote(path)} cannot be read: ${reasonOf(cause)}`, { cause });
+  }
+  if (bytes.length <= mostBytes) return bytes;
+  throw new DisgoverError(ofLength, `${quote(path)} is longer than ${mostBytes} B`);
+}
+
+/** The first `mostBytes` of a file, or all of a shorter one. Counts what arrives: a pipe has no size. */
+export async function readBytes(file: FileHandle, mostBytes: number): Promise<Uint8Array> {
+  const buffer = new Uint8Array(mostBytes);
+  let length = 0;
+  while (length < mostBytes) {
+    const { bytesRead } = await file.read(buffer, length, mostBytes - length);
+    if (bytesRead === 0) break;
+    length += bytesRead;
+  }
+  return buffer.subarray(0, length);
+}
+
+/** Why the system refuses a file, in words where they are known: `ENOENT, no such file or folder`. */
+export function reasonOf(fault: unknown): string {
+  const { code = 'unknown' } = fault as NodeJS.ErrnoException;
+  const reason = reasons[code];
+  return reason === undefined ? code : `${code}, ${reason}`;
+}

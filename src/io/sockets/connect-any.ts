@@ -1,0 +1,120 @@
+// Connects to a host that may have several addresses. Attempts go on beside each other, and the first connection counts (RFC 8305).
+// Node's own `autoSelectFamily` ends each attempt after 250 ms, before the next: a link that needs longer never connects.
+
+import { type LookupAddress, lookup as systemLookup } from 'node:dns';
+import type { LookupFunction, Socket } from 'node:net';
+import type { Runtime, Timer } from '../../base/contracts/runtime.js';
+import { limits } from '../../base/limits.js';
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+
+/** What `open` hands to `connect` of `node:net` or `node:tls`, along with the port. */
+export interface Attempt {
+  readonly host: string;
+  readonly lookup: LookupFunction;
+  readonly autoSelectFamily: false;
+}
+
+export interface AttemptHandlers<Connection extends Socket> {
+  /** Called within the event `connect` of the socket. The other sockets are destroyed. */
+  onConnect(socket: Connection): void;
+  /** No address can be reached. Without an error, the owner of a socket has destroyed it. */
+  onFailure(error: Error | undefined): void;
+}
+
+export interface AttemptOptions {
+  /** Default the system's, which also reads the hosts file. */
+  readonly lookup?: LookupFunction | undefined;
+  readonly runtime?: Runtime;
+}
+
+/** More are not begun while a dial may take. */
+const MOST_ADDRESSES = limits.handshakeMs / limits.dialHeadStartMs;
+const systemRuntime = new SystemRuntime();
+
+/** `open` begins to connect to one address. Returns what gives up all attempts, without a call of the handlers. */
+export function connectAny<Connection extends Socket>(
+  host: string,
+  open: (attempt: Attempt) => Connection,
+  handlers: AttemptHandlers<Connection>,
+  { lookup = systemLookup, runtime = systemRuntime }: AttemptOptions = {},
+): () => void {
+  // The name itself, until the first socket has looked it up. Bounded by MOST_ADDRESSES, as `running` is.
+  let addresses = [host];
+  const running = new Set<Connection>();
+  const errors: NodeJS.ErrnoException[] = [];
+  let begun = 0;
+  let timer: Timer | undefined;
+  let isOver = false;
+
+  const end = () => {
+    isOver = true;
+    timer?.cancel();
+    for (const socket of running) socket.destroy();
+    running.clear();
+  };
+  const fail = (error: Error | undefined) => {
+    end();
+    handlers.onFailure(error);
+  };
+  const setTimer = () => {
+    timer?.cancel();
+    if (!isOver && begun < addresses.length) timer = runtime.setTimer(limits.dialHeadStartMs, begin);
+  };
+  const lookUpAll: LookupFunction = (name, options, done) =>
+    lookup(name, { ...options, all: true }, (error, found) => {
+      const all = error ? [] : alternating(found as LookupAddress[]).slice(0, MOST_ADDRESSES);
+      const [first] = all;
+      if (first === undefined) return done(error ?? new Error('the name has no address'), '');
+      addresses = all.map(({ address }) => address);
+      done(null, first.address, first.family);
+      setTimer();
+    });
+  const begin = () => {
+    const socket = open({ host: addresses[begun++] as string, lookup: lookUpAll, autoSelectFamily: false });
+    running.add(socket);
+    let error: Error | undefined;
+    const onError = (first: Error) => {
+      error ??= first;
+    };
+    socket.on('error', onError);
+    // Stays for good: an error without a listener would end the process.
+    socket.on('error', ignore);
+    const onClose = () => {
+      if (isOver) return;
+      running.delete(socket);
+      if (error === undefined) return fail(undefined);
+      errors.push(error);
+      if (begun < addresses.length) begin();
+      else if (running.size === 0) fail(mostTelling(errors));
+    };
+    socket.once('close', onClose);
+    socket.once('connect', () => {
+      // The socket keeps nothing of the attempts alive.
+      socket.off('close', onClose);
+      socket.off('error', onError);
+      running.delete(socket);
+      end();
+      handlers.onConnect(socket);
+    });
+    setTimer();
+  };
+  begin();
+  return end;
+}
+
+function ignore(): void {}
+
+/** The families in turn, beginning with that of the first address (RFC 8305 §4). */
+function alternating(found: readonly LookupAddress[]): LookupAddress[] {
+  const [first] = found;
+  const same = found.filter(({ family }) => family === first?.family);
+  const others = found.filter(({ family }) => family !== first?.family);
+  return Array.from({ length: Math.max(same.length, others.length) }, (_, i) =>
+    [same[i], others[i]].filter((address) => address !== undefined),
+  ).flat();
+}
+
+/** That this host has no IPv6 says nothing of the other end. */
+function mostTelling(errors: readonly NodeJS.ErrnoException[]): Error | undefined {
+  return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0];
+}

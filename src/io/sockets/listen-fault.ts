@@ -1,0 +1,16 @@
+// Why a server cannot listen at an address.
+
+import { DisgoverError } from '../../base/errors.js';
+
+const reasons: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'another program listens there, such as an agent: name a free port',
+  EADDRNOTAVAIL: 'this host has no such address',
+  EACCES: 'no right to listen there: ports below 1024 are for root',
+};
+
+/** `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_NOT_AVAILABLE`. `address`: as the user writes it. */
+export function listenFault(cause: NodeJS.ErrnoException, address: string): DisgoverError {
+  const { code = cause.message } = cause;
+  const fault = code === 'EADDRINUSE' ? 'ADDRESS_IN_USE' : 'ADDRESS_NOT_AVAILABLE';
+  return new DisgoverError(fault, `${address}: ${reasons[code] ?? code}`, { cause });
+}

@@ -1,0 +1,284 @@
+// The extensions of a node: puts what they say into messages, and gives them what comes. None of their faults reaches the caller.
+
+import type { Admission, Extension, SessionEnd, Staleness } from '../base/contracts/extension.js';
+import { DisgoverError, quoteThrown, Refusal } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
+import type { Alarms } from '../base/runtime/alarms.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
+import { extensionTags, isAnnouncing, type Part, type Reply, type Request } from '../base/wire/messages.js';
+import type { Session } from './session/session.js';
+
+type Carrier = Exclude<Request | Reply, { type: 'error' }>;
+
+/** Why a session ends though the link and the peer are well. */
+const AT_EASE: ReadonlySet<string> = new Set(['IDLE', 'TOO_MANY_SESSIONS', 'CLOSED']);
+
+export class Extensions {
+  // One a tag.
+  #attached: readonly Extension[] = [];
+  // Of sessions that are not open yet, what the peer's extensions have said in HELLO.
+  readonly #greetings = new WeakMap<Session, readonly Part[]>();
+  readonly #onFault: (fault: DisgoverError) => void;
+
+  constructor(onFault: (fault: DisgoverError) => void) {
+    this.#onFault = onFault;
+  }
+
+  get isEmpty(): boolean {
+    return this.#attached.length === 0;
+  }
+
+  /** @throws DisgoverError `ERR_BAD_OPTION`. */
+  attach(extension: Extension): void {
+    const { tag } = extension;
+    const { first, last } = extensionTags;
+    if (!Number.isInteger(tag) || tag < first || tag > last)
+      throw new DisgoverError('BAD_OPTION', `the tag of an extension must be 64 to ${last}, got ${tag}`);
+    if (this.has(tag))
+      throw new DisgoverError('BAD_OPTION', `the node has an extension of tag ${tag} already`);
+    this.#attached = [...this.#attached, extension];
+  }
+
+  /** Whether peers have to be admitted before anything is asked or answered. */
+  get isStrict(): boolean {
+    return this.#attached.some((extension) => extension.admit !== undefined);
+  }
+
+  /** What all extensions together say of a peer that has proved itself. One that fails refuses it. */
+  admission(session: Session): Admission {
+    const { contact } = session.peer as EncodedContact;
+    let admission: Admission = 'member';
+    for (const extension of this.#attached) {
+      if (extension.admit === undefined) continue;
+      const greeting = this.#greetingOf(session, extension);
+      const ask = () => extension.admit?.(contact, greeting, session.hasProvedKey);
+      const said = this.#guard(extension.tag, ask) ?? 'NOT_ADMITTED';
+      if (said !== 'member' && said !== 'guest' && said !== 'reader') return said;
+      if (said !== 'member' && admission !== 'guest') admission = said;
+    }
+    return admission;
+  }
+
+  detach(extension: Extension): void {
+    this.#attached = this.#attached.filter((other) => other !== extension);
+  }
+
+  has(tag: number): boolean {
+    return this.#attached.some((extension) => extension.tag === tag);
+  }
+
+  /** The first contact that an extension knows of the id. */
+  find(id: ContactId): EncodedContact | undefined {
+    return this.#ask('find', id);
+  }
+
+  latest(id: ContactId): EncodedContact | undefined {
+    return this.#ask('latest', id) ?? this.find(id);
+  }
+
+  /** Whether the contacts of `find` have passed the arbiter's admission already. */
+  get areVetted(): boolean {
+    return [...this.#attached].every(({ find, vet }) => find === undefined || typeof vet === 'function');
+  }
+
+  vet(copy: EncodedContact): Staleness | undefined {
+    for (const extension of this.#attached) {
+      if (typeof extension.vet !== 'function' || copy.parse() instanceof Refusal) continue;
+      const staleness = this.#guard(extension.tag, () => extension.vet?.(copy.contact));
+      if (staleness === 'ended' || staleness === 'doubtful') return staleness;
+    }
+    return undefined;
+  }
+
+  covers(node: ContactId): boolean {
+    return [...this.#attached].some((extension) =>
+      this.#guard(extension.tag, () => extension.covers?.(node)),
+    );
+  }
+
+  #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
+    for (const extension of this.#attached) {
+      // An extension that is older than `latest` may have a field of that name.
+      if (typeof extension[method] !== 'function') continue;
+      const contact = this.#guard(extension.tag, () => extension[method]?.(id));
+      const encoded = contact === undefined ? undefined : EncodedContact.encode(contact);
+      if (encoded instanceof EncodedContact && encoded.id === id) return encoded;
+    }
+    return undefined;
+  }
+
+  /** For HELLO. */
+  greeting(isForTwin = false): readonly Part[] | undefined {
+    return this.#collect(limits.greetingBytes, (extension) =>
+      isForTwin ? extension.twinGreeting?.() : extension.greeting?.(),
+    );
+  }
+
+  get meetsTwins(): boolean {
+    return this.#attached.some(({ metTwin }) => typeof metTwin === 'function');
+  }
+
+  metTwin(session: Session): void {
+    const { contact } = session.peer as EncodedContact;
+    for (const extension of this.#attached)
+      this.#guard(extension.tag, () => extension.metTwin?.(contact, this.#greetingOf(session, extension)));
+  }
+
+  greeted(session: Session, parts: readonly Part[]): void {
+    this.#greetings.set(session, parts);
+  }
+
+  /** The message with what extensions have for the peer. `message.extra` is there already. */
+  fill<Message extends Request | Reply>(message: Message, session: Session): Message {
+    if (message.type === 'error') return message;
+    const { extra = [] } = message as Carrier;
+    const room = roomBeside(message as Carrier) - extra.reduce((sum, [, bytes]) => sum + bytes.length, 0);
+    const peer = session.peer as EncodedContact;
+    const others = this.#collect(Math.min(room, limits.extensionBytes), (extension, budget) =>
+      extra.some(([tag]) => tag === extension.tag) || shuns(extension, session)
+        ? undefined
+        : extension.outgoing(peer.contact, budget),
+    );
+    return others === undefined ? message : { ...message, extra: [...extra, ...others] };
+  }
+
+  /** Sends the reply once the extensions have answered what came with the request. */
+  answer(session: Session, reply: Reply, parts: readonly Part[]): void {
+    if (reply.type === 'error') return session.send(reply);
+    let room = roomBeside(reply);
+    const answers = parts.map(([tag, bytes]) => this.#hear(session, tag, bytes, true, room));
+    const send = (answers: readonly (Uint8Array | undefined)[]) => {
+      const extra: Part[] = [];
+      for (const [i, answer] of answers.entries()) {
+        const [tag] = parts[i] as Part;
+        if (answer === undefined || !this.#isWithin(room, tag, answer)) continue;
+        room -= answer.length;
+        extra.push([tag, answer]);
+      }
+      session.send(extra.length === 0 ? reply : { ...reply, extra });
+    };
+    if (answers.some((answer) => answer instanceof Promise)) void Promise.all(answers).then(send);
+    else send(answers as readonly (Uint8Array | undefined)[]);
+  }
+
+  /** Gives the extensions what came with a reply. */
+  hear(session: Session, parts: readonly Part[]): void {
+    for (const [tag, bytes] of parts) void this.#hear(session, tag, bytes, false, 0);
+  }
+
+  /** Tells of a session once it can be used. */
+  opened(session: Session): void {
+    if (this.isEmpty) return;
+    const { contact } = session.peer as EncodedContact;
+    queueMicrotask(() => {
+      for (const extension of this.#attached) {
+        if (shuns(extension, session)) continue;
+        const greeting = this.#greetingOf(session, extension);
+        this.#guard(extension.tag, () => extension.opened?.(contact, greeting));
+      }
+    });
+  }
+
+  closed(session: Session): void {
+    if (this.isEmpty || !session.isProved) return;
+    const { contact } = session.peer as EncodedContact;
+    const how = endOf(session);
+    // Behind `opened`, also where both happen at once.
+    queueMicrotask(() => {
+      for (const extension of this.#attached)
+        if (!shuns(extension, session)) this.#guard(extension.tag, () => extension.closed?.(contact, how));
+    });
+  }
+
+  /** Resolves when all have had their last word, or a second is over. `undefined` where none has one. */
+  closing(alarms: Alarms, isLeaving: boolean): Promise<void> | undefined {
+    const words = this.#attached.map((extension) =>
+      this.#guard(extension.tag, () => extension.closing?.(isLeaving)),
+    );
+    const awaited = words.filter((word) => word instanceof Promise);
+    if (awaited.length === 0) return undefined;
+    return new Promise((resolve) => {
+      void Promise.all(awaited).then(() => resolve());
+      alarms.after(limits.lastWordMs, resolve);
+    });
+  }
+
+  #greetingOf(session: Session, { tag }: Extension): Uint8Array | undefined {
+    return this.#greetings.get(session)?.find(([of]) => of === tag)?.[1];
+  }
+
+  #hear(session: Session, tag: number, bytes: Uint8Array, isRequest: boolean, budget: number) {
+    const extension = this.#attached.find((other) => other.tag === tag);
+    const peer = session.peer as EncodedContact;
+    return this.#guard(tag, () => extension?.incoming(peer.contact, bytes, isRequest, budget));
+  }
+
+  #collect(
+    budget: number,
+    ask: (extension: Extension, budget: number) => Uint8Array | undefined,
+  ): readonly Part[] | undefined {
+    let parts: Part[] | undefined;
+    let room = budget;
+    for (const extension of this.#attached) {
+      if (room <= 0) break;
+      const { tag } = extension;
+      const bytes = this.#guard(tag, () => ask(extension, room));
+      if (bytes === undefined || !this.#isWithin(room, tag, bytes)) continue;
+      room -= bytes.length;
+      parts ??= [];
+      parts.push([tag, bytes]);
+    }
+    return parts;
+  }
+
+  #isWithin(room: number, tag: number, bytes: Uint8Array): boolean {
+    if (bytes instanceof Uint8Array && bytes.length <= room) return true;
+    const said = bytes instanceof Uint8Array ? `${bytes.length} B > ${room} B` : 'what is no Uint8Array';
+    this.#failed(tag, `returned ${said}`);
+    return false;
+  }
+
+  /** What `run` returns, or resolves to; `undefined` where it fails. */
+  #guard<Result>(tag: number, run: () => Result): Result | undefined {
+    const failed = (cause: unknown) => this.#failed(tag, `threw ${quoteThrown(cause)}`, cause);
+    try {
+      const result = run();
+      return result instanceof Promise ? (result.catch(failed) as Result) : result;
+    } catch (cause) {
+      return failed(cause);
+    }
+  }
+
+  #failed(tag: number, what: string, cause?: unknown): undefined {
+    this.#onFault(new DisgoverError('EXTENSION_FAILED', `the extension of tag ${tag} ${what}`, { cause }));
+  }
+}
+
+/** How many bytes of parts a message can take beside its own. Long ones take none. */
+function roomBeside(message: Carrier): number {
+  switch (message.type) {
+    case 'ping':
+      return message.claims === undefined || message.claims.length === 0 ? limits.partsBytes : 0;
+    case 'pong':
+      return limits.partsBytes - (message.confirmed?.length ?? 0);
+    case 'findNode':
+      return isAnnouncing(message) ? 0 : limits.partsBytes;
+    case 'nodes': {
+      const { exact, contacts, conflicts } = message;
+      let room = limits.frameBytes - 2 * limits.envelopeBytes - (exact?.contact.bytes.length ?? 0);
+      for (const { bytes } of contacts) room -= bytes.length + 2;
+      for (const { bytes } of conflicts) room -= bytes.length + 2;
+      return Math.max(0, Math.min(room, limits.partsBytes));
+    }
+  }
+}
+
+export function shuns({ shunsVisits }: Extension, { isVisit }: Session): boolean {
+  return isVisit && shunsVisits === true;
+}
+
+function endOf({ isGoodbye, endedBy }: Session): SessionEnd {
+  if (isGoodbye) return 'goodbye';
+  return endedBy !== undefined && AT_EASE.has(endedBy.code) ? 'idle' : 'lost';
+}

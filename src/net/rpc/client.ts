@@ -1,0 +1,160 @@
+// Asks a peer: over the session there is, or a new one. One promise a request.
+
+import { limits } from '../../base/limits.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Claim, HandedOver, Nodes, Part, Pong, Target } from '../../base/wire/messages.js';
+import type { DialTarget } from '../session/dialler.js';
+import type { Session } from '../session/session.js';
+import type { SessionPool } from '../session/session-pool.js';
+import { type Asked, type AskOptions, type ClientEvents, TargetQuestion } from './question.js';
+
+export type RequestOptions = Pick<AskOptions, 'signal' | 'once' | 'visit'>;
+
+/** What a FIND-NODE asks, and what travels with it. */
+export interface NodesQuery {
+  readonly target: Target;
+  readonly announced?: readonly EncodedContact[];
+  readonly withdrawn?: readonly EncodedContact[];
+  /** A node that has the exact contact need not name nodes. Default false. */
+  readonly exactWillDo?: boolean | undefined;
+  /** The node is joining, and holds nothing yet. Default false. */
+  readonly isJoining?: boolean | undefined;
+  /** Contacts that the node asked should hold from now on. */
+  readonly handedOver?: readonly HandedOver[] | undefined;
+  /** The `mark` of an earlier answer of the node asked. The announced contacts are still hosted. */
+  readonly afterMark?: number | undefined;
+}
+
+const NONE: readonly EncodedContact[] = Object.freeze([]);
+const NO_OPTIONS: RequestOptions = Object.freeze({});
+/** Where no other is wanted, the result is the answer. */
+const asItIs = (answer: unknown) => answer as never;
+
+export class RpcClient {
+  readonly #pool: SessionPool;
+  readonly #events: ClientEvents;
+
+  constructor(pool: SessionPool, events: ClientEvents) {
+    this.#pool = pool;
+    this.#events = events;
+  }
+
+  /**
+   * Asks whether `target` hosts the id. `read`: what is made of the answer, and of the session that it came over, where that is another.
+   * @throws DisgoverError `ERR_TIMEOUT`, `ERR_LINK_LOST`, the code of a refusal, what dialling throws, or what `read` throws.
+   */
+  ping<Result = Pong>(
+    target: DialTarget,
+    id: Uint8Array,
+    { signal, once, visit }: RequestOptions = NO_OPTIONS,
+    read: (pong: Pong, session: Session) => Result = asItIs,
+  ): Promise<Result> {
+    return this.#ask(target, { type: 'ping', id }, { signal, once, visit, events: this.#events }, read);
+  }
+
+  /**
+   * Asks whether the contact's node is at the contact's address. It counts for or against that address, not the node, which may be elsewhere.
+   * @throws as `ping`.
+   */
+  pingAt(contact: EncodedContact): Promise<Pong> {
+    const events: ClientEvents = {
+      onAnswered: (_contact, session) => this.#events.onAnswered(contact.addresses, session),
+      onFailed: (_contact, fault, askedAt) => this.#events.onFailed(contact.addresses, fault, askedAt),
+    };
+    const options = { once: true, atAddress: true, events };
+    return this.#ask<Pong, Pong>(contact, { type: 'ping', id: contact.idBytes }, options, asItIs);
+  }
+
+  /**
+   * Asks a relay for an id whose host cannot be dialled. It counts neither for nor against the relay: the host may be the one
+   * that is slow or gone. @throws as `ping`.
+   */
+  pingThrough(
+    relay: EncodedContact,
+    id: Uint8Array,
+    { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
+  ): Promise<Pong> {
+    const further = { signal, furtherMs: limits.requestFirstMs };
+    return this.#ask<Pong, Pong>(relay, { type: 'ping', id }, further, asItIs);
+  }
+
+  /** Asks a host which of the claims are true. `own`: the id of this node, which the host cannot have. `read` and @throws as `ping`. */
+  confirm<Result>(
+    host: DialTarget,
+    own: Uint8Array,
+    claims: readonly Claim[],
+    read: (pong: Pong, session: Session) => Result,
+  ): Promise<Result> {
+    const options = { once: true, visit: true, events: this.#events };
+    return this.#ask(host, { type: 'ping', id: own, claims }, options, read);
+  }
+
+  /**
+   * Sends the bytes of an extension with a PING. Resolves to what the peer's has answered, which is taken out of the answer. @throws as
+   * `ping`.
+   */
+  tell(
+    peer: EncodedContact,
+    tag: number,
+    bytes: Uint8Array | undefined,
+    { signal, anew, visit }: Pick<AskOptions, 'signal' | 'anew' | 'visit'>,
+  ): Promise<Uint8Array | undefined> {
+    const extra: readonly Part[] | undefined = bytes && [[tag, bytes]];
+    const read = ({ extra }: Pong) => {
+      const at = extra?.findIndex(([other]) => other === tag) ?? -1;
+      return at < 0 ? undefined : (extra as Part[]).splice(at, 1)[0]?.[1];
+    };
+    // No claim to confirm: the answer leaves out the contact, which is longer than all the rest.
+    return this.#ask(
+      peer,
+      { type: 'ping', id: peer.idBytes, claims: [], extra },
+      { signal, anew, visit, once: visit, trustsCaller: true, events: visit ? undefined : this.#events },
+      read,
+    );
+  }
+
+  /** Asks for the nodes closest to a target, and for the target itself. `read` and @throws as `ping`. */
+  findNode<Result = Nodes>(
+    target: DialTarget,
+    query: NodesQuery,
+    { signal, once }: RequestOptions = NO_OPTIONS,
+    read: (nodes: Nodes, session: Session) => Result = asItIs,
+  ): Promise<Result> {
+    const { target: wanted, announced = NONE, withdrawn = NONE, exactWillDo = false } = query;
+    const { isJoining = false, handedOver, afterMark } = query;
+    const type = 'findNode';
+    const asked = {
+      type,
+      target: wanted,
+      announced,
+      withdrawn,
+      exactWillDo,
+      isJoining,
+      handedOver,
+      afterMark,
+    } as const;
+    return this.#ask(target, asked, { signal, once, events: this.#events }, read);
+  }
+
+  /** Asks a node to look for an id on our behalf. It counts neither for nor against the node. @throws as `ping`. */
+  findThrough(
+    bridge: EncodedContact,
+    target: Target,
+    { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
+  ): Promise<Nodes> {
+    const asked = { type: 'findNode', target, announced: NONE, withdrawn: NONE, onBehalf: true } as const;
+    const further = { signal, furtherMs: limits.onBehalfMs };
+    return this.#ask<Nodes, Nodes>(bridge, asked, further, asItIs);
+  }
+
+  #ask<Answer extends Pong | Nodes, Result>(
+    target: DialTarget,
+    asked: Asked,
+    options: AskOptions,
+    read: (answer: Answer, session: Session) => Result,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      new TargetQuestion(this.#pool, target, asked, options, read, resolve, reject).start();
+    });
+  }
+}

@@ -1,0 +1,42 @@
+// PING → PONG: whether the id is hosted here, with its current contact; or what its host says, where we are its relay.
+
+import type { Refusal } from '../../../base/errors.js';
+import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Claim, Ping, Pong } from '../../../base/wire/messages.js';
+import type { Session } from '../../session/session.js';
+
+export interface PingDependencies {
+  /** The node's own contact. */
+  own(): EncodedContact;
+  /** The node's own contact, or the current contact of a local registration. */
+  hosted(id: ContactId): EncodedContact | undefined;
+  /**
+   * Asks the host that announced the id to us because it cannot be dialled, unless that is the asker. Does not reject; `undefined`
+   * where there is none to ask.
+   */
+  passOn(id: ContactId, asker: Session): Promise<EncodedContact | undefined> | Refusal | undefined;
+  /** Whether this node announces the contact. */
+  isAnnounced(claim: Claim): boolean;
+}
+
+export function answerPing(
+  { requestId, id, claims }: Ping,
+  asker: Session,
+  deps: PingDependencies,
+): Pong | Refusal | Promise<Pong> {
+  if (claims !== undefined)
+    return { type: 'pong', requestId, confirmed: claims.map((claim) => deps.isAnnounced(claim)) };
+  const node = deps.own();
+  if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
+  const pong = (contact: EncodedContact | undefined): Pong => ({
+    type: 'pong',
+    requestId,
+    ...(contact && { contact }),
+  });
+  const asked = contactIdOfBytes(id);
+  const contact = deps.hosted(asked);
+  if (contact !== undefined) return pong(contact);
+  const passed = deps.passOn(asked, asker);
+  return passed instanceof Promise ? passed.then(pong) : (passed ?? pong(undefined));
+}

@@ -1,0 +1,84 @@
+// The guard round a link of any transport. What the link throws, at once or later, ends that link and nothing else.
+
+import type { Link, LinkHandlers, TransportInfo } from '../../base/contracts/transport.js';
+import { quoteThrown } from '../../base/errors.js';
+import { catchLateFault } from '../../base/runtime/late-fault.js';
+
+export class GuardedLink implements Link {
+  readonly #link: Link;
+  readonly #onFault: (fault: unknown) => void;
+  #handlers: LinkHandlers | undefined;
+  #hasFailed = false;
+
+  /** `onFault` gets the first fault, which ends the link. */
+  constructor(link: Link, onFault: (fault: unknown) => void) {
+    this.#link = link;
+    this.#onFault = onFault;
+  }
+
+  get remote(): string {
+    return this.#link.remote;
+  }
+
+  get maxFrameBytes(): number {
+    return this.#link.maxFrameBytes;
+  }
+
+  set maxFrameBytes(bytes: number) {
+    this.#link.maxFrameBytes = bytes;
+  }
+
+  get isCongested(): boolean {
+    return this.#link.isCongested;
+  }
+
+  open(handlers: LinkHandlers): void {
+    this.#handlers = handlers;
+    this.#run(() => this.#link.open(handlers));
+  }
+
+  send(frame: Uint8Array): boolean {
+    try {
+      return this.#link.send(frame);
+    } catch (fault) {
+      this.#failed(fault);
+      return true;
+    }
+  }
+
+  pause(): void {
+    this.#run(() => this.#link.pause());
+  }
+
+  resume(): void {
+    this.#run(() => this.#link.resume());
+  }
+
+  close(): void {
+    this.#run(() => this.#link.close());
+  }
+
+  attests(info: TransportInfo): boolean {
+    return this.#link.attests?.(info) ?? false;
+  }
+
+  #run(call: () => unknown): void {
+    try {
+      catchLateFault(call(), (fault) => this.#failed(fault));
+    } catch (fault) {
+      this.#failed(fault);
+    }
+  }
+
+  #failed(fault: unknown): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
+    this.#onFault(fault);
+    // Its socket may still be open.
+    this.close();
+    // Later, as a transport does it: the session does not end within its own call.
+    queueMicrotask(() =>
+      this.#handlers?.onClose({ code: 'LINK_LOST', detail: `the transport failed: ${quoteThrown(fault)}` }),
+    );
+  }
+}

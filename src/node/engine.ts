@@ -1,0 +1,247 @@
+// Puts the parts of one node together: which part is told what, and nothing else. The public face is disgover.ts.
+
+import { isPage } from '#platform';
+import type { Contact } from '../base/contracts/contact.js';
+import type { TransportInfo } from '../base/contracts/transport.js';
+import { DisgoverError, Refusal } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+import type { Abortable } from '../base/runtime/abort.js';
+import { Alarms } from '../base/runtime/alarms.js';
+import { Shifts } from '../base/runtime/shifts.js';
+import { wallClock } from '../base/runtime/wall-clock.js';
+import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
+import type { Nodes, Target } from '../base/wire/messages.js';
+import { meetContacts } from '../base/wire/met-contacts.js';
+import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
+import { Admission } from '../dht/contacts/admission.js';
+import { Arbitration } from '../dht/contacts/arbitrate.js';
+import { Contacts } from '../dht/contacts/contacts.js';
+import { HandOver } from '../dht/holder/hand-over.js';
+import { Holder } from '../dht/holder/holder.js';
+import { Finder } from '../dht/lookup/find.js';
+import { Walker } from '../dht/lookup/walker.js';
+import type { ResolvedOptions } from '../dht/options.js';
+import { OwnNode } from '../dht/own-node.js';
+import { Peers } from '../dht/peers.js';
+import { liftWithdrawals } from '../dht/registrar/lift-withdrawals.js';
+import { Registrar } from '../dht/registrar/registrar.js';
+import { askHost } from '../dht/relay/ask-host.js';
+import { Bridges } from '../dht/relay/bridges.js';
+import { RelayService } from '../dht/relay/relay-service.js';
+import { Reports } from '../dht/reports.js';
+import { Quarantine } from '../dht/routing/quarantine.js';
+import { Routing } from '../dht/routing/routing.js';
+import { Extensions } from '../net/extensions.js';
+import { type NodesQuery, type RequestOptions, RpcClient } from '../net/rpc/client.js';
+import { Acquaintances } from '../net/session/acquaintances.js';
+import { DialPolicy } from '../net/session/dial-policy.js';
+import { FairShares } from '../net/session/fair-shares.js';
+import { SeenNonces } from '../net/session/seen-nonces.js';
+import { SessionPool } from '../net/session/session-pool.js';
+import { Dispatcher } from './dispatcher.js';
+import { Inbound } from './inbound.js';
+
+const SEED_BYTES = 32;
+
+export class Engine {
+  readonly options: ResolvedOptions;
+  readonly reports: Reports;
+  readonly self: OwnNode;
+  readonly alarms: Alarms;
+  /** What others announce is taken in parts. */
+  readonly shifts: Shifts;
+  readonly extensions: Extensions;
+  readonly arbitration: Arbitration;
+  readonly admission: Admission | undefined;
+  readonly contacts: Contacts;
+  /** Contacts that the application found not to work. */
+  readonly unreachable = new Quarantine(limits.unreachableDecayMs);
+  readonly acquaintances: Acquaintances;
+  readonly seenNonces = new SeenNonces();
+  readonly dialPolicy: DialPolicy;
+  readonly shares: FairShares;
+  readonly pool: SessionPool;
+  readonly client: RpcClient;
+  readonly peers: Peers;
+  readonly bridges: Bridges;
+  readonly routing: Routing;
+  readonly walker: Walker;
+  readonly finder: Finder;
+  readonly holder: Holder;
+  readonly handOver: HandOver;
+  readonly relayService: RelayService;
+  readonly registrar: Registrar;
+  readonly bootstrap: Bootstrap;
+  readonly #forgetMet: () => void;
+  #isClosed = false;
+
+  /** Each part gets the node itself, and finds its neighbours there once all of them are made. */
+  constructor(options: ResolvedOptions) {
+    const { runtime, k } = options;
+    const now = () => runtime.now();
+    this.options = options;
+    this.reports = new Reports(options.logger, options.metrics, options.hasLogger);
+    this.self = new OwnNode(options);
+    this.alarms = new Alarms(runtime, () => this.registrar.onAway());
+    this.shifts = new Shifts(runtime, limits.partsInTurn);
+    const { reports, self, alarms } = this;
+    this.extensions = new Extensions((fault) => reports.fault(fault));
+
+    // What is known of contacts
+    const onArbiterFault = reports.arbiterFault.bind(reports);
+    this.arbitration = new Arbitration(options.arbiter, now, onArbiterFault, options.arbiterParts);
+    const { arbiterAdmission } = options;
+    this.admission =
+      arbiterAdmission && new Admission(arbiterAdmission, () => wallClock(runtime), onArbiterFault);
+    this.contacts = new Contacts(this);
+
+    // Sessions and requests
+    const dispatcher = new Dispatcher(this);
+    this.acquaintances = new Acquaintances(() => runtime.randomBytes(SEED_BYTES));
+    this.dialPolicy = new DialPolicy(this);
+    this.shares = new FairShares(this);
+    this.pool = new SessionPool(options.transports, new Inbound(this), this.dialPolicy);
+    this.client = new RpcClient(this.pool, dispatcher);
+
+    // Other nodes
+    this.peers = new Peers(this);
+    this.bridges = new Bridges(self.spoken);
+    this.routing = new Routing({
+      own: self.contact.key,
+      k,
+      runtime,
+      alarms,
+      arbitrate: (incumbent, candidate) => this.arbitration.decide(incumbent, candidate),
+      isDialable: (contact) => self.canDial(contact),
+      hintBytes: options.hintBytes,
+      fillsBuckets: !isPage,
+      peers: this.peers,
+      events: dispatcher,
+    });
+    this.walker = new Walker(this);
+    this.bootstrap = new Bootstrap(this);
+
+    // What the node does
+    this.finder = new Finder(this);
+    this.holder = new Holder(this);
+    this.handOver = new HandOver(this);
+    this.relayService = new RelayService(this);
+    this.registrar = new Registrar(this);
+    // Last: a constructor that throws has nothing to let go of.
+    this.#forgetMet = meetContacts();
+  }
+
+  /** Listens on every transport. @throws what they throw. */
+  async listen(): Promise<void> {
+    const infos: TransportInfo[] = [];
+    for (const transport of this.options.transports) {
+      if (this.#isClosed) throw new DisgoverError('CLOSED', 'the node is closed');
+      const info = await transport.listen((link) => this.pool.accept(link, transport.name));
+      if (info !== undefined) infos.push(info);
+    }
+    for (const info of infos) this.pool.rememberOwn(info);
+    this.self.listensAt(infos);
+  }
+
+  /** Whether the contact's host is this node: it is dialled here, or it is what is registered here and asked for through relays. */
+  isHostOf(contact: EncodedContact): boolean {
+    if (this.self.canDial(contact)) return this.self.isAt(addressesOf(contact));
+    const own = this.contacts.registrations.own(contact.id);
+    return own !== undefined && isRelayedOnly(contact) && haveSameAddresses(own, contact);
+  }
+
+  /**
+   * Asks a node that another one, `toldBy`, has named. What a search for an entity hears of is remembered; one for a key goes where there
+   * is hardly anybody new. @throws as a request; the codes of contacts.
+   */
+  findNode(
+    contact: EncodedContact,
+    query: NodesQuery,
+    options: RequestOptions,
+    toldBy?: EncodedContact,
+  ): Promise<Nodes> {
+    // A named contact is parsed only here, where it would be dialled.
+    const parsed = contact.parse();
+    if (parsed instanceof Refusal) {
+      this.reports.refused((toldBy ?? contact).id, parsed);
+      return Promise.reject(DisgoverError.from(parsed));
+    }
+    return this.client.findNode(contact, query, options, (nodes) => {
+      if ('id' in query.target) this.routing.heard(nodes.contacts, contact);
+      return nodes.mark === undefined ? nodes : liftWithdrawals(contact, query, nodes, this, options);
+    }) as Promise<Nodes>;
+  }
+
+  /** Asks a node with a wider reach to look for the target. @throws as a request. */
+  async findThrough(bridge: EncodedContact, target: Target, signal: Abortable): Promise<Nodes> {
+    try {
+      return await this.client.findThrough(bridge, target, { signal });
+    } catch (fault) {
+      // A node that is too busy is there.
+      const isBusy = fault instanceof DisgoverError && fault.code === 'ERR_RATE_LIMITED';
+      if (!signal.aborted && !isBusy) this.bridges.failed(bridge.id);
+      throw fault;
+    }
+  }
+
+  /** The contact as its host has it now; `undefined` where that does not host it. @throws as a ping. */
+  async askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined> {
+    if (this.isHostOf(contact)) return this.contacts.hosted(contact.id);
+    return this.ask(contact, signal, (current) => current);
+  }
+
+  /** What `read` makes of the contact as its host, which is another node, has it. @throws as a ping. */
+  ask<Result>(
+    contact: EncodedContact,
+    signal: Abortable | undefined,
+    read: (contact: EncodedContact | undefined) => Result,
+  ): Promise<Result> {
+    return askHost(contact, this, signal, read);
+  }
+
+  /** The node at an address. @throws as a ping does. */
+  async meet(address: TransportInfo, signal: AbortSignal | undefined): Promise<Contact> {
+    const own = this.self.contact;
+    if (this.self.isAt([address])) return own.contact;
+    this.dialPolicy.trust(address);
+    // Asked for our own id, which it cannot host: its HELLO is what is wanted.
+    const peer = await this.client.ping(address, own.idBytes, { signal }, (_pong, session) => session.peer);
+    return (peer as EncodedContact).contact;
+  }
+
+  /** The application names a node: it is dialled where it says. */
+  add(named: EncodedContact): void {
+    const contact = named.apart();
+    this.dialPolicy.trust(contact);
+    // The table may have it by its own word: that, too, is what is dialled.
+    const known = this.routing.known(contact);
+    if (known !== undefined && haveSameAddresses(known, contact)) this.dialPolicy.trust(known);
+    this.routing.verify(contact);
+  }
+
+  /** Ends everything: no timer, session or listener is left. Idempotent. */
+  async close(): Promise<void> {
+    const lastWords = this.#isClosed ? undefined : this.#end();
+    // Each is closed, also where another throws.
+    const closed = this.options.transports.map(async (transport) => transport.close());
+    await Promise.all([lastWords, ...closed]);
+  }
+
+  /** At once, but for sources of seeds, which may have a last word. */
+  #end(): void | Promise<void> {
+    this.#isClosed = true;
+    const closed = new DisgoverError('CLOSED', 'the node is closed');
+    this.walker.close(closed);
+    this.registrar.close();
+    this.relayService.close();
+    this.handOver.close();
+    const lastWords = this.bootstrap.close();
+    this.routing.close();
+    this.pool.close();
+    this.alarms.clear();
+    this.shifts.close();
+    this.#forgetMet();
+    return lastWords;
+  }
+}

@@ -1,0 +1,223 @@
+// What other nodes want of this one: their links, their sessions and their requests, and the parts of the node that see to them.
+
+import { areDifferentArbiters } from '../base/arbiter/described.js';
+import type { Refusal } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
+import type { Key } from '../base/id/key.js';
+import { limits } from '../base/limits.js';
+import type { Alarms } from '../base/runtime/alarms.js';
+import type { Shifts } from '../base/runtime/shifts.js';
+import type { EncodedContact } from '../base/wire/contact-codec.js';
+import {
+  type Claim,
+  type FindNode,
+  type HandedOver,
+  NONCE_BYTES,
+  type Request,
+} from '../base/wire/messages.js';
+import type { Contacts } from '../dht/contacts/contacts.js';
+import type { HandOver } from '../dht/holder/hand-over.js';
+import type { Holder } from '../dht/holder/holder.js';
+import type { ResolvedOptions } from '../dht/options.js';
+import type { OwnNode } from '../dht/own-node.js';
+import type { Peers } from '../dht/peers.js';
+import type { Registrar } from '../dht/registrar/registrar.js';
+import type { RelayService } from '../dht/relay/relay-service.js';
+import type { Reports } from '../dht/reports.js';
+import { reachOf } from '../dht/routing/reach.js';
+import type { Routing } from '../dht/routing/routing.js';
+import type { Extensions } from '../net/extensions.js';
+import { makeReceive, type ReceiveDependencies } from '../net/rpc/receive.js';
+import type { Acquaintances } from '../net/session/acquaintances.js';
+import type { FairShares } from '../net/session/fair-shares.js';
+import type { HandshakeContext } from '../net/session/handshake.js';
+import { RoundTrip, ToldRoundTrip } from '../net/session/round-trip.js';
+import type { SeenNonces } from '../net/session/seen-nonces.js';
+import type { Session, SessionHost } from '../net/session/session.js';
+
+/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
+export interface PartsForInbound {
+  readonly options: ResolvedOptions;
+  readonly self: OwnNode;
+  readonly reports: Reports;
+  readonly extensions: Extensions;
+  readonly alarms: Alarms;
+  readonly shifts: Shifts;
+  readonly acquaintances: Acquaintances;
+  readonly seenNonces: SeenNonces;
+  readonly shares: FairShares;
+  readonly contacts: Contacts;
+  readonly routing: Routing;
+  readonly peers: Peers;
+  readonly holder: Holder;
+  readonly handOver: HandOver;
+  readonly relayService: RelayService;
+  readonly registrar: Registrar;
+}
+
+export class Inbound implements SessionHost, ReceiveDependencies {
+  readonly k: number;
+  readonly now: () => number;
+  readonly alarms: Alarms;
+  readonly admit: ResolvedOptions['admit'];
+  readonly extensions: Extensions;
+  readonly handshake: HandshakeContext;
+  readonly roundTrip: RoundTrip;
+  readonly onFrame = makeReceive(this);
+  readonly #parts: PartsForInbound;
+
+  constructor(parts: PartsForInbound) {
+    this.#parts = parts;
+    const { options, self, reports, alarms, acquaintances, seenNonces, extensions } = parts;
+    const { runtime } = options;
+    this.k = options.k;
+    this.now = () => runtime.now();
+    this.alarms = alarms;
+    this.admit = options.admit;
+    this.extensions = extensions;
+    this.roundTrip = reports.isTimed
+      ? new ToldRoundTrip((ms) => reports.took('request', ms))
+      : new RoundTrip();
+    this.handshake = {
+      own: () => self.contact,
+      group: options.group,
+      nonce: () => runtime.randomBytes(NONCE_BYTES),
+      identity: options.identity,
+      requiresIdentity: options.requireIdentity,
+      secrets: options.secrets,
+      acquaintances,
+      seenNonces,
+      arbiter: options.arbiterText,
+      greeting: (isForTwin) => extensions.greeting(isForTwin),
+      onArbiter: (peer, arbiter) => this.#compareArbiters(peer, arbiter),
+      onSignature: (what) => reports.count(what === 'made' ? 'signatureMade' : 'signatureChecked'),
+    };
+  }
+
+  // Links and sessions
+
+  mayConnect(remote: string): boolean {
+    return this.#parts.shares.mayConnect(remote);
+  }
+
+  onOpen(session: Session): void {
+    if (!session.isGuest) this.#parts.peers.onSession(session);
+    this.extensions.opened(session);
+  }
+
+  onMember(session: Session): void {
+    this.#parts.peers.onSession(session);
+  }
+
+  onClosed(session: Session): void {
+    const { peers, relayService, registrar } = this.#parts;
+    peers.onSessionClosed(session);
+    relayService.forget(session);
+    registrar.onSessionClosed(session);
+    this.extensions.closed(session);
+  }
+
+  onRefused(session: Session, refusal: Refusal): void {
+    this.#parts.reports.refused(session.remote, refusal);
+  }
+
+  onFault(fault: unknown): void {
+    this.#parts.reports.fault(fault);
+  }
+
+  onUnknownPart(): void {
+    this.#parts.reports.count('unknownPart');
+  }
+
+  /** A node that cannot be dialled holds nothing for others: by which arbiter it decides is its own business. */
+  #compareArbiters(peer: EncodedContact, arbiter: string): void {
+    const { options, reports } = this.#parts;
+    if (peer.contact.transport === undefined || !areDifferentArbiters(options.arbiterText, arbiter)) return;
+    reports.otherArbiter(peer, options.arbiterText, arbiter);
+  }
+
+  // Requests
+
+  excess(request: Request, session: Session): Promise<Refusal> | undefined {
+    return this.#parts.shares.excess(request, session);
+  }
+
+  turn(): Promise<void> | undefined {
+    return this.#parts.shifts.next();
+  }
+
+  own(): EncodedContact {
+    return this.#parts.self.contact;
+  }
+
+  hosted(id: ContactId): EncodedContact | undefined {
+    return this.#parts.contacts.hosted(id);
+  }
+
+  exact(id: ContactId): ReturnType<Contacts['exact']> {
+    const { contacts, extensions } = this.#parts;
+    const exact = contacts.exact(id);
+    if (exact === undefined || contacts.staleness(exact.contact) !== 'ended') return exact;
+    // Another registration may count in its place, which had lost to it when it was announced.
+    const listed = extensions.find(id);
+    return listed && { contact: listed, ttlMs: Math.min(exact.ttlMs, limits.cacheMs) };
+  }
+
+  isInDoubt(contact: EncodedContact): boolean {
+    const { handOver, contacts } = this.#parts;
+    return handOver.isInDoubt(contact) || contacts.staleness(contact) === 'doubtful';
+  }
+
+  closest(target: Key, count: number, asker: Session): readonly EncodedContact[] {
+    return this.#parts.routing.closest(target, count, reachOf(asker));
+  }
+
+  isBeyond(asker: Session): boolean {
+    return this.#parts.routing.isBeyond(reachOf(asker));
+  }
+
+  isUnreached(asker: Session): boolean {
+    return this.#parts.holder.isUnreached(asker);
+  }
+
+  findFor(id: ContactId, asker: Session): ReturnType<RelayService['find']> {
+    return this.#parts.relayService.find(id, asker);
+  }
+
+  passOn(id: ContactId, asker: Session): ReturnType<RelayService['ping']> {
+    return this.#parts.relayService.ping(id, asker);
+  }
+
+  ready(request: FindNode, session: Session): Promise<void> | undefined {
+    const { holder, peers } = this.#parts;
+    return holder.ready(request, session) ?? peers.ready(request, session);
+  }
+
+  announced(
+    contact: EncodedContact,
+    session: Session,
+    afterMark?: number,
+  ): EncodedContact | Refusal | undefined {
+    return this.#parts.holder.announced(contact, session, afterMark);
+  }
+
+  markFor(announced: readonly EncodedContact[], { peer }: Session): number | undefined {
+    return this.#parts.contacts.markFor(announced, (peer as EncodedContact).id);
+  }
+
+  withdrawn(contact: EncodedContact, session: Session): Refusal | undefined {
+    return this.#parts.holder.withdrawn(contact, session);
+  }
+
+  joined({ peer }: Session): void {
+    this.#parts.handOver.joined(peer as EncodedContact);
+  }
+
+  handedOver(contacts: readonly HandedOver[]): void {
+    this.#parts.handOver.take(contacts);
+  }
+
+  isAnnounced(claim: Claim): boolean {
+    return this.#parts.handOver.isAnnounced(claim);
+  }
+}

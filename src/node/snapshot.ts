@@ -1,0 +1,92 @@
+// A node as a value: for a warm start, for a dashboard, and for the test that everything has a bound.
+
+import type { Contact } from '../base/contracts/contact.js';
+import { limits } from '../base/limits.js';
+import type { JoinState } from '../dht/bootstrap/report.js';
+import type { Warning } from '../dht/warnings.js';
+import type { Engine } from './engine.js';
+
+export interface CollectionSize {
+  readonly name: string;
+  readonly size: number;
+  /** What it can hold at most; absent where the application itself decides how much there is. */
+  readonly cap?: number;
+}
+
+export interface Snapshot {
+  readonly contact: Contact;
+  readonly state: JoinState;
+  /** The nodes of the routing table: seeds for the next start, to be verified again. */
+  readonly nodes: readonly Contact[];
+  readonly collections: readonly CollectionSize[];
+  /** Faults by which contacts are lost or nodes disagree, each cause once: at most 8 of one code. */
+  readonly warnings: readonly Warning[];
+}
+
+const BUCKETS = 256;
+const MOST_UNCONFIRMED = Math.floor(limits.handedBytes / limits.heldEntryOverheadBytes);
+
+export function snapshotOf({
+  self,
+  bootstrap,
+  routing,
+  bridges,
+  contacts,
+  pool,
+  dialPolicy,
+  walker,
+  unreachable,
+  registrar,
+  relayService,
+  acquaintances,
+  seenNonces,
+  handOver,
+  shares,
+  options,
+  reports,
+}: Engine): Snapshot {
+  const { finds, relayed, onward } = relayService.sizes();
+  const { relays, relaysFailed, relayedEntities, republications, withdrawals } = registrar.sizes();
+  const { table, replacements, quarantine, verifications, hints, residents } = routing.sizes();
+  return {
+    contact: self.contact.contact,
+    state: bootstrap.state,
+    nodes: [...routing.contacts()].map(({ contact }) => contact),
+    // Programs read the names: a collection keeps its own.
+    collections: [
+      { name: 'table', size: table, cap: BUCKETS * options.k },
+      { name: 'replacements', size: replacements, cap: BUCKETS * limits.replacementsPerBucket },
+      { name: 'hints', size: hints, cap: routing.mostHints },
+      { name: 'residents', size: residents, cap: limits.residents },
+      { name: 'quarantine', size: quarantine, cap: limits.quarantined },
+      { name: 'bridges', size: bridges.size, cap: limits.bridges },
+      { name: 'verifications', size: verifications, cap: 2 * limits.verifications },
+      { name: 'sessions', size: pool.size, cap: limits.sessions },
+      { name: 'acquaintances', size: acquaintances.size, cap: limits.acquaintances },
+      { name: 'nonces', size: seenNonces.size, cap: limits.noncesRemembered },
+      { name: 'dials', size: dialPolicy.size, cap: 2 * limits.dialPrefixes },
+      { name: 'shares', size: shares.size, cap: limits.tokenBuckets },
+      { name: 'lookups', size: walker.size, cap: limits.lookups + limits.lookupsQueued },
+      { name: 'errands', size: finds, cap: limits.findsForOthers },
+      { name: 'cache', size: contacts.cache.size, cap: limits.cacheEntries },
+      { name: 'misses', size: contacts.cache.misses, cap: limits.misses },
+      { name: 'held', size: contacts.held.size, cap: limits.heldEntries },
+      { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
+      { name: 'unconfirmed', size: handOver.unconfirmed, cap: MOST_UNCONFIRMED },
+      { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },
+      { name: 'unreachable', size: unreachable.size, cap: limits.quarantined },
+      { name: 'relayed', size: relayed, cap: limits.relayedIds },
+      { name: 'onward', size: onward.waiting, cap: limits.onwardWaiting },
+      { name: 'onwardHosts', size: onward.hosts, cap: limits.onwardWaiting },
+      { name: 'onwardShares', size: onward.shares, cap: limits.onwardShares },
+      { name: 'relays', size: relays, cap: limits.relays },
+      { name: 'relaysFailed', size: relaysFailed, cap: limits.relaysFailed },
+      { name: 'relayedEntities', size: relayedEntities },
+      { name: 'registrations', size: contacts.registrations.size },
+      { name: 'ended', size: contacts.registrations.ended, cap: limits.endedRemembered },
+      { name: 'republications', size: republications },
+      { name: 'withdrawals', size: withdrawals },
+    ],
+    warnings: reports.warnings.all,
+  };
+}

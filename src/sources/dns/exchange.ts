@@ -1,0 +1,219 @@
+// One question to one resolver: over UDP, and over TCP when the answer is truncated there (RFC 1035 §4.2, RFC 7766).
+
+import { createSocket } from 'node:dgram';
+import { connect } from 'node:net';
+import {
+  type DecodedPacket,
+  decode,
+  encode,
+  type OptAnswer,
+  RECURSION_DESIRED,
+  type RecordType,
+} from 'dns-packet';
+import { endpoint } from '../../base/address/host.js';
+import type { Runtime, Timer } from '../../base/contracts/runtime.js';
+import { DisgoverError, quoteThrown } from '../../base/errors.js';
+import { onAbort } from '../../base/runtime/abort.js';
+import type { Server } from './options.js';
+import { rcodeOf } from './rcode.js';
+
+export interface Question {
+  readonly name: string;
+  readonly type: RecordType;
+}
+
+export interface ExchangeContext {
+  readonly runtime: Runtime;
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+}
+
+/** What passes the Internet unbroken (DNS flag day 2020). */
+const UDP_BYTES = 1_232;
+const LENGTH_BYTES = 2;
+const HEADER_BYTES = 12;
+
+/** Byte and bit of a header that say "truncated". */
+const [TC_BYTE, TC_BIT] = [2, 0x02];
+/** What resolvers without EDNS say of a question that has it (RFC 6891 §7). */
+const lacksEdns: ReadonlySet<string> = new Set(['FORMERR', 'NOTIMP']);
+
+/** @throws DisgoverError `ERR_DNS_TIMEOUT`, `ERR_DNS_UNREACHABLE`, `ERR_DNS_BAD_ANSWER`; the signal's reason. */
+export async function exchange(
+  question: Question,
+  server: Server,
+  context: ExchangeContext,
+): Promise<DecodedPacket> {
+  context.signal.throwIfAborted();
+  const answer = await overUdp(question, server, context);
+  if (answer !== 'truncated') return answer;
+  context.signal.throwIfAborted();
+  return overTcp(question, server, context);
+}
+
+/** Asks with EDNS first. Asks without it when the resolver does not know EDNS, or has been silent for half of the time. */
+function overUdp(
+  question: Question,
+  server: Server,
+  context: ExchangeContext,
+): Promise<DecodedPacket | 'truncated'> {
+  const { runtime, signal, timeoutMs } = context;
+  const withEdns = queryOf(question, runtime, true);
+  const plain = queryOf(question, runtime, false);
+  // A port of the system's choice, which is random. A connected socket receives packets of the server only.
+  const socket = createSocket(server.host.includes(':') ? 'udp6' : 'udp4');
+  let isPlainSent = false;
+  const sendPlain = () => {
+    if (!isPlainSent && !signal.aborted) socket.send(plain.packet);
+    isPlainSent = true;
+  };
+  let silence: Timer | undefined;
+  return settled<DecodedPacket | 'truncated'>(
+    server,
+    context,
+    () => {
+      silence?.cancel();
+      socket.close();
+    },
+    (resolve, reject) => {
+      socket.on('error', reject);
+      socket.on('message', (bytes) => {
+        // The server's address can be forged: a packet that does not answer the question is ignored.
+        if (bytes.length < HEADER_BYTES) return;
+        const id = bytes.readUInt16BE(0);
+        if (id !== withEdns.id && !(id === plain.id && isPlainSent)) return;
+        // What is truncated need not be decodable.
+        if (((bytes[TC_BYTE] ?? 0) & TC_BIT) !== 0) return resolve('truncated');
+        const answer = decoded(bytes, server);
+        if (answer instanceof DisgoverError) reject(answer);
+        else if (!answersTo(answer, question)) return;
+        else if (id === withEdns.id && lacksEdns.has(rcodeOf(answer))) sendPlain();
+        else resolve(answer);
+      });
+      // Without a callback, which would be handed the error, a missing route is an `error` event.
+      socket.once('connect', () => {
+        if (signal.aborted) return;
+        socket.send(withEdns.packet);
+        silence = runtime.setTimer(timeoutMs / 2, sendPlain);
+      });
+      socket.connect(server.port, server.host);
+    },
+  );
+}
+
+function overTcp(question: Question, server: Server, context: ExchangeContext): Promise<DecodedPacket> {
+  const { id, packet } = queryOf(question, context.runtime, false);
+  const socket = connect(server.port, server.host);
+  return settled(
+    server,
+    context,
+    () => socket.destroy(),
+    (resolve, reject) => {
+      const length = Buffer.alloc(LENGTH_BYTES);
+      length.writeUInt16BE(packet.length);
+      socket.write(Buffer.concat([length, packet]));
+      // Bounded by what two bytes of length can say.
+      let bytes = Buffer.alloc(0);
+      socket.on('error', reject);
+      socket.on('close', () => reject(badAnswer(server, 'the connection ended within the answer')));
+      socket.on('data', (chunk) => {
+        bytes = Buffer.concat([bytes, chunk]);
+        if (bytes.length < LENGTH_BYTES || bytes.length < LENGTH_BYTES + bytes.readUInt16BE(0)) return;
+        const answer = decoded(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + bytes.readUInt16BE(0)), server);
+        if (answer instanceof DisgoverError) reject(answer);
+        else if (answer.id === id && answersTo(answer, question)) resolve(answer);
+        else reject(badAnswer(server, 'an answer to another question'));
+      });
+    },
+  );
+}
+
+/** Settles as `run` does, or after `timeoutMs`; then calls `release`. */
+function settled<Answer>(
+  server: Server,
+  { runtime, signal, timeoutMs }: ExchangeContext,
+  release: () => void,
+  run: (resolve: (answer: Answer) => void, reject: (fault: unknown) => void) => void,
+): Promise<Answer> {
+  const where = endpoint(server.host, server.port);
+  return new Promise<Answer>((resolve, reject) => {
+    const timer = runtime.setTimer(timeoutMs, () =>
+      end(() => reject(new DisgoverError('DNS_TIMEOUT', `${where} did not answer within ${timeoutMs} ms`))),
+    );
+    const forget = onAbort(signal, () => end(() => reject(signal.reason)));
+    let isOver = false;
+    function end(settle: () => void): void {
+      if (isOver) return;
+      isOver = true;
+      timer.cancel();
+      forget();
+      release();
+      settle();
+    }
+    run(
+      (answer) => end(() => resolve(answer)),
+      (fault) => end(() => reject(fault instanceof DisgoverError ? fault : unreachable(where, fault))),
+    );
+  });
+}
+
+const edns: OptAnswer = {
+  type: 'OPT',
+  name: '.',
+  udpPayloadSize: UDP_BYTES,
+  extendedRcode: 0,
+  ednsVersion: 0,
+  flags: 0,
+  flag_do: false,
+  options: [],
+};
+
+function queryOf(
+  { name, type }: Question,
+  runtime: Runtime,
+  hasEdns: boolean,
+): { readonly id: number; readonly packet: Buffer } {
+  const [high = 0, low = 0] = runtime.randomBytes(2);
+  const id = high * 256 + low;
+  const packet = encode({
+    type: 'query',
+    id,
+    flags: RECURSION_DESIRED,
+    questions: [{ type, name }],
+    ...(hasEdns && { additionals: [edns] }),
+  });
+  return { id, packet };
+}
+
+function decoded(bytes: Buffer, server: Server): DecodedPacket | DisgoverError {
+  try {
+    return decode(bytes);
+  } catch (cause) {
+    return badAnswer(server, quoteThrown(cause));
+  }
+}
+
+function answersTo(answer: DecodedPacket, { name, type }: Question): boolean {
+  const [asked, ...others] = answer.questions ?? [];
+  if (answer.type !== 'response') return false;
+  // A server that cannot read the question, or refuses it, may leave it out.
+  if (asked === undefined) return rcodeOf(answer) !== 'NOERROR';
+  return (
+    others.length === 0 &&
+    asked.type === type &&
+    asked.class === 'IN' &&
+    asked.name.toLowerCase() === name.toLowerCase()
+  );
+}
+
+function badAnswer(server: Server, what: string): DisgoverError {
+  return new DisgoverError(
+    'DNS_BAD_ANSWER',
+    `${endpoint(server.host, server.port)} is no DNS server, or a faulty one: ${what}`,
+  );
+}
+
+function unreachable(where: string, cause: unknown): DisgoverError {
+  const { code = 'unknown' } = cause as NodeJS.ErrnoException;
+  return new DisgoverError('DNS_UNREACHABLE', `no DNS server at ${where} (${code})`, { cause });
+}

@@ -1,0 +1,94 @@
+// The connections of a source over HTTP: one at a time, kept between requests, and led through a proxy where Node leads its own.
+
+import http, { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http';
+import https, { type RequestOptions, Agent as TlsAgent } from 'node:https';
+import type { Socket } from 'node:net';
+import { type Attempt, connectAny } from '../../io/sockets/connect-any.js';
+
+type OnSocket = (fault: Error | null, socket: Socket) => void;
+
+/** From Node 24 on agents take the variables that name proxies. */
+type ProxyOptions = AgentOptions & { readonly proxyEnv?: unknown };
+/** What the types of Node 20 lack. */
+type AgentWithOptions = Agent & { readonly options: ProxyOptions };
+
+export interface AgentSettings {
+  /** Whether requests carry credentials. Over `http://` a proxy could read them, so such requests never use one. */
+  readonly hasCredentials: boolean;
+  /** Whether the server is on the near side of every proxy. Default false. */
+  readonly isNear?: boolean;
+}
+
+const keptAlive = { keepAlive: true, maxSockets: 1 };
+
+/**
+ * `NODE_USE_ENV_PROXY`, `--use-env-proxy`, `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` mean what they mean to `node:http` itself: Node 20 knows
+ * none of them.
+ */
+export function agentFor({ protocol }: URL, { hasCredentials, isNear = false }: AgentSettings): Agent {
+  const isTls = protocol === 'https:';
+  // Looked up now: `http.setGlobalProxyFromEnv` replaces the agent.
+  const { proxyEnv } = ((isTls ? https : http).globalAgent as AgentWithOptions).options;
+  if (proxyEnv === undefined || isNear || (hasCredentials && !isTls))
+    return isTls ? new DirectTlsAgent(keptAlive) : new DirectAgent(keptAlive);
+  const options: ProxyOptions = { ...keptAlive, proxyEnv };
+  return isTls ? new TlsAgent(options) : new Agent(options);
+}
+
+/** Whether the environment may lead the agent's requests through a proxy. */
+export function mayUseProxy(agent: unknown): boolean {
+  return agent instanceof Agent && (agent as AgentWithOptions).options.proxyEnv !== undefined;
+}
+
+class DirectAgent extends Agent {
+  readonly #attempts = new Attempts();
+
+  override createConnection(options: ClientRequestArgs, onSocket?: OnSocket): undefined {
+    this.#attempts.begin(options, (to) => super.createConnection(to) as Socket, onSocket);
+  }
+
+  override destroy(): void {
+    this.#attempts.giveUp();
+    super.destroy();
+  }
+}
+
+class DirectTlsAgent extends TlsAgent {
+  readonly #attempts = new Attempts();
+
+  override createConnection(options: RequestOptions, onSocket?: OnSocket): undefined {
+    this.#attempts.begin(options, (to) => super.createConnection(to) as Socket, onSocket);
+  }
+
+  override destroy(): void {
+    this.#attempts.giveUp();
+    super.destroy();
+  }
+}
+
+/** The connections that an agent is opening. */
+class Attempts {
+  // Bounded by maxSockets.
+  readonly #running = new Set<() => void>();
+
+  begin<Options extends ClientRequestArgs>(
+    options: Options,
+    open: (to: Options & Attempt) => Socket,
+    onSocket: OnSocket = () => {},
+  ): void {
+    const done = (fault: Error | null, socket?: Socket) => {
+      this.#running.delete(giveUp);
+      onSocket(fault, socket as Socket);
+    };
+    const giveUp = connectAny(options.host ?? 'localhost', (attempt) => open({ ...options, ...attempt }), {
+      onConnect: (socket) => done(null, socket),
+      onFailure: (fault) => done(fault ?? new Error('the connection was given up')),
+    });
+    this.#running.add(giveUp);
+  }
+
+  giveUp(): void {
+    for (const giveUp of this.#running) giveUp();
+    this.#running.clear();
+  }
+}

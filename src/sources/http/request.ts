@@ -1,0 +1,138 @@
+// HTTP as sources need it: limited in time and size, without redirects, and with errors that say what to do.
+
+import { type IncomingMessage, request as overTcp, type RequestOptions } from 'node:http';
+import { request as overTls, type RequestOptions as TlsRequestOptions } from 'node:https';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { asDisgoverError, DisgoverError, quoteThrown } from '../../base/errors.js';
+import { onAbort } from '../../base/runtime/abort.js';
+import { decodeText } from '../../io/files/decode-text.js';
+import { mayUseProxy } from './agent.js';
+
+export interface HttpContext {
+  readonly runtime: Runtime;
+  readonly signal: AbortSignal;
+  /** For the head of an answer, and for its body. */
+  readonly timeoutMs: number;
+}
+
+export type HttpOptions = RequestOptions & TlsRequestOptions;
+
+/**
+ * A GET, answered; the body is still to be read, and ends with the signal.
+ * @throws DisgoverError `ERR_SOURCE_UNREACHABLE`, `ERR_TLS_FAILED`; the signal's reason.
+ */
+export function get(url: URL, options: HttpOptions, context: HttpContext): Promise<IncomingMessage> {
+  const { runtime, signal, timeoutMs } = context;
+  signal.throwIfAborted();
+  return new Promise((resolve, reject) => {
+    const open = url.protocol === 'https:' ? overTls : overTcp;
+    const request = open(url, options);
+    // A request that has no socket yet does not tell of its end.
+    const end = (reason: unknown) => {
+      timer.cancel();
+      forget();
+      reject(reason);
+      request.destroy();
+    };
+    const timer = runtime.setTimer(timeoutMs, () => end(late(url, timeoutMs)));
+    const forget = onAbort(signal, () => end(signal.reason));
+    request.on('response', (response) => {
+      timer.cancel();
+      resolve(response);
+    });
+    request.on('close', () => {
+      timer.cancel();
+      forget();
+    });
+    request.on('error', (fault) => {
+      timer.cancel();
+      reject(unreachable(url, fault, mayUseProxy(options.agent)));
+    });
+    request.end();
+  });
+}
+
+/**
+ * The whole of a body as text. @throws DisgoverError `ERR_SOURCE_BAD_ANSWER` when it is longer than it may be, `ERR_SOURCE_UNREACHABLE` when it
+ * does not end, or ends before its time; the signal's reason.
+ */
+export async function readText(
+  url: URL,
+  response: IncomingMessage,
+  mostBytes: number,
+  context: HttpContext,
+): Promise<string> {
+  const { runtime, signal, timeoutMs } = context;
+  const timer = runtime.setTimer(timeoutMs, () => response.destroy(late(url, timeoutMs)));
+  const chunks: Buffer[] = [];
+  let length = 0;
+  try {
+    for await (const chunk of response) {
+      length += chunk.length;
+      if (length > mostBytes)
+        throw new DisgoverError('SOURCE_BAD_ANSWER', `${url.host}: an answer of more than ${mostBytes} B`);
+      chunks.push(chunk);
+    }
+  } catch (fault) {
+    signal.throwIfAborted();
+    throw fault instanceof DisgoverError ? fault : unreachable(url, fault);
+  } finally {
+    timer.cancel();
+  }
+  return decodeText(Buffer.concat(chunks)).text;
+}
+
+/** @throws DisgoverError `ERR_SOURCE_BAD_ANSWER`. */
+export function parseJson(url: URL, text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new DisgoverError(
+      'SOURCE_BAD_ANSWER',
+      `${url.host}${url.pathname} is not JSON: ${quoteThrown(cause)}`,
+      { cause },
+    );
+  }
+}
+
+const tlsCodes = /^(?:ERR_(?:SSL|TLS)_|CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|EPROTO)/;
+
+function tlsFault(code: string, message: string): string {
+  if (/wrong version number|packet length too long/i.test(message))
+    return 'no TLS is spoken there: check the port, or write http://';
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return 'its certificate is made out to other names: use one of them, or have a certificate made for this one';
+  if (code === 'CERT_HAS_EXPIRED')
+    return 'its certificate has expired: renew it, and check the clock of this machine';
+  if (/^(?:CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_)/.test(code))
+    return 'the authority of its certificate is not trusted: name that authority, as by caFile or NODE_EXTRA_CA_CERTS';
+  return 'the TLS handshake fails: its log says why';
+}
+
+const reasons: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'nobody listens there: check host and port',
+  ECONNRESET: 'it ended the connection without an answer: check the port, and whether it wants https://',
+  ENOTFOUND: 'there is no such name',
+  EAI_AGAIN: 'the name cannot be looked up: check the resolver of this machine',
+};
+
+function late(url: URL, timeoutMs: number): DisgoverError {
+  return new DisgoverError('SOURCE_UNREACHABLE', `${url.host} did not answer within ${timeoutMs} ms`);
+}
+
+function unreachable(url: URL, cause: unknown, isProxied = false): DisgoverError {
+  if (cause instanceof DisgoverError) return cause;
+  const { code = '' } = cause as NodeJS.ErrnoException;
+  if (url.protocol === 'https:' && tlsCodes.test(code))
+    return new DisgoverError('TLS_FAILED', `${url.host}: ${tlsFault(code, String(cause))} (${code})`, {
+      cause,
+    });
+  const why = reasons[code] ?? code;
+  // The message of Node may have the password of the proxy.
+  const hint = isProxied ? '; perhaps of the proxy: see HTTP_PROXY, HTTPS_PROXY and NO_PROXY' : '';
+  return new DisgoverError(
+    'SOURCE_UNREACHABLE',
+    `${url.host}: ${why || asDisgoverError(cause).message}${hint}`,
+    { cause },
+  );
+}

@@ -1,0 +1,149 @@
+// Where the API server is, and what it is shown: of the pod's service account, of a kubeconfig, or nothing.
+
+import { access, readFile } from 'node:fs/promises';
+import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
+import type { AgentSettings } from '../http/agent.js';
+import type { HttpOptions } from '../http/request.js';
+import type { ResolvedKubernetesOptions } from './options.js';
+
+export interface Access extends AgentSettings {
+  readonly server: URL;
+  /** For one request: tokens are exchanged while a process runs. An `agent` among them leads through a proxy. */
+  credentials(): Promise<HttpOptions>;
+}
+
+/** Where Kubernetes mounts it in every pod, unless told not to. */
+const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+
+/** What is used of `@kubernetes/client-node` 1.x, whose types are there only when it is installed. */
+interface KubeConfig {
+  readonly clusters: readonly Cluster[];
+  readonly contexts: readonly { readonly user?: string }[];
+  readonly users: readonly unknown[];
+  readonly currentContext: string;
+  loadFromDefault(): void;
+  loadFromFile(path: string): void;
+  loadFromOptions(options: Pick<KubeConfig, 'clusters' | 'contexts' | 'users' | 'currentContext'>): void;
+  setCurrentContext(name: string): void;
+  getContextObject(name: string): unknown;
+  getCurrentCluster(): Cluster | null;
+  applyToHTTPSOptions(options: HttpOptions): Promise<void>;
+}
+
+interface Cluster {
+  readonly server: string;
+  readonly skipTLSVerify?: boolean;
+  readonly proxyUrl?: string | null;
+}
+
+/** Stands in for the user that a context does not name. */
+const ANONYMOUS = { name: 'disgover: anonymous' };
+/** Of what a credential plugin prints. */
+const MOST_CHARACTERS = 300;
+
+/** @throws DisgoverError `ERR_K8S_NOT_IN_CLUSTER`, `ERR_PACKAGE_MISSING`, `ERR_BAD_SOURCE`. */
+export async function accessTo(
+  options: ResolvedKubernetesOptions,
+  env = process.env,
+  folder = SERVICE_ACCOUNT,
+): Promise<Access> {
+  const { server, kubeconfig, context } = options;
+  if (server !== undefined)
+    return { server: new URL(server), hasCredentials: false, credentials: async () => ({}) };
+  if (kubeconfig !== undefined) return ofKubeconfig(kubeconfig, context);
+  return ofServiceAccount(env, folder);
+}
+
+async function ofServiceAccount(env: NodeJS.ProcessEnv, folder: string): Promise<Access> {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = '443' } = env;
+  if (host === undefined || host === '')
+    throw notInCluster('KUBERNETES_SERVICE_HOST is not set: outside a cluster give ?kubeconfig= or ?server=');
+  const server = new URL(`https://${host.includes(':') ? `[${host}]` : host}:${port}`);
+  const credentials = async () => {
+    try {
+      const [token, ca] = await Promise.all(
+        ['token', 'ca.crt'].map((name) => readFile(`${folder}/${name}`, 'utf8')),
+      );
+      return { headers: { authorization: `Bearer ${token?.trim()}` }, ca: ca ?? '' };
+    } catch (cause) {
+      const { code = 'unknown' } = cause as NodeJS.ErrnoException;
+      throw notInCluster(
+        `no service account token in ${folder} (${code}): see automountServiceAccountToken of the pod`,
+        cause,
+      );
+    }
+  };
+  // The cluster's own network, which no proxy for the outside leads into.
+  return { server, hasCredentials: true, isNear: true, credentials };
+}
+
+async function ofKubeconfig(path: string, context: string | undefined): Promise<Access> {
+  const where = path === '' ? 'the kubeconfig' : `the kubeconfig ${quote(path, MOST_CHARACTERS)}`;
+  let config: KubeConfig;
+  try {
+    // Before the package, which takes seconds to load.
+    if (path !== '') await access(path);
+    config = await newKubeConfig();
+    if (path === '') config.loadFromDefault();
+    else config.loadFromFile(path);
+  } catch (cause) {
+    if (cause instanceof DisgoverError) throw cause;
+    throw new DisgoverError('BAD_SOURCE', `${where} cannot be read: ${quoteThrown(cause)}`, { cause });
+  }
+  if (context !== undefined) {
+    if (!config.getContextObject(context))
+      throw new DisgoverError('BAD_SOURCE', `${where} has no context ${quote(context)}`);
+    config.setCurrentContext(context);
+  }
+  readAsKubectl(config);
+  const { server, proxyUrl } = config.getCurrentCluster() ?? {};
+  if (server === undefined || !URL.canParse(server))
+    throw new DisgoverError('BAD_SOURCE', `${where} names no cluster in its current context`);
+  return {
+    server: new URL(server),
+    hasCredentials: true,
+    credentials: async () => {
+      const options: HttpOptions = {};
+      try {
+        await config.applyToHTTPSOptions(options);
+      } catch (cause) {
+        const said = quote(String(cause instanceof Error ? cause.message : cause).trim(), MOST_CHARACTERS);
+        throw new DisgoverError('SOURCE_DENIED', `${where} gives no credentials: ${said}`, { cause });
+      }
+      // The package makes an agent for each request. It is needed for the way through a proxy only; without one it would open a connection each time.
+      if (!proxyUrl) delete options.agent;
+      return options;
+    },
+  };
+}
+
+/**
+ * The package refuses `http://` unless certificates go unchecked, though there are none to check. In a context without a user it also
+ * forgets the authority of the cluster.
+ */
+function readAsKubectl(config: KubeConfig): void {
+  const clusters = config.clusters.map((cluster) =>
+    cluster.server.startsWith('http:') ? { ...cluster, skipTLSVerify: true } : cluster,
+  );
+  const contexts = config.contexts.map((context) => ({ ...context, user: context.user ?? ANONYMOUS.name }));
+  const users = [...config.users, ANONYMOUS];
+  config.loadFromOptions({ clusters, contexts, users, currentContext: config.currentContext });
+}
+
+async function newKubeConfig(): Promise<KubeConfig> {
+  const name = '@kubernetes/client-node';
+  try {
+    const { KubeConfig } = (await import(name)) as { readonly KubeConfig: new () => KubeConfig };
+    return new KubeConfig();
+  } catch (cause) {
+    throw new DisgoverError(
+      'PACKAGE_MISSING',
+      `a kubeconfig is read by another package: npm install ${name}@1`,
+      { cause },
+    );
+  }
+}
+
+function notInCluster(why: string, cause?: unknown): DisgoverError {
+  return new DisgoverError('K8S_NOT_IN_CLUSTER', why, { cause });
+}

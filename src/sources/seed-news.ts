@@ -1,0 +1,25 @@
+// What a source says, each time that it says something else.
+
+import type { Seed, SeedUpdate } from '../base/contracts/bootstrap-source.js';
+import type { DisgoverError } from '../base/errors.js';
+import { limits } from '../base/limits.js';
+
+export class SeedNews {
+  #last: string | undefined;
+
+  /** The update, where it differs from the one before; in which order seeds come is no news. `ifEmpty`: what to check where there are none. */
+  of(
+    seeds: readonly Seed[],
+    faults: readonly DisgoverError[] = [],
+    ifEmpty?: string,
+  ): SeedUpdate | undefined {
+    const first = seeds.slice(0, limits.seedsPerSource);
+    const hint = first.length === 0 && faults.length === 0 ? ifEmpty : undefined;
+    const text = [...first.map((seed) => JSON.stringify(seed)), ...faults.map(({ message }) => message), hint]
+      .sort()
+      .join();
+    if (text === this.#last) return undefined;
+    this.#last = text;
+    return { seeds: first, ...(faults.length > 0 && { faults }), ...(hint !== undefined && { hint }) };
+  }
+}

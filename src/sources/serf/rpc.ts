@@ -1,0 +1,211 @@
+// Serf's RPC: a header and mostly a body each way, MessagePack one after the other on a TCP connection, replies and events told apart
+// by the number of the request that they belong to.
+
+import { connect, type Socket } from 'node:net';
+import { endpoint } from '../../base/address/host.js';
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
+import { onAbort } from '../../base/runtime/abort.js';
+import { connectAny } from '../../io/sockets/connect-any.js';
+import { Decoder, type Encodable, encode, type Value } from './msgpack.js';
+
+export type Body = ReadonlyMap<string, Value>;
+
+interface Pending {
+  readonly hasBody: boolean;
+  readonly resolve: (body: Body | undefined) => void;
+  readonly reject: (fault: DisgoverError) => void;
+}
+
+const TIMEOUT_MS = 5_000;
+/** The members of a very large cluster. */
+const MOST_BYTES = 16 * 1_024 * 1_024;
+const KEEP_ALIVE_MS = 30_000;
+
+export class SerfRpc {
+  readonly #runtime: Runtime;
+  readonly #socket: Socket;
+  readonly #where: string;
+  // Bounded by what is asked: one request at a time.
+  readonly #pending = new Map<number, Pending>();
+  readonly #decoder = new Decoder();
+  /** Of the message that is being received. */
+  #bytes = 0;
+  /** The number in the header that was read last, when its body is still to come. */
+  #bodyOf: number | undefined;
+  #seq = 0;
+  #stream: number | undefined;
+  #fault: DisgoverError | undefined;
+  #hasEnded = false;
+  #hasAnswered = false;
+  /** Called at each event, and when the connection is lost. */
+  onEvent = () => {};
+
+  private constructor(socket: Socket, where: string, runtime: Runtime) {
+    this.#runtime = runtime;
+    this.#where = where;
+    this.#socket = socket;
+    this.#socket.setKeepAlive(true, KEEP_ALIVE_MS);
+    this.#socket.on('data', (bytes) => this.#onData(bytes));
+    this.#socket.on('error', (cause) => this.#fail('SOURCE_UNREACHABLE', reasonOf(cause), cause));
+    this.#socket.on('end', () => {
+      this.#hasEnded = this.#fault === undefined;
+      this.#fail('SOURCE_UNREACHABLE', `the agent ended the connection${this.#portHint}`);
+    });
+    this.#socket.on('close', () => this.#fail('SOURCE_UNREACHABLE', 'the connection ended'));
+  }
+
+  /** @throws DisgoverError `ERR_SOURCE_UNREACHABLE`; the signal's reason. */
+  static open(host: string, port: number, runtime: Runtime, signal: AbortSignal): Promise<SerfRpc> {
+    const where = endpoint(host, port);
+    signal.throwIfAborted();
+    return new Promise((resolve, reject) => {
+      const end = (fault: unknown) => {
+        timer.cancel();
+        forget();
+        giveUp();
+        reject(fault);
+      };
+      const unreachable = (why: string, cause?: unknown) =>
+        end(new DisgoverError('SOURCE_UNREACHABLE', `${where}: ${why}`, { cause }));
+      const timer = runtime.setTimer(TIMEOUT_MS, () => unreachable(`no connection within ${TIMEOUT_MS} ms`));
+      const giveUp = connectAny(host, (attempt) => connect({ ...attempt, port }), {
+        onConnect: (socket) => {
+          timer.cancel();
+          forget();
+          resolve(new SerfRpc(socket, where, runtime));
+        },
+        onFailure: (cause) => unreachable(reasonOf(cause ?? {}), cause),
+      });
+      const forget = onAbort(signal, () => end(signal.reason));
+    });
+  }
+
+  /** Whether it was the agent that ended the connection, in an orderly way. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  /** Why the connection is lost. */
+  get fault(): DisgoverError | undefined {
+    return this.#fault;
+  }
+
+  /** @throws DisgoverError `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`, `ERR_SOURCE_BAD_ANSWER`. */
+  async order(command: string, body: Encodable): Promise<void> {
+    await this.#ask(command, body, false);
+  }
+
+  /** The body of the answer. @throws as `order`. */
+  async ask(command: string, body: Encodable): Promise<Body> {
+    return (await this.#ask(command, body, true)) as Body;
+  }
+
+  /** Has `onEvent` called at each event of these types. @throws as `order`. */
+  async listen(types: string): Promise<void> {
+    // Known before the answer comes: events may come along with it.
+    this.#stream = this.#seq + 1;
+    await this.order('stream', { Type: types });
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  /** Nothing that has answered once listens at a wrong port. */
+  get #portHint(): string {
+    return this.#hasAnswered ? '' : ': check that the port is that of -rpc-addr, 7373 by default';
+  }
+
+  #ask(command: string, body: Encodable, hasBody: boolean): Promise<Body | undefined> {
+    const seq = ++this.#seq;
+    return new Promise((resolve, reject) => {
+      if (this.#fault !== undefined) return reject(this.#fault);
+      const timer = this.#runtime.setTimer(TIMEOUT_MS, () =>
+        this.#fail('SOURCE_UNREACHABLE', `no answer within ${TIMEOUT_MS} ms${this.#portHint}`),
+      );
+      this.#pending.set(seq, {
+        hasBody,
+        resolve: (answer) => {
+          timer.cancel();
+          resolve(answer);
+        },
+        reject: (fault) => {
+          timer.cancel();
+          reject(fault);
+        },
+      });
+      this.#socket.write(Buffer.concat([encode({ Command: command, Seq: seq }), encode(body)]));
+    });
+  }
+
+  #onData(chunk: Buffer): void {
+    this.#decoder.push(chunk);
+    this.#bytes += chunk.length;
+    try {
+      while (this.#fault === undefined) {
+        const value = this.#decoder.next();
+        if (value === undefined) break;
+        if (this.#bodyOf === undefined) this.#onHeader(mapOf(value));
+        else this.#onMessage(this.#bodyOf, mapOf(value));
+      }
+      if (this.#bytes > MOST_BYTES) this.#fail('SOURCE_BAD_ANSWER', `more than ${MOST_BYTES} B`);
+    } catch (fault) {
+      this.#fail(
+        'SOURCE_BAD_ANSWER',
+        `no Serf RPC is spoken there (${quoteThrown(fault)})${this.#portHint}`,
+        fault,
+      );
+    }
+  }
+
+  #onHeader(header: Body): void {
+    const [seq, error] = [header.get('Seq'), header.get('Error')];
+    const pending = typeof seq === 'number' ? this.#pending.get(seq) : undefined;
+    if (typeof seq !== 'number' || (pending === undefined && seq !== this.#stream))
+      throw new RangeError('an answer to nothing');
+    if (Buffer.isBuffer(error) && error.length > 0) {
+      const said = error.toString();
+      const isDenied = /authenti/i.test(said);
+      this.#fail(
+        isDenied ? 'SOURCE_DENIED' : 'SOURCE_BAD_ANSWER',
+        isDenied ? `${quote(said)}: give its key, serf://:KEY@${this.#where}` : quote(said),
+      );
+    } else if (pending === undefined || pending.hasBody) this.#bodyOf = seq;
+    else this.#onMessage(seq, undefined);
+  }
+
+  /** An answer, or an event of the stream. */
+  #onMessage(seq: number, body: Body | undefined): void {
+    this.#bodyOf = undefined;
+    this.#bytes = 0;
+    this.#hasAnswered = true;
+    const pending = this.#pending.get(seq);
+    this.#pending.delete(seq);
+    if (pending === undefined) this.onEvent();
+    else pending.resolve(body);
+  }
+
+  #fail(
+    code: 'SOURCE_UNREACHABLE' | 'SOURCE_DENIED' | 'SOURCE_BAD_ANSWER',
+    why: string,
+    cause?: unknown,
+  ): void {
+    if (this.#fault !== undefined) return;
+    const fault = new DisgoverError(code, `${this.#where}: ${why}`, { cause });
+    this.#fault = fault;
+    this.#socket.destroy();
+    for (const { reject } of this.#pending.values()) reject(fault);
+    this.#pending.clear();
+    this.onEvent();
+  }
+}
+
+function mapOf(value: Value): Body {
+  if (value instanceof Map) return value;
+  throw new RangeError('no map');
+}
+
+function reasonOf({ code = 'unknown' }: Partial<NodeJS.ErrnoException>): string {
+  return code === 'ECONNREFUSED' ? 'nobody listens there: serf agent -rpc-addr' : code;
+}

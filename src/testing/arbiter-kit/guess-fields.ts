@@ -1,0 +1,117 @@
+// Finds out which fields of a contact an arbiter reads, and what it takes them for, by watching it read: so that an arbiter can be tried
+// on contacts that mean something to it, without samples of the user's.
+
+import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
+import { copyOfJson } from '../../base/wire/json.js';
+import { within } from './ambience.js';
+import { USUAL } from './trial.js';
+import type { Fields } from './variation.js';
+
+type Path = readonly string[];
+type Kind = 'number' | 'text' | 'list' | 'map';
+
+/** Each tells one field more. */
+const MOST_ROUNDS = 40;
+
+/** Two different values of a kind. Those of a map are found out as fields are. */
+const examples: Readonly<Record<Kind, readonly [unknown, unknown]>> = {
+  number: [1, 2],
+  text: ['a', 'b'],
+  list: [['a'], ['b']],
+  map: [{ a: undefined }, { a: undefined, b: undefined }],
+};
+
+const methodsOfLists = new Set(
+  'concat every filter findIndex flat flatMap forEach includes indexOf length map push reduce reverse slice some sort splice toSorted'.split(
+    ' ',
+  ),
+);
+const methodsOfTexts = new Set(
+  'charCodeAt endsWith localeCompare match padStart replace split startsWith substring toLowerCase toUpperCase trim'.split(
+    ' ',
+  ),
+);
+/** Read of every object, by JSON, by promises and by conversions. */
+const readOfAll = new Set(['constructor', 'hasOwnProperty', 'then', 'toJSON', 'toString', 'valueOf']);
+
+/** Thrown into the arbiter when it has shown what it takes a field for. */
+class Learnt extends Error {
+  readonly path: Path;
+  readonly kind: Kind;
+
+  constructor(path: Path, kind: Kind) {
+    super(`${path.join('.')} is a ${kind}`);
+    this.path = path;
+    this.kind = kind;
+  }
+}
+
+/** The two contacts, each with the fields that the arbiter looks for in them. */
+export function withFieldsRead(
+  arbiter: ArbiterFunction,
+  contacts: readonly [Fields, Fields],
+): [Fields, Fields] {
+  let [a, b] = contacts;
+  for (let round = 0; round < MOST_ROUNDS; round++) {
+    const learnt = watch(arbiter, a, b) ?? watch(arbiter, b, a);
+    if (learnt === undefined) break;
+    const [one, other] = examples[learnt.kind];
+    a = withValue(a, learnt.path, one);
+    b = withValue(b, learnt.path, other);
+  }
+  return [filled(a, 1) as Fields, filled(b, 2) as Fields];
+}
+
+/** Entries of a map that the arbiter does not look into. */
+function filled(value: unknown, missing: number): unknown {
+  if (value === undefined) return missing;
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, filled(item, missing)]));
+}
+
+/** One call, and what it shows. A field that is read and not used is taken for a number, which is also true or false. */
+function watch(arbiter: ArbiterFunction, incumbent: Fields, candidate: Fields): Learnt | undefined {
+  const missing: Path[] = [];
+  const watched = (contact: Fields) => watchedValue(copyOfJson(contact), [], missing) as never;
+  try {
+    within(USUAL, () => arbiter(watched(incumbent), watched(candidate)));
+  } catch (thrown) {
+    if (thrown instanceof Learnt) return thrown;
+  }
+  const [unused] = missing;
+  return unused && new Learnt(unused, 'number');
+}
+
+/** `object`: undefined for a field that is missing. */
+function watchedValue(object: Record<string, unknown> | undefined, path: Path, missing: Path[]): object {
+  const learn = (kind: Kind): void => {
+    if (path.length > 0) throw new Learnt(path, kind);
+  };
+  return new Proxy(object ?? {}, {
+    get(target, key) {
+      if (key === Symbol.toPrimitive) return (hint: string) => learn(hint === 'string' ? 'text' : 'number');
+      if (key === Symbol.iterator) learn('list');
+      if (typeof key === 'symbol' || readOfAll.has(key)) return Reflect.get(target, key);
+      const value: unknown = Object.hasOwn(target, key) ? Reflect.get(target, key) : undefined;
+      const inner = [...path, key];
+      if (typeof value === 'object' && value !== null && !Array.isArray(value))
+        return watchedValue(value as Record<string, unknown>, inner, missing);
+      if (value !== undefined) return value;
+      if (methodsOfLists.has(key)) learn('list');
+      if (methodsOfTexts.has(key)) learn('text');
+      missing.push(inner);
+      return watchedValue(undefined, inner, missing);
+    },
+    ownKeys(target) {
+      if (object === undefined) learn('map');
+      return Reflect.ownKeys(target);
+    },
+  });
+}
+
+function withValue(fields: Fields, [key = '', ...rest]: Path, value: unknown): Fields {
+  if (rest.length === 0) return { ...fields, [key]: value };
+  const inner = fields[key];
+  const isObject = typeof inner === 'object' && inner !== null && !Array.isArray(inner);
+  return { ...fields, [key]: withValue(isObject ? (inner as Fields) : {}, rest, value) };
+}

@@ -1,0 +1,147 @@
+// What `checkArbiter` reports, as data and in words.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { LawName, Step } from './laws.js';
+import type { Finding, Found } from './search.js';
+import type { Text } from './trial.js';
+import type { Fields } from './variation.js';
+
+export interface ArbiterReport {
+  /** Whether no law is broken. Notes do not count, unless `strict` is asked for. */
+  readonly ok: boolean;
+  /** Gives the same report again. */
+  readonly seed: number;
+  /** How many times a law was tried. */
+  readonly checks: number;
+  /** The fields by which the arbiter tells versions apart, as far as it does: `vectorClock`. */
+  readonly clocks: readonly string[];
+  readonly broken: readonly Counterexample[];
+  /** What happens between different contacts with equal clocks, or without one: rare where each version has a clock of its own. */
+  readonly notes: readonly Counterexample[];
+  /** All of it for people. */
+  readonly text: string;
+}
+
+export interface Counterexample {
+  readonly law: LawName;
+  /** The law in one sentence. */
+  readonly rule: string;
+  /** The contacts that break it, as small as they were found. */
+  readonly contacts: { readonly [name in 'a' | 'b' | 'c']?: Contact };
+  /** What the arbiter was asked, and what it did. */
+  readonly calls: readonly ArbiterCall[];
+  /** What that means in a network. */
+  readonly consequence: string;
+}
+
+export interface ArbiterCall {
+  /** `arbiter(a, b)`: the incumbent comes first. */
+  readonly call: string;
+  readonly returned?: Contact;
+  /** What it did instead of returning a contact, or what was different about the call. */
+  readonly remark?: string;
+}
+
+const NAMES = ['a', 'b', 'c'] as const;
+
+export function reportOf(
+  { findings, clocks, checks, guessed }: Found,
+  seed: number,
+  isStrict: boolean,
+): ArbiterReport {
+  const broken = findings.filter(({ among }) => among === 'any');
+  const notes = (['equal clocks', 'no clock'] as const).flatMap(
+    (kind) => findings.find(({ among }) => among === kind) ?? [],
+  );
+  const isOk = broken.length === 0 && (notes.length === 0 || !isStrict);
+  const verdict = broken.length === 0 ? 'The arbiter keeps all laws' : 'The arbiter breaks a law';
+  const left = findings.length === 0 ? '' : ' All contacts below have the same id, which is left out.';
+  return {
+    ok: isOk,
+    seed,
+    checks,
+    clocks,
+    broken: broken.map((finding) => counterexampleOf(finding, clocks)),
+    notes: notes.map((finding) => counterexampleOf(finding, clocks)),
+    text: [
+      `${verdict} (${checks} checks, seed ${seed}).${left}`,
+      ...blocksOf(broken, clocks),
+      ...notes.map((note) => blockOf(note, clocks)),
+      ...(guessed ? [guessText(guessed)] : []),
+    ].join('\n\n'),
+  };
+}
+
+function guessText({ transport: _, ...fields }: Fields): string {
+  return `No samples were given: contacts like ${JSON.stringify(fields)} were tried.`;
+}
+
+/** The first law in full; what breaks it mostly breaks those after it as well. */
+function blocksOf([first, ...others]: readonly Finding[], clocks: readonly string[]): string[] {
+  if (first === undefined) return [];
+  const also = others.map(({ law: { name, rule } }) => `  ${name}: ${rule}`);
+  return [blockOf(first, clocks), ...(also.length > 0 ? [['Also broken:', ...also].join('\n')] : [])];
+}
+
+function blockOf(finding: Finding, clocks: readonly string[]): string {
+  const { law, among, contacts, steps } = finding;
+  const consequence = consequenceOf(finding, clocks);
+  return [
+    among === 'any' ? `${law.name}: ${law.rule}` : `Note: ${noteOf(finding, clocks)}`,
+    ...contacts.map((contact, i) => `  ${NAMES[i]} = ${shown(contact)}`),
+    ...steps.map((step) => `  ${stepText(step, contacts)}`),
+    consequence,
+  ].join('\n');
+}
+
+function stepText({ call, returned, remark }: Step, contacts: readonly Text[]): string {
+  if (returned === undefined) return `${call} ${remark}`;
+  const name = NAMES[contacts.indexOf(returned)];
+  return `${call} returns ${name ?? shown(returned)}${remark === undefined ? '' : `, ${remark}`}`;
+}
+
+/** Without the id, which all of them share. */
+function shown(contact: Text): string {
+  const { id: _, ...fields } = JSON.parse(contact);
+  return JSON.stringify(fields);
+}
+
+function noteOf(
+  { among, contacts: [, b], steps: [first, second] }: Finding,
+  clocks: readonly string[],
+): string {
+  const clock = clocks.join(', ');
+  const where =
+    among === 'equal clocks' ? `Of two contacts with the same ${clock}` : `Where a contact has no ${clock}`;
+  if (first?.returned === second?.returned) return `${where}, the outcome depends on what else was heard.`;
+  return first?.returned === b
+    ? `${where}, the one that arrives last stands.`
+    : `${where}, the one that arrived first stays.`;
+}
+
+const BY_CONTENT =
+  'To make all nodes agree, decide by content then: compareText(canonicalText(incumbent), canonicalText(candidate)) of disgover/plugin.';
+
+function consequenceOf({ law, among }: Finding, clocks: readonly string[]): string {
+  if (among === 'any') return law.consequence;
+  const differ =
+    'Two nodes that hear of these in another order keep different contacts until a later version arrives.';
+  return among === 'equal clocks'
+    ? `${differ} It takes two writers that use the same number. ${BY_CONTENT}`
+    : `${differ} An arbiterDefaults that fills in ${clocks.join(', ')} gives one to every contact, those of nodes too.`;
+}
+
+function counterexampleOf(finding: Finding, clocks: readonly string[]): Counterexample {
+  const { law, contacts, steps } = finding;
+  return {
+    law: law.name,
+    rule: law.rule,
+    contacts: Object.fromEntries(contacts.map((contact, i) => [NAMES[i], JSON.parse(contact)])),
+    calls: steps.map(({ call, returned, remark }) => ({
+      call,
+      ...(returned !== undefined && { returned: JSON.parse(returned) }),
+      ...(remark !== undefined && { remark }),
+    })),
+    consequence: consequenceOf(finding, clocks),
+  };
+}

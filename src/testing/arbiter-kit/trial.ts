@@ -1,0 +1,71 @@
+// Calls the arbiter as the engine does: with copies that it may change, and with nothing believed of what it returns.
+
+import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
+import type { Contact } from '../../base/contracts/contact.js';
+import { quoteThrown, Refusal, typeName } from '../../base/errors.js';
+import { catchLateFault } from '../../base/runtime/late-fault.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { canonicalJson } from '../../base/wire/json.js';
+import { type Ambience, within } from './ambience.js';
+
+/** A contact as its canonical text (RFC 8785): two texts are equal where two contacts say the same. */
+export type Text = string;
+
+/** The arbiter, on texts. Throws a `Refusal` where it throws, or returns what is no contact of the same id. */
+export type Decide = (incumbent: Text | undefined, candidate: Text) => Text;
+
+/** 2026-01-01. Fixed, so that a run can be repeated. */
+export const NOW = 1_767_225_600_000;
+
+export const USUAL: Ambience = { now: NOW, random: () => 0.5 };
+
+export function textOfContact(contact: unknown): Text {
+  const text = canonicalJson(contact);
+  if (text instanceof Refusal) throw text;
+  return text;
+}
+
+/** `isReversed`: with the keys of every object in the opposite order. */
+export function decideBy(arbiter: ArbiterFunction, ambience = USUAL, isReversed = false): Decide {
+  const copyOf = (text: Text): Contact => {
+    const contact = JSON.parse(text);
+    return isReversed ? reversed(contact) : contact;
+  };
+  return (incumbent, candidate) => {
+    const before = incumbent === undefined ? undefined : copyOf(incumbent);
+    const arriving = copyOf(candidate);
+    const { id } = arriving;
+    const result = within(ambience, () => call(arbiter, before, arriving));
+    return textOfResult(result, id, [candidate, incumbent]);
+  };
+}
+
+function call(arbiter: ArbiterFunction, incumbent: Contact | undefined, candidate: Contact): unknown {
+  try {
+    return arbiter(incumbent, candidate);
+  } catch (thrown) {
+    throw new Refusal('ARBITER_THREW', `throws ${quoteThrown(thrown)}`);
+  }
+}
+
+/** `known`: texts of contacts, which need no further check. */
+function textOfResult(result: unknown, id: string, known: readonly (Text | undefined)[]): Text {
+  if (catchLateFault(result)) throw new Refusal('ARBITER_BAD_RESULT', 'returns a promise');
+  if (typeof result !== 'object' || result === null)
+    throw new Refusal('ARBITER_BAD_RESULT', `returns ${typeName(result)}`);
+  const text = canonicalJson(result);
+  if (known.includes(text as Text)) return text as Text;
+  const encoded = EncodedContact.encode(result);
+  if (encoded instanceof Refusal)
+    throw new Refusal('ARBITER_BAD_RESULT', `returns no contact: ${encoded.detail}`);
+  if (encoded.id !== id) throw new Refusal('BAD_ID', `returns the id ${encoded.id}`);
+  return text as Text;
+}
+
+function reversed<Value>(value: Value): Value;
+function reversed(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(reversed);
+  if (typeof value !== 'object' || value === null) return value;
+  const entries = Object.entries(value).reverse();
+  return Object.fromEntries(entries.map(([key, item]) => [key, reversed(item)]));
+}

@@ -1,0 +1,126 @@
+// What a fact about a back end is told with: back ends that are closed afterwards, and waiting that ends.
+
+import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import type { Change, ControlBackend, Entry } from '../../control/backends/backend.js';
+
+/** Longer than a lease takes to run out. */
+const WAIT_MS = 8_000;
+
+export type CreateBackend = (store: string) => ControlBackend | Promise<ControlBackend>;
+
+/** Each fact by what it says. */
+export type Facts = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+
+export function check(isSo: boolean, what: string): asserts isSo {
+  if (!isSo) throw new Error(what);
+}
+
+/** Both as JSON, for a message that shows them. */
+export function checkSame(found: unknown, expected: unknown, what: string): void {
+  const [one, other] = [JSON.stringify(found), JSON.stringify(expected)];
+  check(one === other, `${what}: ${cut(one)} instead of ${cut(other)}`);
+}
+
+const cut = (text = 'undefined') => (text.length > 400 ? `${text.slice(0, 400)}…` : text);
+
+/** All that a watch has told. */
+export class Watched {
+  readonly changes: Change[] = [];
+  isOver = false;
+  fault: unknown;
+
+  /** What it comes to, by key. */
+  get values(): Record<string, string> {
+    const values = new Map<string, string>();
+    for (const { isWhole, puts, deletes } of this.changes) {
+      if (isWhole) values.clear();
+      for (const { key, value } of puts) values.set(key, value);
+      for (const key of deletes) values.delete(key);
+    }
+    return Object.fromEntries([...values].sort(([one], [other]) => (one < other ? -1 : 1)));
+  }
+}
+
+export class Scene {
+  readonly runtime = new SystemRuntime();
+  readonly #create: CreateBackend;
+  readonly #store: string;
+  readonly #backends: ControlBackend[] = [];
+  readonly #end = new AbortController();
+  /** One check for each `until` under way. */
+  readonly #checks = new Set<() => void>();
+
+  constructor(create: CreateBackend) {
+    this.#create = create;
+    this.#store = Array.from(this.runtime.randomBytes(8), (byte) => (byte % 36).toString(36)).join('');
+  }
+
+  /** Another back end on the same store, as another process has it. */
+  async open(): Promise<ControlBackend> {
+    const backend = await this.#create(this.#store);
+    this.#backends.push(backend);
+    return backend;
+  }
+
+  watch(backend: ControlBackend, prefix = '', after = 0, signal: AbortSignal = this.#end.signal): Watched {
+    const watched = new Watched();
+    const read = async () => {
+      for await (const change of backend.watch(prefix, after, { signal })) {
+        watched.changes.push(change);
+        this.#look();
+      }
+    };
+    read()
+      .catch((fault) => {
+        watched.fault = fault;
+      })
+      .finally(() => {
+        watched.isOver = true;
+        this.#look();
+      });
+    return watched;
+  }
+
+  async until(what: string, isSo: () => boolean): Promise<void> {
+    if (isSo()) return;
+    await new Promise<void>((resolve, reject) => {
+      const settle = (fault?: Error) => {
+        timer.cancel();
+        this.#checks.delete(look);
+        if (fault === undefined) resolve();
+        else reject(fault);
+      };
+      const look = () => isSo() && settle();
+      const timer = this.runtime.setTimer(WAIT_MS, () => settle(new Error(`waited in vain for ${what}`)));
+      this.#checks.add(look);
+    });
+  }
+
+  pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.runtime.setTimer(ms, resolve);
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#end.abort();
+    await Promise.all(this.#backends.map((backend) => backend.close()));
+  }
+
+  #look(): void {
+    for (const look of [...this.#checks]) look();
+  }
+}
+
+export const values = (entries: readonly Entry[]) =>
+  Object.fromEntries(entries.map(({ key, value }) => [key, value]));
+
+/** The code that a call rejects with. */
+export async function codeOf(call: Promise<unknown>): Promise<unknown> {
+  try {
+    await call;
+  } catch (fault) {
+    return (fault as { readonly code?: unknown }).code;
+  }
+  return undefined;
+}

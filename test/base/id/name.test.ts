@@ -1,0 +1,42 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { nameOf } from '../../../src/base/id/name.js';
+import { contactIdOfBytes, idOf } from '../../../src/index.js';
+import { contactId } from '../../support/arbitraries.js';
+
+describe('nameOf', () => {
+  for (const name of ['db', 'a/b c', ' padded ', 'Größe', '打印机', '🖨️', '\ufeffmarked', 'x'.repeat(255)])
+    it(`gives back the name ${JSON.stringify(name.slice(0, 10))}`, () => {
+      expect(nameOf(idOf(name))).to.equal(name);
+    });
+
+  it('gives a decomposed name in its composed form', () => {
+    expect(nameOf(idOf('e\u0301'))).to.equal('\u00e9');
+  });
+
+  const unnamed = {
+    'bytes that are no UTF-8': Uint8Array.of(0x64, 0xff),
+    'a character that is cut off': Buffer.from('€').subarray(0, 2),
+    'a line break': Buffer.from('a\nb'),
+    'an escape sequence': Buffer.from('\u001b[2J'),
+    'a control character beyond ASCII': Buffer.from('\u009b'),
+    'decomposed text, whose name has another id': Buffer.from('e\u0301'),
+  };
+  for (const [what, bytes] of Object.entries(unnamed))
+    it(`finds no name in ${what}`, () => {
+      expect(nameOf(contactIdOfBytes(bytes))).to.equal(undefined);
+    });
+
+  it('gives only a name that leads to the same id', () => {
+    const ofText = fc
+      .string({ unit: 'binary', minLength: 1, maxLength: 8 })
+      .map((text) => contactIdOfBytes(Buffer.from(text)));
+    fc.assert(
+      fc.property(fc.oneof(contactId, ofText), (id) => {
+        const name = nameOf(id);
+        if (name !== undefined) expect(idOf(name)).to.equal(id);
+      }),
+      { numRuns: 1_000 },
+    );
+  });
+});

@@ -1,0 +1,141 @@
+import { expect } from 'chai';
+import { limits } from '../../../src/base/limits.js';
+import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { LocalRegistrations } from '../../../src/dht/contacts/local-registrations.js';
+import { encodedOf } from '../../support/contacts.js';
+
+const own = encodedOf('a', { data: 'own' });
+const theirs = encodedOf('a', { data: 'theirs' });
+
+function setUp() {
+  const clock = { now: 0 };
+  return { clock, registrations: new LocalRegistrations(() => clock.now) };
+}
+
+describe('LocalRegistrations', () => {
+  it('gives what was registered', () => {
+    const { registrations } = setUp();
+    registrations.set(own, own, limits.registrationMs);
+    expect(registrations.current(own.id)).to.equal(own);
+    expect(registrations.own(own.id)).to.equal(own);
+    expect([registrations.has(own.id), registrations.size]).to.deep.equal([true, 1]);
+  });
+
+  it('gives the contact of another node for as long as that node vouches for it', () => {
+    const { registrations, clock } = setUp();
+    registrations.set(own, own, limits.registrationMs);
+    registrations.learn(own.id, theirs, 5_000);
+    expect(registrations.current(own.id)).to.equal(theirs);
+    expect(registrations.own(own.id)).to.equal(own);
+    expect(registrations.ttlMs(own.id)).to.equal(5_000);
+    clock.now = 4_999;
+    expect(registrations.current(own.id)).to.equal(theirs);
+    clock.now = 5_000;
+    expect(registrations.current(own.id)).to.equal(own);
+    expect(registrations.ttlMs(own.id)).to.equal(Number.POSITIVE_INFINITY);
+  });
+
+  it('gives it for longer when it is heard of again, and never for less', () => {
+    const { registrations, clock } = setUp();
+    registrations.set(own, own, 0);
+    registrations.learn(own.id, theirs, 5_000);
+    clock.now = 2_000;
+    registrations.renew(own.id, 4_000);
+    registrations.renew(own.id, 1_000);
+    expect(registrations.ttlMs(own.id)).to.equal(4_000);
+    expect(registrations.current(own.id)).to.equal(theirs);
+  });
+
+  it('has nothing to renew where its own stands', () => {
+    const { registrations, clock } = setUp();
+    registrations.set(own, own, 0);
+    registrations.renew(own.id, 1_000);
+    registrations.renew(encodedOf('b').id, 1_000);
+    clock.now = 10_000;
+    expect([registrations.current(own.id), registrations.size]).to.deep.equal([own, 1]);
+  });
+
+  it('does not forget what was registered, however long it is', () => {
+    const { registrations, clock } = setUp();
+    registrations.set(own, own, limits.registrationMs);
+    clock.now = 100 * limits.registrationMs;
+    expect(registrations.current(own.id)).to.equal(own);
+  });
+
+  it('learns nothing of what is not registered', () => {
+    const { registrations } = setUp();
+    registrations.learn(own.id, theirs, 5_000);
+    expect([registrations.size, registrations.current(own.id)]).to.deep.equal([0, undefined]);
+  });
+
+  it('gives up what is deleted', () => {
+    const { registrations } = setUp();
+    registrations.set(own, own, limits.registrationMs);
+    expect([registrations.delete(own.id), registrations.delete(own.id)]).to.deep.equal([true, false]);
+    expect(registrations.has(own.id)).to.equal(false);
+  });
+
+  context('when registrations change', () => {
+    const START_MS = 1_767_225_600_000;
+    const [a, b, c] = ['a', 'b', 'c'].map((name) => encodedOf(name)) as [
+      EncodedContact,
+      EncodedContact,
+      EncodedContact,
+    ];
+    const newer = encodedOf('a', { data: 'newer' });
+
+    function register(...contacts: readonly EncodedContact[]): LocalRegistrations {
+      const registrations = new LocalRegistrations(() => START_MS);
+      for (const contact of contacts) registrations.set(contact, contact, 0);
+      return registrations;
+    }
+
+    const changes = (registrations: LocalRegistrations, after = 0, most = 100) =>
+      registrations
+        .changesAfter(after, most)
+        ?.map(({ number, id, contact }) => [number - START_MS * 1_000, contact ?? id]);
+
+    it('numbers each change, and lists the last one of each id in order', () => {
+      const registrations = register(a, b, newer);
+      registrations.delete(b.id);
+      registrations.set(c, c, 0);
+      expect(changes(registrations)).to.deep.equal([
+        [3, newer],
+        [4, b.id],
+        [5, c],
+      ]);
+    });
+
+    it('lists what came after a number, a part at a time', () => {
+      const registrations = register(a, b, c);
+      registrations.delete(a.id);
+      expect(changes(registrations, START_MS * 1_000 + 2, 1)).to.deep.equal([[3, c]]);
+      expect(changes(registrations, START_MS * 1_000 + 3)).to.deep.equal([[4, a.id]]);
+      expect(changes(registrations, START_MS * 1_000 + 4)).to.deep.equal([]);
+    });
+
+    it('gives no new number to what is registered again as it was, or learns of others', () => {
+      const registrations = register(a, b, encodedOf('a'));
+      registrations.learn(a.id, theirs, 5_000);
+      expect(changes(registrations)?.map(([number]) => number)).to.deep.equal([1, 2]);
+    });
+
+    it('lists an id once that is registered again after its end', () => {
+      const registrations = register(a);
+      registrations.delete(a.id);
+      registrations.set(a, a, 0);
+      expect(changes(registrations)).to.deep.equal([[3, a]]);
+    });
+
+    it('says when it does not know any more what has ended since', () => {
+      const many = Array.from({ length: limits.endedRemembered + 1 }, (_, i) => encodedOf(`entity-${i}`));
+      const registrations = register(...many, a);
+      for (const { id } of many) registrations.delete(id);
+      const firstEnd = START_MS * 1_000 + many.length + 2;
+      expect(changes(registrations, firstEnd - 1)).to.equal(undefined);
+      expect(changes(registrations, firstEnd, 1)).to.deep.equal([[many.length + 3, many[1]?.id]]);
+      expect(changes(registrations, 0, 1)).to.deep.equal([[many.length + 1, a]]);
+      expect(registrations.ended).to.equal(limits.endedRemembered);
+    });
+  });
+});

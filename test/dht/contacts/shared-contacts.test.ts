@@ -1,0 +1,236 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { gSet } from '../../../arbiters/g-set.js';
+import { partsOfHolder } from '../../../bench/lib/played-node.js';
+import { Refusal } from '../../../src/base/errors.js';
+import { limits } from '../../../src/base/limits.js';
+import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { Arbitration } from '../../../src/dht/contacts/arbitrate.js';
+import { Contacts } from '../../../src/dht/contacts/contacts.js';
+import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
+import { idOf } from '../../support/ids.js';
+import { type Observation, observe } from '../../support/observe.js';
+
+const HOUR = limits.registrationMs;
+const id = idOf('printing');
+const [own, ada, grace, linus] = ['own', 'ada', 'grace', 'linus'].map((name) => encodedNodeOf(name)) as [
+  EncodedContact,
+  EncodedContact,
+  EncodedContact,
+  EncodedContact,
+];
+
+/** What the host registers of the set. */
+const part = ({ contact: { transport } }: EncodedContact, ...workers: readonly string[]) =>
+  EncodedContact.from({ id, transport, vectorClock: 0, data: { workers } });
+
+class Node {
+  // Not 0, which lru-cache takes for no time at all.
+  now = 1_000_000;
+  isTooFar = false;
+  readonly contacts: Contacts;
+
+  constructor() {
+    const now = () => this.now;
+    const { arbiter, arbiterParts } = gSet({ path: 'workers', leases: true });
+    const unexpected = (event: unknown) => {
+      throw new Error(`unexpected: ${JSON.stringify(event)}`);
+    };
+    this.contacts = new Contacts(
+      partsOfHolder({
+        own,
+        now,
+        arbitration: new Arbitration(arbiter, now, unexpected, arbiterParts),
+        isTooFarToHold: () => this.isTooFar,
+        onConflict: unexpected,
+        onDisplaced: unexpected,
+        onEquivocation: unexpected,
+        onClaimRefused: unexpected,
+      }),
+    );
+  }
+
+  observe(contact: EncodedContact, how: Observation): void {
+    const observed = observe(this.contacts, contact, how);
+    if (observed instanceof Refusal) throw new Error(`${observed.code}: ${observed.detail}`);
+  }
+
+  announce(from: EncodedContact, workers: readonly string[], seconds?: number): void {
+    const contact = part(from, ...workers);
+    contact.lifetimeSeconds = seconds;
+    this.observe(contact, { type: 'announced', from, isAddressProved: true });
+  }
+
+  /** What others are told. */
+  get answer(): string | undefined {
+    return workersIn(this.contacts.exact(id)?.contact);
+  }
+
+  get known(): string | undefined {
+    return workersIn(this.contacts.known(id));
+  }
+}
+
+function workersIn(contact: EncodedContact | undefined): string | undefined {
+  return (contact?.contact.data as { workers?: string[] } | undefined)?.workers?.join();
+}
+
+describe('SharedContacts', () => {
+  context('at a holder', () => {
+    it('answers with the parts of all hosts, until the first of them ends', () => {
+      const node = new Node();
+      node.announce(ada, ['a'], 60);
+      node.announce(grace, ['g'], 30);
+      expect(node.answer).to.equal('a,g');
+      expect(node.contacts.exact(id)?.ttlMs).to.equal(30_000);
+      node.now += 30_000;
+      expect(node.answer).to.equal('a');
+      node.now += 30_000;
+      expect([node.answer, node.contacts.held.size, node.contacts.held.bytes]).to.deep.equal([
+        undefined,
+        0,
+        0,
+      ]);
+    });
+
+    it('answers nothing when enough other nodes are closer to hold it', () => {
+      const node = new Node();
+      node.announce(ada, ['a']);
+      node.isTooFar = true;
+      expect(node.answer).to.equal(undefined);
+    });
+
+    it('ends a part for its host alone, and for a node that has proved to be at its address', () => {
+      const liar = encodedOf('liar', { transport: ada.contact.transport });
+      const node = new Node();
+      node.announce(ada, ['a']);
+      node.announce(grace, ['g']);
+      node.observe(part(ada, 'a'), { type: 'withdrawn', from: liar });
+      expect(node.answer).to.equal('a,g');
+      node.observe(part(ada, 'a'), { type: 'withdrawn', from: liar, isAddressProved: true });
+      expect(node.answer).to.equal('g');
+    });
+
+    it('ends the parts of a node that another has replaced at its address', () => {
+      const node = new Node();
+      const successor = encodedOf('successor', { transport: grace.contact.transport });
+      for (const host of [ada, grace]) node.announce(host, [host.id]);
+      node.contacts.replaced(ada);
+      expect(node.answer).to.equal(grace.id);
+      node.announce(successor, ['s']);
+      node.contacts.replaced(grace);
+      expect(node.answer).to.equal('s');
+    });
+
+    it('keeps the parts of hosts apart that one relay announces, or that cannot be dialled', () => {
+      const relay = encodedNodeOf('relay');
+      const transport = { type: 'memory', host: 'relay', port: 1, via: relay.id };
+      const relayed = (worker: string) => EncodedContact.from({ id, transport, data: { workers: [worker] } });
+      for (const senders of [
+        [relay, relay],
+        [encodedOf('a'), encodedOf('b')],
+      ] as const) {
+        const node = new Node();
+        for (const [i, from] of senders.entries())
+          node.observe(relayed(`w${i}`), { type: 'announced', from });
+        expect(node.answer).to.equal('w0,w1');
+        node.observe(relayed('w0'), { type: 'withdrawn', from: senders[0] });
+        expect(node.answer).to.equal('w1');
+      }
+    });
+
+    it('has room for the parts of 128 hosts', () => {
+      const node = new Node();
+      for (let i = 0; i <= limits.partsOfContact; i++) node.announce(encodedNodeOf(`host-${i}`), []);
+      expect(node.contacts.held.size).to.equal(limits.partsOfContact);
+    });
+  });
+
+  context('at a host', () => {
+    it('announces its own part, and knows those of others for as long as it has just heard of them', () => {
+      const node = new Node();
+      node.observe(part(own, 'o'), { type: 'registered' });
+      node.isTooFar = true;
+      node.observe(part(ada, 'a', 'o'), { type: 'stood', ttlMs: HOUR });
+      expect(workersIn(node.contacts.registrations.own(id))).to.equal('o');
+      expect([node.known, node.answer]).to.deep.equal(['a,o', undefined]);
+      expect(workersIn(node.contacts.believed(id))).to.equal('a,o');
+      node.now += limits.setMs + 1;
+      expect([node.known, node.contacts.believed(id)]).to.deep.equal(['o', undefined]);
+    });
+
+    it('replaces its own part, and ends it alone', () => {
+      const node = new Node();
+      node.announce(ada, ['a']);
+      node.observe(part(own, 'o', 'p'), { type: 'registered' });
+      node.observe(part(own, 'p'), { type: 'registered' });
+      expect(node.answer).to.equal('a,p');
+      node.observe(part(own, 'p'), { type: 'released' });
+      expect(node.answer).to.equal('a');
+      node.observe(part(own, 'p'), { type: 'handedOver', ttlMs: HOUR, from: ada });
+      expect(node.answer).to.equal('a');
+    });
+  });
+
+  context('when a lookup brings a set', () => {
+    const found = (node: Node, workers: readonly string[], earlier?: EncodedContact) =>
+      observe(node.contacts, part(ada, ...workers), { type: 'found', ttlMs: HOUR, earlier });
+
+    it('forgets what former lookups have brought, and merges the answers of one', () => {
+      const node = new Node();
+      found(node, ['a', 'dead']);
+      const { standing } = found(node, ['a']) as { standing: EncodedContact };
+      expect(node.known).to.equal('a');
+      found(node, ['g'], standing);
+      expect(node.known).to.equal('a,g');
+    });
+
+    it('believes it for 5 seconds, or less where a part of it ends', () => {
+      const node = new Node();
+      found(node, ['a']);
+      expect(node.contacts.cache.ttlMs(id)).to.equal(limits.setMs);
+      node.observe(part(ada, 'a'), { type: 'found', ttlMs: 2_000 });
+      expect(node.contacts.cache.ttlMs(id)).to.equal(2_000);
+    });
+  });
+
+  it('answers with the union of what each host has said last, whatever they do', () => {
+    const hosts = [ada, grace, linus];
+    const host = fc.nat(hosts.length - 1);
+    const workers = fc.subarray(['a', 'b', 'c', 'd']);
+    const seconds = fc.integer({ min: 10, max: 100 });
+    const step = fc.oneof(
+      fc.record({ type: fc.constant('announced' as const), host, workers, seconds }),
+      fc.record({ type: fc.constant('handedOver' as const), host, workers, seconds }),
+      fc.record({ type: fc.constant('withdrawn' as const), host }),
+      fc.record({ type: fc.constant('waited' as const), seconds }),
+    );
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+        const node = new Node();
+        const live = new Map<number, { readonly workers: readonly string[]; readonly until: number }>();
+        for (const step of steps) {
+          if (step.type === 'waited') node.now += 1_000 * step.seconds;
+          for (const [i, { until }] of live) if (until <= node.now) live.delete(i);
+          if (step.type === 'waited') continue;
+          const from = hosts[step.host] as EncodedContact;
+          if (step.type === 'withdrawn') {
+            node.observe(part(from), { type: 'withdrawn', from, isAddressProved: true });
+            live.delete(step.host);
+            continue;
+          }
+          const { type, workers, seconds } = step;
+          const isRepeated = String(live.get(step.host)?.workers) === String(workers);
+          if (type === 'announced' || !isRepeated)
+            live.set(step.host, { workers, until: node.now + 1_000 * seconds });
+          if (type === 'announced') node.announce(from, workers, seconds);
+          else node.observe(part(from, ...workers), { type, ttlMs: 1_000 * seconds, from: own });
+        }
+        const union = [...new Set([...live.values()].flatMap(({ workers }) => workers))].sort().join();
+        expect(node.answer ?? '').to.equal(union);
+        expect(node.contacts.held.size).to.equal(live.size);
+      }),
+      { numRuns: 100 },
+    );
+  });
+});

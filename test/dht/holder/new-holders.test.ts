@@ -1,0 +1,83 @@
+import { expect } from 'chai';
+import { compareDistance } from '../../../src/base/id/distance.js';
+import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { type Changes, newHoldersOf } from '../../../src/dht/holder/new-holders.js';
+import { contactAtDistance, encodedOf } from '../../support/contacts.js';
+import { keyOfName } from '../../support/ids.js';
+
+const target = keyOfName('thing');
+const thing = encodedOf('thing');
+const K = 3;
+/** Nodes by their distance to the key of the contact. */
+const nodes = new Map([0, 1, 2, 3, 4, 5, 6, 7].map((far) => [far, contactAtDistance(target, far)]));
+const at = (far: number) => nodes.get(far) as EncodedContact;
+
+interface Case {
+  /** The distances of the nodes that there are now. */
+  readonly live: readonly number[];
+  readonly joined?: readonly number[];
+  readonly settling?: readonly number[];
+  readonly gone?: readonly number[];
+  /** The node that hosts the entity, where it is one of them. */
+  readonly host?: number;
+  readonly servers?: number;
+}
+
+/** Which node hands the contact to which: `1>4`. */
+function handedBy({ live, joined = [], settling = [], gone = [], host, servers }: Case): string[] {
+  const idsOf = (places: readonly number[]) => new Set(places.map((far) => at(far).id));
+  const changes: Changes = {
+    joined: idsOf(joined),
+    settling: idsOf(settling),
+    gone: gone.map((far) => at(far).key),
+  };
+  const contact = host === undefined ? thing : encodedOf('thing', { transport: at(host).contact.transport });
+  const former = live.filter((far) => !joined.includes(far));
+  return former.flatMap((own) => {
+    const others = live.filter((far) => far !== own).map(at);
+    const closest = others.sort((a, b) => compareDistance(target, a.key, b.key)).slice(0, K);
+    const heirs = newHoldersOf(contact, at(own), closest, K, changes, servers);
+    return heirs.map((heir) => `${own}>${live.find((far) => at(far) === heir)}`);
+  });
+}
+
+describe('newHoldersOf', () => {
+  it('names nobody where nothing has changed near the key', () => {
+    expect(handedBy({ live: [1, 2, 3, 4] })).to.deep.equal([]);
+    expect(handedBy({ live: [1, 2, 3, 4, 7], joined: [7] })).to.deep.equal([]);
+    expect(handedBy({ live: [1, 2, 3, 4], gone: [7] })).to.deep.equal([]);
+  });
+
+  it('has one holder serve a newcomer: the closest to it', () => {
+    expect(handedBy({ live: [1, 2, 4, 5], joined: [5] })).to.deep.equal([]);
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5] })).to.deep.equal(['4>5']);
+    expect(handedBy({ live: [1, 2, 3, 7], joined: [3] })).to.deep.equal(['2>3']);
+  });
+
+  it('has one holder serve the node that takes the place of one that is gone', () => {
+    expect(handedBy({ live: [1, 3, 4, 5], gone: [2] }))
+      .to.include('1>4')
+      .and.not.include('3>4');
+    expect(handedBy({ live: [1, 6, 7], gone: [2, 3] })).to.include.members(['1>6', '1>7']);
+  });
+
+  it('serves a newcomer alone where it takes the place of a node that is gone', () => {
+    expect(handedBy({ live: [1, 2, 3, 6], joined: [3], gone: [5] })).to.deep.equal(['2>3']);
+  });
+
+  it('leaves a newcomer to nodes that have had the time to take over what they hold', () => {
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], settling: [4] })).to.deep.equal(['1>5']);
+  });
+
+  it('has another holder serve where the closest one is the host', () => {
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], host: 4 })).to.deep.equal(['1>5']);
+  });
+
+  it('has several holders serve where that is asked for', () => {
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], servers: 3 })).to.deep.equal(['1>5', '4>5']);
+  });
+
+  it('serves all nodes where there are fewer than k', () => {
+    expect(handedBy({ live: [1, 6], joined: [6] })).to.deep.equal(['1>6']);
+  });
+});

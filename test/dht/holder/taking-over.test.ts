@@ -1,0 +1,96 @@
+import { expect } from 'chai';
+import { DisgoverError } from '../../../src/base/errors.js';
+import { limits } from '../../../src/base/limits.js';
+import { Alarms } from '../../../src/base/runtime/alarms.js';
+import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import type { HandedOver } from '../../../src/base/wire/messages.js';
+import { type Confirmation, TakingOver } from '../../../src/dht/holder/taking-over.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
+
+const MINUTE = 60_000;
+const host = encodedNodeOf('host');
+
+/** Contacts of entities at that host. */
+const hostedAt = ({ contact: { transport } }: EncodedContact, count: number): HandedOver[] =>
+  Array.from({ length: count }, (_, i) => ({
+    contact: encodedOf(`entity-${i}`, { transport }),
+    ttlSeconds: 3_000,
+  }));
+
+describe('TakingOver', () => {
+  /** `answer`: what becomes of each request to a host, in their order. */
+  const world = (answer: (request: number, claims: number) => boolean[] | DisgoverError) => {
+    const runtime = new VirtualRuntime({ seed: 1 });
+    const asked: { readonly at: number; readonly claims: number }[] = [];
+    const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
+    const takingOver = new TakingOver({
+      now: () => runtime.now(),
+      alarms: new Alarms(runtime),
+      isWanted: () => true,
+      confirm: async (_addresses, claims): Promise<Confirmation> => {
+        asked.push({ at: runtime.now() - start, claims: claims.length });
+        const confirmed = answer(asked.length, claims.length);
+        if (confirmed instanceof DisgoverError) throw confirmed;
+        return { confirmed, host };
+      },
+      hold: (contact, ttlMs) => held.push({ contact, ttlMs }),
+    });
+    const start = runtime.now();
+    return { runtime, asked, held, takingOver };
+  };
+  const all = (_request: number, claims: number) => Array<boolean>(claims).fill(true);
+
+  it('asks a host of many contacts in few requests', async () => {
+    const { runtime, asked, held, takingOver } = world(all);
+    takingOver.take(hostedAt(host, 1_000));
+    await runtime.advance(MINUTE);
+    expect(held).to.have.length(1_000);
+    expect(asked).to.have.length.below(12);
+  });
+
+  it('asks a host that does not answer again, and then holds the contact for what is left of its time', async () => {
+    const { runtime, held, takingOver } = world((request, claims) =>
+      request < 3 ? new DisgoverError('TIMEOUT', 'asleep') : all(request, claims),
+    );
+    takingOver.take(hostedAt(host, 1));
+    await runtime.advance(MINUTE);
+    // The pauses are of 5 and 10 seconds.
+    expect(held).to.have.length(1);
+    expect(held[0]?.ttlMs).to.be.closeTo(2_985_000, 2_000);
+  });
+
+  it('gives up a host that never answers', async () => {
+    const { runtime, asked, takingOver } = world(() => new DisgoverError('TIMEOUT', 'gone'));
+    takingOver.take(hostedAt(host, 3));
+    await runtime.advance(10 * MINUTE);
+    expect(asked).to.have.length(6);
+    expect(takingOver.size).to.equal(0);
+  });
+
+  it('drops what is of a host that it may not dial', async () => {
+    const { runtime, asked, takingOver } = world(() => new DisgoverError('NO_TRANSPORT_FOR', 'a page'));
+    takingOver.take(hostedAt(host, 3));
+    await runtime.advance(MINUTE);
+    expect(asked).to.have.length(1);
+    expect(takingOver.size).to.equal(0);
+  });
+
+  it('asks no more hosts in a second than it dials for others', async () => {
+    const { runtime, asked, takingOver } = world(all);
+    for (let i = 0; i < 100; i++) takingOver.take(hostedAt(encodedNodeOf(`host-${i}`), 1));
+    await runtime.advance(MINUTE);
+    expect(asked).to.have.length(100);
+    const inOneSecond = asked.map(
+      ({ at }) => asked.filter((other) => other.at >= at && other.at < at + 1_000).length,
+    );
+    expect(Math.max(...inOneSecond)).to.be.at.most(2 * limits.verificationsPerSecond);
+  });
+
+  it('keeps no more than it has room for', async () => {
+    const { takingOver } = world(() => new DisgoverError('TIMEOUT', 'asleep'));
+    for (let i = 0; i < 30; i++) takingOver.take(hostedAt(encodedNodeOf(`host-${i}`), 1_000));
+    const most = limits.handedBytes / limits.heldEntryOverheadBytes;
+    expect(takingOver.size).to.be.within(most / 2, most);
+  });
+});

@@ -1,0 +1,31 @@
+import { expect } from 'chai';
+import { DisgoverError } from '../../../src/base/errors.js';
+import { addressesOf } from '../../../src/base/wire/addresses.js';
+import { converge } from '../../../src/dht/lookup/converge.js';
+import { contactAtDistance, encodedOf } from '../../support/contacts.js';
+import { keyOfName } from '../../support/ids.js';
+import { nodesReply } from '../../support/sessions.js';
+import { WalkNetwork } from '../../support/walks.js';
+
+describe('converge', () => {
+  it('tells a node where it has answered, though another named it at a former address first', async () => {
+    const target = keyOfName('thing');
+    const moved = contactAtDistance(target, 1, { transport: { type: 'memory', host: 'former', port: 1 } });
+    const told: unknown[] = [];
+    const world: WalkNetwork = new WalkNetwork({
+      start: [8, 9],
+      findNode: async (contact, { announced = [] }) => {
+        const host = addressesOf(contact)[0]?.host;
+        if (announced.length > 0) told.push(host);
+        if (host === 'former') throw new DisgoverError('DIAL_FAILED', 'nobody there');
+        const named = { 'at-8': [moved], 'at-9': world.network.all(1) }[String(host)] ?? [];
+        return nodesReply(1, { contacts: named });
+      },
+    });
+    await world.runtime.run(async () => {
+      const steps = converge(world.walker, { target: { key: target }, announced: [encodedOf('thing')] });
+      for await (const { type } of steps) expect(type).to.equal('answered');
+    });
+    expect(told).to.have.members(['at-1', 'at-8', 'at-9']);
+  });
+});

@@ -1,0 +1,37 @@
+import { expect } from 'chai';
+import { resolveOptions } from '../../src/dht/options.js';
+import { OwnNode } from '../../src/dht/own-node.js';
+import { SimulatedNetwork } from '../../src/testing/network.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
+import { memory } from '../../transports/memory/index.js';
+import { contactOf, encodedOf } from '../support/contacts.js';
+import { expectThrowsCode } from '../support/expect-code.js';
+import { idOf } from '../support/ids.js';
+
+function nodeWith(arbiterDefaults: unknown, data?: unknown): OwnNode {
+  const runtime = new VirtualRuntime({ seed: 1 });
+  const transport = memory({ network: new SimulatedNetwork(runtime), host: 'node', port: 1 });
+  const options = { transport, runtime, data, id: idOf('node'), arbiterDefaults: arbiterDefaults as never };
+  return new OwnNode(resolveOptions(options));
+}
+
+describe('OwnNode', () => {
+  it('gives arbiterDefaults copies: neither what is known nor the option data changes with them', () => {
+    type Changed = { data?: { seen?: number } };
+    const data = { seen: 0 };
+    const known = encodedOf('thing', { data: { seen: 1 } });
+    const node = nodeWith((contact: Changed, context: { known?: Changed }) => {
+      for (const each of [contact, context.known]) if (each?.data !== undefined) each.data.seen = 9;
+      return contact;
+    }, data);
+    expect(node.contact.contact.data).to.deep.equal({ seen: 9 });
+    expect(data).to.deep.equal({ seen: 0 });
+    node.fill(contactOf('thing'), undefined, known);
+    expect(known.contact.data).to.deep.equal({ seen: 1 });
+  });
+
+  it('says that arbiterDefaults must return the contact where it returns nothing', () => {
+    const fault = expectThrowsCode(() => nodeWith(() => {}), 'ERR_BAD_CONTACT');
+    expect(fault.message).to.contain('arbiterDefaults must return the contact, got undefined');
+  });
+});

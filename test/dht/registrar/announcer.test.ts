@@ -1,0 +1,330 @@
+import { expect } from 'chai';
+import type { ContactId } from '../../../src/base/id/contact-id.js';
+import { limits } from '../../../src/base/limits.js';
+import { Alarms } from '../../../src/base/runtime/alarms.js';
+import { Announcer } from '../../../src/dht/registrar/announcer.js';
+import type { Hearing } from '../../../src/dht/registrar/hearing.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { whenDone } from '../../support/callers.js';
+import { expectCode } from '../../support/expect-code.js';
+import { idOf } from '../../support/ids.js';
+
+const SECOND = 1_000;
+
+const announceAt = (announcer: Announcer, id: ContactId) =>
+  whenDone((caller) => announcer.announce(id, caller));
+
+class Announcing {
+  readonly runtime = new VirtualRuntime();
+  readonly startMs = this.runtime.now();
+  /** The announced contacts, with their times. */
+  readonly announced: (readonly [string, number])[] = [];
+  readonly unregistered = new Set<string>();
+  /** How many hear an announce. */
+  hearing: Hearing = 'enough';
+  hasNodes = true;
+  lifetimeMs: number = limits.registrationMs;
+  /** So many are announced together. */
+  sweptFrom = Number.POSITIVE_INFINITY;
+  /** How many were in each sweep. */
+  readonly sweeps: number[] = [];
+  announceMs = 10;
+  running = 0;
+  mostAtOnce = 0;
+  readonly announcer = new Announcer({
+    runtime: this.runtime,
+    alarms: new Alarms(this.runtime),
+    tell: async (id) => {
+      this.announced.push([id, this.runtime.now() - this.startMs]);
+      this.mostAtOnce = Math.max(this.mostAtOnce, ++this.running);
+      await this.runtime.sleep(this.announceMs);
+      this.running--;
+      return this.hearing;
+    },
+    isRegistered: (id) => !this.unregistered.has(id),
+    lifetimeMs: () => this.lifetimeMs,
+    hasNodes: () => this.hasNodes,
+    isWorthSweeping: (count) => count >= this.sweptFrom,
+    sweep: async (ids, onSwept) => {
+      this.sweeps.push(ids.length);
+      for (const id of ids) this.announced.push([id, this.runtime.now() - this.startMs]);
+      onSwept(ids, this.hearing);
+    },
+  });
+
+  announce(name: string): Promise<void> {
+    return this.runtime.run(announceAt(this.announcer, idOf(name)));
+  }
+
+  timesOf(name: string): number[] {
+    return this.announced.flatMap(([id, at]) => (id === idOf(name) ? [at] : []));
+  }
+}
+
+describe('Announcer', () => {
+  it('announces at once, and resolves when that is done', async () => {
+    const announcing = new Announcing();
+    await announcing.announce('a');
+    expect(announcing.announced).to.deep.equal([[idOf('a'), 0]]);
+    expect(announcing.runtime.now() - announcing.startMs).to.equal(10);
+    expect(announcing.announcer.size).to.equal(1);
+  });
+
+  it('announces again every 20 minutes, more or less', async () => {
+    const announcing = new Announcing();
+    await announcing.announce('a');
+    await announcing.runtime.advance(5 * limits.republishMs);
+    const times = announcing.timesOf('a');
+    expect(times.length).to.be.within(4, 6);
+    for (const [i, at] of times.slice(1).entries()) {
+      expect(at - (times[i] ?? 0)).to.be.within(0.9 * limits.republishMs, 1.1 * limits.republishMs + 50);
+    }
+    expect(new Set(times.slice(1).map((at, i) => at - (times[i] ?? 0))).size).to.be.above(1);
+  });
+
+  for (const lifetimeMs of [limits.registrationLeastMs, 30_000, 300_000])
+    it(`announces again at least three times in a lifetime of ${lifetimeMs} ms, heard or not`, async () => {
+      for (const hearing of ['enough', 'none'] as const) {
+        const announcing = new Announcing();
+        Object.assign(announcing, { hearing, lifetimeMs });
+        await announcing.announce('a');
+        await announcing.runtime.advance(10 * lifetimeMs);
+        const times = announcing.timesOf('a');
+        for (const [i, at] of times.slice(1).entries())
+          expect(at - (times[i] ?? 0)).to.be.at.most(0.4 * lifetimeMs);
+        expect(times).to.have.length.at.least(28);
+        if (hearing === 'enough') expect(times).to.have.length.at.most(68);
+      }
+    });
+
+  it('announces sixteen at a time, and all of them', async () => {
+    const announcing = new Announcing();
+    const names = Array.from({ length: 50 }, (_, i) => `n${i}`);
+    await announcing.runtime.run(
+      Promise.all(names.map((name) => announceAt(announcing.announcer, idOf(name)))),
+    );
+    expect(announcing.mostAtOnce).to.equal(limits.announcesAtOnce);
+    expect(announcing.announced).to.have.length(50);
+  });
+
+  it('announces once for all callers that want it while it waits', async () => {
+    const announcing = new Announcing();
+    const { announcer } = announcing;
+    const announce = () => Promise.all([1, 2, 3].map(() => announceAt(announcer, idOf('a'))));
+    const first = announce();
+    await announcing.runtime.advance(5);
+    await announcing.runtime.run(Promise.all([first, announce()]));
+    expect(announcing.timesOf('a')).to.deep.equal([0, 10]);
+  });
+
+  context('when many are due within five minutes', () => {
+    it('announces them together, again and again, and none of them too late', async () => {
+      const announcing = new Announcing();
+      announcing.sweptFrom = 100;
+      const names = Array.from({ length: 150 }, (_, i) => `n${i}`);
+      const all = names.map((name) => announceAt(announcing.announcer, idOf(name)));
+      await announcing.runtime.run(Promise.all(all));
+      await announcing.runtime.advance(5 * limits.republishMs);
+      expect(announcing.sweeps.filter((count) => count === names.length)).to.have.length.at.least(4);
+      for (const name of names) {
+        const times = announcing.timesOf(name);
+        for (const [i, at] of times.slice(1).entries())
+          expect(at - (times[i] ?? 0)).to.be.below(1.2 * limits.republishMs);
+      }
+    });
+
+    it('takes out tens of thousands bit by bit, and sweeps them together', async () => {
+      const announcing = new Announcing();
+      announcing.sweptFrom = 100;
+      const ids = Array.from({ length: 20_000 }, (_, i) => idOf(`n${i}`));
+      await announcing.runtime.run(Promise.all(ids.map((id) => announceAt(announcing.announcer, id))));
+      await announcing.runtime.advance(1.2 * limits.republishMs);
+      announcing.announcer.allAgain();
+      await announcing.runtime.advance(12 * SECOND);
+      expect(announcing.sweeps.slice(1)).to.deep.equal([ids.length, ids.length]);
+    });
+
+    it('leaves few of them to their own times', async () => {
+      const announcing = new Announcing();
+      announcing.sweptFrom = 100;
+      const names = Array.from({ length: 50 }, (_, i) => `n${i}`);
+      await announcing.runtime.run(
+        Promise.all(names.map((name) => announceAt(announcing.announcer, idOf(name)))),
+      );
+      await announcing.runtime.advance(2 * limits.republishMs);
+      expect(announcing.sweeps).to.deep.equal([]);
+      expect(new Set(announcing.announced.slice(50).map(([, at]) => at)).size).to.be.above(5);
+    });
+  });
+
+  context('when nobody can be told', () => {
+    it('resolves at once, and announces as soon as there is somebody', async () => {
+      const announcing = new Announcing();
+      announcing.hasNodes = false;
+      await announcing.announce('a');
+      expect(announcing.announced).to.deep.equal([]);
+      announcing.hasNodes = true;
+      announcing.announcer.onNodes();
+      await announcing.runtime.advance(1);
+      expect(announcing.timesOf('a')).to.have.length(1);
+    });
+  });
+
+  it('knows that holders may have what waits to be announced again', async () => {
+    const announcing = new Announcing();
+    await announcing.announce('a');
+    announcing.hasNodes = false;
+    announcing.announcer.allAgain();
+    await announcing.runtime.advance(12 * SECOND);
+    expect(announcing.announcer.isHeld(idOf('a'))).to.equal(true);
+    expect(announcing.timesOf('a')).to.have.length(1);
+  });
+
+  context('when the last node leaves while it waits for its turn', () => {
+    it('resolves, and announces as soon as there is somebody again', async () => {
+      const announcing = new Announcing();
+      announceAt(announcing.announcer, idOf('a'));
+      await announcing.runtime.advance(5);
+      const waiting = announceAt(announcing.announcer, idOf('a'));
+      announcing.hasNodes = false;
+      await announcing.runtime.run(waiting);
+      expect(announcing.timesOf('a')).to.have.length(1);
+      announcing.hasNodes = true;
+      announcing.announcer.onNodes();
+      await announcing.runtime.advance(SECOND);
+      expect(announcing.timesOf('a')).to.have.length(2);
+    });
+  });
+
+  context('when nobody heard it', () => {
+    it('resolves, and announces again after 10 s', async () => {
+      const announcing = new Announcing();
+      announcing.hearing = 'none';
+      await announcing.announce('a');
+      await announcing.runtime.advance(60 * SECOND);
+      const times = announcing.timesOf('a');
+      expect(times.length).to.be.within(5, 7);
+      for (const [i, at] of times.slice(1).entries())
+        expect(at - (times[i] ?? 0)).to.be.within(9_000, 11_100);
+    });
+
+    it('does so though others are due much later', async () => {
+      const announcing = new Announcing();
+      await announcing.announce('heard');
+      announcing.hearing = 'none';
+      await announcing.announce('unheard');
+      announcing.hearing = 'enough';
+      await announcing.runtime.advance(12 * SECOND);
+      expect(announcing.timesOf('unheard')).to.have.length(2);
+      expect(announcing.timesOf('heard')).to.have.length(1);
+    });
+  });
+
+  context('when too few have heard it', () => {
+    it('announces again within seconds, then less and less often, whatever comes of it', async () => {
+      const announcing = new Announcing();
+      announcing.hearing = 'few';
+      await announcing.announce('a');
+      await announcing.runtime.advance(12 * SECOND);
+      expect(announcing.timesOf('a')).to.have.length(2);
+      announcing.hearing = 'enough';
+      await announcing.runtime.advance(limits.republishMs);
+      const times = announcing.timesOf('a');
+      const pauses = times.slice(1).map((at, i) => at - (times[i] ?? 0));
+      expect(pauses).to.have.length(7);
+      for (const [i, ms] of pauses.slice(1).entries()) expect(ms / (pauses[i] ?? 0)).to.be.within(1.6, 2.5);
+    });
+
+    it('begins so again when it is registered anew', async () => {
+      const announcing = new Announcing();
+      announcing.hearing = 'few';
+      await announcing.announce('a');
+      await announcing.runtime.advance(400 * SECOND);
+      const before = announcing.timesOf('a').length;
+      await announcing.announce('a');
+      await announcing.runtime.advance(12 * SECOND);
+      expect(announcing.timesOf('a')).to.have.length(before + 2);
+    });
+  });
+
+  context('when others claim the id', () => {
+    it('announces again, once in 10 s at most', async () => {
+      const announcing = new Announcing();
+      await announcing.announce('a');
+      for (let i = 0; i < 20; i++) {
+        announcing.announcer.repeat(idOf('a'));
+        await announcing.runtime.advance(SECOND);
+      }
+      const repeats = announcing.timesOf('a').slice(1);
+      expect(repeats).to.have.length(2);
+      expect((repeats[1] ?? 0) - (repeats[0] ?? 0)).to.be.at.least(10 * SECOND);
+    });
+  });
+
+  context('when the id is no longer registered', () => {
+    it('forgets it', async () => {
+      const announcing = new Announcing();
+      await announcing.announce('a');
+      announcing.unregistered.add(idOf('a'));
+      announcing.announcer.forget(idOf('a'));
+      expect(announcing.announcer.size).to.equal(0);
+      await announcing.runtime.advance(2 * limits.republishMs);
+      expect(announcing.timesOf('a')).to.have.length(1);
+    });
+
+    it('answers the first claim to it at once when it is registered anew', async () => {
+      const announcing = new Announcing();
+      for (let times = 0; times < 2; times++) {
+        await announcing.announce('a');
+        announcing.announcer.repeat(idOf('a'));
+        await announcing.runtime.advance(SECOND);
+        announcing.announcer.forget(idOf('a'));
+      }
+      expect(announcing.timesOf('a')).to.have.length(4);
+    });
+
+    it('does not announce it again when that happens while it is announced', async () => {
+      const announcing = new Announcing();
+      const done = announceAt(announcing.announcer, idOf('a'));
+      announcing.unregistered.add(idOf('a'));
+      announcing.announcer.forget(idOf('a'));
+      await announcing.runtime.run(done);
+      expect(announcing.announcer.size).to.equal(0);
+    });
+
+    it('settles callers that wait for it', async () => {
+      const announcing = new Announcing();
+      for (let i = 0; i < limits.announcesAtOnce; i++) announceAt(announcing.announcer, idOf(`n${i}`));
+      const waiting = announceAt(announcing.announcer, idOf('a'));
+      announcing.announcer.forget(idOf('a'));
+      await waiting;
+      expect(announcing.timesOf('a')).to.deep.equal([]);
+    });
+  });
+
+  context('when it is closed', () => {
+    it('rejects those that are under way and that wait, and keeps no timer', async () => {
+      const announcing = new Announcing();
+      await announcing.announce('before');
+      const count = limits.announcesAtOnce + 2;
+      const asked = Array.from({ length: count }, (_, i) => announceAt(announcing.announcer, idOf(`n${i}`)));
+      const codes = asked.map((each) => each.catch(({ code }) => code));
+      announcing.announcer.close();
+      const outcomes = await announcing.runtime.run(Promise.all(codes));
+      expect(outcomes).to.deep.equal(new Array(count).fill('ERR_CLOSED'));
+      await announcing.runtime.advance(announcing.announceMs);
+      expect(announcing.runtime.pendingTimers).to.equal(0);
+    });
+
+    it('announces nothing any more', async () => {
+      const announcing = new Announcing();
+      await announcing.announce('a');
+      announcing.announcer.close();
+      await expectCode(announceAt(announcing.announcer, idOf('a')), 'ERR_CLOSED');
+      announcing.announcer.repeat(idOf('a'));
+      announcing.announcer.onNodes();
+      await announcing.runtime.advance(2 * limits.republishMs);
+      expect(announcing.timesOf('a')).to.have.length(1);
+    });
+  });
+});

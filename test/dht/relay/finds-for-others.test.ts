@@ -1,0 +1,89 @@
+import { expect } from 'chai';
+import { DisgoverError, Refusal } from '../../../src/base/errors.js';
+import { limits } from '../../../src/base/limits.js';
+import type { Abortable } from '../../../src/base/runtime/abort.js';
+import { FindsForOthers } from '../../../src/dht/relay/finds-for-others.js';
+import type { Session } from '../../../src/net/session/session.js';
+import { idOf } from '../../support/ids.js';
+
+const id = idOf('thing');
+const asker = () => ({}) as Session;
+
+/** Finds that last until a test ends them. */
+class World {
+  readonly ends: ((found: string | Error | undefined) => void)[] = [];
+  readonly signals: Abortable[] = [];
+  readonly finds = new FindsForOthers<string>((_id, signal) => {
+    this.signals.push(signal);
+    return new Promise((resolve, reject) => {
+      this.ends.push((found) => (found instanceof Error ? reject(found) : resolve(found)));
+    });
+  });
+}
+
+const isRefused = (outcome: unknown): boolean =>
+  outcome instanceof Refusal && outcome.code === 'RATE_LIMITED';
+
+describe('FindsForOthers', () => {
+  it('bring what was found, or nothing', async () => {
+    const { finds, ends } = new World();
+    const outcomes = ['there', undefined].map((found) => {
+      const running = finds.run(id, asker());
+      ends.at(-1)?.(found);
+      return running;
+    });
+    expect(await Promise.all(outcomes)).to.deep.equal(['there', undefined]);
+    expect(finds.size).to.equal(0);
+  });
+
+  it('are so many of one session at a time', async () => {
+    const { finds, ends } = new World();
+    const session = asker();
+    const running = Array.from({ length: limits.findsForOthersPerSession }, () => finds.run(id, session));
+    expect(isRefused(finds.run(id, session))).to.equal(true);
+    ends[0]?.('there');
+    expect(await running[0]).to.equal('there');
+    expect(isRefused(finds.run(id, session))).to.equal(false);
+    expect(finds.size).to.equal(limits.findsForOthersPerSession);
+  });
+
+  it('are so many in all', () => {
+    const { finds } = new World();
+    for (let i = 0; i < limits.findsForOthers; i++) expect(isRefused(finds.run(id, asker()))).to.equal(false);
+    expect(isRefused(finds.run(id, asker()))).to.equal(true);
+  });
+
+  it('end with the session of the asking node', async () => {
+    const { finds, ends, signals } = new World();
+    const [gone, there] = [asker(), asker()];
+    const running = finds.run(id, gone);
+    finds.run(id, there);
+    finds.forget(gone);
+    expect(signals.map(({ aborted }) => aborted)).to.deep.equal([true, false]);
+    ends[0]?.(signals[0]?.reason as Error);
+    expect([await running, finds.size]).to.deep.equal([undefined, 1]);
+  });
+
+  it('bring nothing where nobody is reached in time, and say so where there is no place to look', async () => {
+    for (const [code, refused] of [
+      ['LOOKUP_TIMEOUT', false],
+      ['NO_NODES', false],
+      ['BUSY', true],
+    ] as const) {
+      const { finds, ends } = new World();
+      const running = finds.run(id, asker());
+      ends[0]?.(new DisgoverError(code, 'x'));
+      const outcome = await running;
+      expect([outcome === undefined, isRefused(outcome)], code).to.deep.equal([!refused, refused]);
+    }
+  });
+
+  it('do not hide a fault of ours', async () => {
+    const { finds, ends } = new World();
+    const failing = finds.run(id, asker()) as Promise<unknown>;
+    ends[0]?.(new TypeError('a bug'));
+    const fault = await failing.catch((reason) => reason);
+    expect(fault).to.be.instanceOf(TypeError);
+    expect(finds.size).to.equal(0);
+  });
+});

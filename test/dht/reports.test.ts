@@ -1,0 +1,129 @@
+import { expect } from 'chai';
+import { DisgoverError } from '../../src/base/errors.js';
+import { limits } from '../../src/base/limits.js';
+import { Reports } from '../../src/dht/reports.js';
+import { contactOf, encodedOf } from '../support/contacts.js';
+
+type Line = readonly [level: string, fields: object, message: string];
+
+/** Records all counts and log lines in order. */
+function recorded(hasLogger = true) {
+  const counted: unknown[] = [];
+  const logged: Line[] = [];
+  const at =
+    (level: string) =>
+    (...[fields, message]: [object, string]) =>
+      logged.push([level, fields, message]);
+  const reports = new Reports(
+    { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') },
+    { increment: (...count) => counted.push(count) },
+    hasLogger,
+  );
+  return { reports, counted, logged };
+}
+
+/** The warnings of the process that the run causes. */
+async function warningsOf(run: () => void): Promise<readonly Error[]> {
+  const warnings: Error[] = [];
+  const listener = (warning: Error) => warnings.push(warning);
+  process.on('warning', listener);
+  run();
+  await new Promise(setImmediate);
+  process.off('warning', listener);
+  return warnings;
+}
+
+const candidate = contactOf('thing');
+const thrown = (detail: string, cause?: unknown) =>
+  ({ code: 'ARBITER_THREW', detail, incumbent: undefined, candidate, cause }) as const;
+
+describe('Reports', () => {
+  it('logs which seed failed, and why', () => {
+    const { reports, logged } = recorded();
+    const seed = { type: 'tcp', host: '127.0.0.1', port: 1 };
+    reports.seedFailed(seed, new DisgoverError('DIAL_FAILED', 'x'));
+    const fields = { seed: [seed], code: 'ERR_DIAL_FAILED', detail: 'DIAL_FAILED: x' };
+    expect(logged).to.deep.equal([['warn', fields, 'seed failed']]);
+  });
+
+  const faults: readonly [string, unknown, string, object | undefined][] = [
+    ['a bug as one of our own', new TypeError('x'), 'fault of our own', undefined],
+    [
+      'what the hook admit throws as that of the hook',
+      new DisgoverError('NOT_ADMITTED', 'admit threw: x'),
+      'fault of the hook admit',
+      { code: 'NOT_ADMITTED' },
+    ],
+  ];
+  for (const [what, cause, message, labels] of faults) {
+    it(`counts and logs ${what}`, () => {
+      const { reports, counted, logged } = recorded();
+      reports.fault(cause);
+      expect(counted).to.deep.equal([['fault', labels]]);
+      expect(logged).to.deep.equal([['error', { cause }, message]]);
+    });
+  }
+
+  describe('warnings', () => {
+    it('go to the log once a cause, and are counted', () => {
+      const { reports, logged } = recorded();
+      for (const detail of ['one', 'other', 'one', 'one']) reports.arbiterFault(thrown(detail));
+      expect(logged.map(([level, fields]) => [level, (fields as { detail: string }).detail])).to.deep.equal([
+        ['warn', 'one'],
+        ['warn', 'other'],
+        ['debug', 'one'],
+        ['debug', 'one'],
+      ]);
+      expect(reports.warnings.all.map(({ code, count }) => [code, count])).to.deep.equal([
+        ['ERR_ARBITER_THREW', 3],
+        ['ERR_ARBITER_THREW', 1],
+      ]);
+    });
+
+    it('go to the process where there is no logger, once for all of its nodes', async () => {
+      const cause = new Error('broken set');
+      const warnings = await warningsOf(() => {
+        for (const { reports } of [recorded(false), recorded(false)])
+          for (let i = 0; i < 3; i++) reports.arbiterFault(thrown('"Error: broken set"', cause));
+      });
+      expect(warnings).to.have.length(1);
+      expect(warnings[0]).to.include({
+        name: 'DisgoverWarning',
+        code: 'ERR_ARBITER_THREW',
+        detail: cause.stack,
+      });
+      expect(warnings[0]?.message).to.match(/^ARBITER_THREW: "Error: broken set"/);
+    });
+
+    it('stay with the log where there is one', async () => {
+      const { reports } = recorded();
+      expect(await warningsOf(() => reports.arbiterFault(thrown('logged')))).to.deep.equal([]);
+    });
+
+    it('remember a bounded number of causes of each code', () => {
+      const { reports, logged } = recorded();
+      for (let i = 0; i < 100; i++) reports.arbiterFault(thrown(`cause ${i}`));
+      expect(reports.warnings.all).to.have.length(limits.warningsOfACode);
+      expect(logged.filter(([level]) => level === 'warn')).to.have.length(limits.warningsOfACode);
+      reports.otherArbiter(encodedOf('peer'), 'vector-clock', 'custom');
+      expect(reports.warnings.all.at(-1)?.code).to.equal('ERR_ARBITER_MISMATCH');
+    });
+
+    it('tell of every fault that loses contacts or stays unseen', () => {
+      const { reports } = recorded();
+      reports.happened('equivocation', { incumbent: candidate, candidate });
+      reports.otherArbiter(encodedOf('peer'), 'vector-clock', 'g-set {"path":"a"}');
+      reports.fault(new DisgoverError('NOT_ADMITTED', 'admit threw'));
+      reports.events.on('displaced', () => {
+        throw new Error('odd');
+      });
+      reports.happened('displaced', { own: candidate, standing: candidate });
+      expect(reports.warnings.all.map(({ code }) => code)).to.deep.equal([
+        'ERR_KEY_USED_TWICE',
+        'ERR_ARBITER_MISMATCH',
+        'ERR_NOT_ADMITTED',
+        'ERR_LISTENER_THREW',
+      ]);
+    });
+  });
+});

@@ -1,0 +1,37 @@
+import { expect } from 'chai';
+import { parseJson } from '../../../src/io/files/parse-json.js';
+import { expectThrowsCode } from '../../support/expect-code.js';
+import { savedForms } from '../../support/saved-forms.js';
+
+const value = { name: 'Büro', data: { port: 6_742 } };
+
+describe('parseJson', () => {
+  for (const [form, bytes] of savedForms(JSON.stringify(value, null, 2))) {
+    it(`reads ${form}`, () => {
+      expect(parseJson(bytes, 'x')).to.deep.equal(value);
+    });
+  }
+
+  it('names the line and the column of a mistake', () => {
+    const { message } = expectThrowsCode(() => parseJson('{\r\n  "a": 1,\r\n  b: 2}', 'x'), 'ERR_BAD_JSON');
+    expect(message).to.equal(
+      'BAD_JSON: x: line:column 3:3: unexpected "b: 2}" (keys and texts stand in double quotes)',
+    );
+  });
+
+  it('names a comma too many', () => {
+    for (const text of ['[1,\n]', '{"a": 1, }'])
+      expect(expectThrowsCode(() => parseJson(text, 'x'), 'ERR_BAD_JSON').message).to.contain(
+        'remove the comma',
+      );
+  });
+
+  it('knows the quotes of word processors', () => {
+    const { message } = expectThrowsCode(() => parseJson('{“a”: 1}', 'x'), 'ERR_BAD_JSON');
+    expect(message).to.contain('double quotes');
+  });
+
+  it('refuses text in another encoding, which would be changed in silence', () => {
+    expectThrowsCode(() => parseJson(Buffer.from('"\xfc"', 'latin1'), 'x'), 'ERR_BAD_ENCODING');
+  });
+});

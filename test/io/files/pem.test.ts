@@ -1,0 +1,44 @@
+import { X509Certificate } from 'node:crypto';
+import { expect } from 'chai';
+import { pemOf } from '../../../src/io/files/pem.js';
+import { pem } from '../../support/certificates.js';
+import { savedForms } from '../../support/saved-forms.js';
+
+const own = pem('server.crt');
+const subject = new X509Certificate(own).subject;
+
+describe('pemOf', () => {
+  const forms = [
+    ...savedForms(`subject: Büro\n${own}`),
+    ['indented lines', own.replace(/^/gm, '    ')],
+    ['`\\n` as two characters', own.trim().replaceAll('\n', '\\n')],
+    ['blanks for line ends', own.replaceAll('\n', ' ')],
+  ] as const;
+  for (const [form, saved] of forms) {
+    it(`reads ${form}`, () => {
+      expect(new X509Certificate(pemOf(saved)).subject).to.equal(subject);
+    });
+  }
+
+  it('keeps all blocks, in their order', () => {
+    const both = `${pem('ca.crt')}between\n${own}`;
+    expect(pemOf(both)).to.equal(`${pemOf(pem('ca.crt'))}${pemOf(own)}`);
+  });
+
+  it('keeps the headers of an encrypted key', () => {
+    const key = [
+      '-----BEGIN EC PRIVATE KEY-----',
+      'Proc-Type: 4,ENCRYPTED',
+      'DEK-Info: AES-128-CBC,00',
+      '',
+      'AAAA',
+      '-----END EC PRIVATE KEY-----',
+      '',
+    ].join('\n');
+    expect(pemOf(key.replaceAll('\n', '\r\n'))).to.equal(key);
+  });
+
+  it('is empty where there is none', () => {
+    expect(['', 'text', own.slice(0, 100)].map(pemOf)).to.deep.equal(['', '', '']);
+  });
+});

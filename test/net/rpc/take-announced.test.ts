@@ -1,0 +1,89 @@
+import { expect } from 'chai';
+import { Refusal } from '../../../src/base/errors.js';
+import { limits } from '../../../src/base/limits.js';
+import { Shifts } from '../../../src/base/runtime/shifts.js';
+import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import type { FindNode } from '../../../src/base/wire/messages.js';
+import {
+  type TakeDependencies,
+  type Taken,
+  takeAnnounced,
+} from '../../../src/net/rpc/handlers/take-announced.js';
+import type { Session } from '../../../src/net/session/session.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
+import { keyOfName } from '../../support/ids.js';
+
+const contacts = (name: string, count: number) =>
+  Array.from({ length: count }, (_, i) => encodedOf(`${name}${i}`));
+
+class Scene {
+  readonly runtime = new VirtualRuntime();
+  readonly shifts = new Shifts(this.runtime, 1);
+  readonly taken: string[] = [];
+  pauses = 0;
+  readonly session = {
+    peer: encodedNodeOf('sender'),
+    pause: () => void this.pauses++,
+    resume: () => void this.pauses--,
+  } as unknown as Session;
+
+  take(announced: EncodedContact[], withdrawn: EncodedContact[] = [], deps: Partial<TakeDependencies> = {}) {
+    const request: FindNode = {
+      type: 'findNode',
+      requestId: 1,
+      target: { key: keyOfName('x') },
+      announced,
+      withdrawn,
+    };
+    return takeAnnounced(request, this.session, {
+      ready: () => undefined,
+      turn: () => this.shifts.next(),
+      announced: ({ id }) => void this.taken.push(id),
+      withdrawn: ({ id }) => void this.taken.push(id),
+      ...deps,
+    });
+  }
+}
+
+describe('takeAnnounced', () => {
+  const part = limits.contactsInPart;
+
+  it('takes a few at once', () => {
+    const scene = new Scene();
+    expect(scene.take(contacts('a', part))).to.deep.equal([]);
+    expect(scene.taken).to.have.length(part);
+    expect(scene.pauses).to.equal(0);
+  });
+
+  it('takes many in parts, what is withdrawn first, and reads nothing of the sender meanwhile', async () => {
+    const scene = new Scene();
+    const [announced, withdrawn] = [contacts('a', 2 * part), contacts('w', part + 1)];
+    const taken = scene.take(announced, withdrawn) as Promise<Taken>;
+    expect(scene.taken).to.have.length(part);
+    expect(scene.pauses).to.equal(1);
+    expect(await scene.runtime.run(taken)).to.deep.equal([]);
+    expect(scene.taken).to.deep.equal([...withdrawn, ...announced].map(({ id }) => id));
+    expect(scene.pauses).to.equal(0);
+  });
+
+  it('lets a sender with little to say have its turn between the parts of others', async () => {
+    const scene = new Scene();
+    const many = scene.take(contacts('a', 20 * part)) as Promise<Taken>;
+    await scene.runtime.run(scene.take(contacts('b', 1)) as Promise<Taken>);
+    expect(scene.taken.length).to.be.at.most(3 * part);
+    await scene.runtime.run(many);
+  });
+
+  it('stops at what is refused, and says which it is', async () => {
+    const scene = new Scene();
+    const announced = contacts('a', 3 * part);
+    const isLast = ({ id }: EncodedContact) => id === announced[part]?.id;
+    const taken = scene.take(announced, [], {
+      announced: (contact) => (isLast(contact) ? new Refusal('BAD_SIGNATURE', 'x') : undefined),
+    });
+    const refusal = await scene.runtime.run(taken as Promise<Taken>);
+    expect(refusal).to.be.instanceOf(Refusal).with.property('detail', `announced[${part}]: x`);
+    expect(scene.pauses).to.equal(0);
+  });
+});

@@ -1,0 +1,49 @@
+import { expect } from 'chai';
+import { limits } from '../../../src/base/limits.js';
+import { TokenBuckets } from '../../../src/net/session/token-buckets.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+
+const allowance = { atOnce: 10, perSecond: 2 };
+
+function buckets(): TokenBuckets {
+  const runtime = new VirtualRuntime();
+  return new TokenBuckets((count) => runtime.randomBytes(count));
+}
+
+describe('TokenBuckets', () => {
+  it('give as much as an exact count does', () => {
+    const runtime = new VirtualRuntime({ seed: 7 });
+    const some = buckets();
+    const slot = some.slotOf('a');
+    let [left, at, now] = [allowance.atOnce, 0, 0];
+    for (let i = 0; i < 2_000; i++) {
+      now += runtime.integer(3) * 500;
+      const count = 1 + runtime.integer(4);
+      left = Math.min(allowance.atOnce, left + ((now - at) * allowance.perSecond) / 1_000);
+      at = now;
+      expect(some.take(slot, count, allowance, now)).to.equal(count <= left);
+      if (count <= left) left -= count;
+    }
+  });
+
+  it('take nothing where there is not enough', () => {
+    const some = buckets();
+    const slot = some.slotOf('a');
+    expect(some.take(slot, 11, allowance, 0)).to.equal(false);
+    expect(some.take(slot, 10, allowance, 0)).to.equal(true);
+    expect(some.take(slot, 1, allowance, 0)).to.equal(false);
+  });
+
+  it('take nothing where nothing is allowed', () => {
+    const some = buckets();
+    expect(some.take(some.slotOf('a'), 1, { atOnce: 0, perSecond: 0 }, 0)).to.equal(false);
+  });
+
+  it('do not grow with the names, and forget nobody for the sake of others', () => {
+    const some = buckets();
+    some.take(some.slotOf('flood'), 10, allowance, 0);
+    for (let i = 0; i < 3 * limits.tokenBuckets; i++) some.take(some.slotOf(`other-${i}`), 1, allowance, 0);
+    expect(some.size).to.be.at.most(limits.tokenBuckets);
+    expect(some.take(some.slotOf('flood'), 1, allowance, 0)).to.equal(false);
+  });
+});

@@ -1,0 +1,76 @@
+// What the other nodes keep of a node that has closed.
+
+import { expect } from 'chai';
+import { limits } from '../../src/base/limits.js';
+import { idOf } from '../support/ids.js';
+import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+
+/** The node makes its keys itself. */
+const WITH_KEY = { id: undefined } as unknown as NodeOptions;
+const FIRST = ['seed', 'second', 'third'];
+const SOON_MS = 100;
+
+const grown = (options: NodeOptions = {}) => new SimulatedNodes(1, options, { latencyMs: 5 });
+
+/** Which of the first nodes name the node of that id. */
+const namedBy = (nodes: SimulatedNodes, id: string) =>
+  FIRST.filter((name) =>
+    nodes
+      .get(name)
+      .snapshot()
+      .nodes.some((node) => node.id === id),
+  );
+
+describe('a node that closes', () => {
+  for (const [kind, options] of Object.entries({ 'with a key': WITH_KEY, 'without a key': {} }))
+    it(`${kind} is named no more by the nodes that it has sessions with`, async () => {
+      const nodes = grown(options);
+      await nodes.run(async () => {
+        for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+        const visitor = await nodes.start('visitor', ['seed']);
+        await nodes.runtime.sleep(10_000);
+        const { id } = visitor.contact;
+        expect(namedBy(nodes, id)).to.deep.equal(FIRST);
+        await Promise.all(FIRST.map((name) => visitor.ping(nodes.get(name).contact)));
+        await visitor.close();
+        await nodes.runtime.sleep(SOON_MS);
+        expect(namedBy(nodes, id)).to.deep.equal([]);
+      });
+    });
+
+  it('is named no more when it has only joined, and asked nothing', async () => {
+    const nodes = grown();
+    await nodes.run(async () => {
+      for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+      await nodes.runtime.sleep(2 * limits.idleMs);
+      const visitor = await nodes.start('visitor', ['seed']);
+      await nodes.runtime.sleep(SOON_MS);
+      const { id } = visitor.contact;
+      expect(namedBy(nodes, id)).to.deep.equal(FIRST);
+      await visitor.close();
+      await nodes.runtime.sleep(SOON_MS);
+      expect(namedBy(nodes, id)).to.deep.equal([]);
+    });
+  });
+
+  it('is named on when only its sessions have ended', async () => {
+    const nodes = grown(WITH_KEY);
+    await nodes.run(async () => {
+      for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+      await nodes.runtime.sleep(2 * limits.idleMs);
+      expect(namedBy(nodes, nodes.get('second').contact.id)).to.deep.equal(['seed', 'third']);
+    });
+  });
+
+  it('does not take another node of its id with it', async () => {
+    const nodes = grown();
+    await nodes.run(async () => {
+      for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
+      const { contact } = nodes.get('second');
+      const liar = await nodes.start('liar', ['seed'], { id: idOf('second'), listen: false });
+      await liar.close();
+      await nodes.runtime.sleep(SOON_MS);
+      expect(nodes.get('seed').snapshot().nodes).to.deep.include(contact);
+    });
+  });
+});

@@ -1,0 +1,97 @@
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import http, { type Server } from 'node:http';
+import https from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { type RegistryOptions, registry } from '../../../src/sources/registry/index.js';
+import { pair, pem } from '../../support/certificates.js';
+import { expectCode } from '../../support/expect-code.js';
+import { HttpProxy } from '../../support/http-proxy.js';
+import { Reading } from '../../support/sources.js';
+
+/** In the versions of Node that know the variables; does what NODE_USE_ENV_PROXY does at the start. */
+const { setGlobalProxyFromEnv: useEnvironment } = http as typeof http & {
+  setGlobalProxyFromEnv?(environment: Readonly<Record<string, string>>): () => void;
+};
+
+describe('a source over HTTP, where the environment names a proxy', () => {
+  let proxy: HttpProxy;
+  let server: Server;
+  let restore: () => void;
+  let folder: string;
+  let shown: (string | undefined)[];
+
+  const start = async (isTls: boolean, noProxy = '') => {
+    const respond: http.RequestListener = ({ headers }, response) => {
+      shown.push(headers.authorization);
+      response.end('[]');
+    };
+    server = isTls
+      ? (https.createServer(pair('server'), respond) as unknown as Server)
+      : http.createServer(respond);
+    server.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    restore =
+      useEnvironment?.({ http_proxy: proxy.url, HTTPS_PROXY: proxy.url, NO_PROXY: noProxy }) ?? (() => {});
+    return `${isTls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  };
+  const read = async (options: RegistryOptions) => {
+    const reading = new Reading(registry(options));
+    await reading.next().finally(() => reading.stop());
+  };
+
+  beforeEach(async () => {
+    shown = [];
+    folder = await mkdtemp(join(tmpdir(), 'disgover-proxy-'));
+    await writeFile(join(folder, 'token'), 'secret');
+    await writeFile(join(folder, 'ca.crt'), pem('ca.crt'));
+    proxy = await HttpProxy.start();
+  });
+  afterEach(async () => {
+    restore();
+    server.close();
+    server.closeAllConnections();
+    await proxy.stop();
+    await rm(folder, { recursive: true });
+  });
+
+  it('asks the proxy where Node itself does', async () => {
+    const url = await start(false);
+    const [answer] = await once(http.get(url), 'response');
+    answer.resume();
+    const asked = [...proxy.asked];
+    expect(asked).to.have.length(useEnvironment ? 1 : 0);
+    await read({ url });
+    expect(proxy.asked).to.deep.equal([...asked, ...asked]);
+  });
+
+  it('asks the server itself where NO_PROXY names it', async () => {
+    await read({ url: await start(false, '127.0.0.1') });
+    expect(proxy.asked).to.deep.equal([]);
+  });
+
+  it('shows its token to the server alone: encrypted through the proxy, else without it', async () => {
+    const [tokenFile, caFile] = [join(folder, 'token'), join(folder, 'ca.crt')];
+    const url = await start(true);
+    await read({ url, tokenFile, caFile });
+    expect(proxy.asked).to.deep.equal(useEnvironment ? [`CONNECT ${new URL(url).host}`] : []);
+    server.closeAllConnections();
+    server.close();
+    restore();
+    await read({ url: await start(false), tokenFile });
+    expect(proxy.asked).to.have.length(useEnvironment ? 1 : 0);
+    expect(proxy.authorizations).not.to.include('Bearer secret');
+    expect(shown).to.deep.equal(['Bearer secret', 'Bearer secret']);
+  });
+
+  it('names the variables when the proxy does not let it through', async () => {
+    const url = await start(true);
+    proxy.status = 407;
+    if (!useEnvironment) return read({ url, caFile: join(folder, 'ca.crt') });
+    const { message } = await expectCode(read({ url }), 'ERR_SOURCE_UNREACHABLE');
+    expect(message).to.contain('HTTPS_PROXY');
+  });
+});

@@ -1,0 +1,160 @@
+import { expect } from 'chai';
+import { compose } from '../../../arbiters/compose.js';
+import { gSet } from '../../../arbiters/g-set.js';
+import { lastWriteWins } from '../../../arbiters/last-write-wins.js';
+import { signed } from '../../../arbiters/signed.js';
+import { union } from '../../../arbiters/union.js';
+import { vectorClock } from '../../../arbiters/vector-clock.js';
+import type { ArbiterFunction } from '../../../src/base/contracts/arbiter.js';
+import type { Contact } from '../../../src/base/contracts/contact.js';
+import { canonicalText, compareText } from '../../../src/plugin.js';
+import { assertArbiter, checkArbiter } from '../../../src/testing/arbiter-kit/check-arbiter.js';
+import { expectThrowsCode } from '../../support/expect-code.js';
+import { counters, planted } from './planted.js';
+
+const workers = [{ data: { workers: { ada: 2 } } }, { data: { workers: { ada: 1, grace: 4 } } }];
+const priorityOf = ({ data }: Contact) => (data as { priority?: number } | undefined)?.priority ?? 0;
+
+/** The higher priority stands, and ties are decided by content. */
+const byPriority: ArbiterFunction = (incumbent, candidate) => {
+  if (!incumbent) return candidate;
+  const order =
+    priorityOf(incumbent) - priorityOf(candidate) ||
+    compareText(canonicalText(incumbent), canonicalText(candidate));
+  return order >= 0 ? incumbent : candidate;
+};
+
+describe('checkArbiter', () => {
+  for (const [name, { arbiter, arbiterDefaults, samples, breaks }] of Object.entries(planted)) {
+    it(`catches: ${name}`, () => {
+      const module = { arbiter, ...(arbiterDefaults && { arbiterDefaults }) };
+      const report = checkArbiter(module, { runs: 80, ...(samples && { samples }) });
+      expect(report.broken[0]?.law, report.text).to.equal(breaks);
+      expect(report.ok).to.equal(false);
+    });
+  }
+
+  for (const [what, arbiterParts] of Object.entries({
+    'throws for contacts without data': ({ data }: Contact) =>
+      (data as { workers?: object }).workers !== undefined,
+    'is false of merged parts': ({ data }: Contact) => Object.keys(Object(Object(data).workers)).length === 1,
+  })) {
+    it(`catches: arbiterParts ${what}`, () => {
+      const { broken } = checkArbiter({ ...gSet({ path: 'workers' }), arbiterParts }, { samples: workers });
+      expect(broken.map(({ law }) => law)).to.deep.equal(['parts']);
+    });
+  }
+
+  const lawful = {
+    'vectorClock()': [vectorClock()],
+    'vectorClock() with a clock of several writers': [vectorClock(), [{ vectorClock: { ada: 1, grace: 2 } }]],
+    'lastWriteWins()': [lastWriteWins()],
+    'gSet()': [gSet({ path: 'workers' }), workers],
+    'gSet() with leases': [gSet({ path: 'workers', leases: true }), workers],
+    'gSet() of a few entries': [gSet({ path: 'workers', maxEntries: 2 }), workers],
+    'compose()': [compose({ rest: lastWriteWins(), fields: { 'data.workers': union() } }), workers],
+    'signed()': [signed()],
+    'the higher priority': [byPriority, [{ data: { priority: 1 } }]],
+  } as const;
+  for (const [name, [arbiter, samples]] of Object.entries(lawful)) {
+    it(`has nothing to say of ${name}`, () => {
+      for (const seed of [1, 2]) {
+        const { ok, notes, text } = checkArbiter(arbiter, { seed, runs: 30, ...(samples && { samples }) });
+        expect({ ok, notes }, text).to.deep.equal({ ok: true, notes: [] });
+      }
+    });
+  }
+
+  it('finds out by itself what contacts hold, where no samples are given', () => {
+    const { arbiter } = planted['a union in which the last value of a key stands'] as {
+      arbiter: ArbiterFunction;
+    };
+    const { broken, text } = checkArbiter(arbiter);
+    expect(broken[0]?.law).to.equal('commutative');
+    expect(text).to.match(/No samples were given: contacts like .*"workers":\{"a":1.* were tried\.$/);
+  });
+
+  it('notes what a counter does between equal clocks, and without one', () => {
+    const { ok, clocks, notes, text } = checkArbiter(counters.last as ArbiterFunction);
+    expect({ ok, clocks }).to.deep.equal({ ok: true, clocks: ['vectorClock'] });
+    expect(notes.map(({ law }) => law)).to.deep.equal(['commutative', 'commutative']);
+    expect(text).to.include('Of two contacts with the same vectorClock, the one that arrives last stands.');
+    expect(text).to.include('Where a contact has no vectorClock, the one that arrived first stays.');
+    expect(checkArbiter(counters.first as ArbiterFunction).text).to.include(
+      'Of two contacts with the same vectorClock, the one that arrived first stays.',
+    );
+  });
+
+  it('has no note on missing clocks where arbiterDefaults fills them in', () => {
+    const arbiterDefaults = (contact: Contact) => ({ vectorClock: 0, ...contact });
+    const { notes } = checkArbiter({ arbiter: counters.last as ArbiterFunction, arbiterDefaults });
+    expect(notes.length).to.equal(1);
+  });
+
+  it('counts notes as failures where it is strict', () => {
+    expect(checkArbiter(counters.last as ArbiterFunction, { strict: true }).ok).to.equal(false);
+  });
+
+  it('shows the smallest contacts, the calls, and what it means', () => {
+    const { text, broken } = checkArbiter((_, candidate) => candidate, { samples: [{ data: { room: 7 } }] });
+    expect(broken[0]?.calls.map(({ call }) => call)).to.deep.equal(['arbiter(a, b)', 'arbiter(b, a)']);
+    expect(text.split('\n').slice(2, 8)).to.deep.equal([
+      'commutative: The order in which two contacts arrive does not matter.',
+      '  a = {}',
+      '  b = {"data":{}}',
+      '  arbiter(a, b) returns b',
+      '  arbiter(b, a) returns a',
+      'Two nodes that hear of these in another order keep different contacts for good.',
+    ]);
+  });
+
+  it('reports the same for the same seed, of chance too', () => {
+    const coin: ArbiterFunction = (a, b) => (a && Math.random() < 0.5 ? a : b);
+    expect(checkArbiter(coin, { seed: 5 })).to.deep.equal(checkArbiter(coin, { seed: 5 }));
+  });
+
+  it('leaves the clock and chance of the system as they were', () => {
+    const before = [globalThis.Date, Math.random];
+    checkArbiter(() => {
+      throw new Error('no');
+    });
+    expect([globalThis.Date, Math.random]).to.deep.equal(before);
+  });
+
+  it('lets the arbiter change what it is given', () => {
+    const grown: ArbiterFunction = (incumbent, candidate) =>
+      Object.assign(byPriority(incumbent, candidate), { isSeen: true });
+    expect(checkArbiter(grown, { samples: [{ isSeen: true }] }).broken.map(({ law }) => law)).not.to.include(
+      'total',
+    );
+  });
+
+  it('refuses what is no arbiter, and samples that could not be registered', () => {
+    const refused: [unknown, object][] = [
+      [undefined, {}],
+      [{ arbiterDefaults: () => ({}) }, {}],
+      [vectorClock, {}],
+      [vectorClock(), { samples: [7] }],
+      [vectorClock(), { samples: [] }],
+      [vectorClock(), { samples: [{ vectorClock: 'x' }] }],
+      [vectorClock(), { samples: [{ data: () => {} }] }],
+      [{ arbiter: counters.last, arbiterDefaults: () => undefined }, {}],
+      [{ arbiter: counters.last, arbiterDefaults: ({ data }: Contact) => (data as string).trim() }, {}],
+      [vectorClock(), { seed: -1 }],
+      [vectorClock(), { sample: [] }],
+    ];
+    for (const [arbiter, options] of refused)
+      expectThrowsCode(() => checkArbiter(arbiter as ArbiterFunction, options), 'ERR_BAD_OPTION');
+  });
+});
+
+describe('assertArbiter', () => {
+  it('throws the report of an arbiter that breaks a law, and returns that of others', () => {
+    const { message } = expectThrowsCode(
+      () => assertArbiter((_, candidate) => candidate),
+      'ERR_ARBITER_UNLAWFUL',
+    );
+    expect(message).to.include('commutative: ');
+    expect(assertArbiter(vectorClock(), { runs: 10 }).ok).to.equal(true);
+  });
+});
