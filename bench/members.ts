@@ -5,9 +5,9 @@ import {
   areNeighbours,
   claimBytes,
   EncodedContact,
+  GossipTimer,
   hashOf,
   Members,
-  Pulse,
   SeededRandom,
   TimerHeap,
 } from './lib/internals.js';
@@ -40,7 +40,7 @@ export const flags = {
 };
 
 const parts: MembersParts = {
-  ...{ Members, Pulse, Alarms, EncodedContact, SeededRandom, TimerHeap },
+  ...{ Members, GossipTimer, Alarms, EncodedContact, SeededRandom, TimerHeap },
   ...{ claimBytes, areNeighbours, hashOf },
 };
 const usual: Readonly<Record<Kind, number>> = {

@@ -45,7 +45,7 @@ export function ControlView({ live }: Props) {
             <Fact name="Admitted">{counted(members ?? 0, 'member')}</Fact>
           </dl>
         )}
-        <Guests live={live} />
+        <PendingJoins live={live} />
       </section>
       {cluster !== undefined && <Log live={live} />}
     </main>
@@ -69,7 +69,7 @@ export function Admission({ live: { control, health } }: Props) {
   );
 }
 
-export function Guests({ live: { control } }: Props) {
+export function PendingJoins({ live: { control } }: Props) {
   const guests = control?.guests ?? [];
   if (guests.length === 0) return null;
   return (

@@ -46,7 +46,7 @@ export interface News {
   readonly item: MemberItem;
 }
 
-const MOST_NEWS = 10;
+const MAX_NEWS = 10;
 
 const { compare } = new Intl.Collator('en', { numeric: true });
 /** Items without a name come last. */
@@ -77,7 +77,7 @@ export class Listing {
     } else if (change.type === 'member') {
       const item = memberItem(change.member);
       if (this.#members.get(item.id)?.member.state !== item.member.state)
-        this.news = [{ at: Date.now(), item }, ...this.news].slice(0, MOST_NEWS);
+        this.news = [{ at: Date.now(), item }, ...this.news].slice(0, MAX_NEWS);
       this.#members.set(item);
     } else if (change.type === 'forgotten') this.#members.delete(change.member.id);
     else if (change.type === 'registered') this.#contacts.set(contactItem(change.contact));

@@ -349,7 +349,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       'src/dht/contacts/',
       'src/dht/routing/',
       'src/net/session/',
-      'src/dht/lookup/shared-walks.ts',
+      'src/dht/lookup/single-flight.ts',
     ),
   ],
   'SQLite is for what an agent keeps, and for the log of the control plane': [

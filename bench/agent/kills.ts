@@ -12,8 +12,8 @@ import { gate } from './gates.js';
 const WRITERS = 16;
 const IDS_A_WRITER = 20;
 /** A kill comes after as many acknowledged writes, by chance, and within so many milliseconds. */
-const MOST_WRITES = 100;
-const MOST_MS = 10;
+const MAX_WRITES = 100;
+const MAX_MS = 10;
 
 export async function measureKills(given: { kills: number; seed: number }): Promise<readonly Figure[]> {
   const choose = chooser(given.seed);
@@ -95,14 +95,14 @@ export async function killWhileWriting(
       }
       asked.clear();
       const isWritten = new Promise<void>((resolve) => {
-        killAt = written + 1 + Math.floor(random() * MOST_WRITES);
+        killAt = written + 1 + Math.floor(random() * MAX_WRITES);
         onKillAt = resolve;
       });
       // Each write ends with the agent.
       const writing = Array.from({ length: WRITERS }, (_, i) => write(client, i).catch(endOf));
       if (kill < kills) {
         await Promise.race([isWritten, Promise.all(writing)]);
-        await new Promise((resolve) => setTimeout(resolve, random() * MOST_MS));
+        await new Promise((resolve) => setTimeout(resolve, random() * MAX_MS));
       }
       await agent.end();
       const faults = (await Promise.all(writing)).filter((fault) => fault !== undefined);

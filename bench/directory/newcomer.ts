@@ -5,7 +5,7 @@ import { CountingTransport } from '../lib/counting-transport.js';
 import { type Cluster, Disgover, joinCluster, tcp } from '../lib/disgover.js';
 import { EncodedContact } from '../lib/internals.js';
 
-const LONGEST_MS = 120_000;
+const MAX_MS = 120_000;
 
 export interface Told {
   /** From the start of the node until it has the whole list. */
@@ -36,7 +36,7 @@ export async function newcomer(rows: number): Promise<Told> {
 
 async function listOf(rows: number, cluster: Cluster): Promise<void> {
   for (let waitedMs = 0; cluster.list().length !== rows; waitedMs += 10) {
-    if (waitedMs > LONGEST_MS) throw new Error(`${cluster.list().length} of ${rows} rows`);
+    if (waitedMs > MAX_MS) throw new Error(`${cluster.list().length} of ${rows} rows`);
     await sleep(10);
   }
 }

@@ -11,7 +11,7 @@ import {
 } from '../lib/disgover.js';
 
 const LATENCY = { min: 5, max: 50 };
-const LONGEST_MS = 600_000;
+const MAX_MS = 600_000;
 
 interface Member {
   readonly node: Disgover;
@@ -76,6 +76,6 @@ function withMembers<Result>(
       await Promise.all(members.map(({ node }) => node.close({ withdraw: false })));
       return result;
     },
-    { maxMs: LONGEST_MS },
+    { maxMs: MAX_MS },
   );
 }

@@ -17,7 +17,7 @@ import { type Attack, attacks } from '../model/adversaries.js';
 /** Above this the real engine takes too long, or too much memory. */
 export const ENGINE_NODES = 10_000;
 const MODEL_NODES = 10_000_000;
-const MOST_K = 20;
+const MAX_K = 20;
 const MODEL_ONLY = [
   'known',
   'budget',
@@ -33,9 +33,9 @@ export const flags = {
   nodes: integers(2, MODEL_NODES, 'several sizes make a curve in the report', [1_000]),
   model: flag('the model in place of the engine; always so above 10,000 nodes'),
   target: choice(['entity', 'node'], 'what is looked for', 'entity'),
-  k: integer(1, MOST_K, "the engine's option", MOST_K),
-  alpha: integer(1, MOST_K, 'its option concurrency, at most k (3)'),
-  paths: integer(1, MOST_K, 'disjoint paths, at most k', 1),
+  k: integer(1, MAX_K, "the engine's option", MAX_K),
+  alpha: integer(1, MAX_K, 'its option concurrency, at most k (3)'),
+  paths: integer(1, MAX_K, 'disjoint paths, at most k', 1),
   dead: number(0, 0.99, 'share of nodes that are gone; in the model tables are not repaired', 0),
   adversaries: number(0, 0.99, 'share of nodes that lie', 0),
   attack: choice(attacks, 'how they do', 'colluding'),
@@ -54,7 +54,7 @@ export const flags = {
   diverse: flag('model only: the entries of a bucket are spread over its sub-ranges'),
   denials: integer(
     1,
-    MOST_K,
+    MAX_K,
     'model only: so many of the k closest have to deny an entity (all); `find` wants 8',
   ),
   late: number(0.01, 1_000, 'model only: median round trips until the next is asked in place of a slow one'),

@@ -3,12 +3,12 @@
 import { strictEqual } from 'node:assert/strict';
 import { tcp } from './disgover.js';
 import {
-  Acquaintances,
   Alarms,
   decode,
   EncodedContact,
   GroupSecrets,
   Identity,
+  PeerKeyCache,
   RoundTrip,
   SeenNonces,
   SessionPool,
@@ -20,7 +20,7 @@ export class BarePeer {
   readonly #transport = tcp();
   readonly #identity: Identity | undefined;
   readonly #secrets: GroupSecrets;
-  #acquaintances = this.#nobody();
+  #peerKeys = this.#nobody();
   #pool: SessionPool | undefined;
   contact: EncodedContact;
   signatures = 0;
@@ -66,7 +66,7 @@ export class BarePeer {
   }
 
   forget(): void {
-    this.#acquaintances = this.#nobody();
+    this.#peerKeys = this.#nobody();
     this.hangUp();
   }
 
@@ -75,8 +75,8 @@ export class BarePeer {
     await this.#transport.close();
   }
 
-  #nobody(): Acquaintances {
-    return new Acquaintances(() => this.#runtime.randomBytes(32));
+  #nobody(): PeerKeyCache {
+    return new PeerKeyCache(() => this.#runtime.randomBytes(32));
   }
 
   #start(): void {
@@ -91,7 +91,7 @@ export class BarePeer {
         identity: this.#identity,
         requiresIdentity: false,
         secrets: this.#secrets,
-        acquaintances: this.#acquaintances,
+        peerKeys: this.#peerKeys,
         seenNonces: new SeenNonces(),
         onSignature: () => {
           this.signatures++;

@@ -9,9 +9,9 @@ export const { Sweep } = (await load(
 export const { converge } = (await load(
   'src/dht/lookup/converge',
 )) as typeof import('../../src/dht/lookup/converge.js');
-export const { Walker } = (await load(
-  'src/dht/lookup/walker',
-)) as typeof import('../../src/dht/lookup/walker.js');
+export const { LookupRunner } = (await load(
+  'src/dht/lookup/lookup-runner',
+)) as typeof import('../../src/dht/lookup/lookup-runner.js');
 export const { AbortScope } = (await load(
   'src/base/runtime/abort',
 )) as typeof import('../../src/base/runtime/abort.js');
@@ -24,9 +24,9 @@ export const { Alarms } = (await load(
 export const { SystemRuntime } = (await load(
   'src/base/runtime/system-runtime',
 )) as typeof import('../../src/base/runtime/system-runtime.js');
-export const { Acquaintances } = (await load(
-  'src/net/session/acquaintances',
-)) as typeof import('../../src/net/session/acquaintances.js');
+export const { PeerKeyCache } = (await load(
+  'src/net/session/peer-key-cache',
+)) as typeof import('../../src/net/session/peer-key-cache.js');
 export const { GroupSecrets } = (await load(
   'src/net/session/group-secrets',
 )) as typeof import('../../src/net/session/group-secrets.js');
@@ -80,9 +80,11 @@ export const { claimBytes } = (await load(
 export const { areNeighbours, hashOf } = (await load(
   'src/cluster/members/neighbours',
 )) as typeof import('../../src/cluster/members/neighbours.js');
-export const { Pulse } = (await load('src/cluster/pulse')) as typeof import('../../src/cluster/pulse.js');
+export const { GossipTimer } = (await load(
+  'src/cluster/gossip-timer',
+)) as typeof import('../../src/cluster/gossip-timer.js');
 
-export type Acquaintances = import('../../src/net/session/acquaintances.js').Acquaintances;
+export type PeerKeyCache = import('../../src/net/session/peer-key-cache.js').PeerKeyCache;
 export type GroupSecrets = import('../../src/net/session/group-secrets.js').GroupSecrets;
 export type Identity = import('../../src/base/identity/identity.js').Identity;
 export type EncodedContact = import('../../src/base/wire/contact-codec.js').EncodedContact;

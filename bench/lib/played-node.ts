@@ -3,23 +3,23 @@
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Conflict, Displacement, Equivocation } from '../../src/dht/contacts/conflict.js';
-import type { PartsForContacts } from '../../src/dht/contacts/contacts.js';
-import type { PartsForWalker } from '../../src/dht/lookup/walker.js';
+import type { ContactsParts } from '../../src/dht/contacts/contacts.js';
+import type { LookupRunnerParts } from '../../src/dht/lookup/lookup-runner.js';
 
 export interface PlayedNode
-  extends Pick<PartsForWalker, 'alarms' | 'findNode'>,
-    Partial<Pick<PartsForWalker, 'findThrough' | 'bridges' | 'bootstrap'>> {
-  readonly options: Omit<PartsForWalker['options'], 'transports'>;
-  readonly start: PartsForWalker['peers']['start'];
+  extends Pick<LookupRunnerParts, 'alarms' | 'findNode'>,
+    Partial<Pick<LookupRunnerParts, 'findThrough' | 'bridges' | 'bootstrap'>> {
+  readonly options: Omit<LookupRunnerParts['options'], 'transports'>;
+  readonly start: LookupRunnerParts['peers']['start'];
   /** Whether the node is another one that may be asked. Default true. */
-  readonly isEligible?: PartsForWalker['routing']['isQuarantined'];
+  readonly isEligible?: LookupRunnerParts['routing']['isQuarantined'];
   readonly lateMs?: number;
   /** Default so many that nobody is likely to be a holder. */
   readonly networkSize?: number;
-  readonly onWalked?: PartsForWalker['routing']['walked'];
+  readonly onWalked?: LookupRunnerParts['routing']['walked'];
 }
 
-export function partsOf(node: PlayedNode): PartsForWalker {
+export function partsOf(node: PlayedNode): LookupRunnerParts {
   const { options, start, isEligible, lateMs = 100, networkSize = Number.POSITIVE_INFINITY } = node;
   return {
     options: { ...options, transports: [{ name: 'memory' }] },
@@ -43,17 +43,17 @@ export function partsOf(node: PlayedNode): PartsForWalker {
 }
 
 /** The parts of a node that its contacts need. What is not given does nothing. */
-export interface PlayedHolder extends Pick<PartsForContacts, 'arbitration' | 'admission'> {
+export interface PlayedHolder extends Pick<ContactsParts, 'arbitration' | 'admission'> {
   readonly own: EncodedContact;
   readonly now: () => number;
-  readonly isTooFarToHold?: PartsForContacts['routing']['isTooFarToHold'];
+  readonly isTooFarToHold?: ContactsParts['routing']['isTooFarToHold'];
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
   readonly onDisplaced?: (displacement: Displacement) => void;
-  readonly onClaimRefused?: PartsForContacts['registrar']['onClaimRefused'];
+  readonly onClaimRefused?: ContactsParts['registrar']['onClaimRefused'];
 }
 
-export function partsOfHolder(holder: PlayedHolder): PartsForContacts {
+export function partsOfHolder(holder: PlayedHolder): ContactsParts {
   const { own, now, arbitration, admission, onConflict, onEquivocation, onDisplaced } = holder;
   const heard = { conflict: onConflict, equivocation: onEquivocation };
   return {

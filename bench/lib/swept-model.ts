@@ -2,7 +2,7 @@
 
 import { VirtualRuntime } from './disgover.js';
 import { IdealTables } from './ideal-tables.js';
-import { AbortScope, Alarms, converge, EncodedContact, keyOf, Sweep, Walker } from './internals.js';
+import { AbortScope, Alarms, converge, EncodedContact, keyOf, LookupRunner, Sweep } from './internals.js';
 import { partsOf } from './played-node.js';
 
 export interface SweptModelOptions {
@@ -67,11 +67,11 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
     start: (target) => tables.start(own, target),
     networkSize: count,
   });
-  const walker = new Walker(node);
+  const lookupRunner = new LookupRunner(node);
   await runtime.run(async () => {
     for (const id of holders.keys()) {
       const own = contacts.get(id) as EncodedContact;
-      for await (const _step of converge(walker, { target: { id: own.idBytes }, announced: [own] }));
+      for await (const _step of converge(lookupRunner, { target: { id: own.idBytes }, announced: [own] }));
     }
   });
   const oneByOne = { requests, bytes };
@@ -87,11 +87,11 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
       contactOf: (id) => contacts.get(id),
       onAnswer: () => {},
       onRefused: () => {},
-      onSwept: async (ids, hearing) => {
-        if (hearing !== 'none') heard += ids.length;
+      onSwept: async (ids, ackLevel) => {
+        if (ackLevel !== 'none') heard += ids.length;
       },
     },
-    { runtime, walker, alarms, findNode, count: (what) => counts[what]++ },
+    { runtime, lookupRunner, alarms, findNode, count: (what) => counts[what]++ },
     new AbortScope(),
   );
   const startMs = runtime.now();

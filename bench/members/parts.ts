@@ -2,16 +2,16 @@
 
 import type { Alarms } from '../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { GossipTimer } from '../../src/cluster/gossip-timer.js';
 import type { claimBytes } from '../../src/cluster/members/claim.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';
-import type { Pulse } from '../../src/cluster/pulse.js';
 import type { SeededRandom } from '../../src/testing/seeded-random.js';
 import type { TimerHeap } from '../../src/testing/timer-heap.js';
 
 export interface MembersParts {
   readonly Members: typeof Members;
-  readonly Pulse: typeof Pulse;
+  readonly GossipTimer: typeof GossipTimer;
   readonly Alarms: typeof Alarms;
   readonly EncodedContact: typeof EncodedContact;
   readonly SeededRandom: typeof SeededRandom;

@@ -3,10 +3,10 @@
 import type { Timer } from '../../src/base/contracts/runtime.js';
 import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { GossipTimer } from '../../src/cluster/gossip-timer.js';
 import type { Claim } from '../../src/cluster/members/claim.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { MemberNetwork } from '../../src/cluster/members/network.js';
-import type { Pulse } from '../../src/cluster/pulse.js';
 import type { World } from './world.js';
 
 /** Measured on real sessions: a PING or its PONG, and all that a dial costs both ends beside them. */
@@ -28,7 +28,7 @@ export class SimulatedMember implements MemberNetwork {
   readonly contact: EncodedContact;
   readonly members: Members;
   readonly #world: World;
-  readonly #pulse: Pulse;
+  readonly #gossipTimer: GossipTimer;
   readonly #sessions = new Map<SimulatedMember, Session>();
   /** With members that do not run: when the last frame was sent. */
   readonly #others = new Map<ContactId, number>();
@@ -48,7 +48,7 @@ export class SimulatedMember implements MemberNetwork {
       randomBytes: (count: number) => world.randomBytes(count),
       setTimer: (ms: number, run: () => void): Timer => world.after(ms, () => this.#do(run)),
     };
-    const { Members, Pulse, Alarms } = world.parts;
+    const { Members, GossipTimer, Alarms } = world.parts;
     const alarms = new Alarms(runtime);
     this.members = new Members({
       contact,
@@ -61,7 +61,7 @@ export class SimulatedMember implements MemberNetwork {
         world.onChange(this, member);
       },
     });
-    this.#pulse = new Pulse({
+    this.#gossipTimer = new GossipTimer({
       alarms,
       runtime,
       hasNews: () => this.members.hasNews,
@@ -81,7 +81,7 @@ export class SimulatedMember implements MemberNetwork {
 
   wake(): void {
     // Members begin to speak before their network is there.
-    this.#pulse?.wake();
+    this.#gossipTimer?.wake();
   }
 
   peers(): ContactId[] {

@@ -4,7 +4,7 @@ import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
 import type { Walk } from '../../src/dht/lookup/run-lookup.js';
 
-export interface WalkDependencies {
+export interface WalkParts {
   /** What the node answers, or `undefined` when it is dead. */
   readonly ask: (contact: EncodedContact) => readonly EncodedContact[] | undefined;
   /** How long the answer takes, or the time-out. */
@@ -22,7 +22,7 @@ interface Arrival {
 }
 
 /** Walks to the end, and returns when that was. */
-export function walkToEnd(walk: Walk, { ask, roundTrip, late, onAnswer }: WalkDependencies): number {
+export function walkToEnd(walk: Walk, { ask, roundTrip, late, onAnswer }: WalkParts): number {
   let now = 0;
   // Bounded by the requests in flight.
   const arrivals: Arrival[] = [];

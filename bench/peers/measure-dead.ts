@@ -25,7 +25,7 @@ export interface DeadResult extends Omit<Phase<unknown>, 'answers'> {
 /** A find that takes longer is given up, and is not right. */
 const PATIENCE_MS = 10_000;
 /** Finds are begun for so long at most. */
-const LONGEST_MS = 120_000;
+const MAX_MS = 120_000;
 
 export async function measure(library: Library, parameters: DeadParameters): Promise<DeadResult> {
   const { nodes: count, share: failed, dead, finds, seed } = parameters;
@@ -42,7 +42,7 @@ export async function measure(library: Library, parameters: DeadParameters): Pro
     tasks: tasks.splice(0, Math.min(finds, tasks.length / 2)),
     act: isFound,
     inFlight: 4,
-    ms: LONGEST_MS / 4,
+    ms: MAX_MS / 4,
   };
   const { answers: rehearsed } = await timed({ ...rehearsal, patienceMs: PATIENCE_MS });
   if (!rehearsed.includes(true)) throw new Error(`none of ${rehearsed.length} ids were found`);
@@ -50,7 +50,7 @@ export async function measure(library: Library, parameters: DeadParameters): Pro
     if (dead === 'closed') node.die();
     else node.freeze();
   }
-  const options = { tasks: tasks.slice(0, finds), act: isFound, inFlight: 1, ms: LONGEST_MS };
+  const options = { tasks: tasks.slice(0, finds), act: isFound, inFlight: 1, ms: MAX_MS };
   const { answers, ...phase } = await timed({ ...options, patienceMs: PATIENCE_MS });
   return { count: answers.length, right: share(answers), ...phase };
 }

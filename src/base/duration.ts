@@ -3,16 +3,16 @@
 import { DisgoverError, quote } from './errors.js';
 
 const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
-const LONGEST_MS = 2 ** 31 - 1;
-const LEAST_BARE_MS = 100;
+const MAX_MS = 2 ** 31 - 1;
+const MIN_BARE_MS = 100;
 
 /** Milliseconds; a bare number is one of milliseconds, and one below 100 was surely meant in seconds. @throws DisgoverError `ERR_BAD_DURATION`. */
 export function parseDuration(text: string): number {
   const [, count, unit = 'ms'] = /^(\d+)(ms|s|m|h)?$/.exec(text) ?? [];
   const ms = Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
-  if (ms < LEAST_BARE_MS && /^[1-9]\d*$/.test(text)) {
+  if (ms < MIN_BARE_MS && /^[1-9]\d*$/.test(text)) {
     throw new DisgoverError('BAD_DURATION', `give the unit, ${text}s or ${text}ms, got ${quote(text)}`);
   }
-  if (ms >= 1 && ms <= LONGEST_MS) return ms;
-  throw new DisgoverError('BAD_DURATION', `1..${LONGEST_MS} ms, 10000 or "10s", got ${quote(text)}`);
+  if (ms >= 1 && ms <= MAX_MS) return ms;
+  throw new DisgoverError('BAD_DURATION', `1..${MAX_MS} ms, 10000 or "10s", got ${quote(text)}`);
 }

@@ -3,7 +3,7 @@
 import { DisgoverError, quote, typeName } from './errors.js';
 
 /** Longer ones are nobody's slip. */
-const LONGEST_NAME = 32;
+const MAX_NAME = 32;
 
 /** `unknown option "seed" (did you mean "seeds"?); known: transport, seeds`. `what`: what the names are of, `option`. */
 export function unknownName(what: string, name: string, known: readonly string[]): string {
@@ -26,7 +26,7 @@ export function checkOptionNames(where: string, value: unknown, known: readonly 
 
 /** The known name that differs least, where that is a slip: a letter in three at most, their case, or an end that is missing. */
 export function nearest(name: string, known: readonly string[]): string | undefined {
-  if (name.length > LONGEST_NAME) return undefined;
+  if (name.length > MAX_NAME) return undefined;
   const given = name.toLowerCase();
   const most = given.length > 2 ? Math.max(1, given.length / 3) : 0;
   let best: { readonly one: string; readonly edits: number } | undefined;

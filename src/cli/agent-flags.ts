@@ -14,7 +14,7 @@ export interface AgentFlags {
 }
 
 /** A larger file cannot be a token file. */
-const MOST_BYTES = 4_096;
+const MAX_BYTES = 4_096;
 
 export function addAgentFlags(command: Command): Command {
   return command
@@ -42,7 +42,7 @@ export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promis
 /** Reads the first word of the file. So the token file of an agent works as well: its first token is used, and the scopes are ignored. */
 async function readToken(file: string): Promise<string> {
   checkNotEmpty('BAD_OPTION', '--token-file', file);
-  const bytes = await readFileBytes(file, 'TOKEN_FILE_MISSING', MOST_BYTES, 'TOKEN_FILE_TOO_LARGE');
+  const bytes = await readFileBytes(file, 'TOKEN_FILE_MISSING', MAX_BYTES, 'TOKEN_FILE_TOO_LARGE');
   const [token] = new TextDecoder()
     .decode(bytes)
     .replace(/^\s*#.*$/gm, '')

@@ -11,7 +11,7 @@ import { type SeedFault, seedFaultLogger } from './seed-faults.js';
 /** How long refusals with the same host and code (a kind) are not repeated. */
 const KIND_MS = 10_000;
 /** Limits the notices about strangers with many addresses. Further kinds are dropped until the time of one of these is over. */
-const MOST_KINDS = 64;
+const MAX_KINDS = 64;
 
 type Refused = Parameters<Parameters<typeof Disgover.prototype.on<'refused'>>[1]>[0];
 
@@ -29,11 +29,11 @@ export class Bulletin {
   readonly #now: () => number;
   // Seeds and codes already reported. Bounded by the seeds and codes; cleared when the node joins.
   readonly #toldOfSeeds = new Set<string>();
-  // Sources and messages already reported. Bounded by MOST_KINDS.
+  // Sources and messages already reported. Bounded by MAX_KINDS.
   readonly #toldOfSources = new Set<string>();
   // Kinds of the failed seeds. Bounded and cleared like #toldOfSeeds.
   readonly #kindsOfSeeds = new Set<string>();
-  // Kind → time of its last notice, the oldest first. Bounded by MOST_KINDS.
+  // Kind → time of its last notice, the oldest first. Bounded by MAX_KINDS.
   readonly #toldAt = new Map<string, number>();
 
   constructor(output: Pick<Output, 'notice'>, now: () => number = () => performance.now()) {
@@ -69,7 +69,7 @@ export class Bulletin {
   #onSourceFailed(source: string, message: string): void {
     const told = `${source} ${message}`;
     if (this.#toldOfSources.has(told)) return;
-    if (this.#toldOfSources.size >= MOST_KINDS) this.#toldOfSources.clear();
+    if (this.#toldOfSources.size >= MAX_KINDS) this.#toldOfSources.clear();
     this.#toldOfSources.add(told);
     this.#output.notice(`source ${source}: ${inFlags(message)}`);
   }
@@ -92,7 +92,7 @@ export class Bulletin {
       if (now - toldAt < KIND_MS) break;
       this.#toldAt.delete(oldest);
     }
-    if (this.#toldAt.has(kind) || this.#toldAt.size >= MOST_KINDS) return;
+    if (this.#toldAt.has(kind) || this.#toldAt.size >= MAX_KINDS) return;
     this.#toldAt.set(kind, now);
     const by = detail.startsWith(SAID_BY_PEER) ? 'refused by' : 'refused';
     this.#output.notice(`${by} ${host}: ${code}: ${inFlags(detail)}`);

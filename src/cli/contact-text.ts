@@ -8,7 +8,7 @@ import { aligned, cut, printable } from './output.js';
 
 const CELL = 120;
 /** Least length of ids that are random or derived from a key. Shorter ids come from names. */
-export const LEAST_RANDOM_BYTES = 16;
+export const MIN_RANDOM_BYTES = 16;
 
 /** One line per field. Long values are cut; `--json` prints them whole. */
 export function contactLines({ id, transport, ...fields }: Contact): string[] {
@@ -36,7 +36,7 @@ export function healthCells({ health }: Entry, filter: HealthFilter['health']): 
 
 /** The message for a missing contact. A short name such as `demo` is also valid base64, so the message suggests --name. */
 export function nobodyHas(id: ContactId): string {
-  const isShort = bytesOfContactId(id).length < LEAST_RANDOM_BYTES;
+  const isShort = bytesOfContactId(id).length < MIN_RANDOM_BYTES;
   const hint = isShort && nameOf(id) === undefined ? ` (for a name give --name ${id})` : '';
   return `nobody has ${idText(id)}${hint}`;
 }

@@ -5,7 +5,7 @@ import { parseDuration } from '../base/duration.js';
 import { DisgoverError, quote, Refusal } from '../base/errors.js';
 import { type ContactId, checkContactId, idOf } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
-import { idText, LEAST_RANDOM_BYTES, nameOf } from './contact-text.js';
+import { idText, MIN_RANDOM_BYTES, nameOf } from './contact-text.js';
 
 /** A flag that may be given once. Repetitions with the same value are accepted. */
 export function flag<Value>(flags: string, description: string, parse: (text: string) => Value): Option {
@@ -123,7 +123,7 @@ function idMeantBy(text: string): ContactId | undefined {
   if (bytes.length === 0 || !/^[\w+/-]+=*$/.test(text)) return undefined;
   const id = checkContactId(bytes.toString('base64'));
   if (id instanceof Refusal) return undefined;
-  return bytes.length >= LEAST_RANDOM_BYTES || nameOf(id) !== undefined ? id : undefined;
+  return bytes.length >= MIN_RANDOM_BYTES || nameOf(id) !== undefined ? id : undefined;
 }
 
 /** For numbers of nodes and of paths. @throws DisgoverError `ERR_BAD_OPTION`. */

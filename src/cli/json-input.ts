@@ -5,7 +5,7 @@ import { parseJson } from '../io/files/parse-json.js';
 import { readFileBytes } from '../io/files/read-file.js';
 
 /** The largest body that an agent accepts by default. */
-const MOST_BYTES = 65_536;
+const MAX_BYTES = 65_536;
 
 /** The part of `process.stdin` that is used. */
 export type Input = AsyncIterable<Uint8Array> & { readonly isTTY?: boolean };
@@ -22,7 +22,7 @@ export async function readJson(given = '-', stdin: Input = process.stdin): Promi
 
 async function readFile(path: string): Promise<Uint8Array> {
   try {
-    return await readFileBytes(path, 'FILE_UNREADABLE', MOST_BYTES, 'INPUT_TOO_LARGE');
+    return await readFileBytes(path, 'FILE_UNREADABLE', MAX_BYTES, 'INPUT_TOO_LARGE');
   } catch (fault) {
     const { code } = Object(Object(fault).cause) as NodeJS.ErrnoException;
     throw code === 'ENOENT' ? new DisgoverError('FILE_NOT_FOUND', quote(path), { cause: fault }) : fault;
@@ -39,7 +39,7 @@ async function readAll(stdin: Input): Promise<Uint8Array> {
   let length = 0;
   for await (const chunk of stdin) {
     length += chunk.length;
-    if (length > MOST_BYTES) throw new DisgoverError('INPUT_TOO_LARGE', `stdin: more than ${MOST_BYTES} B`);
+    if (length > MAX_BYTES) throw new DisgoverError('INPUT_TOO_LARGE', `stdin: more than ${MAX_BYTES} B`);
     chunks.push(chunk);
   }
   if (length === 0) throw missing;

@@ -25,7 +25,7 @@ const SILENCE_MS = 45_000;
 const GONE = 410;
 const TYPE = 'text/event-stream';
 const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 5_000;
 
 /**
  * Throws failures of the first connection. Later it reconnects until the agent refuses. `return()` ends the iteration at once, also
@@ -104,7 +104,7 @@ async function* changesOf(
     else if (!isKnown || (fault instanceof DisgoverError && !isPassing(fault))) throw fault;
     onRetry?.(fault);
     await sleep(pauseMs, signal);
-    pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+    pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
   }
   return undefined;
 }

@@ -8,10 +8,10 @@ import { limits } from '../base/limits.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
+import { AntiEntropy } from './anti-entropy.js';
 import { ClaimOffers, TAKES_OFFERS } from './claim-offers.js';
 import type { ClusterList } from './cluster-list.js';
 import { type Item, isQuestion, itemBytes, Parcel, readItems, TAG } from './codec.js';
-import { Comparison } from './comparison.js';
 import type { Gate } from './control/gate.js';
 import { VERSION } from './control/greeting.js';
 import { Outsiders } from './control/outsiders.js';
@@ -19,12 +19,12 @@ import type { Batch } from './directory/batch.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
 import type { Listing } from './directory/merged-contacts.js';
+import { GossipTimer } from './gossip-timer.js';
 import { Meetings } from './meetings.js';
 import { SessionNetwork } from './member-network.js';
 import { type Claim, isOver } from './members/claim.js';
 import type { Member } from './members/member-list.js';
 import { Members } from './members/members.js';
-import { Pulse } from './pulse.js';
 import { companyOf, type Ties } from './recall.js';
 import { RowNews } from './row-news.js';
 import { hasStates, runOf } from './runs.js';
@@ -54,7 +54,7 @@ export interface ExchangeParts {
   readonly ties: Ties;
   readonly extend: (extension: Extension) => NodeExtensionHost;
   readonly onMember: (member: Member | undefined, before: Member | undefined) => void;
-  /** As `ComparisonParts.onRemembered`. */
+  /** As `AntiEntropyParts.onRemembered`. */
   readonly onRemembered: (number: number) => void;
   /** As `TwinsParts.onGiveWay`. */
   readonly onGiveWay: () => void;
@@ -69,7 +69,7 @@ export class Exchange implements Extension {
   readonly shunsVisits = true;
   readonly host: NodeExtensionHost;
   readonly members: Members;
-  readonly comparison: Comparison;
+  readonly antiEntropy: AntiEntropy;
   readonly twins: Twins;
   readonly #challenges: Challenges;
   readonly #offers: ClaimOffers;
@@ -84,7 +84,7 @@ export class Exchange implements Extension {
   readonly #rows: RowNews;
   readonly #outsiders: Outsiders;
   readonly #alarms: Alarms;
-  readonly #pulse: Pulse;
+  readonly #gossipTimer: GossipTimer;
   readonly #isQuiet: boolean;
   readonly #compareMs: number;
 
@@ -120,7 +120,7 @@ export class Exchange implements Extension {
       onTurnedAway: parts.onTurnedAway,
       compareWith: (member) => void this.#meetings.returned(member),
     });
-    this.#pulse = new Pulse({
+    this.#gossipTimer = new GossipTimer({
       alarms: this.#alarms,
       runtime,
       hasNews: () => this.#hasNews,
@@ -136,7 +136,7 @@ export class Exchange implements Extension {
         member && before && runOf(member) !== runOf(before) && directory.upTo(member.contact.id) > 0;
       // A member that was alone may be found by others first.
       const isFirstMet =
-        before === undefined && this.comparison?.hasCompared === false && this.members.list.living === 2;
+        before === undefined && this.antiEntropy?.hasCompared === false && this.members.list.living === 2;
       if (
         member &&
         (hasOldRows || isFirstMet) &&
@@ -144,7 +144,7 @@ export class Exchange implements Extension {
         member.contact.id !== contact.id &&
         !isOver(member.state)
       )
-        void this.comparison.with(member.contact);
+        void this.antiEntropy.with(member.contact);
     };
     const run = Math.floor(wallClock(runtime)) * 1_000;
     const claimed = EncodedContact.from({
@@ -154,7 +154,7 @@ export class Exchange implements Extension {
       states: parts.hasStates || undefined,
     });
     this.members = new Members({ contact: claimed, runtime, network, probeMs: parts.probeMs, onChange });
-    this.comparison = new Comparison({
+    this.antiEntropy = new AntiEntropy({
       alarms: this.#alarms,
       host,
       members: this.members,
@@ -169,7 +169,7 @@ export class Exchange implements Extension {
     this.#offers = new ClaimOffers({ host, list: this.members.list, hear });
     this.#meetings = new Meetings({
       alarms: this.#alarms,
-      comparison: this.comparison,
+      antiEntropy: this.antiEntropy,
       living: () => this.members.list.living,
       isStranger: (id) => this.#isStranger(id),
     });
@@ -178,7 +178,7 @@ export class Exchange implements Extension {
       alarms: this.#alarms,
       host,
       members: this.members,
-      compareWith: async (member) => (await this.comparison.with(member)) !== undefined,
+      compareWith: async (member) => (await this.antiEntropy.with(member)) !== undefined,
       countAbove: onRemembered,
       onGiveWay: parts.onGiveWay,
       onTakeOver: parts.onTakeOver,
@@ -188,12 +188,12 @@ export class Exchange implements Extension {
   start(): void {
     if (this.#isQuiet) return;
     this.members.start();
-    this.comparison.start(this.#compareMs);
+    this.antiEntropy.start(this.#compareMs);
   }
 
   stop(): Promise<void> | void {
     this.members.stop();
-    this.comparison.stop();
+    this.antiEntropy.stop();
     this.twins.stop();
     this.#challenges.stop();
     this.#alarms.clear();
@@ -215,16 +215,16 @@ export class Exchange implements Extension {
   }
 
   onTombstone(): void {
-    this.comparison.tombstones.onChange();
+    this.antiEntropy.tombstones.onChange();
     this.#wake();
   }
 
   get #hasNews(): boolean {
-    return this.members.hasNews || this.#rows.size > 0 || this.comparison.tombstones.hasNews;
+    return this.members.hasNews || this.#rows.size > 0 || this.antiEntropy.tombstones.hasNews;
   }
 
   #wake(): void {
-    if (!this.#isQuiet) this.#pulse.wake();
+    if (!this.#isQuiet) this.#gossipTimer.wake();
   }
 
   greeting(): Uint8Array {
@@ -297,7 +297,7 @@ export class Exchange implements Extension {
     if (isRequest && items.some(({ type }) => type === 'recall'))
       return this.#answerRecall(peer, items, budget);
     if (!this.#mayRead(peer.id, items)) return isRequest ? this.#answerGuest(peer.id, items) : undefined;
-    this.comparison.heard(peer.id, this.#learn(peer.id, items));
+    this.antiEntropy.heard(peer.id, this.#learn(peer.id, items));
     // Answers only one question per message, so that a question costs the sender about as much as this node.
     const question = isRequest ? items.findLast(isQuestion) : undefined;
     const answers = question === undefined ? [] : this.#answer(peer.id, question);
@@ -351,10 +351,10 @@ export class Exchange implements Extension {
 
   /** The others need an agent's last rows and tombstones while it is away. They may not fit into its last message. */
   async #sendLastRows(): Promise<void> {
-    const partner = this.comparison.partner();
+    const partner = this.antiEntropy.partner();
     if (partner === undefined) return;
     const late = new Promise<void>((resolve) => void this.#alarms.after(LAST_ROWS_MS, resolve));
-    await Promise.race([this.comparison.wholly(partner), late]);
+    await Promise.race([this.antiEntropy.wholly(partner), late]);
   }
 
   #isLiving(id: ContactId): boolean {
@@ -372,7 +372,7 @@ export class Exchange implements Extension {
     for (const claim of this.members.claimsFor(peer, ofMembers))
       parcel.add(this.#offers.itemFor(claim, peer));
     this.#rows.put(parcel, peer);
-    if (state !== 'dead') this.comparison.tombstones.put(parcel, peer, this.members.list.living);
+    if (state !== 'dead') this.antiEntropy.tombstones.put(parcel, peer, this.members.list.living);
     return parcel;
   }
 
@@ -399,10 +399,10 @@ export class Exchange implements Extension {
       if (item.type === 'offer') offered.push(item.fingerprint);
       if (item.type === 'claim') news += this.#hear(peer, item.claim);
       if (item.type === 'batch') news += this.#apply(peer, item.batch);
-      if (item.type === 'has') this.comparison.has(peer, item.position);
+      if (item.type === 'has') this.antiEntropy.has(peer, item.position);
       if (item.type === 'tombstoneDigest') {
         const member = this.members.list.get(peer);
-        if (member !== undefined) void this.comparison.tombstones.fetch(member.contact, item.digest);
+        if (member !== undefined) void this.antiEntropy.tombstones.fetch(member.contact, item.digest);
       }
     }
     if (offered.length > 0 && !this.#isQuiet) this.#offers.take(peer, offered);
@@ -427,14 +427,14 @@ export class Exchange implements Extension {
     if (this.#challenges.has(origin) || this.#isOverruled(batch)) return 0;
     const before = this.#directory.upTo(origin);
     if (this.#lacksStates(batch)) {
-      if (upTo > before) this.comparison.wantStates(origin);
+      if (upTo > before) this.antiEntropy.wantStates(origin);
       return 0;
     }
     const outcome = origin === me.contact.id ? 'missing' : this.#directory.apply(batch);
-    if (outcome === 'missing') this.comparison.has(peer, { origin, number: upTo });
+    if (outcome === 'missing') this.antiEntropy.has(peer, { origin, number: upTo });
     if (outcome === 'known') this.#rows.knows(peer, origin, upTo);
     if (outcome !== 'applied' && outcome !== 'collected') return 0;
-    this.comparison.onRows(origin);
+    this.antiEntropy.onRows(origin);
     // A whole table also removes rows, so it is forwarded as a whole table.
     if (outcome === 'applied') this.onRows(origin, part === undefined ? before : 0, peer);
     return rows.length;
@@ -493,7 +493,7 @@ export class Exchange implements Extension {
       return answer === undefined ? [] : [answer.then((contact) => ({ type: 'answer', contact }))];
     }
     if (item.type === 'wantClaims') return this.#offers.answer(item.fingerprints);
-    return item.type === 'probe' ? [this.#probe(item.id)] : this.comparison.answer(peer, item);
+    return item.type === 'probe' ? [this.#probe(item.id)] : this.antiEntropy.answer(peer, item);
   }
 
   /** Whether the peer gets answers about the lists. A reader that turns out to be joining has to ask for admission. */

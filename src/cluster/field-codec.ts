@@ -6,7 +6,7 @@ import { limits } from '../base/limits.js';
 import type { ByteReader } from '../base/wire/byte-reader.js';
 import { ByteWriter } from '../base/wire/byte-writer.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { contactIn } from '../base/wire/met-contacts.js';
+import { contactIn } from '../base/wire/contact-interner.js';
 
 /** Holds the item that is being written. */
 export const writer = new ByteWriter();

@@ -1,12 +1,12 @@
 // The package path `disgover/cluster`.
 
+export type { Compared } from './anti-entropy.js';
 export type { ClusterChange } from './changes.js';
 export type { Page, PageOptions, WatchOptions } from './cluster-list.js';
-export type { Compared } from './comparison.js';
 export type { Authority, AuthorityHost, ControlHealth, JoinRequest, Standing } from './control/authority.js';
 export type { ControlView } from './control/control-view.js';
-export type { Guest } from './control/guests.js';
 export type { Office, Order } from './control/orders.js';
+export type { Guest } from './control/pending-joins.js';
 export type { Health } from './directory/row-state.js';
 export type { DirectoryStore, StoredRow, StoredRows } from './directory/store.js';
 export type { Unhealthy } from './health-list.js';

@@ -8,16 +8,16 @@ import { abortable } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
 import type { AgentRows, RowListener } from './agent-rows.js';
+import type { Compared } from './anti-entropy.js';
 import { attach } from './attach.js';
 import type { ClusterChange } from './changes.js';
 import type { WatchOptions } from './cluster-list.js';
 import { type ChangeFeed, ClusterList, type Page, type PageOptions } from './cluster-list.js';
-import type { Compared } from './comparison.js';
 import { Admissions } from './control/admissions.js';
 import type { ControlView } from './control/control-view.js';
 import { FOUNDING } from './control/founding.js';
-import type { Guest } from './control/guests.js';
 import type { Office, Order } from './control/orders.js';
+import type { Guest } from './control/pending-joins.js';
 import { CONTROL } from './directory/control-origin.js';
 import { Displacements } from './displacements.js';
 import { Exchange } from './exchange.js';
@@ -109,12 +109,12 @@ export class Cluster {
       whyOutside: () => this.#exchange.twins.whyOutside,
       forgetDecisions: () => directory.forget(CONTROL),
       retry: () => node.bootstrap.retry(),
-      meet: () => this.#exchange.comparison.withAny(node.snapshot().nodes, undefined),
-      spare: (leader) => this.#exchange.comparison.spare(leader),
+      meet: () => this.#exchange.antiEntropy.withAny(node.snapshot().nodes, undefined),
+      spare: (leader) => this.#exchange.antiEntropy.spare(leader),
     });
     this.#exchange = new Exchange({
       gate: this.#admissions.gate,
-      answer: (ask) => this.#admissions.porter.answer(ask),
+      answer: (ask) => this.#admissions.joinHandler.answer(ask),
       onTurnedAway: (code) => this.#admissions.turnedAway(code),
       contact,
       isQuiet: !automatic,
@@ -137,7 +137,7 @@ export class Cluster {
         void this.#takeOver().catch((error) => this.#exchange.host.warn(asDisgoverError(error))),
       onEnd: () => this.#onEnd(),
     });
-    const { host, members, comparison } = this.#exchange;
+    const { host, members, antiEntropy } = this.#exchange;
     const { runtime, registrations } = host;
     this.#serviceList.continueAfter(this.#list.start());
     this.services = new Services({
@@ -172,7 +172,7 @@ export class Cluster {
       rules: this.#list.rules,
       vet,
       page: (options) => this.page(options),
-      hasCompared: () => comparison.hasCompared,
+      hasCompared: () => antiEntropy.hasCompared,
     });
     this.#removeListeners = [
       node.on('displaced', ({ own }) => this.#displacements.onChange(own.id)),
@@ -183,7 +183,7 @@ export class Cluster {
   /** Finds the other members. Resolves when the lists were compared with one of them, or when there is none. */
   async join(nodes: readonly Contact[], { signal, restore }: ClusterOptions): Promise<void> {
     this.#exchange.start();
-    const hasJoined = await this.#exchange.comparison.withAny(nodes, signal);
+    const hasJoined = await this.#exchange.antiEntropy.withAny(nodes, signal);
     // A seed that has this node's id is refused like one with a wrong id. Only a member can tell them apart.
     const { bootstrap } = this.#node;
     if (!hasJoined && bootstrap.explain().seeds.some(({ fault }) => fault?.code === 'ERR_ID_MISMATCH'))
@@ -321,9 +321,9 @@ export class Cluster {
 
   /** Compares the lists with the next other member. Resolves to `undefined` if there is none or it does not answer. */
   async gossipOnce(): Promise<(Compared & { readonly with: string }) | undefined> {
-    const { comparison } = this.#exchange;
-    const partner = comparison.partner();
-    const compared = partner && (await comparison.wholly(partner));
+    const { antiEntropy } = this.#exchange;
+    const partner = antiEntropy.partner();
+    const compared = partner && (await antiEntropy.wholly(partner));
     return compared && { with: partner.id, ...compared };
   }
 
@@ -342,9 +342,9 @@ export class Cluster {
   /** Joins after all: the first process with this id has ended. */
   async #takeOver(): Promise<void> {
     this.#list.onControl(this.control);
-    const { members, comparison } = this.#exchange;
+    const { members, antiEntropy } = this.#exchange;
     const others = [...members.livingContacts()].filter(({ id }) => id !== members.me.contact.id);
-    const hasJoined = await comparison.withAny(
+    const hasJoined = await antiEntropy.withAny(
       others.map(({ contact }) => contact),
       undefined,
     );

@@ -4,14 +4,14 @@
 import type { ContactId } from '../base/id/contact-id.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { type Comparison, FEW } from './comparison.js';
+import { type AntiEntropy, FEW } from './anti-entropy.js';
 
 /** Time for the claim of a new member to arrive by gossip. */
 const GOSSIP_MS = 1_500;
 
 export interface MeetingsParts {
   readonly alarms: Alarms;
-  readonly comparison: Pick<Comparison, 'with' | 'hasCompared'>;
+  readonly antiEntropy: Pick<AntiEntropy, 'with' | 'hasCompared'>;
   /** Number of living members. */
   living(): number;
   /** Whether the node may be a member, and is not listed as living. */
@@ -31,10 +31,10 @@ export class Meetings {
 
   /** The node may be a member. If it is just joining, it fetches the lists from another member. */
   met(node: EncodedContact): void {
-    const { alarms, comparison, living, isStranger } = this.#parts;
+    const { alarms, antiEntropy, living, isStranger } = this.#parts;
     const { id } = node;
-    const compare = () => void (isStranger(id) && comparison.with(node, true));
-    if (living() <= FEW || !comparison.hasCompared) return compare();
+    const compare = () => void (isStranger(id) && antiEntropy.with(node, true));
+    if (living() <= FEW || !antiEntropy.hasCompared) return compare();
     if (this.#waiting.has(id)) return;
     this.#waiting.add(id);
     alarms.after(GOSSIP_MS, () => {
@@ -45,12 +45,12 @@ export class Meetings {
 
   /** A dead member is back. Of those that return during a comparison, the last one is asked next. */
   async returned(member: EncodedContact): Promise<void> {
-    const { comparison, living } = this.#parts;
-    if (living() <= FEW) return void comparison.with(member);
+    const { antiEntropy, living } = this.#parts;
+    if (living() <= FEW) return void antiEntropy.with(member);
     this.#returned = member;
     if (this.#isCatchingUp) return;
     this.#isCatchingUp = true;
-    for (let next = this.#next(); next !== undefined; next = this.#next()) await comparison.with(next);
+    for (let next = this.#next(); next !== undefined; next = this.#next()) await antiEntropy.with(next);
     this.#isCatchingUp = false;
   }
 

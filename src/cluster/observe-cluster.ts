@@ -6,12 +6,12 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
+import { AntiEntropy } from './anti-entropy.js';
 import { attach } from './attach.js';
 import type { ClusterChange } from './changes.js';
 import type { WatchOptions } from './cluster-list.js';
 import { ClusterList } from './cluster-list.js';
 import { type Item, readItems, TAG } from './codec.js';
-import { Comparison } from './comparison.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Unhealthy } from './health-list.js';
 import type { Member } from './member.js';
@@ -29,7 +29,7 @@ export class ClusterObserver implements Extension {
   readonly #alarms: Alarms;
   readonly #members: MemberList;
   readonly #list: ClusterList;
-  readonly #comparison: Comparison;
+  readonly #antiEntropy: AntiEntropy;
   /** The member whose list is read, until it stops answering. */
   #source: EncodedContact | undefined;
   #answeredAt = 0;
@@ -43,7 +43,7 @@ export class ClusterObserver implements Extension {
     this.#members = new MemberList(runtime);
     this.#list = new ClusterList({ host: () => this.#host, known: () => this.#members });
     this.#list.start();
-    this.#comparison = new Comparison({
+    this.#antiEntropy = new AntiEntropy({
       alarms: this.#alarms,
       host: this.#host,
       members: { me: { contact: EncodedContact.from(node.contact) }, list: this.#members },
@@ -57,7 +57,7 @@ export class ClusterObserver implements Extension {
 
   /** Reads the list from a member among the nodes. Resolves to false if there is none. */
   async start(nodes: readonly Contact[], signal: AbortSignal | undefined): Promise<boolean> {
-    const isFound = await this.#comparison.withAny(nodes, signal);
+    const isFound = await this.#antiEntropy.withAny(nodes, signal);
     this.#answeredAt = this.#host.runtime.now();
     if (isFound) this.#follow();
     return isFound;
@@ -104,8 +104,8 @@ export class ClusterObserver implements Extension {
   #follow(): void {
     this.#alarms.after(PERIOD_MS, async () => {
       const { runtime } = this.#host;
-      this.#source ??= this.#comparison.partner();
-      const compared = this.#source && (await this.#comparison.with(this.#source));
+      this.#source ??= this.#antiEntropy.partner();
+      const compared = this.#source && (await this.#antiEntropy.with(this.#source));
       if (this.#isStopped) return;
       if (compared === undefined) this.#source = undefined;
       else this.#answeredAt = runtime.now();
@@ -130,13 +130,13 @@ export class ClusterObserver implements Extension {
         this.#list.onMember(member, before);
         news++;
       }
-      if (item.type === 'has') this.#comparison.has(peer, item.position);
+      if (item.type === 'has') this.#antiEntropy.has(peer, item.position);
       if (item.type === 'batch' && this.#isKnown(item.batch.origin)) {
         const { origin, upTo, rows } = item.batch;
         const outcome = this.#list.directory.apply(item.batch);
-        if (outcome === 'missing') this.#comparison.has(peer, { origin, number: upTo });
+        if (outcome === 'missing') this.#antiEntropy.has(peer, { origin, number: upTo });
         if (outcome !== 'applied' && outcome !== 'collected') continue;
-        this.#comparison.onRows(origin);
+        this.#antiEntropy.onRows(origin);
         news += rows.length;
       }
     }

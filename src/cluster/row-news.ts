@@ -14,7 +14,7 @@ interface News {
 }
 
 /** Most origins with news. The oldest is dropped, and the comparison of lists delivers its rows later. */
-const MOST = 1_024;
+const MAX_NEWS = 1_024;
 /** In a cluster up to this size, each member sends its own rows to all others. */
 const FEW_MEMBERS = 60;
 
@@ -28,7 +28,7 @@ export interface RowNewsParts {
 
 export class RowNews {
   readonly #parts: RowNewsParts;
-  // Bounded by MOST.
+  // Bounded by MAX_NEWS.
   readonly #news = new Map<ContactId, News>();
 
   constructor(parts: RowNewsParts) {
@@ -51,7 +51,7 @@ export class RowNews {
       knownBy: new Set(from === undefined ? [] : [from]),
     });
     const [oldest] = this.#news.keys();
-    if (this.#news.size > MOST && oldest !== undefined) this.#news.delete(oldest);
+    if (this.#news.size > MAX_NEWS && oldest !== undefined) this.#news.delete(oldest);
   }
 
   /** The member has ended and no longer counts as informed. */

@@ -8,7 +8,7 @@ import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { FindNode } from '../base/wire/messages.js';
 import type { Session } from '../net/session/session.js';
 
-export interface ArrivalsDependencies {
+export interface ArrivalsParts {
   readonly alarms: Alarms;
   /** Resolves once the nodes that are being asked at their address have answered, or have not. */
   readonly checks: () => Promise<void>;
@@ -18,19 +18,19 @@ export interface ArrivalsDependencies {
 const PATIENCE_MS = 200;
 
 export class Arrivals {
-  readonly #deps: ArrivalsDependencies;
+  readonly #parts: ArrivalsParts;
   // Nodes that have asked for their neighbours and not proved themselves yet, with what ends the wait for them. Bounded by limits.unprovedSessions.
   readonly #strangers = new LazyMap<Session, { readonly known: Promise<void>; readonly end: () => void }>();
 
-  constructor(deps: ArrivalsDependencies) {
-    this.#deps = deps;
+  constructor(parts: ArrivalsParts) {
+    this.#parts = parts;
   }
 
   /** Resolves when the node can be told of its neighbours. `undefined` where that is now. */
   ready({ target }: FindNode, session: Session): Promise<void> | undefined {
     const { key } = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, key)) return undefined;
-    const { alarms, checks } = this.#deps;
+    const { alarms, checks } = this.#parts;
     const earlier = Array.from(this.#strangers.values(), ({ known }) => known);
     if (!session.isProved && !this.#strangers.has(session)) this.#add(session);
     return new Promise((resolve) => {

@@ -14,12 +14,12 @@ import type { FindNode, Pong } from '../base/wire/messages.js';
 import type { RpcClient } from '../net/rpc/client.js';
 import { type DialPolicy, wasNotDialled } from '../net/session/dial-policy.js';
 import type { DialTarget } from '../net/session/dialler.js';
-import type { FairShares } from '../net/session/fair-shares.js';
+import type { RateLimiter } from '../net/session/rate-limiter.js';
 import type { Session } from '../net/session/session.js';
 import type { SessionPool } from '../net/session/session-pool.js';
 import { Arrivals } from './arrivals.js';
 import type { SeedAnswer } from './bootstrap/join.js';
-import type { Walker } from './lookup/walker.js';
+import type { LookupRunner } from './lookup/lookup-runner.js';
 import type { ResolvedOptions } from './options.js';
 import type { OwnNode } from './own-node.js';
 import type { Bridges } from './relay/bridges.js';
@@ -30,26 +30,26 @@ import type { Routing } from './routing/routing.js';
 const UPKEEP = Object.freeze({ once: true });
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForPeers {
+export interface PeersParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
   readonly alarms: Alarms;
   readonly dialPolicy: DialPolicy;
-  readonly shares: FairShares;
+  readonly shares: RateLimiter;
   readonly pool: SessionPool;
   readonly client: RpcClient;
   readonly routing: Routing;
   readonly bridges: Bridges;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
 }
 
 export class Peers {
-  readonly #parts: PartsForPeers;
+  readonly #parts: PeersParts;
   /** Sessions on which this node was a guest. Their peers enter the table again when they answer. */
   readonly #turnedAway = new WeakSet<Session>();
   readonly #arrivals: Arrivals;
 
-  constructor(parts: PartsForPeers) {
+  constructor(parts: PeersParts) {
     this.#parts = parts;
     this.#arrivals = new Arrivals({ alarms: parts.alarms, checks: () => parts.routing.settled() });
   }
@@ -206,13 +206,16 @@ export class Peers {
    * Our neighbours learn of us, and we of them. `named`: by a seed, which need not be asked again for it. `isJoining`: we hold nothing yet.
    * Does not reject.
    */
-  async walkHome(named: readonly EncodedContact[], isJoining: boolean): Promise<void> {
-    const { self, options, walker } = this.#parts;
+  async selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<void> {
+    const { self, options, lookupRunner } = this.#parts;
     const { key } = self.contact;
-    const start = [...named.filter((contact) => walker.isEligible(contact)), ...this.start(key, options.k)];
+    const start = [
+      ...named.filter((contact) => lookupRunner.isEligible(contact)),
+      ...this.start(key, options.k),
+    ];
     try {
       // These sessions stay until they are idle: a node that closes soon says goodbye over them.
-      await walker.run({ target: { key }, isJoining }, { start, burst: true }, (step) => {
+      await lookupRunner.run({ target: { key }, isJoining }, { start, burst: true }, (step) => {
         if (step.type === 'answered') this.#meetBridges(step.nodes.contacts);
         return false;
       });

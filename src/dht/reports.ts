@@ -21,10 +21,10 @@ import type { ArbiterFault } from './contacts/arbitrate.js';
 import { type DisgoverEvents, Events } from './events.js';
 import { Warnings } from './warnings.js';
 
-const MOST_TOLD = 100;
+const MAX_TOLD = 100;
 /**
  * Messages that the process has warned of, for all its nodes without a logger: a thousand nodes with one faulty arbiter warn once.
- * Bounded by MOST_TOLD: then it is emptied.
+ * Bounded by MAX_TOLD: then it is emptied.
  */
 const toldToProcess = new Set<string>();
 
@@ -180,7 +180,7 @@ function readable(text: string): string {
 
 function warnProcess({ code, message, cause }: DisgoverError): void {
   if (toldToProcess.has(message)) return;
-  if (toldToProcess.size >= MOST_TOLD) toldToProcess.clear();
+  if (toldToProcess.size >= MAX_TOLD) toldToProcess.clear();
   toldToProcess.add(message);
   warn(message, code, cause instanceof Error ? cause.stack : undefined);
 }

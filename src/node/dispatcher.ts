@@ -16,7 +16,7 @@ import type { DialTarget } from '../net/session/dialler.js';
 import type { Session } from '../net/session/session.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForDispatcher {
+export interface DispatcherParts {
   readonly reports: Reports;
   readonly contacts: Contacts;
   readonly bridges: Bridges;
@@ -27,9 +27,9 @@ export interface PartsForDispatcher {
 }
 
 export class Dispatcher implements ClientEvents, RoutingEvents {
-  readonly #parts: PartsForDispatcher;
+  readonly #parts: DispatcherParts;
 
-  constructor(parts: PartsForDispatcher) {
+  constructor(parts: DispatcherParts) {
     this.#parts = parts;
   }
 

@@ -7,12 +7,12 @@ import { DisgoverError, Refusal } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 import type { Abortable } from '../base/runtime/abort.js';
 import { Alarms } from '../base/runtime/alarms.js';
-import { Shifts } from '../base/runtime/shifts.js';
+import { TickBudget } from '../base/runtime/tick-budget.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
+import { meetContacts } from '../base/wire/contact-interner.js';
 import type { Nodes, Target } from '../base/wire/messages.js';
-import { meetContacts } from '../base/wire/met-contacts.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { Admission } from '../dht/contacts/admission.js';
 import { Arbitration } from '../dht/contacts/arbitrate.js';
@@ -20,7 +20,7 @@ import { Contacts } from '../dht/contacts/contacts.js';
 import { HandOver } from '../dht/holder/hand-over.js';
 import { Holder } from '../dht/holder/holder.js';
 import { Finder } from '../dht/lookup/find.js';
-import { Walker } from '../dht/lookup/walker.js';
+import { LookupRunner } from '../dht/lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import { OwnNode } from '../dht/own-node.js';
 import { Peers } from '../dht/peers.js';
@@ -34,9 +34,9 @@ import { Quarantine } from '../dht/routing/quarantine.js';
 import { Routing } from '../dht/routing/routing.js';
 import { Extensions } from '../net/extensions.js';
 import { type NodesQuery, type RequestOptions, RpcClient } from '../net/rpc/client.js';
-import { Acquaintances } from '../net/session/acquaintances.js';
 import { DialPolicy } from '../net/session/dial-policy.js';
-import { FairShares } from '../net/session/fair-shares.js';
+import { PeerKeyCache } from '../net/session/peer-key-cache.js';
+import { RateLimiter } from '../net/session/rate-limiter.js';
 import { SeenNonces } from '../net/session/seen-nonces.js';
 import { SessionPool } from '../net/session/session-pool.js';
 import { Dispatcher } from './dispatcher.js';
@@ -50,23 +50,23 @@ export class Engine {
   readonly self: OwnNode;
   readonly alarms: Alarms;
   /** What others announce is taken in parts. */
-  readonly shifts: Shifts;
+  readonly shifts: TickBudget;
   readonly extensions: Extensions;
   readonly arbitration: Arbitration;
   readonly admission: Admission | undefined;
   readonly contacts: Contacts;
   /** Contacts that the application found not to work. */
   readonly unreachable = new Quarantine(limits.unreachableDecayMs);
-  readonly acquaintances: Acquaintances;
+  readonly peerKeys: PeerKeyCache;
   readonly seenNonces = new SeenNonces();
   readonly dialPolicy: DialPolicy;
-  readonly shares: FairShares;
+  readonly shares: RateLimiter;
   readonly pool: SessionPool;
   readonly client: RpcClient;
   readonly peers: Peers;
   readonly bridges: Bridges;
   readonly routing: Routing;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   readonly finder: Finder;
   readonly holder: Holder;
   readonly handOver: HandOver;
@@ -84,7 +84,7 @@ export class Engine {
     this.reports = new Reports(options.logger, options.metrics, options.hasLogger);
     this.self = new OwnNode(options);
     this.alarms = new Alarms(runtime, () => this.registrar.onAway());
-    this.shifts = new Shifts(runtime, limits.partsInTurn);
+    this.shifts = new TickBudget(runtime, limits.partsInTurn);
     const { reports, self, alarms } = this;
     this.extensions = new Extensions((fault) => reports.fault(fault));
 
@@ -98,9 +98,9 @@ export class Engine {
 
     // Sessions and requests
     const dispatcher = new Dispatcher(this);
-    this.acquaintances = new Acquaintances(() => runtime.randomBytes(SEED_BYTES));
+    this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(SEED_BYTES));
     this.dialPolicy = new DialPolicy(this);
-    this.shares = new FairShares(this);
+    this.shares = new RateLimiter(this);
     this.pool = new SessionPool(options.transports, new Inbound(this), this.dialPolicy);
     this.client = new RpcClient(this.pool, dispatcher);
 
@@ -119,7 +119,7 @@ export class Engine {
       peers: this.peers,
       events: dispatcher,
     });
-    this.walker = new Walker(this);
+    this.lookupRunner = new LookupRunner(this);
     this.bootstrap = new Bootstrap(this);
 
     // What the node does
@@ -232,7 +232,7 @@ export class Engine {
   #end(): void | Promise<void> {
     this.#isClosed = true;
     const closed = new DisgoverError('CLOSED', 'the node is closed');
-    this.walker.close(closed);
+    this.lookupRunner.close(closed);
     this.registrar.close();
     this.relayService.close();
     this.handOver.close();

@@ -29,7 +29,7 @@ import type { RpcClient } from '../net/rpc/client.js';
 import type { SessionPool } from '../net/session/session-pool.js';
 
 /** Parts of the node. */
-export interface PartsForExtensions {
+export interface ExtensionsParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
   readonly alarms: Alarms;
@@ -47,11 +47,11 @@ export interface PartsForExtensions {
 }
 
 export class HostOfExtension implements NodeExtensionHost, Registrations {
-  readonly #parts: PartsForExtensions;
+  readonly #parts: ExtensionsParts;
   readonly #extension: Extension;
   readonly #removers = new Set<() => void>();
 
-  constructor(parts: PartsForExtensions, extension: Extension) {
+  constructor(parts: ExtensionsParts, extension: Extension) {
     this.#parts = parts;
     this.#extension = extension;
   }

@@ -6,7 +6,7 @@ import type { ContactId } from '../base/id/contact-id.js';
 import type { Key } from '../base/id/key.js';
 import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
-import type { Shifts } from '../base/runtime/shifts.js';
+import type { TickBudget } from '../base/runtime/tick-budget.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import {
   type Claim,
@@ -27,25 +27,25 @@ import type { Reports } from '../dht/reports.js';
 import { reachOf } from '../dht/routing/reach.js';
 import type { Routing } from '../dht/routing/routing.js';
 import type { Extensions } from '../net/extensions.js';
-import { makeReceive, type ReceiveDependencies } from '../net/rpc/receive.js';
-import type { Acquaintances } from '../net/session/acquaintances.js';
-import type { FairShares } from '../net/session/fair-shares.js';
+import { makeReceive, type ReceiveParts } from '../net/rpc/receive.js';
 import type { HandshakeContext } from '../net/session/handshake.js';
+import type { PeerKeyCache } from '../net/session/peer-key-cache.js';
+import type { RateLimiter } from '../net/session/rate-limiter.js';
 import { RoundTrip, ToldRoundTrip } from '../net/session/round-trip.js';
 import type { SeenNonces } from '../net/session/seen-nonces.js';
 import type { Session, SessionHost } from '../net/session/session.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForInbound {
+export interface InboundParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
   readonly reports: Reports;
   readonly extensions: Extensions;
   readonly alarms: Alarms;
-  readonly shifts: Shifts;
-  readonly acquaintances: Acquaintances;
+  readonly shifts: TickBudget;
+  readonly peerKeys: PeerKeyCache;
   readonly seenNonces: SeenNonces;
-  readonly shares: FairShares;
+  readonly shares: RateLimiter;
   readonly contacts: Contacts;
   readonly routing: Routing;
   readonly peers: Peers;
@@ -55,7 +55,7 @@ export interface PartsForInbound {
   readonly registrar: Registrar;
 }
 
-export class Inbound implements SessionHost, ReceiveDependencies {
+export class Inbound implements SessionHost, ReceiveParts {
   readonly k: number;
   readonly now: () => number;
   readonly alarms: Alarms;
@@ -64,11 +64,11 @@ export class Inbound implements SessionHost, ReceiveDependencies {
   readonly handshake: HandshakeContext;
   readonly roundTrip: RoundTrip;
   readonly onFrame = makeReceive(this);
-  readonly #parts: PartsForInbound;
+  readonly #parts: InboundParts;
 
-  constructor(parts: PartsForInbound) {
+  constructor(parts: InboundParts) {
     this.#parts = parts;
-    const { options, self, reports, alarms, acquaintances, seenNonces, extensions } = parts;
+    const { options, self, reports, alarms, peerKeys, seenNonces, extensions } = parts;
     const { runtime } = options;
     this.k = options.k;
     this.now = () => runtime.now();
@@ -85,7 +85,7 @@ export class Inbound implements SessionHost, ReceiveDependencies {
       identity: options.identity,
       requiresIdentity: options.requireIdentity,
       secrets: options.secrets,
-      acquaintances,
+      peerKeys,
       seenNonces,
       arbiter: options.arbiterText,
       greeting: (isForTwin) => extensions.greeting(isForTwin),

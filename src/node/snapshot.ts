@@ -24,7 +24,7 @@ export interface Snapshot {
 }
 
 const BUCKETS = 256;
-const MOST_UNCONFIRMED = Math.floor(limits.handedBytes / limits.heldEntryOverheadBytes);
+const MAX_UNCONFIRMED = Math.floor(limits.handedBytes / limits.heldEntryOverheadBytes);
 
 export function snapshotOf({
   self,
@@ -34,11 +34,11 @@ export function snapshotOf({
   contacts,
   pool,
   dialPolicy,
-  walker,
+  lookupRunner,
   unreachable,
   registrar,
   relayService,
-  acquaintances,
+  peerKeys,
   seenNonces,
   handOver,
   shares,
@@ -62,17 +62,17 @@ export function snapshotOf({
       { name: 'bridges', size: bridges.size, cap: limits.bridges },
       { name: 'verifications', size: verifications, cap: 2 * limits.verifications },
       { name: 'sessions', size: pool.size, cap: limits.sessions },
-      { name: 'acquaintances', size: acquaintances.size, cap: limits.acquaintances },
+      { name: 'acquaintances', size: peerKeys.size, cap: limits.acquaintances },
       { name: 'nonces', size: seenNonces.size, cap: limits.noncesRemembered },
       { name: 'dials', size: dialPolicy.size, cap: 2 * limits.dialPrefixes },
       { name: 'shares', size: shares.size, cap: limits.tokenBuckets },
-      { name: 'lookups', size: walker.size, cap: limits.lookups + limits.lookupsQueued },
+      { name: 'lookups', size: lookupRunner.size, cap: limits.lookups + limits.lookupsQueued },
       { name: 'errands', size: finds, cap: limits.findsForOthers },
       { name: 'cache', size: contacts.cache.size, cap: limits.cacheEntries },
       { name: 'misses', size: contacts.cache.misses, cap: limits.misses },
       { name: 'held', size: contacts.held.size, cap: limits.heldEntries },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
-      { name: 'unconfirmed', size: handOver.unconfirmed, cap: MOST_UNCONFIRMED },
+      { name: 'unconfirmed', size: handOver.unconfirmed, cap: MAX_UNCONFIRMED },
       { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },
       { name: 'unreachable', size: unreachable.size, cap: limits.quarantined },
       { name: 'relayed', size: relayed, cap: limits.relayedIds },

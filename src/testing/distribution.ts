@@ -21,11 +21,11 @@ export type Random = () => number;
 /** 2^-10 ms, about a microsecond: sums of such moments are exact, and a last bit more or less in a draw does not show. */
 const TICKS_A_MS = 1_024;
 /** 30 years: what no run outlives. */
-const LONGEST_MS = 1e12;
+const MAX_MS = 1e12;
 
 /** On the grid of virtual time, and within 0 to 30 years. */
 export function onGrid(ms: number): number {
-  return Math.round(Math.min(Math.max(ms, 0), LONGEST_MS) * TICKS_A_MS) / TICKS_A_MS;
+  return Math.round(Math.min(Math.max(ms, 0), MAX_MS) * TICKS_A_MS) / TICKS_A_MS;
 }
 
 /** Standard normal, by the polar method of Marsaglia: it needs no sine. */
@@ -74,11 +74,11 @@ export function samplerOf(distribution: Distribution): (random: Random) => numbe
 }
 
 const fields = {
-  constant: { ms: [0, LONGEST_MS] },
-  uniform: { minMs: [0, LONGEST_MS], maxMs: [0, LONGEST_MS] },
-  exponential: { meanMs: [0, LONGEST_MS] },
-  lognormal: { medianMs: [0, LONGEST_MS], sigma: [0, 10] },
-  weibull: { shape: [0.1, 100], scaleMs: [0, LONGEST_MS] },
+  constant: { ms: [0, MAX_MS] },
+  uniform: { minMs: [0, MAX_MS], maxMs: [0, MAX_MS] },
+  exponential: { meanMs: [0, MAX_MS] },
+  lognormal: { medianMs: [0, MAX_MS], sigma: [0, 10] },
+  weibull: { shape: [0.1, 100], scaleMs: [0, MAX_MS] },
 } as const satisfies Record<Distribution['type'], Record<string, readonly [number, number]>>;
 
 export const distributionTypes = Object.keys(fields) as readonly Distribution['type'][];
@@ -92,6 +92,6 @@ export function checkDistribution(where: string, value: unknown): Distribution {
     checkNumber(`${where}.${name}`, of[name], least, most);
   const { minMs, maxMs } = of as { minMs?: number; maxMs?: number };
   if (minMs !== undefined && maxMs !== undefined && maxMs < minMs)
-    checkNumber(`${where}.maxMs`, maxMs, minMs, LONGEST_MS);
+    checkNumber(`${where}.maxMs`, maxMs, minMs, MAX_MS);
   return value as Distribution;
 }

@@ -27,7 +27,7 @@ export type Latency =
 
 export type DrawLatency = (random: Random, from: string, to: string) => number;
 
-const LONGEST_MS = 3_600_000;
+const MAX_MS = 3_600_000;
 const placed = ['plane', 'regions'] as const;
 
 /** `seed`: where hosts are is drawn by their name and it. @throws DisgoverError `ERR_BAD_OPTION` */
@@ -51,12 +51,12 @@ export function latencyOf(latency: Latency, seed: number): DrawLatency {
 export function checkLatency(where: string, latency: unknown): void {
   if (typeof latency === 'function') return;
   if (typeof latency !== 'object' || latency === null) {
-    checkNumber(where, latency, 0, LONGEST_MS);
+    checkNumber(where, latency, 0, MAX_MS);
     return;
   }
   if (!('type' in latency)) {
     const { min, max } = checkFields(where, latency, ['min', 'max', 'type']);
-    checkNumber(`${where}.max`, max, checkNumber(`${where}.min`, min, 0, LONGEST_MS), LONGEST_MS);
+    checkNumber(`${where}.max`, max, checkNumber(`${where}.min`, min, 0, MAX_MS), MAX_MS);
     return;
   }
   const type = checkType(where, latency, [...distributionTypes, ...placed]);
@@ -71,8 +71,8 @@ function checkPlane(where: string, latency: unknown): void {
     leastMs = 0,
     sigma = 0,
   } = checkFields(where, latency, ['type', 'crossingMs', 'leastMs', 'sigma']);
-  checkNumber(`${where}.crossingMs`, crossingMs, 0, LONGEST_MS);
-  checkNumber(`${where}.leastMs`, leastMs, 0, LONGEST_MS);
+  checkNumber(`${where}.crossingMs`, crossingMs, 0, MAX_MS);
+  checkNumber(`${where}.leastMs`, leastMs, 0, MAX_MS);
   checkNumber(`${where}.sigma`, sigma, 0, 10);
 }
 
@@ -86,7 +86,7 @@ function checkRegions(where: string, latency: unknown): void {
     const row = checkFields(`${where}.ms.${from}`, (ms as Record<string, unknown>)[from], names);
     for (const to of names) {
       const value = row[to] ?? (ms as Record<string, Record<string, unknown> | undefined>)[to]?.[from];
-      checkNumber(`${where}.ms.${from}.${to}`, value, 0, LONGEST_MS);
+      checkNumber(`${where}.ms.${from}.${to}`, value, 0, MAX_MS);
     }
   }
   const given = checkFields(`${where}.shares`, shares, names);

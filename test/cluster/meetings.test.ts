@@ -12,7 +12,7 @@ function among(living: number) {
   const listed = new Set<ContactId>();
   const meetings = new Meetings({
     alarms: new Alarms(runtime),
-    comparison: {
+    antiEntropy: {
       hasCompared: true,
       async with({ id }) {
         compared.push(id);

@@ -36,7 +36,7 @@ describe('what the ancestor got wrong', function () {
   };
 
   /** A node in the victim's table that answers every search for an id with this. */
-  const teller = async (answer: NodesFields, id?: string) => {
+  const publisher = async (answer: NodesFields, id?: string) => {
     const listener = await RawListener.listen(id === undefined ? {} : { id });
     listeners.push(listener);
     listener.serve({ findNode: ({ target }) => ('id' in target ? answer : {}) });
@@ -109,7 +109,7 @@ describe('what the ancestor got wrong', function () {
       await peer.found({ target: { id: proto }, announced: [{ id: proto, data: 1 }] });
       expect((await peer.found({ target: { id: proto } })).exact?.contact.data).to.equal(1);
       peer.close();
-      await teller({ contacts: [{ id: proto }], exact: { contact: { id: proto }, ttlSeconds: 1 } }, proto);
+      await publisher({ contacts: [{ id: proto }], exact: { contact: { id: proto }, ttlSeconds: 1 } }, proto);
       expect((await victim.node.find(proto))?.id).to.equal(proto);
       expect(victim.node.snapshot().nodes.map(({ id }) => id)).to.deep.equal([proto]);
       await victim.expectSound();
@@ -117,7 +117,7 @@ describe('what the ancestor got wrong', function () {
 
     it('the key is refused', async () => {
       const json = Buffer.from('{"__proto__":{"contact":1}}');
-      await teller({ contacts: [contactWith(idOf('y'), json)] });
+      await publisher({ contacts: [contactWith(idOf('y'), json)] });
       expect(await victim.node.find(x)).to.equal(undefined);
       await victim.refusal('FORBIDDEN_KEY');
       await victim.expectSound();
@@ -129,7 +129,7 @@ describe('what the ancestor got wrong', function () {
       const { id, contact } = victim.node;
       const thief = { id, vectorClock: Number.MAX_SAFE_INTEGER, data: 'thief' };
       expect(await announce(thief)).to.deep.equal(contact);
-      await teller({ exact: { contact: thief, ttlSeconds: 60 }, contacts: [thief] });
+      await publisher({ exact: { contact: thief, ttlSeconds: 60 }, contacts: [thief] });
       expect(await victim.node.find(id, { fresh: true })).to.deep.equal(contact);
       expect((await victim.node.trace(id)).found).to.be.oneOf([undefined, contact]);
       expect(victim.node.contact).to.equal(contact);
@@ -159,7 +159,7 @@ describe('what the ancestor got wrong', function () {
   it('null-in-reply: what is no contact is dropped, and refused by its code', async () => {
     const broken = ['null', '[]', '[null]', '{"transport":null}', '{"transport":[{}]}'];
     const contacts = broken.map((json, i) => contactWith(idOf(`${i}`), Buffer.from(json)));
-    await teller({ contacts: [...contacts, { id: idOf('empty') }] });
+    await publisher({ contacts: [...contacts, { id: idOf('empty') }] });
     expect(await victim.node.find(x)).to.equal(undefined);
     await victim.refusal('BAD_CONTACT');
     for (const { code } of victim.refused) expect(code).to.equal('BAD_CONTACT');
@@ -170,8 +170,8 @@ describe('what the ancestor got wrong', function () {
   it('wrong-id-answer: another id is not the answer, and the walk goes on', async () => {
     // One request at a time, and the liar is the closest to what is looked for: it has the same id.
     await startAgain({ concurrency: 1 });
-    await teller({ exact: { contact: { id: idOf('b') }, ttlSeconds: 60 } }, x);
-    await teller({ exact: { contact: { id: x, data: 'right' }, ttlSeconds: 60 } });
+    await publisher({ exact: { contact: { id: idOf('b') }, ttlSeconds: 60 } }, x);
+    await publisher({ exact: { contact: { id: x, data: 'right' }, ttlSeconds: 60 } });
     expect((await victim.node.find(x))?.data).to.equal('right');
     await victim.refusal('ID_MISMATCH', `asked ${x} got ${idOf('b')}`);
     await victim.expectSound();
@@ -197,7 +197,7 @@ describe('what the ancestor got wrong', function () {
     };
 
     it('one that stops to answer', async () => {
-      const silent = await teller({});
+      const silent = await publisher({});
       const silence = { findNode: () => null, ping: () => null };
       silent.serve(silence);
       for (const peer of silent.accepted) peer.serve(silence);
@@ -209,7 +209,7 @@ describe('what the ancestor got wrong', function () {
       listeners.push(silent);
       const { transport } = silent.contact;
       const contacts = Array.from({ length: 20 }, (_, i) => ({ id: idOf(`${i}`), transport }));
-      await teller({ contacts });
+      await publisher({ contacts });
       // The one that answered does not know it, and was the only one to answer.
       await settles(undefined, () => silent.accept());
     });
@@ -268,7 +268,7 @@ describe('what the ancestor got wrong', function () {
 
     it('ids of 200 bytes are as far as others', async () => {
       const ids = [1, 2, 3].map((byte) => Buffer.alloc(200, byte).toString('base64'));
-      for (const id of ids) await teller({ exact: { contact: { id: x, data: id }, ttlSeconds: 0 } }, id);
+      for (const id of ids) await publisher({ exact: { contact: { id: x, data: id }, ttlSeconds: 0 } }, id);
       const { steps } = await victim.node.trace(idOf('other'));
       // A peer that answers with a contact of another id is asked again, for the nodes that it knows.
       expect(new Set(steps.map(({ id }) => id))).to.deep.equal(new Set(ids));
@@ -292,8 +292,8 @@ describe('what the ancestor got wrong', function () {
     });
 
     it('so does the cache', async () => {
-      await teller({ exact: { contact: set('w1'), ttlSeconds: 60 } });
-      await teller({ exact: { contact: set('w2'), ttlSeconds: 60 } });
+      await publisher({ exact: { contact: set('w1'), ttlSeconds: 60 } });
+      await publisher({ exact: { contact: set('w2'), ttlSeconds: 60 } });
       const merged = set('w1', 'w2').data;
       expect((await victim.node.find(x, { agree: 2 }))?.data).to.deep.equal(merged);
       expect((await victim.node.find(x))?.data).to.deep.equal(merged);
@@ -352,7 +352,7 @@ describe('what the ancestor got wrong', function () {
         const faults: string[] = [];
         victim.node.on('arbiterFault', ({ code }) => faults.push(code));
         expect((await announce({ id: x, data: 1 }, { id: x, data: 2 }))?.data).to.equal(1);
-        await teller({ exact: { contact: { id: x, data: 3 }, ttlSeconds: 60 } });
+        await publisher({ exact: { contact: { id: x, data: 3 }, ttlSeconds: 60 } });
         expect((await victim.node.trace(x)).found?.data).to.equal(1);
         expect(faults.length).to.equal(2);
         expect(faults[0]).to.be.oneOf(['ARBITER_THREW', 'ARBITER_BAD_RESULT']);

@@ -148,11 +148,11 @@ describe('attacks', function () {
         findNode: () => ({ contacts: [{ id: honest.id, transport: dead }] }),
       }));
       expect(await victim.node.find('eA==')).to.equal(undefined);
-      const teller = await known(() => ({ findNode: () => ({ contacts: [honest.contact] }) }));
+      const publisher = await known(() => ({ findNode: () => ({ contacts: [honest.contact] }) }));
       liar.serve({});
       for (const peer of liar.accepted) peer.serve({});
       expect(await victim.node.find('eQ==')).to.equal(undefined);
-      expect(nodes().map(({ id }) => id)).to.have.members([liar.id, teller.id, honest.id]);
+      expect(nodes().map(({ id }) => id)).to.have.members([liar.id, publisher.id, honest.id]);
     });
 
     it('its requests do not go to a node that claims its id', async () => {

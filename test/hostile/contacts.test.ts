@@ -24,7 +24,7 @@ describe('hostile contacts from afar', function () {
   });
 
   /** A node in the victim's table that answers every search for an id with this. */
-  const teller = async (answer: { exact?: RawContact; names?: RawContact }) => {
+  const publisher = async (answer: { exact?: RawContact; names?: RawContact }) => {
     const listener = await RawListener.listen();
     listeners.push(listener);
     const { exact, names } = answer;
@@ -41,8 +41,8 @@ describe('hostile contacts from afar', function () {
 
   for (const clock of ['5', 1.5, -1, true, {}, [9], null]) {
     it(`the clock ${JSON.stringify(clock)} is none, and loses to one`, async () => {
-      await teller({ exact: { id: x, vectorClock: clock, data: 'z' } });
-      await teller({ exact: { id: x, vectorClock: 1, data: 'a' } });
+      await publisher({ exact: { id: x, vectorClock: clock, data: 'z' } });
+      await publisher({ exact: { id: x, vectorClock: 1, data: 'a' } });
       expect(await victim.node.find(x, { agree: 2 })).to.include({ vectorClock: 1, data: 'a' });
       expect(await victim.node.find(x)).to.include({ vectorClock: 1 });
       await victim.expectSound();
@@ -50,7 +50,7 @@ describe('hostile contacts from afar', function () {
   }
 
   it('one without a transport is kept and found, and neither dialled nor in the table', async () => {
-    const { id } = await teller({ exact: { id: x, data: 1 }, names: { id: idOf('y') } });
+    const { id } = await publisher({ exact: { id: x, data: 1 }, names: { id: idOf('y') } });
     expect(await victim.node.find(x)).to.deep.equal({ id: x, data: 1 });
     await expectCode(victim.node.ping({ id: x }), 'ERR_NO_TRANSPORT_FOR');
     const peer = await RawPeer.greeted(victim.address, { id: idOf('y') });
@@ -80,7 +80,7 @@ describe('hostile contacts from afar', function () {
     const transport = { type: 'tcp', ...fields };
     it(`one at ${JSON.stringify(transport)} is kept and found; dialled, it fails with ${code}`, async () => {
       const contact = JSON.parse(JSON.stringify({ id: x, transport })) as RawContact;
-      const { id } = await teller({ exact: contact, names: { ...contact, id: idOf('y') } });
+      const { id } = await publisher({ exact: contact, names: { ...contact, id: idOf('y') } });
       const found = (await victim.node.find(x)) as Contact;
       expect(found).to.deep.equal(contact);
       await expectCode(victim.node.ping(found), code);
@@ -94,7 +94,7 @@ describe('hostile contacts from afar', function () {
 
   it('one with 5 addresses is refused', async () => {
     const transport = Array.from({ length: 5 }, (_, i) => ({ type: 'tcp', host: '127.0.0.1', port: i + 1 }));
-    await teller({ exact: { id: x, transport } });
+    await publisher({ exact: { id: x, transport } });
     expect(await victim.node.find(x)).to.equal(undefined);
     await victim.refusal('TOO_MANY_ADDRESSES', '5 > 4');
     await victim.expectSound();

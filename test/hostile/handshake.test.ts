@@ -702,6 +702,6 @@ describe('10,000 handshakes that were recorded', function () {
     for (const code of b.codes) codes.set(code, (codes.get(code) ?? 0) + 1);
     // After 4,096 others its nonce is forgotten, once: then, too, its proof is of no use.
     expect(Object.fromEntries(codes)).to.deep.equal({ REPLAYED_HELLO: 4_999, BAD_SIGNATURE: 5_001 });
-    expect([b.opened.length, b.acquaintances.size]).to.deep.equal([1, 1]);
+    expect([b.opened.length, b.peerKeys.size]).to.deep.equal([1, 1]);
   });
 });

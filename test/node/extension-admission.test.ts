@@ -9,7 +9,7 @@ const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toSt
 const bytes = (said: string) => new Uint8Array(Buffer.from(said));
 
 /** An extension that answers every request. */
-class Porter implements Extension {
+class JoinHandler implements Extension {
   readonly tag = 64;
   readonly host: ExtensionHost;
   readonly met: string[] = [];
@@ -29,7 +29,7 @@ class Porter implements Extension {
   }
 }
 
-class Doorkeeper extends Porter {
+class Doorkeeper extends JoinHandler {
   /** What becomes of a peer that is not listed. */
   others: Admission = 'guest';
   readonly members = new Set<string>();
@@ -64,8 +64,8 @@ describe('an extension that admits peers', () => {
 
   it('lets a guest ask extensions', () =>
     atTheDoor(async (inside, outside, door) => {
-      const porter = new Porter(outside);
-      expect(text(await porter.host.ask(inside.contact, bytes('me')))).to.equal('to me: wait');
+      const joinHandler = new JoinHandler(outside);
+      expect(text(await joinHandler.host.ask(inside.contact, bytes('me')))).to.equal('to me: wait');
       expect(text(await door.host.ask(outside.contact, bytes('you')))).to.equal('to you: wait');
     }));
 

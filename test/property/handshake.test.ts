@@ -156,7 +156,7 @@ describe('a session whose peer never proves what it says', () => {
           await world.run(raw.dial('b'));
           for (const bytes of frames) raw.sendBytes(bytes);
           await world.runtime.advance(limits.handshakeMs + limits.admitMs + 1_000);
-          expect([b.opened, b.faults, announced, b.acquaintances.size, b.pool.size]).to.deep.equal([
+          expect([b.opened, b.faults, announced, b.peerKeys.size, b.pool.size]).to.deep.equal([
             [],
             [],
             [],

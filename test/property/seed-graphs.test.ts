@@ -3,7 +3,7 @@ import { groups, strangers } from '../support/one-group.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 const MINUTE = 60_000;
-const MOST_NODES = 50;
+const MAX_NODES = 50;
 /** `GRAPHS=1000` tries as many; `SEED=7` begins with that one. */
 const GRAPHS = Number(process.env.GRAPHS ?? 6);
 const FIRST = Number(process.env.SEED ?? 1);
@@ -13,7 +13,7 @@ const FIRST = Number(process.env.SEED ?? 1);
  * more.
  */
 function seedGraph(runtime: SimulatedNodes['runtime']): number[][] {
-  const count = 2 + runtime.integer(MOST_NODES - 1);
+  const count = 2 + runtime.integer(MAX_NODES - 1);
   const seeds: number[][] = Array.from({ length: count }, () => []);
   const told = (node: number, seed: number) => seeds[node]?.push(seed);
   const shape = runtime.integer(3);

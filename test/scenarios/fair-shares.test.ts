@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { decode } from '../../src/base/wire/decode.js';
 import type { Transport } from '../../src/index.js';
-import { FairShares } from '../../src/net/session/fair-shares.js';
+import { RateLimiter } from '../../src/net/session/rate-limiter.js';
 import type { Session } from '../../src/net/session/session.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
@@ -16,13 +16,13 @@ const SECOND = 1_000;
 
 /** As if all others were strangers behind one address: what a node is asked, by all of them. */
 class Judge {
-  readonly #shares: FairShares;
+  readonly #shares: RateLimiter;
   readonly #stranger = { remote: 'address:1', pause: () => {}, resume: () => {} } as unknown as Session;
   asked = 0;
   refused = 0;
 
   constructor({ runtime }: SimulatedNodes) {
-    this.#shares = new FairShares({
+    this.#shares = new RateLimiter({
       options: { runtime: { now: () => runtime.now(), randomBytes: (count) => new Uint8Array(count) } },
       alarms: new Alarms(runtime),
       dialPolicy: { isStranger: () => true },

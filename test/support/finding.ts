@@ -42,7 +42,7 @@ export class Finding extends WalkNetwork {
       extensions: new Extensions(() => {}),
       alarms: this.alarms,
       handOver: { isInDoubt: () => false },
-      walker: this.walker,
+      lookupRunner: this.lookupRunner,
       unreachable: this.unreachable,
       options: { runtime: this.runtime },
       askHost: async (_contact, signal) => {

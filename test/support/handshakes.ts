@@ -5,9 +5,9 @@ import type { Identity } from '../../src/base/identity/identity.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import type { Hello, Proof } from '../../src/base/wire/messages.js';
-import { Acquaintances } from '../../src/net/session/acquaintances.js';
 import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
 import { Handshake, type HandshakeContext } from '../../src/net/session/handshake.js';
+import { PeerKeyCache } from '../../src/net/session/peer-key-cache.js';
 import { SeenNonces } from '../../src/net/session/seen-nonces.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { idOf } from './ids.js';
@@ -42,7 +42,7 @@ export class Shaking {
       identity,
       requiresIdentity: requiresIdentity ?? false,
       secrets: new GroupSecrets(secret),
-      acquaintances: new Acquaintances(() => random.bytes(32)),
+      peerKeys: new PeerKeyCache(() => random.bytes(32)),
       seenNonces: new SeenNonces(),
       onSignature: (what) => this.signatures.push(what),
     };
@@ -50,7 +50,7 @@ export class Shaking {
 
   /** Whether it remembers the exchange key of the other. */
   remembers({ contact }: Shaking): boolean {
-    return this.context.acquaintances.exchangeKeyOf(contact.id) !== undefined;
+    return this.context.peerKeys.exchangeKeyOf(contact.id) !== undefined;
   }
 }
 

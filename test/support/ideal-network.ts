@@ -9,8 +9,8 @@ import { type Abortable, abortable } from '../../src/base/runtime/abort.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Nodes } from '../../src/base/wire/messages.js';
-import { Walker } from '../../src/dht/lookup/walker.js';
-import type { SweepDependencies } from '../../src/dht/registrar/sweep/sweep.js';
+import { LookupRunner } from '../../src/dht/lookup/lookup-runner.js';
+import type { SweepParts } from '../../src/dht/registrar/sweep/sweep.js';
 import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { BusyRuntime } from './busy-runtime.js';
 import { encodedNodeOf } from './contacts.js';
@@ -29,7 +29,7 @@ export class IdealNetwork {
   readonly alarms = new Alarms(this.runtime);
   readonly nodes: readonly EncodedContact[];
   readonly tables: IdealTables<EncodedContact>;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   readonly requests: Request[] = [];
   readonly counts = { sweepRegion: 0, sweepLookup: 0 };
   readonly dead = new Set<EncodedContact>();
@@ -51,13 +51,13 @@ export class IdealNetwork {
       start: (target) => this.tables.start(own, target),
       networkSize: this.nodes.length,
     });
-    this.walker = new Walker(node);
+    this.lookupRunner = new LookupRunner(node);
   }
 
-  get sweepDependencies(): SweepDependencies {
+  get sweepDependencies(): SweepParts {
     return {
       runtime: this.runtime,
-      walker: this.walker,
+      lookupRunner: this.lookupRunner,
       alarms: this.alarms,
       findNode: (to, query, signal) => this.findNode(to, query, signal),
       count: (what) => {

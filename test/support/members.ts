@@ -3,16 +3,16 @@
 import type { MembersParts } from '../../bench/members/parts.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import { GossipTimer } from '../../src/cluster/gossip-timer.js';
 import { type Claim, claimBytes, type MemberState } from '../../src/cluster/members/claim.js';
 import { Members } from '../../src/cluster/members/members.js';
 import { areNeighbours, hashOf } from '../../src/cluster/members/neighbours.js';
-import { Pulse } from '../../src/cluster/pulse.js';
 import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { TimerHeap } from '../../src/testing/timer-heap.js';
 import { idOf } from './ids.js';
 
 export const membersParts: MembersParts = {
-  ...{ Members, Pulse, Alarms, EncodedContact, SeededRandom, TimerHeap },
+  ...{ Members, GossipTimer, Alarms, EncodedContact, SeededRandom, TimerHeap },
   ...{ claimBytes, areNeighbours, hashOf },
 };
 

@@ -9,9 +9,9 @@ import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
 import type { Message, Nodes, Pong } from '../../src/base/wire/messages.js';
-import { makeReceive, type ReceiveDependencies } from '../../src/net/rpc/receive.js';
-import { Acquaintances } from '../../src/net/session/acquaintances.js';
+import { makeReceive, type ReceiveParts } from '../../src/net/rpc/receive.js';
 import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
+import { PeerKeyCache } from '../../src/net/session/peer-key-cache.js';
 import { RoundTrip } from '../../src/net/session/round-trip.js';
 import { SeenNonces } from '../../src/net/session/seen-nonces.js';
 import type { Admit, Session } from '../../src/net/session/session.js';
@@ -21,7 +21,7 @@ import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { memory } from '../../transports/memory/index.js';
 import { idBytesOf, idOf } from './ids.js';
 
-export interface PeerOptions extends Partial<ReceiveDependencies> {
+export interface PeerOptions extends Partial<ReceiveParts> {
   readonly group?: string;
   readonly identity?: Identity;
   readonly requiresIdentity?: boolean;
@@ -74,7 +74,7 @@ export class SessionPeer {
   readonly signatures: ('made' | 'checked')[] = [];
   readonly refusals: Refusal[] = [];
   readonly secrets: GroupSecrets;
-  readonly acquaintances: Acquaintances;
+  readonly peerKeys: PeerKeyCache;
   contact: EncodedContact;
   readonly #world: SessionNetwork;
   readonly #transport;
@@ -92,8 +92,8 @@ export class SessionPeer {
     });
     const { runtime } = world;
     this.secrets = new GroupSecrets(secret);
-    this.acquaintances = new Acquaintances(() => runtime.randomBytes(32));
-    const deps: ReceiveDependencies = {
+    this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(32));
+    const deps: ReceiveParts = {
       k: 20,
       own: () => this.contact,
       hosted: () => undefined,
@@ -130,7 +130,7 @@ export class SessionPeer {
         identity,
         requiresIdentity,
         secrets: this.secrets,
-        acquaintances: this.acquaintances,
+        peerKeys: this.peerKeys,
         seenNonces: new SeenNonces(),
         onSignature: (what) => this.signatures.push(what),
       },

@@ -8,7 +8,7 @@ import { type Abortable, abortable, onAbort } from '../../src/base/runtime/abort
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Nodes } from '../../src/base/wire/messages.js';
-import { Walker } from '../../src/dht/lookup/walker.js';
+import { LookupRunner } from '../../src/dht/lookup/lookup-runner.js';
 import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { contactOf } from './contacts.js';
@@ -37,7 +37,7 @@ export class WalkNetwork {
   readonly id = idOf('thing');
   readonly target = keyOfName('thing');
   readonly network: Network;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   /** The nodes that were asked, in order. */
   readonly asked: number[] = [];
   readonly queries: NodesQuery[] = [];
@@ -80,7 +80,7 @@ export class WalkNetwork {
       onWalked: (key) => this.walkedTo.push(key),
       ...node,
     });
-    this.walker = new Walker(parts);
+    this.lookupRunner = new LookupRunner(parts);
   }
 
   get inFlight(): number {

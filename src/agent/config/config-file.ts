@@ -6,7 +6,7 @@ import { decodeText } from '../../io/files/decode-text.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import type { ConfigFile } from './settings.js';
 
-const MOST_BYTES = 262_144;
+const MAX_BYTES = 262_144;
 
 /** By the error code of the system. */
 const codes = {
@@ -27,7 +27,7 @@ export async function readConfigFile(path: string): Promise<ConfigFile> {
 
 async function readBytes(path: string): Promise<Uint8Array> {
   try {
-    return await readFileBytes(path, 'CONFIG_UNREADABLE', MOST_BYTES);
+    return await readFileBytes(path, 'CONFIG_UNREADABLE', MAX_BYTES);
   } catch (fault) {
     const { message, cause } = fault as DisgoverError;
     const { code = '' } = Object(cause) as NodeJS.ErrnoException;

@@ -3,12 +3,12 @@
 import { DisgoverError } from '../../base/errors.js';
 
 /** Must match `engines` in package.json. */
-export const LEAST_NODE = '20.19';
+export const MIN_NODE = '20.19';
 
 /** `version`: `20.19.0`. @throws DisgoverError `ERR_NODE_TOO_OLD`. */
 export function checkNodeVersion(version: string): void {
   const [major = 0, minor = 0] = version.split('.').map(Number);
-  const [leastMajor = 0, leastMinor = 0] = LEAST_NODE.split('.').map(Number);
+  const [leastMajor = 0, leastMinor = 0] = MIN_NODE.split('.').map(Number);
   if (major > leastMajor || (major === leastMajor && minor >= leastMinor)) return;
-  throw new DisgoverError('NODE_TOO_OLD', `need >= ${LEAST_NODE}, have ${version}`);
+  throw new DisgoverError('NODE_TOO_OLD', `need >= ${MIN_NODE}, have ${version}`);
 }

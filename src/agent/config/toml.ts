@@ -4,7 +4,7 @@ import { parse, TomlError } from 'smol-toml';
 import { DisgoverError } from '../../base/errors.js';
 
 /** With more errors, the file is probably not TOML at all. */
-const MOST_FAULTS = 20;
+const MAX_FAULTS = 20;
 
 export interface SyntaxFault {
   readonly fault: DisgoverError;
@@ -31,7 +31,7 @@ export function parseToml(text: string): ParsedToml {
     const why = found.message.replace(/^Invalid TOML document: |\n[\s\S]*/g, '');
     const detail = `line ${line} column ${column}: ${why}${adviceFor(written)}`;
     faults.push({ fault: new DisgoverError('CONFIG_SYNTAX', detail, { cause: found }), line });
-    if (faults.length === MOST_FAULTS || !isWhole(written, found)) return { values: {}, text: '', faults };
+    if (faults.length === MAX_FAULTS || !isWhole(written, found)) return { values: {}, text: '', faults };
     lines[line - 1] = '';
   }
 }

@@ -11,7 +11,7 @@ export type { Check };
 
 const KINDS = ['tcp', 'http', 'ttl'] as const;
 const FIELDS = [...KINDS, 'interval', 'timeout'] satisfies (keyof Check)[];
-const LONGEST_SECONDS = 86_400;
+const MAX_SECONDS = 86_400;
 
 /**
  * Validates a check. The agent connects only to the client's own host, since clients could otherwise use it to reach other hosts. `from`: the
@@ -66,8 +66,8 @@ export function placeOf({ tcp, http }: Check): {
 
 function checkSeconds(name: string, value: unknown): void {
   if (value === undefined) return;
-  if (Number.isInteger(value) && (value as number) >= 1 && (value as number) <= LONGEST_SECONDS) return;
-  refuse(`${name} must be an integer of 1..${LONGEST_SECONDS} seconds, got ${shown(value)}`);
+  if (Number.isInteger(value) && (value as number) >= 1 && (value as number) <= MAX_SECONDS) return;
+  refuse(`${name} must be an integer of 1..${MAX_SECONDS} seconds, got ${shown(value)}`);
 }
 
 function refuse(detail: string): never {

@@ -5,7 +5,7 @@ const IPV4_BYTES = 4;
 const IPV6_BYTES = 16;
 const IPV6_GROUPS = 8;
 /** The longest text: six groups of four digits and a dotted end. */
-const LONGEST_TEXT = 45;
+const MAX_TEXT = 45;
 
 const NO_DIGIT = -1;
 const DOT = 0x2e;
@@ -14,7 +14,7 @@ const group = /^[\da-f]{1,4}$/;
 
 /** The bytes of an address in its canonical text (RFC 5952 for IPv6, no zone); `undefined` for any other text. */
 export function parseIp(text: string): Uint8Array | undefined {
-  if (text.length > LONGEST_TEXT) return undefined;
+  if (text.length > MAX_TEXT) return undefined;
   if (!text.includes(':')) return parseIPv4(text);
   const bytes = parseIPv6(text);
   return bytes !== undefined && printIp(bytes) === text ? bytes : undefined;
@@ -22,7 +22,7 @@ export function parseIp(text: string): Uint8Array | undefined {
 
 /** The canonical text of an address in any spelling, mapped ones as IPv4; `undefined` for any other text. For what other programs print. */
 export function canonicalIp(text: string): string | undefined {
-  if (text.length > LONGEST_TEXT) return undefined;
+  if (text.length > MAX_TEXT) return undefined;
   const bytes = text.includes(':') ? parseIPv6(text.toLowerCase()) : parseIPv4(text);
   return bytes === undefined ? undefined : printIp(unmappedIp(bytes));
 }

@@ -111,13 +111,13 @@ function suggestion(text: string): string {
   const padded = bare + '='.repeat((4 - (bare.length % 4)) % 4);
   const isBase64 = /^[A-Za-z0-9+/]+$/.test(bare) && bare.length % 4 !== 1 && isDecodable(padded);
   if (isBase64 && /[\s=]/.test(text)) return `did you mean ${quote(padded)}`;
-  if (text.length > LONGEST_SHOWN || LONE_SURROGATE.test(text)) return 'idOf(name) makes an id of a name';
+  if (text.length > MAX_SHOWN || LONE_SURROGATE.test(text)) return 'idOf(name) makes an id of a name';
   const asName = `did you mean ${quote(idOf(text))}, which is idOf(${quote(text)})`;
   return isBase64 ? `${asName}, or ${quote(padded)}` : asName;
 }
 
 /** Characters of a name whose id is spelled out in a message. */
-const LONGEST_SHOWN = 48;
+const MAX_SHOWN = 48;
 
 /** False also where the last character has bits that no byte uses, as `Zh==`, which would stand for the same byte as `Zg==`. */
 function isDecodable(padded: string): boolean {

@@ -4,7 +4,7 @@ import type { Runtime } from '../contracts/runtime.js';
 import { wallClock } from './wall-clock.js';
 
 /** More than what timers and small corrections of the clock come to. */
-const LEAST_MS = 60_000;
+const MIN_MS = 60_000;
 
 export class SleepWatch {
   readonly #runtime: Runtime;
@@ -19,6 +19,6 @@ export class SleepWatch {
   hasSlept(): boolean {
     const before = this.#shiftMs;
     this.#shiftMs = wallClock(this.#runtime) - this.#runtime.now();
-    return this.#shiftMs - before > LEAST_MS;
+    return this.#shiftMs - before > MIN_MS;
   }
 }

@@ -9,7 +9,7 @@ const pool = new Uint8Array(POOL_BYTES);
 let used = POOL_BYTES;
 
 /** Longest time that the platform's timers take; beyond it they fire at once. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export class SystemRuntime implements Runtime {
   readonly #origin = performance.timeOrigin;
@@ -30,7 +30,7 @@ export class SystemRuntime implements Runtime {
   }
 
   setTimer(ms: number, run: () => void): Timer {
-    const handle: unknown = setTimeout(run, Math.min(Math.max(ms, 0), LONGEST_TIMER_MS));
+    const handle: unknown = setTimeout(run, Math.min(Math.max(ms, 0), MAX_TIMER_MS));
     // Without a delay it is work that lets others have a turn first: the process does not end before that.
     if (ms > 0 && typeof handle === 'object') (handle as { unref?(): void }).unref?.();
     return { cancel: () => clearTimeout(handle as number) };

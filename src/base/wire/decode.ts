@@ -6,6 +6,7 @@ import { keyBytes, keyOfBytes } from '../id/key.js';
 import { limits } from '../limits.js';
 import { ByteReader, nameOf } from './byte-reader.js';
 import { EncodedContact } from './contact-codec.js';
+import { contactIn } from './contact-interner.js';
 import {
   type BadFrame,
   CLAIM_HASH_BYTES,
@@ -32,7 +33,6 @@ import {
   SIGNATURE_BYTES,
   type Target,
 } from './messages.js';
-import { contactIn } from './met-contacts.js';
 import { copyOf } from './slab.js';
 
 /** Gets each optional part that no decoder knows, such as those of extensions. The bytes are only good during the call. */

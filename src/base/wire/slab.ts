@@ -3,13 +3,13 @@
 /** Small: a single string that is kept for long keeps its slab, and nothing more. */
 const SLAB_BYTES = 4_096;
 /** Longer ones have a buffer of their own. */
-const MOST_BYTES = 256;
+const MAX_BYTES = 256;
 
 class Slabs {
   #slab = new Uint8Array(SLAB_BYTES);
   #used = 0;
 
-  /** A copy of `bytes` from `start` to `end`, of no more than MOST_BYTES. */
+  /** A copy of `bytes` from `start` to `end`, of no more than MAX_BYTES. */
   copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
     const length = end - start;
     if (this.#used + length > SLAB_BYTES) {
@@ -30,12 +30,12 @@ const kept = new Slabs();
 
 /** A copy of `bytes` from `start` to `end`. */
 export function copyOf(bytes: Uint8Array, start = 0, end: number = bytes.length): Uint8Array {
-  return end - start > MOST_BYTES
+  return end - start > MAX_BYTES
     ? new Uint8Array(bytes.subarray(start, end))
     : passing.copyOf(bytes, start, end);
 }
 
 /** The same bytes apart from those that soon go: one of forty that stays would keep the memory of all. */
 export function keptCopyOf(bytes: Uint8Array): Uint8Array {
-  return bytes.length > MOST_BYTES ? bytes : kept.copyOf(bytes, 0, bytes.length);
+  return bytes.length > MAX_BYTES ? bytes : kept.copyOf(bytes, 0, bytes.length);
 }

@@ -14,7 +14,7 @@ import { Screen } from '../top/screen.js';
 import { type Size, view } from '../top/view.js';
 
 /** Least time between two pictures, so that many changes are drawn together. */
-const LEAST_PAUSE_MS = 200;
+const MIN_PAUSE_MS = 200;
 const SECOND_MS = 1_000;
 /** Time between two questions about the control plane. */
 const PLANE_MS = 2_000;
@@ -82,7 +82,7 @@ async function showLive(flags: AskFlags, { output, interruption }: Context): Pro
       state.apply(change);
       activity.add(change, performance.now());
       screen ??= new Screen({ onEnd: () => quit.abort(), onResize: draw });
-      drawIn(Math.max(0, drawnAt + LEAST_PAUSE_MS - performance.now()));
+      drawIn(Math.max(0, drawnAt + MIN_PAUSE_MS - performance.now()));
     }
   };
   const signal = AbortSignal.any([interruption, quit.signal]);

@@ -5,7 +5,7 @@ import { Refusal } from '../../base/errors.js';
 import { bytesOfContactId, checkContactId, idOf } from '../../base/id/contact-id.js';
 import type { ContactId } from '../../index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import { idText, LEAST_RANDOM_BYTES, nameOf, transportText } from '../contact-text.js';
+import { idText, MIN_RANDOM_BYTES, nameOf, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { askAgent } from '../question.js';
@@ -36,5 +36,5 @@ function isName(text: string | undefined): text is string {
   if (text === undefined) return false;
   const id = checkContactId(text);
   if (id instanceof Refusal) return true;
-  return nameOf(id) === undefined && bytesOfContactId(id).length < LEAST_RANDOM_BYTES;
+  return nameOf(id) === undefined && bytesOfContactId(id).length < MIN_RANDOM_BYTES;
 }

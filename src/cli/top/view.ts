@@ -26,7 +26,7 @@ export interface Situation {
 const BARS = '▁▂▃▄▅▆▇█';
 /** Members with problems come first. */
 const ORDER: readonly string[] = ['suspect', 'guest', 'alive', 'dead', 'left'];
-const LEAST_COLUMNS = 2;
+const MIN_COLUMNS = 2;
 const CELL = 40;
 const MAX_PLANE_LINES = 4;
 /** Number of bars, one per second. */
@@ -139,7 +139,7 @@ function section(
       right,
     );
     count--;
-  } while (count >= LEAST_COLUMNS && lines.some((line) => line.length > width));
+  } while (count >= MIN_COLUMNS && lines.some((line) => line.length > width));
   const [head = '', ...rest] = lines.map((line) => cut(line, width));
   return [
     colors.underline(head),

@@ -12,16 +12,16 @@ import type { Member } from '../members/member-list.js';
 import type { Members } from '../members/members.js';
 import { runOf } from '../runs.js';
 import type { Authority, AuthorityHost, ControlHealth } from './authority.js';
-import { Candidacy } from './candidacy.js';
 import { isCertified } from './certificate.js';
 import { type ControlView, viewOf } from './control-view.js';
 import { Controllers } from './controllers.js';
 import { areRelated, type Decisions, isLater, type LogPosition, positionIn } from './decisions.js';
 import { Founding } from './founding.js';
 import { Gate, TRUST_MS } from './gate.js';
-import type { Guest } from './guests.js';
+import { JoinHandler, requestIn } from './join-handler.js';
+import { JoinRequester } from './join-requester.js';
 import { LeaderSearch } from './leader-search.js';
-import { Porter, requestIn } from './porter.js';
+import type { Guest } from './pending-joins.js';
 
 /** The cause must leave room in the contact of a controller. */
 const MAX_CAUSE_LENGTH = 400;
@@ -57,7 +57,7 @@ export interface AdmissionsParts {
 
 export class Admissions {
   readonly gate: Gate;
-  readonly porter: Porter;
+  readonly joinHandler: JoinHandler;
   readonly #parts: AdmissionsParts;
   readonly #controllers: Controllers;
   #running: Running | undefined;
@@ -73,11 +73,11 @@ export class Admissions {
     const now = () => host().runtime.now();
     const isController = authority !== undefined;
     this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed });
-    this.porter = new Porter({
+    this.joinHandler = new JoinHandler({
       ...{ host, decisions, authority, isLed, isSeed, gate: this.gate },
       contactOf: (member) => members().list.get(member)?.contact,
       cause: () => this.#controllers.cause,
-      isOutside: () => (this.#running?.candidacy.standing ?? 'member') !== 'member',
+      isOutside: () => (this.#running?.joinRequester.standing ?? 'member') !== 'member',
       trust: (node) => this.#trust(node),
     });
   }
@@ -87,8 +87,8 @@ export class Admissions {
     const view = viewOf({
       own: contact.id,
       decisions,
-      standing: this.#running?.candidacy.standing ?? 'member',
-      answer: this.#running?.candidacy.answer,
+      standing: this.#running?.joinRequester.standing ?? 'member',
+      answer: this.#running?.joinRequester.answer,
       isController: authority !== undefined,
       unused: this.#controllers.unusedCause(contact.id),
       isOpen: this.gate.isOpen,
@@ -101,7 +101,7 @@ export class Admissions {
   /** Nodes that wait for admission and have asked this member. */
   get guests(): readonly Guest[] {
     const { decisions } = this.#parts;
-    return this.porter.guests.list().filter(({ id }) => decisions.admitted(id) === undefined);
+    return this.joinHandler.guests.list().filter(({ id }) => decisions.admitted(id) === undefined);
   }
 
   /** Call it when the stored decisions are loaded, before the node looks for members. */
@@ -111,7 +111,7 @@ export class Admissions {
     const alarms = new Alarms(host().runtime);
     const onAnswer = (peer: ContactId, answer: Contact) => this.#onAnswer(peer, answer);
     const shared = { alarms, host: host(), meet: retry, onAnswer };
-    const candidacy = new Candidacy({
+    const joinRequester = new JoinRequester({
       ...shared,
       question: async () => {
         const isFounder = (await authority?.isEmpty()) || undefined;
@@ -141,7 +141,7 @@ export class Admissions {
       isSeed,
       askToJoin: () => this.turnedAway('ERR_GUEST'),
     });
-    this.#running = { alarms, candidacy, search };
+    this.#running = { alarms, joinRequester, search };
     search.look();
     if (!this.gate.isOpen) host().judge();
   }
@@ -174,22 +174,22 @@ export class Admissions {
     const { contact, authority, onView } = this.#parts;
     authority?.onDecided?.();
     this.#running?.search.look();
-    if (this.#hasLooked && !this.gate.isAdmitted(contact.id)) this.#running?.candidacy.resume();
+    if (this.#hasLooked && !this.gate.isAdmitted(contact.id)) this.#running?.joinRequester.resume();
     onView();
   }
 
   /** Another member refuses this node as not admitted. The node was away for long, or has just met members of a control plane. */
   turnedAway(code: ErrorCode): void {
-    const { candidacy } = this.#running ?? {};
+    const { joinRequester } = this.#running ?? {};
     if (!this.#hasLooked || (code === 'ERR_NOT_ADMITTED' && this.gate.isOpen)) return;
     // Without a pass, the node gets sessions again, and with them the new epoch.
     if (code === 'ERR_EPOCH_MISMATCH') this.gate.isCurrent = false;
-    candidacy?.resume();
+    joinRequester?.resume();
   }
 
   end(): Promise<void> | void {
     this.#running?.alarms.clear();
-    this.#running?.candidacy.end();
+    this.#running?.joinRequester.end();
     this.#running?.search.end();
     this.#founding?.end();
     return this.#parts.authority?.close();
@@ -206,7 +206,7 @@ export class Admissions {
       position: () => decisions.position,
       controllers: () => this.#controllers.others(contact.id),
       show: (position) => this.#running?.search.show(position),
-      isJoining: () => !this.#hasLooked || this.#running?.candidacy.isAsking === true,
+      isJoining: () => !this.#hasLooked || this.#running?.joinRequester.isAsking === true,
       isCutOff: () => members().isCutOff,
       whyOutside: this.#parts.whyOutside,
       publish,
@@ -225,8 +225,8 @@ export class Admissions {
 
   /** Whether there is a control plane that decides about this node, which has asked then. @throws DisgoverError `ERR_NOT_ADMITTED`. */
   async #hasToAsk(): Promise<boolean> {
-    const { candidacy } = this.#running as Running;
-    return (this.#parts.isAnswered() || this.#isControlled()) && candidacy.begin();
+    const { joinRequester } = this.#running as Running;
+    return (this.#parts.isAnswered() || this.#isControlled()) && joinRequester.begin();
   }
 
   /** Whether this node needs an admission although no member has answered its request. */
@@ -240,12 +240,12 @@ export class Admissions {
 
   async #found(authority: Authority): Promise<void> {
     const { host, contact, members, decisions, retry, meet } = this.#parts;
-    const { candidacy } = this.#running as Running;
+    const { joinRequester } = this.#running as Running;
     this.#founding = new Founding({
       runtime: host().runtime,
       own: contact.id,
       living: () => members().livingContacts(),
-      isSettled: () => decisions.system !== undefined || candidacy.isAsking,
+      isSettled: () => decisions.system !== undefined || joinRequester.isAsking,
       meet: async () => {
         await retry();
         if (!(await this.#hasToAsk())) await meet();
@@ -306,6 +306,6 @@ export class Admissions {
 
 interface Running {
   readonly alarms: Alarms;
-  readonly candidacy: Candidacy;
+  readonly joinRequester: JoinRequester;
   readonly search: LeaderSearch;
 }

@@ -5,7 +5,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { Batch } from '../directory/batch.js';
 import type { Member } from '../member.js';
 import type { LogPosition } from './decisions.js';
-import type { Guest } from './guests.js';
+import type { Guest } from './pending-joins.js';
 
 export interface JoinRequest {
   readonly node: ContactId;

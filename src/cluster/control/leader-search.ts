@@ -12,7 +12,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Authority } from './authority.js';
 import { areRelated, type Decisions, type LogPosition } from './decisions.js';
 import type { Gate } from './gate.js';
-import { askPeer } from './porter.js';
+import { askPeer } from './join-handler.js';
 
 const ROUND_MS = 3_000;
 

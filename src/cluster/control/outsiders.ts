@@ -7,7 +7,7 @@ import type { Members } from '../members/members.js';
 import type { Gate } from './gate.js';
 
 /** Most held claims. Dropped ones come again when lists are compared. */
-const MOST = 1_000;
+const MAX_EARLY_CLAIMS = 1_000;
 /** Time until members without admission are removed. When a control plane begins, it admits the present members one after the other. */
 const PATIENCE_MS = 10_000;
 
@@ -19,7 +19,7 @@ export interface OutsidersParts {
 
 export class Outsiders {
   readonly #parts: OutsidersParts;
-  // Claims about nodes whose admission may arrive a moment later. Bounded by MOST.
+  // Claims about nodes whose admission may arrive a moment later. Bounded by MAX_EARLY_CLAIMS.
   readonly #early = new Map<ContactId, { readonly claim: Claim; readonly from: ContactId }>();
   #alarm: Alarm | undefined;
 
@@ -34,7 +34,7 @@ export class Outsiders {
     const known = members().list.get(id);
     const isNew = known === undefined || isOver(known.state);
     if (!isNew || isOver(claim.state) || gate.isAdmitted(id)) return false;
-    if (this.#early.has(id) || this.#early.size < MOST) this.#early.set(id, { claim, from });
+    if (this.#early.has(id) || this.#early.size < MAX_EARLY_CLAIMS) this.#early.set(id, { claim, from });
     return true;
   }
 

@@ -5,7 +5,7 @@ import type { Batch, Row } from './batch.js';
 import { firstIndex } from './first-index.js';
 
 /** Least number of replaced rows before the log is cleaned. Above it, the log is cleaned when more than half of it is replaced rows. */
-const LEAST_REPLACED = 64;
+const MIN_REPLACED = 64;
 
 export class OriginRows {
   readonly id: ContactId;
@@ -55,7 +55,7 @@ export class OriginRows {
     this.#rows.set(row.id, row);
     this.#log.push(row);
     this.#living += Number(row.contact !== undefined) - Number(before?.contact !== undefined);
-    if (this.#log.length > 2 * this.#rows.size + LEAST_REPLACED)
+    if (this.#log.length > 2 * this.#rows.size + MIN_REPLACED)
       this.#log = this.#log.filter((each) => this.#rows.get(each.id) === each);
     return before;
   }

@@ -7,14 +7,14 @@ import { Alarms } from '../../base/runtime/alarms.js';
 import { picked, randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { BroadcastQueue } from './broadcast-queue.js';
 import { type Claim, claimBytes, isOver, joined, LONG_AGO } from './claim.js';
+import { LocalHealth } from './local-health.js';
 import { type Member, MemberList } from './member-list.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
-import { OwnHealth } from './own-health.js';
 import { ProbeOrder } from './probe-order.js';
 import { Prober } from './prober.js';
-import { Spread } from './spread.js';
 import { Suspicions } from './suspicions.js';
 
 /** Time between two pings of dead members. They let separated halves of a cluster find each other again. */
@@ -49,8 +49,8 @@ export class Members {
   readonly #hash: number;
   readonly #alarms: Alarms;
   readonly #list: MemberList;
-  readonly #news = new Spread(() => this.#list.living);
-  readonly #health = new OwnHealth();
+  readonly #news = new BroadcastQueue(() => this.#list.living);
+  readonly #health = new LocalHealth();
   readonly #suspicions: Suspicions;
   readonly #order: ProbeOrder;
   readonly #prober: Prober;

@@ -4,19 +4,19 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { LocalHealth } from './local-health.js';
 import type { MemberNetwork } from './network.js';
-import type { OwnHealth } from './own-health.js';
 
 /** Number of PINGs per period, since a transport may lose frames. Half-way through, the other two ways are tried as well. */
 const TRIES = 4;
 const HELPERS = 3;
 
 export interface ProberParts {
-  /** Multiplied by `OwnHealth.factor`, like all times in this file. */
+  /** Multiplied by `LocalHealth.factor`, like all times in this file. */
   readonly periodMs: number;
   readonly alarms: Alarms;
   readonly network: MemberNetwork;
-  readonly health: OwnHealth;
+  readonly health: LocalHealth;
   /** The member to be probed next. */
   next(): EncodedContact | undefined;
   /** Up to `count` other members that can ping the member. */

@@ -4,7 +4,7 @@
 /** The paper's `min`, in periods per power of ten of the members. Clusters of fewer than 10 members count as 10. */
 const PERIODS = 3;
 /** The paper's `max` as a multiple of `min`. */
-const MOST_TIMES = 6;
+const MAX_TIMES = 6;
 /** Confirmations that reduce the time to the minimum. Fewer are enough if fewer members could confirm. */
 const CONFIRMATIONS = 2;
 /** Time for a restart, if the address refuses connections because the process has ended. */
@@ -32,6 +32,6 @@ export function suspicionMs(suspicion: Suspicion): number {
   const least = PERIODS * Math.max(1, Math.log10(members)) * periodMs;
   const needed = neededConfirmations(others);
   if (confirmations >= needed) return isRefused ? Math.min(REFUSED_MS, least) : least;
-  const most = MOST_TIMES * least;
+  const most = MAX_TIMES * least;
   return most - ((most - least) * Math.log(confirmations + 1)) / Math.log(needed + 1);
 }

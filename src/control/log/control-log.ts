@@ -7,8 +7,8 @@ import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { AbortScope } from '../../base/runtime/abort.js';
+import { Semaphore } from '../../base/runtime/semaphore.js';
 import { sleep } from '../../base/runtime/sleep.js';
-import { Slots } from '../../base/runtime/slots.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { Commit, ControlBackend, Put } from '../backends/backend.js';
@@ -22,7 +22,7 @@ import {
   type LogEntry,
 } from './entry.js';
 import { Follower, type ReadLogOptions } from './follower.js';
-import { Office } from './office.js';
+import { LeaderLease } from './leader-lease.js';
 import { clusterText, type EpochRequest, keys, type Verdict } from './replica.js';
 import { type ControlState, isNeeded } from './state.js';
 
@@ -63,10 +63,10 @@ export class ControlLog {
   readonly #onFault: (fault: DisgoverError) => void;
   readonly #hooks: Pick<ControlLogOptions, 'settings' | 'check' | 'mayLead'>;
   readonly #end = new AbortController();
-  readonly #office: Office;
+  readonly #leaderLease: LeaderLease;
   readonly #follower: Follower;
   /** Runs appends one at a time, in the order of the calls. */
-  readonly #turns = new Slots(1, controlLimits.appends, 'appends');
+  readonly #turns = new Semaphore(1, controlLimits.appends, 'appends');
   #running: Promise<unknown> = Promise.resolve();
   /** Ends the pause before the next beat early. */
   #hurry = new AbortScope();
@@ -85,7 +85,7 @@ export class ControlLog {
     this.#node = node;
     this.#runtime = runtime ?? new SystemRuntime();
     this.#onFault = onFault ?? (() => {});
-    this.#office = new Office(backend, this.#runtime, node);
+    this.#leaderLease = new LeaderLease(backend, this.#runtime, node);
     this.#follower = new Follower(backend, this.#runtime, this.#end.signal, (cause) => this.#tell(cause));
     this.#follower.onChange(() => {
       this.#toldState = this.state;
@@ -159,7 +159,7 @@ export class ControlLog {
 
   /** Whether this controller leads, as far as it knows. Only `append` checks it reliably. */
   get isLeader(): boolean {
-    const { term } = this.#office;
+    const { term } = this.#leaderLease;
     return term > 0 && term === this.decided.leader?.term && this.#hooks.mayLead?.() !== false;
   }
 
@@ -308,7 +308,7 @@ export class ControlLog {
   async close(): Promise<void> {
     this.#end.abort(new DisgoverError('CLOSED', 'the log is closed'));
     this.#hurry.abort(undefined);
-    const left = this.#running.then(() => this.#office.resign()).catch(() => undefined);
+    const left = this.#running.then(() => this.#leaderLease.resign()).catch(() => undefined);
     const isLeft = new AbortScope();
     await Promise.race([left, sleep(this.#runtime, CLOSE_MS, isLeft)]);
     isLeft.abort(undefined);
@@ -331,13 +331,13 @@ export class ControlLog {
 
   async #beat(): Promise<void> {
     const askedAt = this.#runtime.now();
-    const [{ entries }] = await Promise.all([this.#backend.read(keys.leader), this.#office.renew()]);
+    const [{ entries }] = await Promise.all([this.#backend.read(keys.leader), this.#leaderLease.renew()]);
     this.#reachedAt = askedAt;
     if (this.#end.signal.aborted) return;
     if (this.#failingSince !== undefined) await this.#probe();
     // A restored store may have bound its former leader to a lease with the id of this one.
-    const { term } = this.#office;
-    if (term > 0 && (entries[0]?.created !== term || !this.isLeader)) await this.#office.resign();
+    const { term } = this.#leaderLease;
+    if (term > 0 && (entries[0]?.created !== term || !this.isLeader)) await this.#leaderLease.resign();
     if (entries.length === 0 && this.#mayStand && this.#hooks.mayLead?.() !== false) await this.#stand();
     if (!this.isLeader) return;
     const { lostEpoch: above, replica } = this.#follower;
@@ -356,7 +356,7 @@ export class ControlLog {
     try {
       await this.#commit({ puts: [{ key: keys.probe, value: this.#node }] });
     } catch (fault) {
-      await this.#office.resign().catch(() => {});
+      await this.#leaderLease.resign().catch(() => {});
       throw fault;
     }
   }
@@ -368,13 +368,13 @@ export class ControlLog {
   }
 
   async #stand(): Promise<void> {
-    if (!(await this.#writing(this.#office.stand()))) return;
+    if (!(await this.#writing(this.#leaderLease.stand()))) return;
     try {
       const { settings } = this.#hooks;
       const lead = { type: 'lead', node: this.#node, ...settings?.(await this.#ensureSecret()) } as const;
       await this.#inTurn(() => this.#write(() => lead));
     } catch (fault) {
-      await this.#office.resign();
+      await this.#leaderLease.resign();
       throw fault;
     }
   }
@@ -475,7 +475,7 @@ export class ControlLog {
 
   /** @throws DisgoverError `ERR_NOT_LEADER`. */
   #term(): number {
-    const { term } = this.#office;
+    const { term } = this.#leaderLease;
     if (term === 0) throw this.#notLeader();
     return term;
   }

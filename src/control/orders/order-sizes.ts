@@ -16,8 +16,8 @@ export interface OrderSizes {
 export const defaultSizes: OrderSizes = Object.freeze({ size: 3, most: 16, shards: 64 });
 
 /** One decision has `ROWS_OF_ONE` rows. Half of them are left for the pages of large orders. */
-const MOST = ROWS_OF_ONE / 2;
-export const orderRanges = { size: [1, 1_000], most: [1, MOST], shards: [1, 1_024] } as const;
+const MAX_ORDERS = ROWS_OF_ONE / 2;
+export const orderRanges = { size: [1, 1_000], most: [1, MAX_ORDERS], shards: [1, 1_024] } as const;
 
 /** @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkSizes(sizes: Partial<OrderSizes> = {}): void {

@@ -13,7 +13,7 @@ import { wallClock } from '../../base/runtime/wall-clock.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dialler.js';
-import type { Walker } from '../lookup/walker.js';
+import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Peers } from '../peers.js';
@@ -27,13 +27,13 @@ import type { Namer } from './seed-list.js';
 import { Sources } from './sources.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForBootstrap {
+export interface BootstrapParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
   readonly alarms: Alarms;
   readonly reports: Reports;
   readonly routing: Routing;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   readonly peers: Peers;
 }
 
@@ -45,13 +45,13 @@ const SEALED = utf8('disgover seeds\0');
 const ADMITTED_MS = 3_000;
 
 export class Bootstrap implements BootstrapView {
-  readonly #parts: PartsForBootstrap;
+  readonly #parts: BootstrapParts;
   readonly #join: Join;
   readonly #sources: Sources;
   #isStarted = false;
   #hasJoined = false;
 
-  constructor(parts: PartsForBootstrap) {
+  constructor(parts: BootstrapParts) {
     const { options, alarms, reports, routing, peers } = parts;
     const { runtime, expected, logger } = options;
     this.#parts = parts;
@@ -70,7 +70,7 @@ export class Bootstrap implements BootstrapView {
       alarms,
       expected,
       ask: (seed, fallback) => peers.askSeed(seed, fallback),
-      walkHome: (named) => peers.walkHome(named, true),
+      selfLookup: (named) => peers.selfLookup(named, true),
       hasNodes: () => routing.size > 0,
       isKnown: (seed, id) => this.#isKnown(seed, id),
       idAt: (seed) => peers.idAt(seed),
@@ -195,12 +195,12 @@ export class Bootstrap implements BootstrapView {
   }
 
   #isNews(named: readonly EncodedContact[]): boolean {
-    const { routing, options, self, walker } = this.#parts;
+    const { routing, options, self, lookupRunner } = this.#parts;
     const { key } = self.contact;
     const furthest = routing.closest(key, options.k)[options.k - 1];
     return named.some(
       (contact) =>
-        walker.isEligible(contact) &&
+        lookupRunner.isEligible(contact) &&
         routing.known(contact) === undefined &&
         (furthest === undefined || compareDistance(key, contact.key, furthest.key) < 0),
     );

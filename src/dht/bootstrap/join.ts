@@ -22,7 +22,7 @@ export interface SeedAnswer {
   readonly named: readonly EncodedContact[];
 }
 
-export interface JoinDependencies {
+export interface JoinParts {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   /** How many nodes the group begins with, this one included. Absent: however many there are. */
@@ -30,7 +30,7 @@ export interface JoinDependencies {
   /** Rejects when the seed does not answer. */
   readonly ask: (seed: DialTarget, fallback: Fallback | undefined) => Promise<SeedAnswer>;
   /** Walks towards our own key, from those that a seed has named. Does not reject. */
-  readonly walkHome: (named: readonly EncodedContact[]) => Promise<unknown>;
+  readonly selfLookup: (named: readonly EncodedContact[]) => Promise<unknown>;
   readonly hasNodes: () => boolean;
   /** Whether the table has the seed's node. `id`: that of the node that has answered there, if any. */
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
@@ -52,7 +52,7 @@ export interface JoinDependencies {
  */
 const START_MS = 300;
 const START_MS_A_NODE = 120;
-const LONGEST_START_MS = 12_000;
+const MAX_START_MS = 12_000;
 /** Once joined there is no hurry: the other seeds are met within this, so that a crowd does not meet them together. */
 const SPREAD_MS = 10_000;
 /** A seed that answered and has no place in our table is asked again after this, or up to twice as much. */
@@ -62,7 +62,7 @@ const REVISIT_MS = 900_000;
 const TURNED_AWAY: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
 
 export class Join {
-  readonly #deps: JoinDependencies;
+  readonly #parts: JoinParts;
   readonly #seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
   /** Whether a seed has answered that is no fallback. */
   #isAnswered = false;
@@ -80,8 +80,8 @@ export class Join {
   #isStarted = false;
   #isClosed = false;
 
-  constructor(deps: JoinDependencies) {
-    this.#deps = deps;
+  constructor(parts: JoinParts) {
+    this.#parts = parts;
     this.#changedAt = this.#now;
   }
 
@@ -101,7 +101,7 @@ export class Join {
   /** The seeds as `by` names them now. A node that has not joined asks new ones at once. */
   offer(by: Namer, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
-    const nextAt = this.#deps.hasNodes() ? this.#soon(SPREAD_MS) : this.#now;
+    const nextAt = this.#parts.hasNodes() ? this.#soon(SPREAD_MS) : this.#now;
     if (this.#seeds.offer(by, targets, nextAt)) this.#changedAt = this.#now;
     this.#turn();
   }
@@ -137,7 +137,7 @@ export class Join {
   /** A node has left the table. */
   onNodeGone(id: ContactId): void {
     if (this.#isClosed) return;
-    const isAlone = !this.#deps.hasNodes();
+    const isAlone = !this.#parts.hasNodes();
     if (isAlone) this.#hasWalked = false;
     // Full jitter, so that a thousand nodes that lost one seed do not come back together.
     const retryAt = FIRST_RETRY_MS / 2 + this.#soon(FIRST_RETRY_MS);
@@ -154,22 +154,22 @@ export class Join {
   }
 
   get #now(): number {
-    return this.#deps.runtime.now();
+    return this.#parts.runtime.now();
   }
 
   /** Whether a source may still name its first seeds in this round. */
   get #awaitsSources(): boolean {
-    return this.#round !== undefined && this.#now < this.#round.until && this.#deps.sources().waitedFor > 0;
+    return this.#round !== undefined && this.#now < this.#round.until && this.#parts.sources().waitedFor > 0;
   }
 
   get #startMs(): number {
-    const { expected } = this.#deps;
-    if (expected !== undefined) return Math.min(expected * START_MS_A_NODE, LONGEST_START_MS);
+    const { expected } = this.#parts;
+    if (expected !== undefined) return Math.min(expected * START_MS_A_NODE, MAX_START_MS);
     return this.#seeds.others.length > 1 ? START_MS : 0;
   }
 
   #soon(ms: number): number {
-    return this.#now + randomFraction(this.#deps.runtime) * ms;
+    return this.#now + randomFraction(this.#parts.runtime) * ms;
   }
 
   /** Asks the seeds that are due, each with a head start over the next. */
@@ -180,12 +180,12 @@ export class Join {
       if (seed === undefined) break;
       const at = Math.max(seed.nextAt, this.#headStartUntil);
       if (at > this.#now) {
-        this.#turnAlarm = this.#deps.alarms.at(at, () => this.#turn());
+        this.#turnAlarm = this.#parts.alarms.at(at, () => this.#turn());
         break;
       }
       // One that no source names any more is for a node without peers.
-      const isFormer = seed.namedBy.size === 0 && this.#deps.hasNodes();
-      if (isFormer || this.#deps.isKnown(seed.target, seed.id)) {
+      const isFormer = seed.namedBy.size === 0 && this.#parts.hasNodes();
+      if (isFormer || this.#parts.isKnown(seed.target, seed.id)) {
         seed.nextAt = this.#soon(REVISIT_MS) + REVISIT_MS;
         continue;
       }
@@ -200,13 +200,13 @@ export class Join {
     seed.triedAt = this.#now;
     const fallback = fallbackOf(seed);
     try {
-      const { id, named } = await this.#deps.ask(this.#targetOf(seed, fallback), fallback);
+      const { id, named } = await this.#parts.ask(this.#targetOf(seed, fallback), fallback);
       this.#isAnswered ||= fallback === undefined;
       seed.id = id;
       seed.fault = undefined;
       seed.failures = 0;
-      await this.#walkHome(named);
-      seed.nextAt = this.#deps.hasNodes() ? this.#soon(REVISIT_MS) + REVISIT_MS : this.#retryAt(seed);
+      await this.#selfLookup(named);
+      seed.nextAt = this.#parts.hasNodes() ? this.#soon(REVISIT_MS) + REVISIT_MS : this.#retryAt(seed);
     } catch (fault) {
       this.#failed(seed, asDisgoverError(fault));
     }
@@ -225,39 +225,39 @@ export class Join {
   }
 
   /** Once; and again where a seed turns out to know others than we have met. */
-  async #walkHome(named: readonly EncodedContact[]): Promise<void> {
+  async #selfLookup(named: readonly EncodedContact[]): Promise<void> {
     while (this.#walk !== undefined) await this.#walk;
     const isFirst = !this.#hasWalked;
-    if (this.#isClosed || !this.#deps.hasNodes() || !(isFirst || this.#deps.isNews(named))) return;
+    if (this.#isClosed || !this.#parts.hasNodes() || !(isFirst || this.#parts.isNews(named))) return;
     this.#hasWalked = true;
     if (isFirst) this.#spread();
-    this.#walk = this.#deps.walkHome(named);
+    this.#walk = this.#parts.selfLookup(named);
     await this.#walk;
     this.#walk = undefined;
-    if (!isFirst) this.#deps.onMerged();
+    if (!isFirst) this.#parts.onMerged();
   }
 
   #failed(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
     const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.#lastFault = fault;
-    seed.id = this.#deps.idAt?.(seed.target) ?? seed.id;
+    seed.id = this.#parts.idAt?.(seed.target) ?? seed.id;
     this.#isAnswered ||= TURNED_AWAY.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
     seed.nextAt = this.#retryAt(seed);
-    if (!isKnownFault) this.#deps.onSeedFailed(seed.target, fault);
+    if (!isKnownFault) this.#parts.onSeedFailed(seed.target, fault);
   }
 
   #retryAt(seed: KnownSeed): number {
-    return this.#now + retryMs(this.#deps.runtime, ++seed.failures);
+    return this.#now + retryMs(this.#parts.runtime, ++seed.failures);
   }
 
   /** Sets the state, and ends the round once it is decided. */
   #settle(): void {
     if (this.#isClosed || !this.#isStarted) return;
     this.#settleAlarm?.cancel();
-    if (this.#deps.hasNodes()) {
+    if (this.#parts.hasNodes()) {
       // Our own seed has come into the table as it answered: home is walked to first.
       if (this.#walk !== undefined && !this.#wasJoined) return;
       const asked = this.#seeds.others.filter(({ isAsked }) => isAsked);
@@ -276,7 +276,7 @@ export class Join {
   #isUndecided({ until, tried }: ReturnType<typeof newRound>): boolean {
     const untried = this.#seeds.others.filter((seed) => !tried.has(seed));
     if (untried.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
-    if (this.#deps.sources().waitedFor === 0 || until <= this.#now) return false;
+    if (this.#parts.sources().waitedFor === 0 || until <= this.#now) return false;
     this.#settleAt(until);
     return true;
   }
@@ -296,7 +296,7 @@ export class Join {
 
   /** `alone` without `expect` when no other node is named; with it, once as many nodes are named, and none of them answers. */
   #stateWithoutNodes(): JoinState {
-    const { expected, sources } = this.#deps;
+    const { expected, sources } = this.#parts;
     const { others, otherNodes } = this.#seeds;
     const { waitedFor, areWell } = sources();
     if (expected === undefined || this.#wasJoined)
@@ -311,7 +311,7 @@ export class Join {
   }
 
   #settleAt(at: number): void {
-    this.#settleAlarm = this.#deps.alarms.at(at, () => this.#turn());
+    this.#settleAlarm = this.#parts.alarms.at(at, () => this.#turn());
   }
 
   #endRound(): void {
@@ -322,7 +322,7 @@ export class Join {
   #set(state: JoinState): void {
     if (state === this.#state) return;
     this.#state = state;
-    this.#deps.onState(state);
+    this.#parts.onState(state);
   }
 }
 

@@ -11,7 +11,7 @@ import { resolveSeed } from './seed.js';
 /** Least time between two updates. Of several within it, the last counts. */
 const UPDATE_GAP_MS = 100;
 
-export interface SourceWatchDependencies {
+export interface SourceWatchParts {
   readonly source: BootstrapSource;
   readonly context: SourceContext;
   readonly alarms: Alarms;
@@ -22,7 +22,7 @@ export interface SourceWatchDependencies {
 }
 
 export class SourceWatch {
-  readonly #deps: SourceWatchDependencies;
+  readonly #parts: SourceWatchParts;
   readonly #abort = new AbortController();
   #pause: { readonly alarm: Alarm; readonly end: () => void } | undefined;
   #failures = 0;
@@ -35,16 +35,16 @@ export class SourceWatch {
   #nextTryAt: number | undefined;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(deps: SourceWatchDependencies) {
-    this.#deps = deps;
+  constructor(parts: SourceWatchParts) {
+    this.#parts = parts;
   }
 
   get name(): string {
-    return this.#deps.source.name;
+    return this.#parts.source.name;
   }
 
   get fallback(): BootstrapSource['fallback'] {
-    return this.#deps.source.fallback;
+    return this.#parts.source.fallback;
   }
 
   /** How many seeds it has named last; absent before it has. */
@@ -94,7 +94,7 @@ export class SourceWatch {
   }
 
   async #run(): Promise<void> {
-    const { source, context } = this.#deps;
+    const { source, context } = this.#parts;
     const { signal } = this.#abort;
     while (!signal.aborted) {
       const startedAt = context.runtime.now();
@@ -122,7 +122,7 @@ export class SourceWatch {
   }
 
   #accept(update: SeedUpdate): void {
-    const { source, context, transports, onSeeds, onFault } = this.#deps;
+    const { source, context, transports, onSeeds, onFault } = this.#parts;
     if (!Array.isArray(update?.seeds))
       throw new DisgoverError(
         'BAD_SEED',
@@ -147,7 +147,7 @@ export class SourceWatch {
   }
 
   async #failed(fault: DisgoverError): Promise<void> {
-    const { context, onFault } = this.#deps;
+    const { context, onFault } = this.#parts;
     const ms = retryMs(context.runtime, ++this.#failures);
     this.#fault = fault;
     this.#nextTryAt = context.runtime.now() + ms;
@@ -158,7 +158,7 @@ export class SourceWatch {
   /** Resolves when the time has passed, or when the watch is closed. */
   #wait(ms: number): Promise<void> {
     return new Promise((end) => {
-      this.#pause = { alarm: this.#deps.alarms.after(ms, end), end };
+      this.#pause = { alarm: this.#parts.alarms.after(ms, end), end };
       if (this.#abort.signal.aborted) this.#endPause();
     });
   }

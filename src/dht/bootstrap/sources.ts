@@ -4,7 +4,7 @@ import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { SourceWatch, type SourceWatchDependencies } from './source-watch.js';
+import { SourceWatch, type SourceWatchParts } from './source-watch.js';
 
 /** A source that is closed may have a last word. One that does not end is not waited for any longer. */
 const LAST_WORD_MS = 500;
@@ -14,12 +14,12 @@ export class Sources {
   readonly #runtime: Runtime;
 
   /** @throws DisgoverError `ERR_BAD_OPTION`. */
-  constructor(sources: readonly BootstrapSource[], deps: Omit<SourceWatchDependencies, 'source'>) {
+  constructor(sources: readonly BootstrapSource[], parts: Omit<SourceWatchParts, 'source'>) {
     if (sources.length > limits.sources)
       throw badOption(`at most ${limits.sources} sources, got ${sources.length}`);
     for (const { name } of sources) if (typeof name !== 'string') throw badOption('a source needs a name');
-    this.#runtime = deps.context.runtime;
-    this.#watches = sources.map((source) => new SourceWatch({ ...deps, source }));
+    this.#runtime = parts.context.runtime;
+    this.#watches = sources.map((source) => new SourceWatch({ ...parts, source }));
   }
 
   get all(): readonly SourceWatch[] {

@@ -24,14 +24,14 @@ export interface Displacement {
   readonly standing: Contact;
 }
 
-interface PartsForConflicts {
+interface ConflictsParts {
   readonly arbitration: Arbitration;
   readonly reports: { happened(name: 'conflict', conflict: Conflict): void };
 }
 
 /** The contact that the arbiter keeps. Emits `conflict` when that is not the candidate. */
 export function settle(
-  { arbitration, reports }: PartsForConflicts,
+  { arbitration, reports }: ConflictsParts,
   incumbent: EncodedContact | undefined,
   candidate: EncodedContact,
 ): EncodedContact {

@@ -24,7 +24,7 @@ import { SharedContacts } from './shared-contacts.js';
 import { SingleContacts } from './single-contacts.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForContacts {
+export interface ContactsParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'> };
   readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;
@@ -68,11 +68,11 @@ export class Contacts implements ContactStores {
   readonly held: HeldContacts;
   readonly cache: ContactCache;
   readonly deadHosts = new DeadHosts();
-  readonly #parts: PartsForContacts;
+  readonly #parts: ContactsParts;
   readonly #single: SingleContacts;
   readonly #shared: SharedContacts;
 
-  constructor(parts: PartsForContacts) {
+  constructor(parts: ContactsParts) {
     const { options, self, arbitration } = parts;
     const { runtime } = options;
     const now = () => runtime.now();

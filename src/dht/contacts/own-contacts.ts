@@ -5,13 +5,13 @@ import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { settle } from './conflict.js';
 import type { Observed } from './contact-rules.js';
-import type { ContactStores, PartsForContacts } from './contacts.js';
+import type { ContactStores, ContactsParts } from './contacts.js';
 
 export class OwnContacts {
-  readonly #parts: PartsForContacts;
+  readonly #parts: ContactsParts;
   readonly #stores: ContactStores;
 
-  constructor(parts: PartsForContacts, stores: ContactStores) {
+  constructor(parts: ContactsParts, stores: ContactStores) {
     this.#parts = parts;
     this.#stores = stores;
   }

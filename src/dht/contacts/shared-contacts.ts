@@ -6,7 +6,7 @@ import { limits } from '../../base/limits.js';
 import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
-import type { ContactStores, PartsForContacts } from './contacts.js';
+import type { ContactStores, ContactsParts } from './contacts.js';
 import { type Known, lifetimeMsOf } from './held-contacts.js';
 import { hostOf, mayWithdraw, type Sender } from './rights.js';
 
@@ -14,10 +14,10 @@ import { hostOf, mayWithdraw, type Sender } from './rights.js';
 const LISTED_MS = 5_000;
 
 export class SharedContacts implements ContactRules {
-  readonly #parts: PartsForContacts;
+  readonly #parts: ContactsParts;
   readonly #stores: ContactStores;
 
-  constructor(parts: PartsForContacts, stores: ContactStores) {
+  constructor(parts: ContactsParts, stores: ContactStores) {
     this.#parts = parts;
     this.#stores = stores;
   }

@@ -6,17 +6,17 @@ import { haveSameAddresses, isRelocated } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { settle } from './conflict.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
-import type { ContactStores, PartsForContacts } from './contacts.js';
+import type { ContactStores, ContactsParts } from './contacts.js';
 import { type Known, lifetimeMsOf } from './held-contacts.js';
 import { OwnContacts } from './own-contacts.js';
 import { mayWithdraw, type Sender } from './rights.js';
 
 export class SingleContacts implements ContactRules {
-  readonly #parts: PartsForContacts;
+  readonly #parts: ContactsParts;
   readonly #stores: ContactStores;
   readonly #own: OwnContacts;
 
-  constructor(parts: PartsForContacts, stores: ContactStores) {
+  constructor(parts: ContactsParts, stores: ContactStores) {
     this.#parts = parts;
     this.#stores = stores;
     this.#own = new OwnContacts(parts, stores);

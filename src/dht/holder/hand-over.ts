@@ -13,12 +13,12 @@ import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import { HandingOver } from './handing-over.js';
-import { Lapses } from './lapses.js';
 import { SetCompletion, type SetCompletionParts } from './set-completion.js';
+import { StaleReplicas } from './stale-replicas.js';
 import { TakingOver } from './taking-over.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForHandOver extends SetCompletionParts {
+export interface HandOverParts extends SetCompletionParts {
   readonly alarms: Alarms;
   readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact' | 'canDial'>;
@@ -36,14 +36,14 @@ const GREETED = 20;
 const VISIT_MS = 30_000;
 
 export class HandOver {
-  readonly #parts: PartsForHandOver;
+  readonly #parts: HandOverParts;
   readonly #handingOver: HandingOver;
   readonly #takingOver: TakingOver;
-  readonly #lapses: Lapses;
+  readonly #staleReplicas: StaleReplicas;
   readonly #sets: SetCompletion;
   readonly #startedAt: number;
 
-  constructor(parts: PartsForHandOver) {
+  constructor(parts: HandOverParts) {
     this.#parts = parts;
     const { alarms, options, self } = parts;
     const now = () => options.runtime.now();
@@ -61,7 +61,7 @@ export class HandOver {
       tell: (node, handedOver) =>
         parts.client.findNode(node, { target: { id: node.idBytes }, exactWillDo: true, handedOver }),
     });
-    this.#lapses = new Lapses({
+    this.#staleReplicas = new StaleReplicas({
       alarms,
       k: options.k,
       own: self.contact.key,
@@ -102,19 +102,19 @@ export class HandOver {
   /** The node has left the table. */
   left(node: EncodedContact): void {
     this.#handingOver.left(node);
-    this.#lapses.reviewSoon();
+    this.#staleReplicas.reviewSoon();
   }
 
   /** A node has entered the table, or nodes in it may have stopped or begun to answer. */
   onNodesChanged(): void {
-    this.#lapses.reviewSoon();
+    this.#staleReplicas.reviewSoon();
   }
 
   /** Whether this node looks like a holder of the contact, and has only a lapsed copy. Then the host is asked soon. */
   isInDoubt(contact: EncodedContact): boolean {
     const { contacts, routing } = this.#parts;
     if (!contacts.held.hasLapsed(contact.id) || routing.isTooFarToHold(contact.key)) return false;
-    this.#lapses.reviewSoon();
+    this.#staleReplicas.reviewSoon();
     return true;
   }
 
@@ -149,7 +149,7 @@ export class HandOver {
 
   close(): void {
     this.#handingOver.close();
-    this.#lapses.close();
+    this.#staleReplicas.close();
     this.#takingOver.close();
   }
 

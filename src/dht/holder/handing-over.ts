@@ -13,7 +13,7 @@ import type { HandedOver } from '../../base/wire/messages.js';
 import { type HeldContact, lifetimeMsOf } from '../contacts/held-contacts.js';
 import { type Changes, newHoldersOf } from './new-holders.js';
 
-export interface HandingOverDependencies {
+export interface HandingOverParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly own: () => EncodedContact;
@@ -44,14 +44,14 @@ const SERVING_PARTS = 3;
 /** Of how many nodes around this one, in multiples of k, it matters that they go: further ones hardly ever hold the same contacts. */
 const AROUND = 3;
 /** With less than this share of its lifetime left, a contact is about to be renewed, or its host has failed to do so. */
-const LEAST_LEFT = 0.5;
+const MIN_LEFT = 0.5;
 /** Contacts that are looked at in one turn of the event loop. */
 const SLICE = 256;
 /** Before each contact: its remaining time, and its length. */
 const HEAD_BYTES = 6;
 
 export class HandingOver {
-  readonly #deps: HandingOverDependencies;
+  readonly #parts: HandingOverParts;
   // When nodes joined that have done so lately. Bounded by limits.changesRemembered: later ones are left to the hosts.
   readonly #joinedAt = new LazyMap<ContactId, number>();
   // Those of them that are still to be served. Bounded likewise.
@@ -62,21 +62,21 @@ export class HandingOver {
   #isRunning = false;
   #isClosed = false;
 
-  constructor(deps: HandingOverDependencies) {
-    this.#deps = deps;
+  constructor(parts: HandingOverParts) {
+    this.#parts = parts;
   }
 
   /** The node says that it is joining. */
   joined(node: EncodedContact): void {
     if (this.#joinedAt.has(node.id) || this.#joinedAt.size >= limits.changesRemembered) return;
-    this.#joinedAt.set(node.id, this.#deps.now());
+    this.#joinedAt.set(node.id, this.#parts.now());
     this.#unserved.set(node.id, node);
     this.#runSoon();
   }
 
   /** The node has left the table. */
   left(node: EncodedContact): void {
-    const { own, k } = this.#deps;
+    const { own, k } = this.#parts;
     if (this.#gone.size >= limits.changesRemembered) return;
     if (!this.#isAmongClosest(node.key, own().key, AROUND * k)) return;
     this.#gone.set(node.id, node);
@@ -90,7 +90,7 @@ export class HandingOver {
 
   #runSoon(): void {
     if (this.#isClosed || this.#isRunning) return;
-    this.#alarm ??= this.#deps.alarms.after(GATHER_MS, () => void this.#run());
+    this.#alarm ??= this.#parts.alarms.after(GATHER_MS, () => void this.#run());
   }
 
   async #run(): Promise<void> {
@@ -104,7 +104,7 @@ export class HandingOver {
 
   /** `undefined` where they are for other nodes to deal with. */
   #takeChanges(): Changes | undefined {
-    const { now, own, isKnown } = this.#deps;
+    const { now, own, isKnown } = this.#parts;
     const settling = new Set<ContactId>();
     for (const [id, at] of this.#joinedAt) {
       if (now() - at >= SERVED_MS) this.#joinedAt.delete(id);
@@ -125,17 +125,17 @@ export class HandingOver {
 
   /** Whether fewer than `count` known nodes are closer to the target than `key`. */
   #isAmongClosest(key: Key, target: Key, count: number): boolean {
-    const furthest = this.#deps.closest(target, count)[count - 1];
+    const furthest = this.#parts.closest(target, count)[count - 1];
     return furthest === undefined || compareDistance(target, key, furthest.key) < 0;
   }
 
   async #handOver(changes: Changes): Promise<void> {
-    const { own, k, closest, held, alarms } = this.#deps;
+    const { own, k, closest, held, alarms } = this.#parts;
     // Bounded by k nodes and SLICE contacts for each.
     const lists = new Map<EncodedContact, HandedOver[]>();
     let looked = 0;
     for (const { contact, ttlMs, isPart } of held()) {
-      const isRenewed = ttlMs >= LEAST_LEFT * lifetimeMsOf(contact);
+      const isRenewed = ttlMs >= MIN_LEFT * lifetimeMsOf(contact);
       const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000) };
       const servers = isPart ? SERVING_PARTS : 1;
       const holders = isRenewed
@@ -157,7 +157,7 @@ export class HandingOver {
       const bytesOf = ({ contact }: HandedOver) => HEAD_BYTES + contact.bytes.length;
       try {
         for (const handedOver of cutInto(limits.partsBytes, list, bytesOf))
-          await this.#deps.tell(node, handedOver);
+          await this.#parts.tell(node, handedOver);
       } catch {
         // It is slow, or gone as well.
       }

@@ -2,7 +2,7 @@
 
 import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { Shifts } from '../../base/runtime/shifts.js';
+import type { TickBudget } from '../../base/runtime/tick-budget.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { FindNode } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
@@ -11,11 +11,11 @@ import type { Contacts } from '../contacts/contacts.js';
 import type { RelayService } from '../relay/relay-service.js';
 import type { Reports } from '../reports.js';
 import { reachOf } from '../routing/reach.js';
-import { type PartsForSenders, Senders } from './senders.js';
+import { Senders, type SendersParts } from './senders.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForHolder extends PartsForSenders {
-  readonly shifts: Shifts;
+export interface HolderParts extends SendersParts {
+  readonly shifts: TickBudget;
   readonly contacts: Contacts;
   readonly relayService: Pick<RelayService, 'announced' | 'withdrawn'>;
   readonly reports: Pick<Reports, 'refused'>;
@@ -36,14 +36,14 @@ interface Asked {
 const ANSWER_MS = 250;
 
 export class Holder {
-  readonly #parts: PartsForHolder;
+  readonly #parts: HolderParts;
   readonly #senders: Senders;
   // Bounded by limits.verifications and limits.claimsAtOnce.
   readonly #asked = new Map<Session, Asked>();
   // Of all contacts that wait. Bounded by limits.announcedWaitingBytes.
   #waitingBytes = 0;
 
-  constructor(parts: PartsForHolder) {
+  constructor(parts: HolderParts) {
     this.#parts = parts;
     this.#senders = new Senders(parts);
   }

@@ -13,7 +13,7 @@ import type { Peers } from '../peers.js';
 import type { Routing } from '../routing/routing.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForSenders {
+export interface SendersParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
   readonly peers: Pick<Peers, 'pingAt'>;
@@ -44,10 +44,10 @@ const NOT_YET: ReadonlySet<Whereabouts> = new Set(['silent', 'busy']);
 const BEYOND: ReadonlySet<string> = new Set(['ERR_NO_TRANSPORT_FOR', 'ERR_HOSTNAME_NOT_ALLOWED']);
 
 export class Senders {
-  readonly #parts: PartsForSenders;
+  readonly #parts: SendersParts;
   readonly #findings = new WeakMap<Session, Finding>();
 
-  constructor(parts: PartsForSenders) {
+  constructor(parts: SendersParts) {
     this.#parts = parts;
   }
 

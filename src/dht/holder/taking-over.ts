@@ -22,7 +22,7 @@ export interface Confirmation {
   readonly afterMark?: number;
 }
 
-export interface TakingOverDependencies {
+export interface TakingOverParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Whether this node should hold the contact, and does not. */
@@ -50,10 +50,10 @@ interface Host {
 const ATTEMPTS = 6;
 const FIRST_PAUSE_MS = 5_000;
 /** One of the places for hosts that are asked is taken for at least so long: other nodes cannot make this one knock at more doors. */
-const LEAST_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
+const MIN_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
 
 export class TakingOver {
-  readonly #deps: TakingOverDependencies;
+  readonly #parts: TakingOverParts;
   // Bounded by limits.handedBytes.
   readonly #hosts = new LazyMap<string, Host>();
   // Hosts that are to be asked, in order. Bounded likewise.
@@ -62,8 +62,8 @@ export class TakingOver {
   #asked = 0;
   #isClosed = false;
 
-  constructor(deps: TakingOverDependencies) {
-    this.#deps = deps;
+  constructor(parts: TakingOverParts) {
+    this.#parts = parts;
   }
 
   /** How many contacts wait. */
@@ -77,9 +77,9 @@ export class TakingOver {
   take(handedOver: readonly HandedOver[]): void {
     for (const { contact, ttlSeconds } of handedOver) {
       const addresses = addressesOf(contact);
-      if (this.#bytes + costOf(contact) <= limits.handedBytes && this.#deps.isWanted(contact)) {
-        this.#deps.onOffered?.(contact);
-        if (addresses.length > 0) this.#add(addresses, contact, this.#deps.now() + 1_000 * ttlSeconds);
+      if (this.#bytes + costOf(contact) <= limits.handedBytes && this.#parts.isWanted(contact)) {
+        this.#parts.onOffered?.(contact);
+        if (addresses.length > 0) this.#add(addresses, contact, this.#parts.now() + 1_000 * ttlSeconds);
       }
       contact.forgetParsed();
     }
@@ -112,18 +112,18 @@ export class TakingOver {
 
   async #ask(host: Host): Promise<void> {
     this.#asked++;
-    const [isDone] = await Promise.all([this.#confirm(host), this.#pause(LEAST_MS)]);
+    const [isDone] = await Promise.all([this.#confirm(host), this.#pause(MIN_MS)]);
     this.#asked--;
     if (this.#isClosed) return;
     // More may have been handed over in the meantime.
     if (isDone && host.waiting.size > 0) this.#due.add(host);
     else if (isDone || ++host.attempts === ATTEMPTS) this.#drop(host);
-    else this.#deps.alarms.after(FIRST_PAUSE_MS * 2 ** (host.attempts - 1), () => this.#askAgain(host));
+    else this.#parts.alarms.after(FIRST_PAUSE_MS * 2 ** (host.attempts - 1), () => this.#askAgain(host));
     this.#run();
   }
 
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#deps.alarms.after(ms, resolve));
+    return new Promise((resolve) => void this.#parts.alarms.after(ms, resolve));
   }
 
   #askAgain(host: Host): void {
@@ -133,7 +133,7 @@ export class TakingOver {
 
   /** Resolves to whether there is nothing left to ask the host. */
   async #confirm(host: Host): Promise<boolean> {
-    const { confirm, hold, now } = this.#deps;
+    const { confirm, hold, now } = this.#parts;
     const bytesOf = ({ contact }: Waiting) => 1 + contact.idBytes.length + CLAIM_HASH_BYTES;
     try {
       while (host.waiting.size > 0 && !this.#isClosed) {

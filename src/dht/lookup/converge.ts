@@ -7,31 +7,31 @@
 import { keyOf } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
+import type { LookupRunner, WalkOptions } from './lookup-runner.js';
 import type { WalkStep } from './run-lookup.js';
-import type { Walker, WalkOptions } from './walker.js';
 
 export interface ConvergeOptions extends Pick<WalkOptions, 'signal' | 'count'> {
   /** Hears of each node that was known or named on the way, whether it works or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
 }
 
-/** Yields the answers and failures of the burst. `count`: how many of the closest it goes to, default k. @throws as `Walker.walk`. */
+/** Yields the answers and failures of the burst. `count`: how many of the closest it goes to, default k. @throws as `LookupRunner.walk`. */
 export async function* converge(
-  walker: Walker,
+  lookupRunner: LookupRunner,
   query: NodesQuery,
-  { signal, count = walker.k, onNamed = () => {} }: ConvergeOptions = {},
+  { signal, count = lookupRunner.k, onNamed = () => {} }: ConvergeOptions = {},
 ): AsyncGenerator<WalkStep, void, undefined> {
   const { target } = query;
-  const nearest = walker.nearest('key' in target ? target.key : keyOf(target.id), count);
+  const nearest = lookupRunner.nearest('key' in target ? target.key : keyOf(target.id), count);
   onNamed(nearest.items);
-  await walker.run({ target }, { signal, count: walker.alpha }, (step) => {
+  await lookupRunner.run({ target }, { signal, count: lookupRunner.alpha }, (step) => {
     if (step.type === 'failed') return false;
     onNamed(step.nodes.contacts);
     // It has answered at this address. Another node may have named it at a former one.
     nearest.remove(step.peer.key);
     nearest.add(step.peer.contact);
-    for (const contact of step.nodes.contacts) if (walker.isEligible(contact)) nearest.add(contact);
+    for (const contact of step.nodes.contacts) if (lookupRunner.isEligible(contact)) nearest.add(contact);
     return false;
   });
-  yield* walker.walk(query, { signal, count, start: nearest.items, concurrency: count });
+  yield* lookupRunner.walk(query, { signal, count, start: nearest.items, concurrency: count });
 }

@@ -14,11 +14,11 @@ import type { Reports } from '../reports.js';
 import type { Quarantine } from '../routing/quarantine.js';
 import { Votes } from './dispute.js';
 import { heardOfFormerHolder } from './former-holders.js';
+import type { LookupRunner, WalkOptions } from './lookup-runner.js';
 import type { WalkStep } from './run-lookup.js';
-import { SharedWalks } from './shared-walks.js';
+import { SingleFlight } from './single-flight.js';
 import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
 import { type VerifyOptions, type VerifyParts, verifyWithHost } from './verify-with-host.js';
-import type { Walker, WalkOptions } from './walker.js';
 
 /** So many holders have to repeat what is registered here before a find believes that nothing has changed. */
 const ECHOES = 3;
@@ -53,14 +53,14 @@ export interface FindOptions {
 }
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForFinder extends VerifyParts {
+export interface FinderParts extends VerifyParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'>; readonly arbiterAdmission?: unknown };
   readonly contacts: Contacts;
   readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;
   /** What extensions know of an id: the list of a cluster. */
   readonly extensions: Pick<Extensions, 'isEmpty' | 'find' | 'areVetted' | 'covers'>;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   readonly handOver: { isInDoubt(contact: EncodedContact): boolean };
   /** Contacts that the application found not to work. */
   readonly unreachable: Quarantine;
@@ -84,10 +84,10 @@ interface Heard {
 const NOTHING: Heard = Object.freeze({});
 
 export class Finder {
-  readonly #parts: PartsForFinder;
-  readonly #walks = new SharedWalks<EncodedContact | undefined>();
+  readonly #parts: FinderParts;
+  readonly #walks = new SingleFlight<EncodedContact | undefined>();
 
-  constructor(parts: PartsForFinder) {
+  constructor(parts: FinderParts) {
     this.#parts = parts;
   }
 
@@ -181,7 +181,7 @@ export class Finder {
       if (found !== undefined) last = { step, contact: found };
       return found !== undefined;
     };
-    const steps = this.#parts.walker.walk(
+    const steps = this.#parts.lookupRunner.walk(
       { target },
       { ...options, onBehalf: true, oneWillDo: true, burst: true },
       isFound,
@@ -213,7 +213,7 @@ export class Finder {
     agree: number,
     options: WalkOptions & { readonly signal: Abortable },
   ): Promise<EncodedContact | undefined> {
-    const { arbitration, contacts, walker } = this.#parts;
+    const { arbitration, contacts, lookupRunner } = this.#parts;
     const own = contacts.registrations.own(id);
     const exact = this.#usable(contacts.exact(id)?.contact);
     const vouched = exact === undefined || this.#mayBeOutdated(exact) ? undefined : exact;
@@ -245,7 +245,7 @@ export class Finder {
       return ++agreed >= (isSet ? Math.max(agree, HOLDERS_OF_SET) : agree);
     };
     try {
-      const end = await walker.run({ target: { id: bytesOfContactId(id) } }, options, visit);
+      const end = await lookupRunner.run({ target: { id: bytesOfContactId(id) } }, options, visit);
       if (standing !== undefined && this.#sound(standing) === undefined)
         [doubtful, standing] = [standing, undefined];
       // No single host speaks for a set.

@@ -6,7 +6,7 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /** Other contacts of a node that are remembered, each from another teller: a false one must not keep out the right one. */
-const MOST_OTHERS = 3;
+const MAX_OTHERS = 3;
 
 /** A contact, and the node that named it. */
 export interface Told {
@@ -40,7 +40,7 @@ export class LookupPeer {
   kinds: readonly string[] | undefined;
   /** The same node at an address that was tried before this one. */
   #before: LookupPeer | undefined;
-  // What others said of the same node. Bounded by MOST_OTHERS.
+  // What others said of the same node. Bounded by MAX_OTHERS.
   #others: Told[] | undefined;
 
   constructor(contact: EncodedContact, toldBy?: LookupPeer, isLikely = false) {
@@ -55,7 +55,7 @@ export class LookupPeer {
   hear(contact: EncodedContact, by: LookupPeer | undefined): void {
     if (contact === this.contact || this.state === 'answered') return;
     this.#others ??= [];
-    if (this.#others.length >= MOST_OTHERS || this.#others.some((other) => other.by === by)) return;
+    if (this.#others.length >= MAX_OTHERS || this.#others.some((other) => other.by === by)) return;
     if (!equalBytes(contact.bytes, this.contact.bytes)) this.#others.push({ contact, by });
   }
 

@@ -11,7 +11,7 @@ import type { Nodes } from '../../base/wire/messages.js';
 import { LookupPeer } from './lookup-peer.js';
 import type { Visit, WalkStep } from './run-lookup.js';
 
-export interface OnBehalfDependencies {
+export interface OnBehalfParts {
   readonly now: () => number;
   /** Asks the node to look for the target. Rejects when it does not answer, or will not. */
   readonly findThrough: (contact: EncodedContact, signal: Abortable) => Promise<Nodes>;
@@ -22,12 +22,12 @@ export interface OnBehalfDependencies {
 }
 
 export class OnBehalf {
-  readonly #deps: OnBehalfDependencies;
+  readonly #parts: OnBehalfParts;
   readonly #beyond: ClosestList<LookupPeer>;
   #isBridged = false;
 
-  constructor(target: Key, deps: OnBehalfDependencies) {
-    this.#deps = deps;
+  constructor(target: Key, parts: OnBehalfParts) {
+    this.#parts = parts;
     this.#beyond = new ClosestList(target, limits.onBehalfAsked);
   }
 
@@ -35,7 +35,7 @@ export class OnBehalf {
   note(step: WalkStep): void {
     if (step.type !== 'answered') return;
     if (step.nodes.beyond) this.#beyond.add(step.peer);
-    this.#isBridged ||= this.#deps.isBridging(step.peer.contact);
+    this.#isBridged ||= this.#parts.isBridging(step.peer.contact);
   }
 
   /** Asks them, until `visit` has seen enough. Resolves to whether it has. @throws the signal's reason. */
@@ -50,12 +50,12 @@ export class OnBehalf {
   /** Nodes that said they know others beyond our reach. Where this walk met none with another transport, nodes met earlier are asked. */
   #toAsk(): readonly LookupPeer[] {
     if (this.#beyond.items.length > 0) return this.#beyond.items;
-    const met = this.#isBridged ? [] : this.#deps.bridges().slice(0, limits.onBehalfAsked);
+    const met = this.#isBridged ? [] : this.#parts.bridges().slice(0, limits.onBehalfAsked);
     return met.map((contact) => new LookupPeer(contact));
   }
 
   async #ask(peer: LookupPeer, signal: Abortable): Promise<WalkStep> {
-    const { now, findThrough } = this.#deps;
+    const { now, findThrough } = this.#parts;
     const sentAt = now();
     try {
       const nodes = await findThrough(peer.contact, signal);

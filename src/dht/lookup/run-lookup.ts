@@ -31,7 +31,7 @@ export interface Walk {
   readonly closest: readonly LookupPeer[];
 }
 
-export interface WalkDependencies {
+export interface WalkParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Sends the request. Rejects when the peer does not answer. */
@@ -64,19 +64,19 @@ const ended = new DisgoverError('CLOSED', 'the lookup has ended');
  */
 export function runLookup(
   walk: Walk,
-  deps: WalkDependencies,
+  parts: WalkParts,
   signal: Abortable,
   visit: Visit,
 ): Promise<LookupEnd | undefined> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) reject(signal.reason);
-    else new Drive(walk, deps, signal, visit, resolve, reject).go();
+    else new Drive(walk, parts, signal, visit, resolve, reject).go();
   });
 }
 
 class Drive implements Waiter {
   readonly #walk: Walk;
-  readonly #deps: WalkDependencies;
+  readonly #parts: WalkParts;
   readonly #signal: Abortable;
   readonly #visit: Visit;
   readonly #resolve: (end: LookupEnd | undefined) => void;
@@ -92,14 +92,14 @@ class Drive implements Waiter {
 
   constructor(
     walk: Walk,
-    deps: WalkDependencies,
+    parts: WalkParts,
     signal: Abortable,
     visit: Visit,
     resolve: (end: LookupEnd | undefined) => void,
     reject: (reason: unknown) => void,
   ) {
     this.#walk = walk;
-    this.#deps = deps;
+    this.#parts = parts;
     this.#signal = signal;
     this.#visit = visit;
     this.#resolve = resolve;
@@ -133,7 +133,7 @@ class Drive implements Waiter {
       this.#take(step);
       return true;
     }
-    const move = this.#walk.next(this.#deps.now());
+    const move = this.#walk.next(this.#parts.now());
     if (move.type === 'ask') this.#ask(move.peer);
     else if (move.type === 'end') this.#end(move.reason);
     else if (move.until !== undefined) this.#watch(move.until);
@@ -144,7 +144,7 @@ class Drive implements Waiter {
     if (step.type === 'failed') this.#walk.failed(step.peer, !wasNotDialled(step.fault));
     else {
       const { contacts, exact } = step.nodes;
-      const eligible = contacts.filter(this.#deps.isEligible);
+      const eligible = contacts.filter(this.#parts.isEligible);
       this.#walk.answered(step.peer, eligible, exact !== undefined, contacts);
     }
     // A node without a transport of ours was not asked: there is no step to show.
@@ -156,7 +156,7 @@ class Drive implements Waiter {
   }
 
   #ask(peer: LookupPeer): void {
-    const { now, lateMs, findNode } = this.#deps;
+    const { now, lateMs, findNode } = this.#parts;
     const sentAt = now();
     this.#walk.asked(peer, sentAt, sentAt + lateMs(peer.contact.id));
     findNode(peer, this.#requests).then(
@@ -175,7 +175,7 @@ class Drive implements Waiter {
     if (until >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = until;
-    this.#alarm = this.#deps.alarms.at(until, () => {
+    this.#alarm = this.#parts.alarms.at(until, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
       this.go();
     });

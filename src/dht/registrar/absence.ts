@@ -4,7 +4,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 
 /** So many nodes have to be silent, or all that are known where those are fewer. */
 const NODES = 3;
-const LEAST_MS = 10_000;
+const MIN_MS = 10_000;
 
 export class Absence {
   readonly #now: () => number;
@@ -26,6 +26,6 @@ export class Absence {
     const silent = this.#silent.size;
     if (silent === 0) return false;
     this.#silent.clear();
-    return silent >= Math.min(NODES, known) && this.#now() - this.#failedAt >= LEAST_MS;
+    return silent >= Math.min(NODES, known) && this.#now() - this.#failedAt >= MIN_MS;
   }
 }

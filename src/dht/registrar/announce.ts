@@ -17,14 +17,14 @@ import type { NodesQuery } from '../../net/rpc/client.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { Contacts } from '../contacts/contacts.js';
 import { converge } from '../lookup/converge.js';
-import type { Walker, WalkOptions } from '../lookup/walker.js';
+import type { LookupRunner, WalkOptions } from '../lookup/lookup-runner.js';
+import type { AckLevel } from './ack-level.js';
 import { Answers, KNOWS_BETTER } from './answers.js';
 import { Audience } from './audience.js';
-import type { Hearing } from './hearing.js';
 
-export interface AnnounceDependencies {
+export interface AnnounceParts {
   readonly contacts: Contacts;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   /** What a holder has answered is no contact that may be used. */
   readonly onRefused: (from: EncodedContact, refusal: Refusal) => void;
   /** A holder that is alive does not take ours, for this reason. Called for each holder. */
@@ -34,7 +34,7 @@ export interface AnnounceDependencies {
 }
 
 /** Enough to tell holders; without `onRefused` and `tell`, their answers are not followed. */
-type Parts = Pick<AnnounceDependencies, 'contacts' | 'walker'>;
+type Parts = Pick<AnnounceParts, 'contacts' | 'lookupRunner'>;
 
 /** Hosts of older contacts that are told of ours directly, at most. */
 const HOSTS_TOLD = 8;
@@ -45,32 +45,32 @@ const HOSTS_TOLD = 8;
  */
 export async function announce(
   own: EncodedContact,
-  deps: AnnounceDependencies,
+  parts: AnnounceParts,
   options: Pick<WalkOptions, 'signal'> = {},
-): Promise<Hearing> {
+): Promise<AckLevel> {
   const query = { target: { id: bytesOfContactId(own.id) }, announced: [own] };
   // Bounded by HOSTS_TOLD.
   const displaced = new Map<string, TransportInfo>();
-  const answers = new Answers(deps, (_own, host) => {
+  const answers = new Answers(parts, (_own, host) => {
     if (displaced.size < HOSTS_TOLD) displaced.set(JSON.stringify(host), host);
   });
   // One holder for each reason. Bounded by the codes.
   const refusedBy = new Map<FaultCode, EncodedContact>();
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => refusedBy.set(fault, holder);
   const onNodes = (nodes: Nodes, from: EncodedContact) => answers.hear(own, nodes, from);
-  const hearing = await tellHolders(query, deps, options, onNodes, onRefused);
+  const ackLevel = await tellHolders(query, parts, options, onNodes, onRefused);
   // A refusal does not carry the contact that the holder has instead.
   if ([...refusedBy.keys()].some((code) => KNOWS_BETTER.has(code)))
-    await askFirst(query, deps, options, (nodes, from) => answers.hearExact(own, nodes, from));
-  for (const [code, holder] of refusedBy) deps.onNotHeld(own, holder, code);
-  await Promise.all(Array.from(displaced.values(), (host) => deps.tell(host, query, options.signal)));
-  return hearing;
+    await askFirst(query, parts, options, (nodes, from) => answers.hearExact(own, nodes, from));
+  for (const [code, holder] of refusedBy) parts.onNotHeld(own, holder, code);
+  await Promise.all(Array.from(displaced.values(), (host) => parts.tell(host, query, options.signal)));
+  return ackLevel;
 }
 
 /** Announces a contact for its host, to which this node is a relay. What holders answer is not followed. @throws as `announce`. */
-export function announceFor(contact: EncodedContact, deps: Parts): Promise<Hearing> {
+export function announceFor(contact: EncodedContact, parts: Parts): Promise<AckLevel> {
   const query = { target: { id: bytesOfContactId(contact.id) }, announced: [contact] };
-  return tellHolders(query, deps, {}, () => {});
+  return tellHolders(query, parts, {}, () => {});
 }
 
 /**
@@ -84,23 +84,23 @@ export function toldOfWithdrawal(k: number): number {
 /** Tells the holders that the contact is no more. @throws as `announce`. */
 export function withdraw(
   own: EncodedContact,
-  deps: Parts,
+  parts: Parts,
   options: Pick<WalkOptions, 'signal'> = {},
-): Promise<Hearing> {
+): Promise<AckLevel> {
   const query = { target: { id: bytesOfContactId(own.id) }, withdrawn: [own] };
-  const count = toldOfWithdrawal(deps.walker.k);
-  return tellHolders(query, deps, { ...options, count }, () => {});
+  const count = toldOfWithdrawal(parts.lookupRunner.k);
+  return tellHolders(query, parts, { ...options, count }, () => {});
 }
 
 /** Walks to the target, until `isOne` is true of an answer. Carries no contact. */
 async function askFirst(
   { target }: NodesQuery,
-  { walker }: Parts,
+  { lookupRunner }: Parts,
   options: Pick<WalkOptions, 'signal'>,
   isOne: (nodes: Nodes, from: EncodedContact) => boolean,
 ): Promise<void> {
   try {
-    await walker.run(
+    await lookupRunner.run(
       { target },
       options,
       (step) => step.type !== 'failed' && isOne(step.nodes, step.peer.contact),
@@ -112,15 +112,19 @@ async function askFirst(
 
 async function tellHolders(
   query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
-  { walker, contacts }: Parts,
+  { lookupRunner, contacts }: Parts,
   options: Pick<WalkOptions, 'signal' | 'count'>,
   onNodes: (nodes: Nodes, from: EncodedContact) => void,
   onRefused: (holder: EncodedContact, refusal: RequestRefused) => void = () => {},
-): Promise<Hearing> {
-  const audience = new Audience(keyOf(query.target.id), walker.k, (id) => contacts.hosted(id) !== undefined);
+): Promise<AckLevel> {
+  const audience = new Audience(
+    keyOf(query.target.id),
+    lookupRunner.k,
+    (id) => contacts.hosted(id) !== undefined,
+  );
   const onNamed = (nodes: readonly EncodedContact[]) => audience.add(nodes);
   try {
-    for await (const step of converge(walker, query, { ...options, onNamed })) {
+    for await (const step of converge(lookupRunner, query, { ...options, onNamed })) {
       const { contact } = step.peer;
       if (step.type === 'answered') {
         onNodes(step.nodes, contact);
@@ -135,8 +139,8 @@ async function tellHolders(
     }
   } catch (fault) {
     // To a walk, a refusal is no answer.
-    const isHeard = audience.hearing !== 'none' && (fault as DisgoverError).code === 'ERR_NO_NODES';
+    const isHeard = audience.ackLevel !== 'none' && (fault as DisgoverError).code === 'ERR_NO_NODES';
     if (!isHeard) throw fault;
   }
-  return audience.hearing;
+  return audience.ackLevel;
 }

@@ -5,11 +5,11 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
-import type { Hearing } from './hearing.js';
+import type { AckLevel } from './ack-level.js';
+import { AnnounceQueue, type AnnounceQueueParts, type Caller } from './announce-queue.js';
 import { AT_ONCE, Renewals } from './renewals.js';
-import { type Caller, Turns, type TurnsDependencies } from './turns.js';
 
-export interface AnnouncerDependencies extends Omit<TurnsDependencies, 'onDone'> {
+export interface AnnouncerParts extends Omit<AnnounceQueueParts, 'onDone'> {
   readonly isRegistered: (id: ContactId) => boolean;
   /** For how long holders keep the registration after each announce. */
   readonly lifetimeMs: (id: ContactId) => number;
@@ -22,8 +22,8 @@ const SPREAD_MS = 10_000;
 const REPEAT_MS = 10_000;
 
 export class Announcer {
-  readonly #deps: AnnouncerDependencies;
-  readonly #turns: Turns;
+  readonly #parts: AnnouncerParts;
+  readonly #announceQueue: AnnounceQueue;
   readonly #renewals: Renewals;
   // Registered while no other node was known: no holder has heard of them. Bounded by the registrations.
   readonly #untold = new Set<ContactId>();
@@ -32,10 +32,13 @@ export class Announcer {
   #again: Alarm | undefined;
   #isClosed = false;
 
-  constructor(deps: AnnouncerDependencies) {
-    this.#deps = deps;
-    this.#turns = new Turns({ ...deps, onDone: (id, hearing) => this.#onDone(id, hearing) });
-    this.#renewals = new Renewals({ ...deps, onDue: (ids) => this.#turns.add(ids) });
+  constructor(parts: AnnouncerParts) {
+    this.#parts = parts;
+    this.#announceQueue = new AnnounceQueue({
+      ...parts,
+      onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
+    });
+    this.#renewals = new Renewals({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
   }
 
   get size(): number {
@@ -49,8 +52,8 @@ export class Announcer {
   announce(id: ContactId, caller: Caller, wasHeld = false): void {
     if (this.#isClosed) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
     this.#renewals.startAnew(id);
-    if (this.#deps.hasNodes()) return this.#turns.join(id, caller);
-    if (wasHeld || this.isHeld(id)) this.#turns.add([id]);
+    if (this.#parts.hasNodes()) return this.#announceQueue.join(id, caller);
+    if (wasHeld || this.isHeld(id)) this.#announceQueue.add([id]);
     else this.#untold.add(id);
     caller.onDone();
   }
@@ -58,17 +61,17 @@ export class Announcer {
   /** Whether holders may have the contact. */
   isHeld(id: ContactId): boolean {
     // What waits may have been announced before.
-    return this.#renewals.has(id) || this.#turns.isTelling(id) || this.#turns.isWaiting(id);
+    return this.#renewals.has(id) || this.#announceQueue.isTelling(id) || this.#announceQueue.isWaiting(id);
   }
 
   /** The registration has changed: its holders are told in its turn, without a caller that waits. */
   again(id: ContactId): void {
-    if (!this.#isClosed && !this.#untold.has(id)) this.#turns.add([id]);
+    if (!this.#isClosed && !this.#untold.has(id)) this.#announceQueue.add([id]);
   }
 
   /** Others claim the id: its holders hear ours again, at most once in 10 seconds. */
   repeat(id: ContactId): void {
-    const now = this.#deps.runtime.now();
+    const now = this.#parts.runtime.now();
     if (this.#isClosed || now - (this.#repeatedAt.get(id) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return;
     this.#repeatedAt.set(id, now);
     this.again(id);
@@ -77,7 +80,7 @@ export class Announcer {
   /** The id is no longer registered. */
   forget(id: ContactId): void {
     this.#untold.delete(id);
-    this.#turns.forget(id);
+    this.#announceQueue.forget(id);
     this.#renewals.delete(id);
     this.#repeatedAt.delete(id);
   }
@@ -88,7 +91,7 @@ export class Announcer {
    */
   allAgain(): void {
     if (this.#isClosed || this.#renewals.size === 0) return;
-    this.#again ??= this.#deps.alarms.after(jittered(this.#deps.runtime, SPREAD_MS / 2, 1), () => {
+    this.#again ??= this.#parts.alarms.after(jittered(this.#parts.runtime, SPREAD_MS / 2, 1), () => {
       this.#again = undefined;
       // Those that have been told meanwhile are due last.
       let left = this.size;
@@ -102,7 +105,7 @@ export class Announcer {
 
   /** Another node has become known. */
   onNodes(): void {
-    this.#turns.run();
+    this.#announceQueue.run();
     if (this.#untold.size === 0) return;
     this.#tellAll(() => {
       const ids: ContactId[] = [];
@@ -119,20 +122,20 @@ export class Announcer {
     this.#isClosed = true;
     this.#renewals.close();
     this.#again?.cancel();
-    this.#turns.close();
+    this.#announceQueue.close();
   }
 
   /** `take`: takes out the next ones, AT_ONCE where there are more. */
   #tellAll(take: () => readonly ContactId[]): void {
     if (this.#isClosed) return;
     const ids = take();
-    this.#turns.add(ids);
-    if (ids.length === AT_ONCE) this.#deps.alarms.after(0, () => this.#tellAll(take));
+    this.#announceQueue.add(ids);
+    if (ids.length === AT_ONCE) this.#parts.alarms.after(0, () => this.#tellAll(take));
   }
 
-  #onDone(id: ContactId, hearing: Hearing): void {
-    const { isRegistered, lifetimeMs } = this.#deps;
-    if (isRegistered(id)) this.#renewals.set(id, hearing, lifetimeMs(id));
+  #onDone(id: ContactId, ackLevel: AckLevel): void {
+    const { isRegistered, lifetimeMs } = this.#parts;
+    if (isRegistered(id)) this.#renewals.set(id, ackLevel, lifetimeMs(id));
     else this.#renewals.delete(id);
   }
 }

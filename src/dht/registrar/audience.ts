@@ -5,7 +5,7 @@ import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Key } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Hearing } from './hearing.js';
+import type { AckLevel } from './ack-level.js';
 
 /** Where fewer than this share of the nodes have heard, they are told again soon. A few dead ones are named by others all the time. */
 const ENOUGH = 0.75;
@@ -39,7 +39,7 @@ export class Audience {
     this.#wanted.remove(key);
   }
 
-  get hearing(): Hearing {
+  get ackLevel(): AckLevel {
     if (this.#heard.size === 0) return 'none';
     const nodes = this.#wanted.items;
     return hearingOf(nodes.filter(({ id }) => this.#heard.has(id)).length, nodes.length);
@@ -47,6 +47,6 @@ export class Audience {
 }
 
 /** `heard`: how many of the nodes have heard; at least one node has. */
-export function hearingOf(heard: number, nodes: number): Hearing {
+export function hearingOf(heard: number, nodes: number): AckLevel {
   return heard < ENOUGH * nodes ? 'few' : 'enough';
 }

@@ -9,7 +9,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
 import { checkObject, descriptorsOf, givenId, withId } from '../contact-input.js';
 import type { Relays } from '../relay/relays.js';
-import type { PartsForRegistrar } from './registrar.js';
+import type { RegistrarParts } from './registrar.js';
 
 const FILLED_ID_BYTES = 20;
 /** Where contacts are admitted by their signatures, an id of 20 bytes is that of a key. */
@@ -24,10 +24,10 @@ const OPTIONS = [
 ] as const;
 
 export class Entities {
-  readonly #parts: PartsForRegistrar;
+  readonly #parts: RegistrarParts;
   readonly #relays: Pick<Relays, 'addresses'>;
 
-  constructor(parts: PartsForRegistrar, relays: Pick<Relays, 'addresses'>) {
+  constructor(parts: RegistrarParts, relays: Pick<Relays, 'addresses'>) {
     this.#parts = parts;
     this.#relays = relays;
   }

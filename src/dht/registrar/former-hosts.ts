@@ -11,7 +11,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { framesOf } from '../../base/wire/frames.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 
-export interface FormerHostsDependencies {
+export interface FormerHostsParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Resolves to whether the host has answered. Does not reject. */
@@ -29,17 +29,17 @@ interface Silent {
 }
 
 /** The pause between two attempts is a third of the time that the host has been silent, within these bounds. */
-const LEAST_PAUSE_MS = 5_000;
-const MOST_PAUSE_MS = 20_000;
+const MIN_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 20_000;
 
 export class FormerHosts {
-  readonly #deps: FormerHostsDependencies;
+  readonly #parts: FormerHostsParts;
   // By address. Bounded by limits.sweepHosts.
   readonly #silent = new LazyMap<string, Silent>();
   #isClosed = false;
 
-  constructor(deps: FormerHostsDependencies) {
-    this.#deps = deps;
+  constructor(parts: FormerHostsParts) {
+    this.#parts = parts;
   }
 
   get size(): number {
@@ -48,11 +48,11 @@ export class FormerHosts {
 
   /** Resolves after the first attempt. */
   async tell(host: TransportInfo, query: NodesQuery, signal?: Abortable): Promise<void> {
-    if ((await this.#deps.tell(host, query, signal)) || this.#isClosed || signal?.aborted) return;
+    if ((await this.#parts.tell(host, query, signal)) || this.#isClosed || signal?.aborted) return;
     const address = JSON.stringify(host);
     const known = this.#silent.get(address);
     if (known === undefined && this.#silent.size >= limits.sweepHosts) return;
-    const silent: Silent = known ?? { host, since: this.#deps.now(), ids: new Set() };
+    const silent: Silent = known ?? { host, since: this.#parts.now(), ids: new Set() };
     for (const { id } of query.announced ?? []) silent.ids.add(id);
     if (known !== undefined) return;
     this.#silent.set(address, silent);
@@ -67,17 +67,17 @@ export class FormerHosts {
 
   /** A host that is back after a longer time announces what it has, and learns of the rest by that. */
   #tellLater(address: string, silent: Silent): void {
-    const silentMs = this.#deps.now() - silent.since;
+    const silentMs = this.#parts.now() - silent.since;
     if (silentMs > limits.republishMs) return void this.#silent.delete(address);
-    const pauseMs = Math.min(MOST_PAUSE_MS, Math.max(LEAST_PAUSE_MS, silentMs / 3));
-    silent.alarm = this.#deps.alarms.after(pauseMs, () => void this.#tellAgain(address, silent));
+    const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, silentMs / 3));
+    silent.alarm = this.#parts.alarms.after(pauseMs, () => void this.#tellAgain(address, silent));
   }
 
   async #tellAgain(address: string, silent: Silent): Promise<void> {
-    const standing = Array.from(silent.ids, (id) => this.#deps.standing(id));
+    const standing = Array.from(silent.ids, (id) => this.#parts.standing(id));
     for (const announced of framesOf(standing.filter((contact) => contact !== undefined))) {
       const [{ idBytes: id }] = announced as [EncodedContact];
-      const hasAnswered = await this.#deps.tell(silent.host, { target: { id }, announced }, undefined);
+      const hasAnswered = await this.#parts.tell(silent.host, { target: { id }, announced }, undefined);
       if (this.#isClosed) return;
       if (!hasAnswered) return this.#tellLater(address, silent);
       for (const contact of announced) silent.ids.delete(contact.id);

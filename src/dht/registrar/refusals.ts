@@ -6,18 +6,18 @@ import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Reports } from '../reports.js';
 
-interface PartsForRefusals {
+interface RefusalsParts {
   readonly contacts: Contacts;
   readonly arbitration: Arbitration;
   readonly reports: Reports;
 }
 
 export class Refusals {
-  readonly #parts: PartsForRefusals;
+  readonly #parts: RefusalsParts;
   // The reasons that were told of a registration. They go with it.
   readonly #told = new WeakMap<EncodedContact, Set<FaultCode>>();
 
-  constructor(parts: PartsForRefusals) {
+  constructor(parts: RefusalsParts) {
     this.#parts = parts;
   }
 

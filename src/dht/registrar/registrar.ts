@@ -13,7 +13,7 @@ import type { Session } from '../../net/session/session.js';
 import type { Admission } from '../contacts/admission.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
-import type { Walker } from '../lookup/walker.js';
+import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Bridges } from '../relay/bridges.js';
@@ -21,23 +21,23 @@ import { Relays } from '../relay/relays.js';
 import type { Reports } from '../reports.js';
 import type { Routing } from '../routing/routing.js';
 import { Absence } from './absence.js';
+import type { Caller } from './announce-queue.js';
 import { Announcer } from './announcer.js';
 import { Calls } from './calls/calls.js';
 import { Overlaps } from './calls/overlaps.js';
 import type { Registering } from './calls/register-call.js';
 import type { Ending } from './calls/unregister-call.js';
 import { Entities } from './entities.js';
+import { Publisher } from './publisher.js';
 import { Refusals } from './refusals.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { SelfCheck } from './self-check.js';
-import { Teller } from './teller.js';
 import { Turnover } from './turnover.js';
-import type { Caller } from './turns.js';
 import { ExactVersions } from './versions.js';
 import { Withdrawals } from './withdrawals.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForRegistrar {
+export interface RegistrarParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
   readonly reports: Reports;
@@ -48,7 +48,7 @@ export interface PartsForRegistrar {
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly client: RpcClient;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   /** Asks a node that another one has named. @throws as a request. */
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }
@@ -58,11 +58,11 @@ const WITHDRAW_MS = 1_500;
 
 export class Registrar {
   readonly versions: ExactVersions;
-  readonly #parts: PartsForRegistrar;
+  readonly #parts: RegistrarParts;
   readonly #calls: Calls;
   readonly #overlaps: Overlaps;
   readonly #entities: Entities;
-  readonly #teller: Teller;
+  readonly #publisher: Publisher;
   readonly #announcer: Announcer;
   readonly #withdrawals: Withdrawals;
   /** Nodes that pass PINGs on to this one, where nobody can dial it. */
@@ -72,7 +72,7 @@ export class Registrar {
   readonly #turnover: Turnover;
   readonly #sleepWatch: SleepWatch;
 
-  constructor(parts: PartsForRegistrar) {
+  constructor(parts: RegistrarParts) {
     this.#parts = parts;
     const { options, self, contacts, alarms, routing, reports } = parts;
     const { runtime } = options;
@@ -85,26 +85,26 @@ export class Registrar {
     this.#relayed = new RelayedEntities(parts, this.#entities, this.#relays);
     const refusals = new Refusals(parts);
     const selfCheck = new SelfCheck(parts, refusals);
-    this.#teller = new Teller(parts, this.#relays, this.#relayed, refusals);
-    const turns = {
+    this.#publisher = new Publisher(parts, this.#relays, this.#relayed, refusals);
+    const announceQueue = {
       runtime,
       alarms,
-      isWorthSweeping: (count: number) => this.#teller.sweeping.isWorth(count),
+      isWorthSweeping: (count: number) => this.#publisher.sweeping.isWorth(count),
       hasNodes: () => routing.size > 0,
     };
     this.#announcer = new Announcer({
-      ...turns,
+      ...announceQueue,
       tell: async (id, signal) => {
-        const hearing = await this.#teller.announce(id, signal);
-        selfCheck.told([id], hearing);
-        return hearing;
+        const ackLevel = await this.#publisher.announce(id, signal);
+        selfCheck.told([id], ackLevel);
+        return ackLevel;
       },
       sweep: (ids, onSwept, signal) =>
-        this.#teller.sweeping.announce(
+        this.#publisher.sweeping.announce(
           ids,
-          (swept, hearing) => {
-            selfCheck.told(swept, hearing);
-            onSwept(swept, hearing);
+          (swept, ackLevel) => {
+            selfCheck.told(swept, ackLevel);
+            onSwept(swept, ackLevel);
           },
           signal,
         ),
@@ -112,9 +112,9 @@ export class Registrar {
       lifetimeMs: (id) => contacts.registrations.lifetimeMs(id),
     });
     this.#withdrawals = new Withdrawals({
-      ...turns,
-      tell: (contact, signal) => this.#teller.withdraw(contact, signal),
-      sweep: (...sweep) => this.#teller.sweeping.withdraw(...sweep),
+      ...announceQueue,
+      tell: (contact, signal) => this.#publisher.withdraw(contact, signal),
+      sweep: (...sweep) => this.#publisher.sweeping.withdraw(...sweep),
     });
     this.#overlaps = new Overlaps(contacts.registrations, (event) => reports.happened('displaced', event));
     this.versions = new ExactVersions({
@@ -227,7 +227,7 @@ export class Registrar {
   close(): void {
     this.#announcer.close();
     this.#withdrawals.close();
-    this.#teller.close();
+    this.#publisher.close();
     this.#relays.close();
   }
 
@@ -272,7 +272,7 @@ export class Registrar {
       candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
       ping: (relay) => client.ping(relay, relay.idBytes, {}, (_pong, session) => session),
       tellAll: async (relay) => {
-        await this.#teller.tellRelay(relay);
+        await this.#publisher.tellRelay(relay);
         for (const id of this.#relayed.ids) if (this.#relayed.isOutdated(id)) this.#announcer.again(id);
       },
       onChanged: () => {

@@ -11,13 +11,13 @@ import { canonicalJson, copyOfJson } from '../../base/wire/json.js';
 import { LIFETIME_BYTES } from '../../base/wire/messages.js';
 import type { Relays } from '../relay/relays.js';
 import type { Entities } from './entities.js';
-import type { PartsForRegistrar } from './registrar.js';
+import type { RegistrarParts } from './registrar.js';
 
 /** Bytes that a frame has beside each contact: its length and its lifetime. */
 const ADDED_BYTES = 2 + LIFETIME_BYTES;
 
 export class RelayedEntities {
-  readonly #parts: PartsForRegistrar;
+  readonly #parts: RegistrarParts;
   readonly #entities: Entities;
   readonly #relays: Pick<Relays, 'addresses'>;
   // Bounded by the registrations: entries go with them.
@@ -25,7 +25,7 @@ export class RelayedEntities {
   // Versions that have been announced.
   readonly #told = new WeakSet<EncodedContact>();
 
-  constructor(parts: PartsForRegistrar, entities: Entities, relays: Pick<Relays, 'addresses'>) {
+  constructor(parts: RegistrarParts, entities: Entities, relays: Pick<Relays, 'addresses'>) {
     this.#parts = parts;
     this.#entities = entities;
     this.#relays = relays;

@@ -6,8 +6,8 @@ import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
+import type { AckLevel } from './ack-level.js';
 import { DueList } from './due-list.js';
-import type { Hearing } from './hearing.js';
 
 /** After an announce that no holder has heard. */
 const RETRY_MS = 10_000;
@@ -22,7 +22,7 @@ export const AT_ONCE = 8_192;
 /** Registrations that are due within this part of their period are announced with those that are due, where that makes a sweep. */
 const TOGETHER = 0.25;
 
-export interface RenewalsDependencies {
+export interface RenewalsParts {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly isWorthSweeping: (count: number) => boolean;
@@ -31,7 +31,7 @@ export interface RenewalsDependencies {
 }
 
 export class Renewals {
-  readonly #deps: RenewalsDependencies;
+  readonly #parts: RenewalsParts;
   readonly #runtime: Runtime;
   // Registrations of one period, which is the usual one halved as often as the index says. Their lists are in order of time but for the
   // jitter. At most as many as there are halvings from the longest lifetime to the shortest; bounded by the registrations.
@@ -49,9 +49,9 @@ export class Renewals {
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
 
-  constructor(deps: RenewalsDependencies) {
-    const { runtime } = deps;
-    this.#deps = deps;
+  constructor(parts: RenewalsParts) {
+    const { runtime } = parts;
+    this.#parts = parts;
     this.#runtime = runtime;
     const usual = new DueList<ContactId>(runtime.now());
     this.#lists = [usual];
@@ -73,12 +73,12 @@ export class Renewals {
   }
 
   /** The holders were told. `lifetimeMs`: for how long they keep the registration. */
-  set(id: ContactId, hearing: Hearing, lifetimeMs: number): void {
+  set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
     this.#remove(id);
     const usual = Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
-    const halvings = hearing === 'none' ? usual : this.#halvingsAfter(id, hearing, usual);
+    const halvings = ackLevel === 'none' ? usual : this.#halvingsAfter(id, ackLevel, usual);
     const periodMs = limits.republishMs / 2 ** halvings;
-    const isRetried = hearing === 'none' && RETRY_MS < periodMs;
+    const isRetried = ackLevel === 'none' && RETRY_MS < periodMs;
     const dueMs = jittered(this.#runtime, isRetried ? RETRY_MS : periodMs, JITTER);
     const list = isRetried ? this.#unheard : this.#listOf(halvings);
     list.set(id, this.#runtime.now() + dueMs);
@@ -100,9 +100,9 @@ export class Renewals {
   }
 
   /** After an announce that too few holders heard, periods grow to the usual length step by step, also when the next one reaches enough. */
-  #halvingsAfter(id: ContactId, hearing: Hearing, usual: number): number {
+  #halvingsAfter(id: ContactId, ackLevel: AckLevel, usual: number): number {
     const before = this.#repairs.get(id);
-    if (before === undefined && hearing === 'enough') return usual;
+    if (before === undefined && ackLevel === 'enough') return usual;
     const halvings = Math.max(usual, before === undefined ? FIRST_HALVINGS : before - 1);
     if (halvings > usual) this.#repairs.set(id, halvings);
     else this.#repairs.delete(id);
@@ -119,9 +119,9 @@ export class Renewals {
     if (soonest >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = soonest;
-    this.#alarm = this.#deps.alarms.at(soonest, () => {
+    this.#alarm = this.#parts.alarms.at(soonest, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
-      this.#deps.onDue(this.#takeDue());
+      this.#parts.onDue(this.#takeDue());
       this.#watch();
     });
   }
@@ -132,7 +132,7 @@ export class Renewals {
     const soon = (halvings: number) => now + (TOGETHER * limits.republishMs) / 2 ** halvings;
     const count = () =>
       this.#lists.reduce((sum, list, halvings) => sum + (list?.count(soon(halvings)) ?? 0), 0);
-    const isSwept = this.#isFull || this.#deps.isWorthSweeping(this.#unheard.count(now) + count());
+    const isSwept = this.#isFull || this.#parts.isWorthSweeping(this.#unheard.count(now) + count());
     const due = this.#take(AT_ONCE, (halvings) => (isSwept && halvings !== undefined ? soon(halvings) : now));
     this.#isFull = due.length === AT_ONCE;
     return due;

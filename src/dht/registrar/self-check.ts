@@ -7,10 +7,10 @@ import type { RpcClient } from '../../net/rpc/client.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
-import type { Hearing } from './hearing.js';
+import type { AckLevel } from './ack-level.js';
 import type { Refusals } from './refusals.js';
 
-interface PartsForSelfCheck {
+interface SelfCheckParts {
   readonly alarms: Alarms;
   readonly client: RpcClient;
   readonly contacts: Contacts;
@@ -22,18 +22,18 @@ interface PartsForSelfCheck {
 const CHECKS_MS = [10_000, 30_000];
 
 export class SelfCheck {
-  readonly #parts: PartsForSelfCheck;
+  readonly #parts: SelfCheckParts;
   readonly #refusals: Refusals;
   #checks = 0;
 
-  constructor(parts: PartsForSelfCheck, refusals: Refusals) {
+  constructor(parts: SelfCheckParts, refusals: Refusals) {
     this.#parts = parts;
     this.#refusals = refusals;
   }
 
   /** So many holders have heard of the registrations. */
-  told([id]: readonly ContactId[], hearing: Hearing): void {
-    const isFirst = this.#checks === 0 && hearing !== 'none' && !this.#parts.self.isDialOnly;
+  told([id]: readonly ContactId[], ackLevel: AckLevel): void {
+    const isFirst = this.#checks === 0 && ackLevel !== 'none' && !this.#parts.self.isDialOnly;
     if (isFirst && id !== undefined) this.#checkLater(id);
   }
 

@@ -5,9 +5,9 @@ import type { PackedContact, Versions } from '../../base/contracts/extension.js'
 import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Contacts } from '../contacts/contacts.js';
+import type { Caller } from './announce-queue.js';
 import type { Registering } from './calls/register-call.js';
 import type { Entities } from './entities.js';
-import type { Caller } from './turns.js';
 import type { Withdrawals } from './withdrawals.js';
 
 export interface ExactVersionsParts {

@@ -5,17 +5,17 @@ import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Hearing } from './hearing.js';
+import type { AckLevel } from './ack-level.js';
+import { AnnounceQueue, type AnnounceQueueParts, type Caller } from './announce-queue.js';
 import { AT_ONCE, Renewals } from './renewals.js';
-import { type Caller, Turns, type TurnsDependencies } from './turns.js';
 
-export interface WithdrawalsDependencies
-  extends Omit<TurnsDependencies, 'onDone' | 'onDeserted' | 'tell' | 'sweep'> {
-  readonly tell: (contact: EncodedContact, signal: Abortable) => Promise<Hearing>;
+export interface WithdrawalsParts
+  extends Omit<AnnounceQueueParts, 'onDone' | 'onDeserted' | 'tell' | 'sweep'> {
+  readonly tell: (contact: EncodedContact, signal: Abortable) => Promise<AckLevel>;
   /** `contactOf`: what is withdrawn of an id; `undefined` when it is registered again. */
   readonly sweep: (
     contactOf: (id: ContactId) => EncodedContact | undefined,
-    ...rest: Parameters<TurnsDependencies['sweep']>
+    ...rest: Parameters<AnnounceQueueParts['sweep']>
   ) => Promise<void>;
 }
 
@@ -28,26 +28,26 @@ interface Farewell {
 }
 
 export class Withdrawals {
-  readonly #deps: WithdrawalsDependencies;
+  readonly #parts: WithdrawalsParts;
   // Bounded by what was registered.
   readonly #contacts = new LazyMap<ContactId, EncodedContact>();
-  readonly #turns: Turns;
+  readonly #announceQueue: AnnounceQueue;
   readonly #renewals: Renewals;
   #farewell: Farewell | undefined;
 
-  constructor(deps: WithdrawalsDependencies) {
-    this.#deps = deps;
-    this.#turns = new Turns({
-      ...deps,
+  constructor(parts: WithdrawalsParts) {
+    this.#parts = parts;
+    this.#announceQueue = new AnnounceQueue({
+      ...parts,
       tell: async (id, signal) => {
         const contact = this.#contactOf(id);
-        return contact === undefined ? 'none' : deps.tell(contact, signal);
+        return contact === undefined ? 'none' : parts.tell(contact, signal);
       },
-      sweep: (...rest) => deps.sweep((id) => this.#contactOf(id), ...rest),
-      onDone: (id, hearing) => this.#onDone(id, hearing),
+      sweep: (...rest) => parts.sweep((id) => this.#contactOf(id), ...rest),
+      onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
       onDeserted: () => this.#farewell?.end(),
     });
-    this.#renewals = new Renewals({ ...deps, onDue: (ids) => this.#turns.add(ids) });
+    this.#renewals = new Renewals({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
   }
 
   get size(): number {
@@ -58,8 +58,8 @@ export class Withdrawals {
   withdraw(contact: EncodedContact, caller: Caller): void {
     this.#contacts.set(contact.id, contact);
     this.#renewals.delete(contact.id);
-    if (this.#deps.hasNodes()) return this.#turns.join(contact.id, caller);
-    this.#turns.add([contact.id]);
+    if (this.#parts.hasNodes()) return this.#announceQueue.join(contact.id, caller);
+    this.#announceQueue.add([contact.id]);
     caller.onDone();
   }
 
@@ -74,7 +74,8 @@ export class Withdrawals {
     return new Promise((end) => {
       this.#farewell = { registered, withdrawalOf, isHeard: false, end };
       void this.#addAll(registered.keys());
-      for (const id of this.#contacts.keys()) if (!this.#turns.isTelling(id)) this.#turns.add([id]);
+      for (const id of this.#contacts.keys())
+        if (!this.#announceQueue.isTelling(id)) this.#announceQueue.add([id]);
     });
   }
 
@@ -83,29 +84,29 @@ export class Withdrawals {
     let some: ContactId[] = [];
     for (const id of ids) {
       if (some.push(id) < AT_ONCE) continue;
-      this.#turns.add(some);
+      this.#announceQueue.add(some);
       some = [];
-      await new Promise<void>((resolve) => void this.#deps.runtime.setTimer(0, resolve));
+      await new Promise<void>((resolve) => void this.#parts.runtime.setTimer(0, resolve));
       if (this.#farewell === undefined) return;
     }
-    this.#turns.add(some);
+    this.#announceQueue.add(some);
   }
 
   /** The id is registered again: its holders hear of that instead. Returns whether they had still to hear of the withdrawal. */
   forget(id: ContactId): boolean {
     if (!this.#contacts.delete(id)) return false;
     this.#renewals.delete(id);
-    this.#turns.forget(id);
+    this.#announceQueue.forget(id);
     return true;
   }
 
   /** Another node has become known. */
   onNodes(): void {
-    this.#turns.run();
+    this.#announceQueue.run();
   }
 
   close(): void {
-    this.#turns.close();
+    this.#announceQueue.close();
     this.#renewals.close();
     this.#contacts.clear();
     this.#farewell = undefined;
@@ -121,11 +122,11 @@ export class Withdrawals {
   }
 
   /** Where holders have not heard after several attempts, the contact expires by itself. */
-  #onDone(id: ContactId, hearing: Hearing): void {
-    if (this.#turns.isWaiting(id)) return;
-    const isToldEnough = hearing === 'enough' && !this.#renewals.isRepairing(id);
+  #onDone(id: ContactId, ackLevel: AckLevel): void {
+    if (this.#announceQueue.isWaiting(id)) return;
+    const isToldEnough = ackLevel === 'enough' && !this.#renewals.isRepairing(id);
     if (this.#farewell === undefined && !isToldEnough && this.#contacts.has(id)) {
-      this.#renewals.set(id, hearing === 'none' ? 'few' : hearing, limits.registrationMs);
+      this.#renewals.set(id, ackLevel === 'none' ? 'few' : ackLevel, limits.registrationMs);
       if (this.#renewals.isRepairing(id)) return;
     }
     this.#renewals.delete(id);
@@ -133,7 +134,7 @@ export class Withdrawals {
     if (this.#farewell === undefined) return;
     const { registered, end } = this.#farewell;
     registered.delete(id);
-    this.#farewell.isHeard ||= hearing !== 'none';
+    this.#farewell.isHeard ||= ackLevel !== 'none';
     if (!this.#farewell.isHeard || registered.size + this.#contacts.size === 0) end();
   }
 }

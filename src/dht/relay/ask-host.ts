@@ -12,7 +12,7 @@ import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import type { RelayService } from './relay-service.js';
 
-interface PartsForAsking {
+interface AskingParts {
   readonly self: OwnNode;
   readonly client: RpcClient;
   readonly routing: Routing;
@@ -26,7 +26,7 @@ interface PartsForAsking {
  */
 export function askHost<Result>(
   asked: EncodedContact,
-  parts: PartsForAsking,
+  parts: AskingParts,
   signal: Abortable | undefined,
   read: (contact: EncodedContact | undefined) => Result,
 ): Promise<Result> {
@@ -44,7 +44,7 @@ export function askHost<Result>(
 
 async function askRelays(
   asked: EncodedContact,
-  parts: PartsForAsking,
+  parts: AskingParts,
   signal: Abortable | undefined,
 ): Promise<EncodedContact | undefined> {
   let isAnswered = false;
@@ -69,7 +69,7 @@ async function askRelays(
 function askerOf(
   { via, address }: RelayAddress,
   asked: EncodedContact,
-  { self, client, routing, relayService }: PartsForAsking,
+  { self, client, routing, relayService }: AskingParts,
   signal: Abortable | undefined,
 ): (() => Promise<EncodedContact | undefined>) | undefined {
   if (via === self.contact.id) {

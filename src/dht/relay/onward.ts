@@ -9,7 +9,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
 import { OnwardShares } from './onward-shares.js';
 
-export interface OnwardDependencies {
+export interface OnwardParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly randomBytes: (count: number) => Uint8Array;
@@ -35,7 +35,7 @@ interface Host {
 }
 
 export class Onward {
-  readonly #deps: OnwardDependencies;
+  readonly #parts: OnwardParts;
   // Hosts of which something waits, also after their sessions have ended; the one served last is last. Bounded by limits.onwardWaiting.
   readonly #hosts = new LazyMap<Session, Host>();
   readonly #shares: OnwardShares;
@@ -47,9 +47,9 @@ export class Onward {
   #alarm: Alarm | undefined;
   #isClosed = false;
 
-  constructor(deps: OnwardDependencies) {
-    this.#deps = deps;
-    this.#shares = new OnwardShares(deps.randomBytes);
+  constructor(parts: OnwardParts) {
+    this.#parts = parts;
+    this.#shares = new OnwardShares(parts.randomBytes);
   }
 
   get size(): number {
@@ -68,7 +68,7 @@ export class Onward {
 
   /** The host at the other end of the session has said so of what it hosts. What the holders are being told already is not told again. */
   add(how: Said['how'], contact: EncodedContact, session: Session): void {
-    if (this.#isClosed || !this.#deps.isBeyond(session)) return;
+    if (this.#isClosed || !this.#parts.isBeyond(session)) return;
     const said = { how, contact, by: (session.peer as EncodedContact).id };
     if (this.#isBeingTold(said, session)) return;
     this.#drop(session, contact.id);
@@ -96,7 +96,7 @@ export class Onward {
   /** One of each host in turn, for as long as there are places. */
   #run(): void {
     if (this.#isClosed) return;
-    const now = this.#deps.now();
+    const now = this.#parts.now();
     let soonest = Number.POSITIVE_INFINITY;
     for (const [session, host] of this.#hosts) {
       if (this.#running >= limits.onwardAtOnce) return;
@@ -113,7 +113,7 @@ export class Onward {
       void this.#tell(said);
     }
     this.#alarm?.cancel();
-    if (soonest < Number.POSITIVE_INFINITY) this.#alarm = this.#deps.alarms.at(soonest, () => this.#run());
+    if (soonest < Number.POSITIVE_INFINITY) this.#alarm = this.#parts.alarms.at(soonest, () => this.#run());
   }
 
   #isBeingTold({ how, contact, by }: Said, session: Session): boolean {
@@ -124,7 +124,7 @@ export class Onward {
 
   async #tell(said: Said): Promise<void> {
     const { how, contact } = said;
-    const { announce, withdraw } = this.#deps;
+    const { announce, withdraw } = this.#parts;
     this.#running++;
     this.#underWay.set(contact.id, said);
     try {

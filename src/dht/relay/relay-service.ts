@@ -10,7 +10,7 @@ import type { Session } from '../../net/session/session.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Finder } from '../lookup/find.js';
-import type { Walker } from '../lookup/walker.js';
+import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import { announceFor, withdraw } from '../registrar/announce.js';
@@ -21,14 +21,14 @@ import { Onward } from './onward.js';
 import { RelayedHosts } from './relayed-hosts.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForRelayService {
+export interface RelayServiceParts {
   readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly self: Pick<OwnNode, 'contact'>;
   readonly alarms: Alarms;
   readonly arbitration: Pick<Arbitration, 'decide'>;
   readonly contacts: Contacts;
   readonly routing: Pick<Routing, 'isBeyond'>;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   readonly finder: Pick<Finder, 'findFor'>;
 }
 
@@ -38,7 +38,7 @@ export class RelayService {
   readonly #finds: FindsForOthers<Exact>;
   readonly #arbitration: Pick<Arbitration, 'decide'>;
 
-  constructor(parts: PartsForRelayService) {
+  constructor(parts: RelayServiceParts) {
     const { alarms, arbitration, self } = parts;
     const { runtime } = parts.options;
     this.#arbitration = arbitration;

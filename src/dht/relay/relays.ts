@@ -11,7 +11,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
 import { relayAddresses } from './relay-addresses.js';
 
-export interface RelaysDependencies {
+export interface RelaysParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Whether something is registered that nobody could ask for otherwise. */
@@ -40,7 +40,7 @@ const LOOK_MS = 1_000;
 const CHANGE_MS = limits.relayKeepAliveMs / 2;
 
 export class Relays {
-  readonly #deps: RelaysDependencies;
+  readonly #parts: RelaysParts;
   // Bounded by limits.relays.
   readonly #relays = new LazyMap<ContactId, Relay>();
   // Relays that have failed, with the time until which they are passed over. Bounded by limits.relaysFailed, oldest first.
@@ -54,8 +54,8 @@ export class Relays {
   #alarmAt = Number.POSITIVE_INFINITY;
   #isClosed = false;
 
-  constructor(deps: RelaysDependencies) {
-    this.#deps = deps;
+  constructor(parts: RelaysParts) {
+    this.#parts = parts;
   }
 
   get size(): number {
@@ -85,7 +85,7 @@ export class Relays {
   /** A node has come into the table: it may be the first that can be a relay, or be one again. */
   onNode({ id }: EncodedContact): void {
     this.#failed.delete(id);
-    if (this.#relays.size < limits.relays && this.#deps.isNeeded()) this.#lookSoon();
+    if (this.#relays.size < limits.relays && this.#parts.isNeeded()) this.#lookSoon();
   }
 
   onSessionClosed(session: Session): void {
@@ -117,7 +117,7 @@ export class Relays {
 
   /** Replaces relays that no longer answer. */
   async #lookAtAll(): Promise<void> {
-    this.#lookedAt = this.#deps.now();
+    this.#lookedAt = this.#parts.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#keep(relay)));
     while (!this.#isClosed && this.#relays.size < limits.relays) {
       const next = this.#candidates().slice(0, limits.relays - this.#relays.size);
@@ -128,8 +128,8 @@ export class Relays {
   }
 
   #candidates(): readonly EncodedContact[] {
-    const now = this.#deps.now();
-    return this.#deps
+    const now = this.#parts.now();
+    return this.#parts
       .candidates()
       .filter(({ id }) => !this.#relays.has(id) && (this.#failed.get(id) ?? Number.NEGATIVE_INFINITY) <= now);
   }
@@ -139,7 +139,7 @@ export class Relays {
     const session = await this.#sessionWith(contact);
     if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
     // One whose sessions end again and again is none to rely on.
-    const now = this.#deps.now();
+    const now = this.#parts.now();
     if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs) {
       this.#relays.delete(contact.id);
       this.#fail(contact.id);
@@ -147,7 +147,7 @@ export class Relays {
     }
     relay.session = session;
     relay.renewedAt = now;
-    await this.#deps.tellAll(contact);
+    await this.#parts.tellAll(contact);
   }
 
   async #take(contact: EncodedContact): Promise<void> {
@@ -156,13 +156,13 @@ export class Relays {
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, renewedAt: Number.NEGATIVE_INFINITY });
     // One that is back before what is registered has ceased to name it.
-    if (this.#addresses.some(({ via }) => via === contact.id)) await this.#deps.tellAll(contact);
+    if (this.#addresses.some(({ via }) => via === contact.id)) await this.#parts.tellAll(contact);
   }
 
   /** The session over which the node has answered; `undefined` where it has not. */
   async #sessionWith(contact: EncodedContact): Promise<Session | undefined> {
     try {
-      const session = await this.#deps.ping(contact);
+      const session = await this.#parts.ping(contact);
       return session.endedBy === undefined ? session : undefined;
     } catch {
       return undefined;
@@ -171,7 +171,7 @@ export class Relays {
 
   #fail(id: ContactId): void {
     this.#failed.delete(id);
-    this.#failed.set(id, this.#deps.now() + limits.relayKeepAliveMs);
+    this.#failed.set(id, this.#parts.now() + limits.relayKeepAliveMs);
     const [oldest] = this.#failed.keys();
     if (this.#failed.size > limits.relaysFailed && oldest !== undefined) this.#failed.delete(oldest);
   }
@@ -183,26 +183,26 @@ export class Relays {
       this.#addresses = addresses;
       this.#isChanged = true;
     }
-    if (!this.#deps.isNeeded()) this.#isChanged = false; // nothing has been said yet
+    if (!this.#parts.isNeeded()) this.#isChanged = false; // nothing has been said yet
     if (!this.#isChanged) return;
-    const now = this.#deps.now();
+    const now = this.#parts.now();
     if (now - this.#changedAt < CHANGE_MS) return this.#lookAt(this.#changedAt + CHANGE_MS);
     this.#isChanged = false;
     this.#changedAt = now;
-    this.#deps.onChanged();
+    this.#parts.onChanged();
   }
 
   #lookSoon(): void {
-    if (this.#look === undefined) this.#lookAt(Math.max(this.#deps.now(), this.#lookedAt + LOOK_MS));
+    if (this.#look === undefined) this.#lookAt(Math.max(this.#parts.now(), this.#lookedAt + LOOK_MS));
   }
 
   #lookAt(moment: number): void {
     if (this.#isClosed || moment >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = moment;
-    this.#alarm = this.#deps.alarms.at(moment, () => {
+    this.#alarm = this.#parts.alarms.at(moment, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
-      if (this.#deps.isNeeded()) void this.#lookNow();
+      if (this.#parts.isNeeded()) void this.#lookNow();
       else this.rest();
     });
   }

@@ -11,7 +11,7 @@ import type { RoutingPeers } from './routing.js';
 import type { RoutingTable } from './routing-table.js';
 import { walkAfterMs } from './upkeep.js';
 
-export interface BucketUpkeepDependencies {
+export interface BucketUpkeepParts {
   readonly own: Key;
   readonly k: number;
   readonly runtime: Runtime;
@@ -27,7 +27,7 @@ export interface BucketUpkeepDependencies {
 }
 
 export class BucketUpkeep {
-  readonly #deps: BucketUpkeepDependencies;
+  readonly #parts: BucketUpkeepParts;
   readonly #refresh: Refresh;
   readonly #filler: Filler;
   /** When nodes that the walk home has passed over may be asked again. */
@@ -35,21 +35,21 @@ export class BucketUpkeep {
   #isRefreshing = false;
   #isClosed = false;
 
-  constructor(deps: BucketUpkeepDependencies) {
-    this.#deps = deps;
-    this.#refresh = new Refresh(deps.own);
+  constructor(parts: BucketUpkeepParts) {
+    this.#parts = parts;
+    this.#refresh = new Refresh(parts.own);
     this.#filler = new Filler({
-      ...deps,
-      findNode: (contact, target) => deps.peers.findNode(contact, target),
+      ...parts,
+      findNode: (contact, target) => parts.peers.findNode(contact, target),
       due: () => this.#due(),
       wasFilled: (bucket) => this.#refresh.wasFilled(bucket),
-      onFilled: (bucket) => this.#refresh.filled(bucket, deps.runtime.now()),
+      onFilled: (bucket) => this.#refresh.filled(bucket, parts.runtime.now()),
     });
   }
 
   /** A lookup has walked towards `target`: its bucket is fresh. */
   walked(target: Key): void {
-    this.#refresh.walked(target, this.#deps.runtime.now());
+    this.#refresh.walked(target, this.#parts.runtime.now());
   }
 
   /** The bucket has lost an entry, and no node waits for the place. */
@@ -74,15 +74,15 @@ export class BucketUpkeep {
 
   /** Walks home for the first time, or where that is due, and begins to fill the buckets that have room and were not walked to for long. */
   async refresh(): Promise<void> {
-    const { table, runtime, peers, fillsBuckets } = this.#deps;
+    const { table, runtime, peers, fillsBuckets } = this.#parts;
     if (this.#isRefreshing || this.#isClosed || table.size === 0) return;
     this.#isRefreshing = true;
     try {
       const isDue = runtime.now() >= (this.#walkAgainAt ?? Number.POSITIVE_INFINITY);
       if (isDue) this.#walkAgainAt = undefined;
       // A restarted node may be dialled before it has asked a seed. It holds nothing all the same.
-      const isJoining = !this.#refresh.hasWalkedHome;
-      if (isDue || isJoining) await peers.walkHome([], isJoining);
+      const isJoining = !this.#refresh.hasRunSelfLookup;
+      if (isDue || isJoining) await peers.selfLookup([], isJoining);
     } finally {
       this.#isRefreshing = false;
     }
@@ -90,7 +90,7 @@ export class BucketUpkeep {
   }
 
   health(): RoutingHealth {
-    const { table, own, runtime } = this.#deps;
+    const { table, own, runtime } = this.#parts;
     return healthReport(table, own, this.#refresh, runtime.now());
   }
 
@@ -101,7 +101,7 @@ export class BucketUpkeep {
 
   /** The buckets to fill now, furthest first. */
   #due(): readonly number[] {
-    const { table, own, k, runtime } = this.#deps;
+    const { table, own, k, runtime } = this.#parts;
     const nearest = table.bucketOfNearest(k);
     if (nearest === undefined) return [];
     return this.#refresh.stale(nearest, runtime.now(), (bucket) => walkAfterMs(own, bucket));

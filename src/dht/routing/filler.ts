@@ -12,7 +12,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { BucketFill, type FillRequest } from './bucket-fill.js';
 import type { RoutingTable } from './routing-table.js';
 
-export interface FillerDependencies {
+export interface FillerParts {
   readonly own: Key;
   readonly k: number;
   readonly runtime: Runtime;
@@ -40,12 +40,12 @@ const LATER_STEP_MS = 30_000;
  * one comes after twice the time. Full buckets save hops, and can wait.
  */
 const LATE_MS = 20;
-const LONGEST_STEP_MS = 60_000;
+const MAX_STEP_MS = 60_000;
 /** A step that is not late shortens the time to the next one by so much. Slowly, so that a process with hundreds of nodes has time for their lookups. */
 const RECOVERY = 0.95;
 
 export class Filler {
-  readonly #deps: FillerDependencies;
+  readonly #parts: FillerParts;
   // Bounded by the buckets that are due, some 20 in the largest of networks.
   readonly #fills = new LazyMap<number, BucketFill>();
   // Buckets for which there may be more in a while: nobody says of them that they are filled. Bounded likewise.
@@ -54,8 +54,8 @@ export class Filler {
   #stepMs = STEP_MS;
   #alarm: Alarm | undefined;
 
-  constructor(deps: FillerDependencies) {
-    this.#deps = deps;
+  constructor(parts: FillerParts) {
+    this.#parts = parts;
   }
 
   /** Begins, unless it is under way. */
@@ -75,7 +75,7 @@ export class Filler {
   }
 
   #stepLater(): Alarm {
-    const { alarms, runtime, due, wasFilled } = this.#deps;
+    const { alarms, runtime, due, wasFilled } = this.#parts;
     const leastMs = due().every(wasFilled) ? LATER_STEP_MS : STEP_MS;
     const ms = jittered(runtime, Math.max(this.#stepMs, leastMs), 0.5);
     const dueAt = runtime.now() + ms;
@@ -83,7 +83,7 @@ export class Filler {
       this.#alarm = undefined;
       const isLate = runtime.now() - dueAt > LATE_MS;
       this.#stepMs = isLate
-        ? Math.min(2 * this.#stepMs, LONGEST_STEP_MS)
+        ? Math.min(2 * this.#stepMs, MAX_STEP_MS)
         : Math.max(STEP_MS, RECOVERY * this.#stepMs);
       const isAsked = isLate || this.#inFlight >= limits.fillsAtOnce || this.#askNext();
       if (isAsked || this.#inFlight > 0) this.#alarm = this.#stepLater();
@@ -98,7 +98,7 @@ export class Filler {
 
   /** False when there is nobody to ask. */
   #askNext(): boolean {
-    const { table, k, due } = this.#deps;
+    const { table, k, due } = this.#parts;
     const poorestFirst = [...due()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));
     for (const bucket of poorestFirst) {
       const fill = table.sizeOf(bucket) < k ? this.#fillOf(bucket) : undefined;
@@ -117,16 +117,16 @@ export class Filler {
 
   #end(bucket: number): void {
     this.#fills.delete(bucket);
-    this.#deps.onFilled(bucket);
+    this.#parts.onFilled(bucket);
   }
 
   async #ask(fill: BucketFill, request: FillRequest, peer: EncodedContact): Promise<void> {
     this.#inFlight++;
     try {
-      const named = await this.#deps.findNode(peer, request.target);
+      const named = await this.#parts.findNode(peer, request.target);
       fill.answered(request, peer.key, named);
       for (const other of this.#fills.values()) for (const contact of named) other.hear(contact);
-      for (const contact of named) if (this.#deps.isHeldBack(contact)) this.#holdBack(contact.key);
+      for (const contact of named) if (this.#parts.isHeldBack(contact)) this.#holdBack(contact.key);
     } catch {
       fill.failed(request);
     } finally {
@@ -135,14 +135,14 @@ export class Filler {
   }
 
   #holdBack(key: Key): void {
-    const bucket = bucketIndex(this.#deps.own, key);
+    const bucket = bucketIndex(this.#parts.own, key);
     if (bucket !== undefined) this.#heldBack.add(bucket);
   }
 
   #fillOf(bucket: number): BucketFill {
     const known = this.#fills.get(bucket);
     if (known !== undefined) return known;
-    const { own, k, table, runtime, isEligible } = this.#deps;
+    const { own, k, table, runtime, isEligible } = this.#parts;
     const entries = table.entriesOf(bucket).map(({ contact }) => contact);
     const randomBytes = (count: number) => runtime.randomBytes(count);
     const fill = new BucketFill({ own, bucket, k, entries, isEligible, randomBytes });

@@ -7,7 +7,7 @@
 import { type Key, keyBytes } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { contactIn } from '../../base/wire/met-contacts.js';
+import { contactIn } from '../../base/wire/contact-interner.js';
 
 const CONTACT_BYTES = limits.hintContactBytes;
 /** What a hint costs: its contact, and an element of each array. */
@@ -15,14 +15,14 @@ const HINT_BYTES = CONTACT_BYTES + 4 + 4 + 4 + 4 + 1 + 1 + 1;
 const CELL_BYTES = 4;
 /** Hints in a cell on average, at least, when all places are taken; and at most, so that nobody fills one by choosing keys. */
 const CELL_MEAN = 4;
-const CELL_MOST = 32;
+const MAX_CELL = 32;
 const FIRST_CAPACITY = 16;
 /** Cells that are compared to find one that is crowded. */
 const CELLS_COMPARED = 4;
 /** Tellers share 256 counts, each of which is for a sixteenth of all hints. */
 const SHARES = 256;
 const SHARE_OF_ALL = 16;
-const SHARE_LEAST = 64;
+const MIN_SHARE = 64;
 
 const NONE = -1;
 /** Before the first hint, which most of the nodes of a test never have. */
@@ -31,7 +31,7 @@ const NO_UINT32 = new Uint32Array(0);
 const NO_UINT8 = new Uint8Array(0);
 
 /** Which share a hint counts for, when nobody told it: it has answered. */
-type Teller = Key | undefined;
+type Publisher = Key | undefined;
 
 export class Hints {
   readonly #most: number;
@@ -75,9 +75,9 @@ export class Hints {
     return this.#capacity * HINT_BYTES + this.#cells.byteLength + this.#told.byteLength;
   }
 
-  /** `teller` has named the contact. What is known already of the node stands until it fails. */
-  heard(contact: EncodedContact, teller: Key, now: number): void {
-    this.#put(contact, teller, now);
+  /** `publisher` has named the contact. What is known already of the node stands until it fails. */
+  heard(contact: EncodedContact, publisher: Key, now: number): void {
+    this.#put(contact, publisher, now);
   }
 
   /** The contact has answered, and the table has no place for it. */
@@ -128,7 +128,7 @@ export class Hints {
     return places.map((at) => this.#contactAt(at));
   }
 
-  #put(contact: EncodedContact, teller: Teller, now: number): void {
+  #put(contact: EncodedContact, publisher: Publisher, now: number): void {
     const { bytes, key } = contact;
     if (bytes.length > CONTACT_BYTES || this.#most === 0) return;
     const high = highOf(key);
@@ -136,29 +136,29 @@ export class Hints {
     const seconds = Math.floor(now / 1_000);
     const known = this.#size === 0 ? NONE : this.#find(high, low);
     if (known !== NONE) {
-      const isNews = teller === undefined || this.#isStale(known, seconds);
+      const isNews = publisher === undefined || this.#isStale(known, seconds);
       if (!isNews) return this.#hearAgain(known, seconds);
       this.#remove(known);
     }
-    const share = teller === undefined ? 0 : (teller[keyBytes - 1] as number);
-    if (teller !== undefined && (this.#told[share] as number) >= this.#sharedMost) return;
-    if (!this.#makeRoomFor(high, teller !== undefined, seconds)) return;
+    const share = publisher === undefined ? 0 : (publisher[keyBytes - 1] as number);
+    if (publisher !== undefined && (this.#told[share] as number) >= this.#sharedMost) return;
+    if (!this.#makeRoomFor(high, publisher !== undefined, seconds)) return;
     const at = this.#free;
     this.#free = this.#next[at] as number;
     this.#size++;
     this.#high[at] = high;
     this.#low[at] = low;
     this.#seenAt[at] = seconds;
-    this.#isVerified[at] = teller === undefined ? 1 : 0;
+    this.#isVerified[at] = publisher === undefined ? 1 : 0;
     this.#share[at] = share;
-    if (teller !== undefined) this.#told[share] = (this.#told[share] as number) + 1;
+    if (publisher !== undefined) this.#told[share] = (this.#told[share] as number) + 1;
     this.#length[at] = bytes.length;
     this.#contacts.set(bytes, at * CONTACT_BYTES);
     this.#link(at);
   }
 
   get #sharedMost(): number {
-    return Math.max(SHARE_LEAST, this.#most / SHARE_OF_ALL);
+    return Math.max(MIN_SHARE, this.#most / SHARE_OF_ALL);
   }
 
   /** That others name it again keeps it from ageing; that it has answered is not renewed by that. */
@@ -170,7 +170,7 @@ export class Hints {
   #makeRoomFor(high: number, isHearsay: boolean, seconds: number): boolean {
     if (this.#free === NONE && this.#capacity < this.#most) this.#grow();
     const cell = this.#cellOf(high);
-    if (this.#countIn(cell) >= CELL_MOST && !this.#evictFrom(cell, isHearsay, seconds)) return false;
+    if (this.#countIn(cell) >= MAX_CELL && !this.#evictFrom(cell, isHearsay, seconds)) return false;
     if (this.#free !== NONE) return true;
     return this.#evictFrom(this.#crowded(), isHearsay, seconds);
   }

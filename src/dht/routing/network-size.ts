@@ -3,7 +3,7 @@
 import type { Key } from '../../base/id/key.js';
 import { PREFIX_BITS, prefixOf } from '../../base/id/prefix.js';
 
-export interface NetworkSizeDependencies {
+export interface NetworkSizeParts {
   readonly own: Key;
   readonly k: number;
   readonly now: () => number;
@@ -15,17 +15,17 @@ export interface NetworkSizeDependencies {
 const LASTS_MS = 1_000;
 
 export class NetworkSize {
-  readonly #deps: NetworkSizeDependencies;
+  readonly #parts: NetworkSizeParts;
   #size = 0;
   #madeAt = Number.NEGATIVE_INFINITY;
 
-  constructor(deps: NetworkSizeDependencies) {
-    this.#deps = deps;
+  constructor(parts: NetworkSizeParts) {
+    this.#parts = parts;
   }
 
   /** An estimate: within a quarter of it, mostly, where there are more than k. */
   get size(): number {
-    const now = this.#deps.now();
+    const now = this.#parts.now();
     if (now - this.#madeAt < LASTS_MS) return this.#size;
     this.#madeAt = now;
     this.#size = this.#estimate();
@@ -33,7 +33,7 @@ export class NetworkSize {
   }
 
   #estimate(): number {
-    const { own, k, closest } = this.#deps;
+    const { own, k, closest } = this.#parts;
     const keys = closest();
     const furthest = keys[k - 1];
     // Fewer than k are all that there are.

@@ -27,7 +27,7 @@ export interface CheckedTable {
   claimFailed(contact: EncodedContact, isAtFault: boolean): void;
 }
 
-export interface NodeChecksDependencies {
+export interface NodeChecksParts {
   readonly own: Key;
   readonly k: number;
   readonly now: () => number;
@@ -40,7 +40,7 @@ export interface NodeChecksDependencies {
 const NOT_ASKED: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 
 export class NodeChecks {
-  readonly #deps: NodeChecksDependencies;
+  readonly #parts: NodeChecksParts;
   /** Checks of entries, and of nodes that may take their place. */
   readonly #entries: Verifier;
   /** Checks of contacts that peers have named. Apart, so that they cannot hold up those of entries. */
@@ -49,9 +49,9 @@ export class NodeChecks {
   readonly #contested = new Set<ContactId>();
   #isClosed = false;
 
-  constructor(deps: NodeChecksDependencies) {
-    this.#deps = deps;
-    const { now, alarms } = deps;
+  constructor(parts: NodeChecksParts) {
+    this.#parts = parts;
+    const { now, alarms } = parts;
     this.#entries = new Verifier({
       now,
       alarms,
@@ -103,7 +103,7 @@ export class NodeChecks {
   /** The arbiter prefers the known contact of a node to the one that it has now. The newcomer wins once the node no longer answers there. */
   async contest(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
     const { id } = incumbent;
-    const { peers, table } = this.#deps;
+    const { peers, table } = this.#parts;
     if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;
     this.#contested.add(id);
     try {
@@ -125,7 +125,7 @@ export class NodeChecks {
 
   /** An entry may answer over any session. */
   async #check(contact: EncodedContact): Promise<unknown> {
-    const { own, k, peers, table } = this.#deps;
+    const { own, k, peers, table } = this.#parts;
     if (!table.known(contact)?.equals(contact)) return this.#checkClaim(contact);
     const neighbours = table.closest(own, k);
     try {
@@ -139,7 +139,7 @@ export class NodeChecks {
 
   /** Neighbours are also asked which nodes they know near this one: a walk home would ask all of them in one minute. */
   async #askNeighbour(neighbour: EncodedContact, neighbours: readonly EncodedContact[]): Promise<void> {
-    const { own, k, peers, table } = this.#deps;
+    const { own, k, peers, table } = this.#parts;
     const furthest = neighbours[k - 1];
     for (const contact of await peers.findNode(neighbour, own)) {
       const isNear = furthest === undefined || compareDistance(own, contact.key, furthest.key) < 0;
@@ -149,7 +149,7 @@ export class NodeChecks {
 
   /** The node must answer at the address in the contact, though its id is known. Resolves to the fault where it does not. */
   async #checkClaim(contact: EncodedContact): Promise<unknown> {
-    const { peers, table } = this.#deps;
+    const { peers, table } = this.#parts;
     try {
       table.add(await peers.pingAddress(contact));
       return undefined;

@@ -11,7 +11,7 @@ export class Refresh {
   readonly #filled = new Set<number>();
   // Those of them that have lost an entry since, which is as if they had not been.
   readonly #lost = new Set<number>();
-  #hasWalkedHome = false;
+  #hasRunSelfLookup = false;
 
   constructor(own: Key) {
     this.#own = own;
@@ -20,7 +20,7 @@ export class Refresh {
   /** A lookup has walked towards `target`. */
   walked(target: Key, now: number): void {
     const bucket = bucketIndex(this.#own, target);
-    if (bucket === undefined) this.#hasWalkedHome = true;
+    if (bucket === undefined) this.#hasRunSelfLookup = true;
     else this.#walkedAt.set(bucket, now);
   }
 
@@ -47,8 +47,8 @@ export class Refresh {
   }
 
   /** Whether our neighbours were ever looked for. */
-  get hasWalkedHome(): boolean {
-    return this.#hasWalkedHome;
+  get hasRunSelfLookup(): boolean {
+    return this.#hasRunSelfLookup;
   }
 
   /**

@@ -39,7 +39,7 @@ const FRESH_MS = 60_000;
 /** How long after the failure of a node holders may be cut off from each other, and have different contacts. */
 const CALM_MS = 300_000;
 
-export interface RoutingDependencies extends RoutingTableOptions {
+export interface RoutingParts extends RoutingTableOptions {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   /** Memory for hints: nodes that have no place in the table. */
@@ -59,7 +59,7 @@ export interface RoutingPeers {
   /** Asks a node for those closest to a key. Rejects when it does not answer. */
   findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]>;
   /** Walks to our own key, from the nodes of the table and those `named`, to meet the nodes there. Does not reject. */
-  walkHome(named: readonly EncodedContact[], isJoining: boolean): Promise<unknown>;
+  selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<unknown>;
 }
 
 export interface RoutingEvents {
@@ -72,7 +72,7 @@ export interface RoutingEvents {
 }
 
 export class Routing implements CheckedTable {
-  readonly #deps: RoutingDependencies;
+  readonly #parts: RoutingParts;
   readonly #table: RoutingTable;
   readonly #replacements: Replacements;
   readonly #hints: Hints;
@@ -86,19 +86,19 @@ export class Routing implements CheckedTable {
   #failedAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
-  constructor(deps: RoutingDependencies) {
-    this.#deps = deps;
-    this.#table = new RoutingTable(deps);
-    this.#replacements = new Replacements(deps.own);
-    this.#hints = new Hints(deps.hintBytes);
+  constructor(parts: RoutingParts) {
+    this.#parts = parts;
+    this.#table = new RoutingTable(parts);
+    this.#replacements = new Replacements(parts.own);
+    this.#hints = new Hints(parts.hintBytes);
     this.#networkSize = new NetworkSize({
-      ...deps,
-      now: () => deps.runtime.now(),
-      closest: () => this.closest(deps.own, deps.k).map(({ key }) => key),
+      ...parts,
+      now: () => parts.runtime.now(),
+      closest: () => this.closest(parts.own, parts.k).map(({ key }) => key),
     });
-    this.#checks = new NodeChecks({ ...deps, now: () => deps.runtime.now(), table: this });
+    this.#checks = new NodeChecks({ ...parts, now: () => parts.runtime.now(), table: this });
     this.#upkeep = new BucketUpkeep({
-      ...deps,
+      ...parts,
       table: this.#table,
       isEligible: (contact) => this.isNews(contact),
       isHeldBack: (contact) => this.isQuarantined(contact.id, contact),
@@ -111,7 +111,7 @@ export class Routing implements CheckedTable {
 
   /** Whether no node has failed for some minutes. */
   get isCalm(): boolean {
-    return this.#deps.runtime.now() - this.#failedAt >= CALM_MS;
+    return this.#parts.runtime.now() - this.#failedAt >= CALM_MS;
   }
 
   /** An estimate of the number of nodes in the network. */
@@ -121,21 +121,21 @@ export class Routing implements CheckedTable {
 
   /** A node has answered at these addresses of its contact. Other nodes that were known there are forgotten. */
   addAt(contact: EncodedContact, addresses: readonly TransportInfo[]): void {
-    if (this.#isClosed || !this.#deps.isDialable(contact)) return;
+    if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     for (const address of addresses) this.#moveIn(contact, address);
     this.add(contact);
   }
 
   /** The node has proved its id, and has answered at an address of its contact. `contact`: as the node itself gives it. */
   add(contact: EncodedContact): void {
-    if (this.#isClosed || !this.#deps.isDialable(contact)) return;
+    if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
-    const outcome = this.#table.add(contact, this.#deps.runtime.now());
-    if (outcome.type === 'added') this.#deps.events.onAdded(contact);
+    const outcome = this.#table.add(contact, this.#parts.runtime.now());
+    if (outcome.type === 'added') this.#parts.events.onAdded(contact);
     // An entry that lives is never evicted: the newcomer waits until the upkeep finds one dead.
     if (outcome.type === 'full') {
       this.#replacements.add(contact);
-      this.#hints.answered(contact, this.#deps.runtime.now());
+      this.#hints.answered(contact, this.#parts.runtime.now());
     } else {
       this.#replacements.remove(contact);
       this.#hints.forget(contact.key);
@@ -151,7 +151,7 @@ export class Routing implements CheckedTable {
    * `isAtAsker`: the contact names the host that has dialled this node.
    */
   verify(contact: EncodedContact, isAtAsker = false): void {
-    if (this.#isClosed || !this.#deps.isDialable(contact)) return;
+    if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
     const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
     // While it is being asked, it may dial this node for the same reason.
@@ -165,11 +165,11 @@ export class Routing implements CheckedTable {
    * and visitors are gone by then. `isAtAsker`: as for `verify`. `isBeingAsked`: this node already waits for its answer.
    */
   called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
-    const bucket = bucketIndex(this.#deps.own, contact.key);
-    if (this.#isClosed || bucket === undefined || !this.#deps.isDialable(contact)) return;
+    const bucket = bucketIndex(this.#parts.own, contact.key);
+    if (this.#isClosed || bucket === undefined || !this.#parts.isDialable(contact)) return;
     const entry = this.#table.at(contact.key);
     const size = this.#table.sizeOf(bucket);
-    const isFull = size >= this.#deps.k;
+    const isFull = size >= this.#parts.k;
     if (entry === undefined && !isFull && (size >= FEW || isBeingAsked))
       return this.#replacements.add(contact);
     const isWanted =
@@ -208,18 +208,18 @@ export class Routing implements CheckedTable {
   }
 
   /** An asked node has named these contacts. They become hints, from which later walks may start. */
-  heard(contacts: readonly EncodedContact[], { key: teller }: EncodedContact): void {
-    const { own, runtime, hintBytes } = this.#deps;
+  heard(contacts: readonly EncodedContact[], { key: publisher }: EncodedContact): void {
+    const { own, runtime, hintBytes } = this.#parts;
     if (hintBytes === 0 || this.#isClosed) return;
     const now = runtime.now();
     for (const contact of contacts)
       if (!equalBytes(contact.key, own) && !this.#quarantine.holdsContact(contact, now))
-        this.#hints.heard(contact, teller, now);
+        this.#hints.heard(contact, publisher, now);
   }
 
   /** A node has answered a request. */
   answered(contact: EncodedContact): void {
-    if (!this.#isClosed) this.#table.touch(contact, this.#deps.runtime.now());
+    if (!this.#isClosed) this.#table.touch(contact, this.#parts.runtime.now());
   }
 
   /**
@@ -229,10 +229,10 @@ export class Routing implements CheckedTable {
   failed(
     id: ContactId,
     asked: EncodedContact | undefined = this.get(id),
-    askedAt = this.#deps.runtime.now(),
+    askedAt = this.#parts.runtime.now(),
   ): void {
     if (this.#isClosed) return;
-    const now = this.#deps.runtime.now();
+    const now = this.#parts.runtime.now();
     this.#failedAt = now;
     this.#quarantine.strike(id, now, asked);
     if (asked !== undefined) this.#hints.forget(asked.key);
@@ -262,7 +262,7 @@ export class Routing implements CheckedTable {
 
   /** Whether the node was the last to answer at the address, an hour ago or less. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
-    return this.#residents.isAt(addressKey(address), contact, this.#deps.runtime.now());
+    return this.#residents.isAt(addressKey(address), contact, this.#parts.runtime.now());
   }
 
   /** Removes the node from the table. A node that waits for the place is asked next. */
@@ -270,7 +270,7 @@ export class Routing implements CheckedTable {
     const entry = this.#table.get(id);
     if (entry === undefined) return;
     this.#table.remove(entry.key);
-    this.#deps.events.onRemoved(entry.contact);
+    this.#parts.events.onRemoved(entry.contact);
     this.#promote(entry.key);
   }
 
@@ -282,14 +282,14 @@ export class Routing implements CheckedTable {
     if (this.isElsewhere(contact)) return;
     // Requests that ended with the session have counted as a failure, whose quarantine is shorter.
     this.#quarantine.clear(id);
-    this.#quarantine.strike(id, this.#deps.runtime.now(), contact, limits.goodbyeMs);
+    this.#quarantine.strike(id, this.#parts.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
     this.#upkeep.forget(contact);
     this.#replacements.remove(contact);
     this.remove(id);
     // With so few left, the next to go could be the last. Checks of neighbours bring others.
-    if (this.size < FEW) for (const entry of this.closest(this.#deps.own, FEW)) this.#checks.add(entry);
-    this.#deps.events.onReplaced(contact);
+    if (this.size < FEW) for (const entry of this.closest(this.#parts.own, FEW)) this.#checks.add(entry);
+    this.#parts.events.onReplaced(contact);
   }
 
   /** Asks an entry whether it is still there. */
@@ -301,13 +301,13 @@ export class Routing implements CheckedTable {
   /** The application says that the contact does not work. */
   unreachable(id: ContactId): void {
     this.#hints.forget(keyOf(bytesOfContactId(id)));
-    this.#quarantine.strike(id, this.#deps.runtime.now(), this.get(id));
+    this.#quarantine.strike(id, this.#parts.runtime.now(), this.get(id));
     this.remove(id);
   }
 
   /** Whether a node failed a short while ago. `contact`: only failures at its address; the node may answer at another one. */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
-    const now = this.#deps.runtime.now();
+    const now = this.#parts.runtime.now();
     return contact === undefined
       ? this.#quarantine.holds(id, now)
       : this.#quarantine.holdsContact(contact, now);
@@ -318,7 +318,7 @@ export class Routing implements CheckedTable {
    * announcing node can dial.
    */
   isTooFarToHold(key: Key, reach?: Reach): boolean {
-    const { own, k } = this.#deps;
+    const { own, k } = this.#parts;
     return this.#table.areCloser(k, key, own, reach);
   }
 
@@ -347,7 +347,7 @@ export class Routing implements CheckedTable {
     sure: readonly EncodedContact[],
     reach: Reach | undefined,
   ): readonly EncodedContact[] {
-    const now = this.#deps.runtime.now();
+    const now = this.#parts.runtime.now();
     const bar = sure[FIRST_ASKED - 1]?.key;
     return this.#hints
       .closest(target, limits.hintsAWalk, now, bar)
@@ -362,7 +362,7 @@ export class Routing implements CheckedTable {
 
   /** This node reaches the network again: walks home and fills its buckets anew. */
   joined(): Promise<void> {
-    return this.#upkeep.joined(this.#quarantine.lastUntil(this.#deps.runtime.now()));
+    return this.#upkeep.joined(this.#quarantine.lastUntil(this.#parts.runtime.now()));
   }
 
   /** Walks home and fills buckets, as far as that is due. */
@@ -379,13 +379,13 @@ export class Routing implements CheckedTable {
     return (
       this.#table.at(contact.key) === undefined &&
       !this.isQuarantined(contact.id, contact) &&
-      this.#deps.isDialable(contact)
+      this.#parts.isDialable(contact)
     );
   }
 
   /** A node did not answer at the address that was named for it. `isAtFault`: false where this node did not get to ask. */
   claimFailed(contact: EncodedContact, isAtFault: boolean): void {
-    if (isAtFault) this.#quarantine.strike(contact.id, this.#deps.runtime.now(), contact);
+    if (isAtFault) this.#quarantine.strike(contact.id, this.#parts.runtime.now(), contact);
     this.#promote(contact.key);
   }
 
@@ -427,7 +427,7 @@ export class Routing implements CheckedTable {
 
   #moveIn(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
-    const former = this.#residents.answered(key, contact, this.#deps.runtime.now());
+    const former = this.#residents.answered(key, contact, this.#parts.runtime.now());
     if (former === undefined) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
     // The former node has moved, and the table has its new address.
@@ -435,18 +435,18 @@ export class Routing implements CheckedTable {
     this.#hints.forget(former.key);
     this.#replacements.remove(former);
     this.remove(former.id);
-    this.#deps.events.onReplaced(former, contact);
+    this.#parts.events.onReplaced(former, contact);
   }
 
   /** Whether the node answered a moment ago. Without this, a crowd that joins through this node would have it asked without end. */
   #isFresh({ key }: EncodedContact): boolean {
     const entry = this.#table.at(key);
-    return entry !== undefined && entry.verifiedAt > this.#deps.runtime.now() - FRESH_MS;
+    return entry !== undefined && entry.verifiedAt > this.#parts.runtime.now() - FRESH_MS;
   }
 
   /** If the bucket of `key` has room, checks the newest node that waits for it. */
   #promote(key: Key): void {
-    const bucket = bucketIndex(this.#deps.own, key);
+    const bucket = bucketIndex(this.#parts.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
     const replacement = this.#replacements.take(key);
     if (replacement === undefined) this.#upkeep.lost(bucket);
@@ -454,15 +454,15 @@ export class Routing implements CheckedTable {
   }
 
   #hasRoomFor(key: Key): boolean {
-    const bucket = bucketIndex(this.#deps.own, key);
-    return bucket !== undefined && this.#table.sizeOf(bucket) < this.#deps.k;
+    const bucket = bucketIndex(this.#parts.own, key);
+    return bucket !== undefined && this.#table.sizeOf(bucket) < this.#parts.k;
   }
 
   /** Once a minute: refreshes the buckets, and checks waiting nodes for which there is room. */
   #setTick(): Alarm {
-    return this.#deps.alarms.after(jittered(this.#deps.runtime, TICK_MS, 0.2), () => {
+    return this.#parts.alarms.after(jittered(this.#parts.runtime, TICK_MS, 0.2), () => {
       this.#tick = this.#isClosed ? undefined : this.#setTick();
-      this.#deps.events.onTick();
+      this.#parts.events.onTick();
       void this.refresh();
       for (const key of this.#replacements.keys()) this.#promote(key);
     });
@@ -470,7 +470,7 @@ export class Routing implements CheckedTable {
 
   /** Checks the entries one after the other, spread evenly over time. */
   #setTurn(): Alarm {
-    const { alarms, runtime } = this.#deps;
+    const { alarms, runtime } = this.#parts;
     return alarms.after(jittered(runtime, nextTurnMs(this.size), 0.2), () => {
       this.#turn = this.#isClosed ? undefined : this.#setTurn();
       const entry = nextTurn(this.#table.entries(), runtime.now());

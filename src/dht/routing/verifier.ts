@@ -7,7 +7,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-export interface VerifierDependencies {
+export interface VerifierParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Most checks under way: each may hold a dial for as long as one takes. */
@@ -26,7 +26,7 @@ interface Check {
 }
 
 export class Verifier {
-  readonly #deps: VerifierDependencies;
+  readonly #parts: VerifierParts;
   // Bounded by limits.verifications: what comes later is not checked.
   readonly #queue = new LazyMap<string, Check>();
   // Bounded by `atOnce`.
@@ -35,9 +35,9 @@ export class Verifier {
   #filledAt: number;
   #alarm: Alarm | undefined;
 
-  constructor(deps: VerifierDependencies) {
-    this.#deps = deps;
-    this.#filledAt = deps.now();
+  constructor(parts: VerifierParts) {
+    this.#parts = parts;
+    this.#filledAt = parts.now();
   }
 
   /** How many wait. */
@@ -90,26 +90,26 @@ export class Verifier {
 
   async #check(check: Check): Promise<void> {
     this.#underWay.add(check);
-    const outcome = await this.#deps.check(check.contact);
+    const outcome = await this.#parts.check(check.contact);
     this.#underWay.delete(check);
     check.end(outcome);
     this.#run();
   }
 
   #run(): void {
-    const now = this.#deps.now();
+    const now = this.#parts.now();
     const rate = limits.verificationsPerSecond;
     this.#tokens = Math.min(rate, this.#tokens + ((now - this.#filledAt) * rate) / 1_000);
     this.#filledAt = now;
     for (const [key, check] of this.#queue) {
-      if (this.#underWay.size >= this.#deps.atOnce) break;
+      if (this.#underWay.size >= this.#parts.atOnce) break;
       if (!check.isAtAsker && this.#tokens < 1) continue;
       if (!check.isAtAsker) this.#tokens--;
       this.#queue.delete(key);
       void this.#check(check);
     }
     this.#alarm?.cancel();
-    if (this.#queue.size > 0) this.#alarm = this.#deps.alarms.after(1_000 / rate, () => this.#run());
+    if (this.#queue.size > 0) this.#alarm = this.#parts.alarms.after(1_000 / rate, () => this.#run());
   }
 }
 

@@ -3,7 +3,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
 
-const MOST_BYTES = 1_048_576;
+const MAX_BYTES = 1_048_576;
 
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'no such file or folder',
@@ -18,7 +18,7 @@ const reasons: Readonly<Record<string, string>> = {
 export async function readFileBytes(
   path: string,
   code: FaultCode,
-  mostBytes = MOST_BYTES,
+  mostBytes = MAX_BYTES,
   ofLength = code,
 ): Promise<Uint8Array> {
   let bytes: Uint8Array;

@@ -28,7 +28,7 @@ export interface AttemptOptions {
 }
 
 /** More are not begun while a dial may take. */
-const MOST_ADDRESSES = limits.handshakeMs / limits.dialHeadStartMs;
+const MAX_ADDRESSES = limits.handshakeMs / limits.dialHeadStartMs;
 const systemRuntime = new SystemRuntime();
 
 /** `open` begins to connect to one address. Returns what gives up all attempts, without a call of the handlers. */
@@ -38,7 +38,7 @@ export function connectAny<Connection extends Socket>(
   handlers: AttemptHandlers<Connection>,
   { lookup = systemLookup, runtime = systemRuntime }: AttemptOptions = {},
 ): () => void {
-  // The name itself, until the first socket has looked it up. Bounded by MOST_ADDRESSES, as `running` is.
+  // The name itself, until the first socket has looked it up. Bounded by MAX_ADDRESSES, as `running` is.
   let addresses = [host];
   const running = new Set<Connection>();
   const errors: NodeJS.ErrnoException[] = [];
@@ -62,7 +62,7 @@ export function connectAny<Connection extends Socket>(
   };
   const lookUpAll: LookupFunction = (name, options, done) =>
     lookup(name, { ...options, all: true }, (error, found) => {
-      const all = error ? [] : alternating(found as LookupAddress[]).slice(0, MOST_ADDRESSES);
+      const all = error ? [] : alternating(found as LookupAddress[]).slice(0, MAX_ADDRESSES);
       const [first] = all;
       if (first === undefined) return done(error ?? new Error('the name has no address'), '');
       addresses = all.map(({ address }) => address);

@@ -12,10 +12,10 @@ import {
 } from '../../base/wire/messages.js';
 import type { Extensions } from '../extensions.js';
 import type { Session } from '../session/session.js';
-import { answerFindNode, type FindNodeDependencies } from './handlers/find-node.js';
-import { answerPing, type PingDependencies } from './handlers/ping.js';
+import { answerFindNode, type FindNodeParts } from './handlers/find-node.js';
+import { answerPing, type PingParts } from './handlers/ping.js';
 
-export interface ReceiveDependencies extends PingDependencies, FindNodeDependencies {
+export interface ReceiveParts extends PingParts, FindNodeParts {
   /** Absent: nothing rides on messages. */
   readonly extensions?: Extensions;
   /** Resolves to a refusal where a peer that is known asks for more than its share. `undefined` where it does not. */
@@ -29,7 +29,7 @@ export interface ReceiveDependencies extends PingDependencies, FindNodeDependenc
 
 export type Receive = (session: Session, frame: Uint8Array) => void;
 
-export function makeReceive(deps: ReceiveDependencies): Receive {
+export function makeReceive(deps: ReceiveParts): Receive {
   // Of the frame at hand, what is for extensions.
   let extra: Part[] | undefined;
   // A visitor may ask an extension that it does not have itself.
@@ -68,7 +68,7 @@ function onRequest(
   session: Session,
   request: Request,
   parts: readonly Part[] | undefined,
-  deps: ReceiveDependencies,
+  deps: ReceiveParts,
 ): void {
   const { requestId } = request;
   if (requestId <= session.lastRequestId) {
@@ -108,7 +108,7 @@ async function answerLater(
   requestId: number,
   reply: Promise<Reply | Refusal>,
   parts: readonly Part[] | undefined,
-  deps: ReceiveDependencies,
+  deps: ReceiveParts,
 ): Promise<void> {
   try {
     answer(session, requestId, await reply, parts, deps);
@@ -122,14 +122,14 @@ function answer(
   requestId: number,
   reply: Reply | Refusal,
   parts: readonly Part[] | undefined,
-  deps: ReceiveDependencies,
+  deps: ReceiveParts,
 ): void {
   if (reply instanceof Refusal) refuseRequest(session, requestId, reply, deps);
   else if (parts === undefined) session.send(reply);
   else deps.extensions?.answer(session, reply, parts);
 }
 
-function onFault(session: Session, requestId: number, fault: unknown, deps: ReceiveDependencies): void {
+function onFault(session: Session, requestId: number, fault: unknown, deps: ReceiveParts): void {
   deps.onFault(fault);
   session.send({ type: 'error', requestId, code: 'INTERNAL' });
 }
@@ -138,7 +138,7 @@ function onReply(
   session: Session,
   reply: Reply,
   parts: readonly Part[] | undefined,
-  deps: ReceiveDependencies,
+  deps: ReceiveParts,
 ): void {
   const isAwaited = session.pending.settle(
     parts === undefined || reply.type === 'error' ? reply : { ...reply, extra: parts },
@@ -148,11 +148,7 @@ function onReply(
   if (parts !== undefined) deps.extensions?.hear(session, parts);
 }
 
-function onBadFrame(
-  session: Session,
-  { of, code, detail, requestId }: BadFrame,
-  deps: ReceiveDependencies,
-): void {
+function onBadFrame(session: Session, { of, code, detail, requestId }: BadFrame, deps: ReceiveParts): void {
   const refusal = new Refusal(code, detail);
   if (of === 'other' || requestId === undefined) return refuseSession(session, refusal, deps);
   if (of === 'request') return refuseRequest(session, requestId, refusal, deps);
@@ -160,25 +156,20 @@ function onBadFrame(
   if (!session.pending.fail(requestId, DisgoverError.from(refusal))) onUnsolicited(session, requestId, deps);
 }
 
-function onUnsolicited(session: Session, requestId: number, deps: ReceiveDependencies): void {
+function onUnsolicited(session: Session, requestId: number, deps: ReceiveParts): void {
   const refusal = new Refusal('UNSOLICITED_REPLY', `nobody waits for ${requestId}`);
   if (++session.unsolicitedReplies > limits.unsolicitedReplies) return refuseSession(session, refusal, deps);
   deps.onRefused(session, refusal);
 }
 
-function refuseRequest(
-  session: Session,
-  requestId: number,
-  refusal: Refusal,
-  deps: ReceiveDependencies,
-): void {
+function refuseRequest(session: Session, requestId: number, refusal: Refusal, deps: ReceiveParts): void {
   deps.onRefused(session, refusal);
   // What our own arbiter does wrong is for us to know.
   const code = refusal.code.startsWith('ARBITER') ? 'INTERNAL' : refusal.code;
   session.send({ type: 'error', requestId, code });
 }
 
-function refuseSession(session: Session, refusal: Refusal, deps: ReceiveDependencies): void {
+function refuseSession(session: Session, refusal: Refusal, deps: ReceiveParts): void {
   deps.onRefused(session, refusal);
   session.close(refusal.code, refusal.detail);
 }

@@ -24,7 +24,7 @@ export interface DialRules {
 }
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface PartsForDialPolicy {
+export interface DialPolicyParts {
   readonly options: {
     readonly dial: DialRules;
     /** Where a secret is required, all peers belong to the group: its members do not make each other flood strangers. */
@@ -62,7 +62,7 @@ export function wasNotDialled({ code }: DisgoverError): boolean {
 }
 
 export class DialPolicy {
-  readonly #parts: PartsForDialPolicy;
+  readonly #parts: DialPolicyParts;
   readonly #rules: DialRules;
   // What the application named itself: the objects, so that nobody else can name the same (a node that was found, see isGiven).
   readonly #given = new WeakSet<DialTarget>();
@@ -71,7 +71,7 @@ export class DialPolicy {
   readonly #addresses: DialRate;
   readonly #prefixes: DialRate;
 
-  constructor(parts: PartsForDialPolicy) {
+  constructor(parts: DialPolicyParts) {
     const { dial, runtime } = parts.options;
     const randomBytes = (count: number) => runtime.randomBytes(count);
     this.#parts = parts;

@@ -6,7 +6,7 @@ import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
-import { Slots } from '../../base/runtime/slots.js';
+import { Semaphore } from '../../base/runtime/semaphore.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from './dial-policy.js';
@@ -25,7 +25,7 @@ export interface DialRulings {
   guard(target: DialTarget, address: TransportInfo): DialGuard;
 }
 
-export interface DiallerDependencies {
+export interface DiallerParts {
   readonly transports: readonly Transport[];
   readonly alarms: Alarms;
   /** Default everything may be dialled. */
@@ -53,17 +53,17 @@ interface Dial {
 const TURN_MS = 2 * limits.handshakeMs;
 
 export class Dialler {
-  readonly #deps: DiallerDependencies;
+  readonly #parts: DiallerParts;
   // Dials under way and waiting for their turn. Bounded as #turns is.
   readonly #dials = new Map<string, Dial>();
   // A dial counts once, however many addresses it tries beside each other: at most limits.addressesInContact.
-  readonly #turns = new Slots(limits.dials, limits.requestsInFlight, 'dials');
+  readonly #turns = new Semaphore(limits.dials, limits.requestsInFlight, 'dials');
   // Addresses that turned out to be ours. Bounded by limits.ownAddresses, oldest first.
   readonly #ownAddresses = new Set<string>();
   #closed: DisgoverError | undefined;
 
-  constructor(deps: DiallerDependencies) {
-    this.#deps = deps;
+  constructor(parts: DiallerParts) {
+    this.#parts = parts;
   }
 
   /** As `SessionPool.dial`. */
@@ -73,7 +73,7 @@ export class Dialler {
     const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
     const named = target instanceof EncodedContact ? `id ${target.id} ${where}` : where;
     // What the application may dial is not denied it because a peer has named the same.
-    const key = this.#deps.policy?.isGiven(target) ? `given ${named}` : named;
+    const key = this.#parts.policy?.isGiven(target) ? `given ${named}` : named;
     const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);
     dial.waiters++;
     try {
@@ -129,7 +129,7 @@ export class Dialler {
         throw signal.reason;
       }
       const id = target instanceof EncodedContact ? target.id : undefined;
-      return this.#deps.start(link, { address, id, ...(isVisit && { isVisit }) });
+      return this.#parts.start(link, { address, id, ...(isVisit && { isVisit }) });
     } finally {
       leave();
     }
@@ -139,7 +139,7 @@ export class Dialler {
   async #turn(stop: AbortController): Promise<() => void> {
     const late = () =>
       stop.abort(new DisgoverError('BUSY', `${limits.dials} dials under way for ${TURN_MS} ms`));
-    const alarm = this.#deps.alarms.after(TURN_MS, late);
+    const alarm = this.#parts.alarms.after(TURN_MS, late);
     try {
       return await this.#turns.enter(stop.signal);
     } finally {
@@ -150,7 +150,7 @@ export class Dialler {
   /** All addresses together have as long as one alone has. */
   async #openLink(target: DialTarget, stop: AbortController): Promise<Opened> {
     const addresses = this.#choose(target);
-    const { alarms } = this.#deps;
+    const { alarms } = this.#parts;
     const { signal } = stop;
     const alarm = alarms.after(limits.handshakeMs, () =>
       stop.abort(new DisgoverError('DIAL_FAILED', `no link in ${limits.handshakeMs} ms`)),
@@ -174,7 +174,7 @@ export class Dialler {
   }
 
   async #attempt(target: DialTarget, address: TransportInfo, signal: AbortSignal): Promise<Opened> {
-    const { transports, policy, onFault } = this.#deps;
+    const { transports, policy, onFault } = this.#parts;
     const transport = transports.find(({ name }) => name === address.type) as Transport;
     const guard = policy?.guard(target, address);
     try {
@@ -195,7 +195,9 @@ export class Dialler {
   /** The addresses that our transports speak, in the order of the transports, without those that are our own. */
   #choose(target: DialTarget): readonly TransportInfo[] {
     const addresses = addressesOf(target);
-    const spoken = this.#deps.transports.flatMap(({ name }) => addresses.filter(({ type }) => type === name));
+    const spoken = this.#parts.transports.flatMap(({ name }) =>
+      addresses.filter(({ type }) => type === name),
+    );
     if (spoken.length === 0) {
       const types = addresses.map(({ type }) => JSON.stringify(type)).join(', ');
       throw new DisgoverError('NO_TRANSPORT_FOR', types === '' ? 'a contact without an address' : types);

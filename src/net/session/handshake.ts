@@ -11,9 +11,9 @@ import { type Identity, isSigned } from '../../base/identity/identity.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { encode } from '../../base/wire/encode.js';
 import type { Hello, Part, Proof } from '../../base/wire/messages.js';
-import type { Acquaintances } from './acquaintances.js';
 import type { GroupSecrets, Prove } from './group-secrets.js';
 import { judgeHello, makeHello } from './hello.js';
+import type { PeerKeyCache } from './peer-key-cache.js';
 import type { SeenNonces } from './seen-nonces.js';
 
 /** What all handshakes of a node share. */
@@ -25,7 +25,7 @@ export interface HandshakeContext {
   readonly identity: Identity | undefined;
   readonly requiresIdentity: boolean;
   readonly secrets: GroupSecrets;
-  readonly acquaintances: Acquaintances;
+  readonly peerKeys: PeerKeyCache;
   readonly seenNonces: SeenNonces;
   /** What HELLO tells of the node's arbiter. Absent: nothing. */
   readonly arbiter?: string | undefined;
@@ -82,14 +82,14 @@ export class Handshake {
 
   /** Our HELLO as a frame. The dialled side makes it after it has got the other's, which says whether it remembers this node. */
   makeHello(isVisit = false): Uint8Array {
-    const { identity, acquaintances, secrets, own, group, nonce, arbiter } = this.#context;
+    const { identity, peerKeys, secrets, own, group, nonce, arbiter } = this.#context;
     const peerId = this.#peer?.hello.contact.id ?? this.#dialledId;
     const extra = this.#context.greeting?.(peerId === own().id);
-    const remembered = peerId && acquaintances.exchangeKeyOf(peerId);
+    const remembered = peerId && peerKeys.exchangeKeyOf(peerId);
     // The secret of now, also where another is put in its place before the PROOF: that must hold what HELLO has announced.
     this.#prove = secrets.prover();
     const parts = {
-      ...(identity && { key: identity.publicKey, exchangeKey: acquaintances.exchangeKey }),
+      ...(identity && { key: identity.publicKey, exchangeKey: peerKeys.exchangeKey }),
       ...(identity && remembered && { remembered }),
       ...(this.#prove && { provesSecret: true }),
       ...(arbiter !== undefined && { arbiter }),
@@ -104,12 +104,12 @@ export class Handshake {
 
   /** Takes the peer's HELLO, with the bytes that it came in. `mayBeTwin`: as in `HelloSide`. */
   receiveHello(hello: Hello, frame: Uint8Array, mayBeTwin = false): Refusal | undefined {
-    const { own, group, secrets, requiresIdentity, acquaintances, seenNonces } = this.#context;
+    const { own, group, secrets, requiresIdentity, peerKeys, seenNonces } = this.#context;
     const refusal = judgeHello(hello, {
       own: own(),
       group,
       dialledId: this.#dialledId,
-      requiresIdentity: requiresIdentity || acquaintances.exchangeKeyOf(hello.contact.id) !== undefined,
+      requiresIdentity: requiresIdentity || peerKeys.exchangeKeyOf(hello.contact.id) !== undefined,
       requiresSecret: secrets.isRequired,
       mayBeTwin,
     });
@@ -148,8 +148,7 @@ export class Handshake {
    */
   finish(): void {
     const { contact, exchangeKey, arbiter } = this.#peer?.hello ?? {};
-    if (this.#hasSigned && contact && exchangeKey)
-      this.#context.acquaintances.remember(contact.id, exchangeKey);
+    if (this.#hasSigned && contact && exchangeKey) this.#context.peerKeys.remember(contact.id, exchangeKey);
     if (contact && arbiter !== undefined) this.#context.onArbiter?.(contact, arbiter);
     this.#nonce = this.nonce;
     this.#own = undefined;
@@ -172,7 +171,7 @@ export class Handshake {
     const remembered = this.#own?.hello.remembered;
     const isKnown =
       remembered !== undefined && exchangeKey !== undefined && equalBytes(remembered, exchangeKey);
-    const secret = isKnown ? this.#context.acquaintances.secretWith(contact.id, exchangeKey) : undefined;
+    const secret = isKnown ? this.#context.peerKeys.secretWith(contact.id, exchangeKey) : undefined;
     if (secret !== undefined && isSameSecret(keyedHash(secret, message), identity.bytes)) return undefined;
     return new Refusal(
       'BAD_SIGNATURE',
@@ -190,10 +189,10 @@ export class Handshake {
   /** Where the peer remembers our exchange key, a hash is proof enough. */
   #keyed(): Proof['identity'] {
     const { remembered, exchangeKey, contact } = (this.#peer as { hello: Hello }).hello;
-    const { acquaintances } = this.#context;
+    const { peerKeys } = this.#context;
     if (remembered === undefined || exchangeKey === undefined) return undefined;
-    if (!equalBytes(remembered, acquaintances.exchangeKey)) return undefined;
-    const secret = acquaintances.secretWith(contact.id, exchangeKey);
+    if (!equalBytes(remembered, peerKeys.exchangeKey)) return undefined;
+    const secret = peerKeys.secretWith(contact.id, exchangeKey);
     return secret && { how: 'keyed', bytes: keyedHash(secret, this.#message('identity', this.#side)) };
   }
 

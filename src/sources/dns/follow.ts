@@ -23,7 +23,7 @@ export type ReadSeeds = (
 
 /** A tenth of the TTL and less than a second: nodes that read the same cache do not all come back in the moment when it has run out. */
 const JITTER_SHARE = 0.1;
-const MOST_JITTER_MS = 750;
+const MAX_JITTER_MS = 750;
 
 /** A failure ends the source. Its last seeds stand, and its reader starts it again after a backoff. */
 export function following(name: string, options: ResolvedDnsOptions, read: ReadSeeds): BootstrapSource {
@@ -46,7 +46,7 @@ export function following(name: string, options: ResolvedDnsOptions, read: ReadS
         const waitMs = Math.min(Math.max(reading.ttlMs, options.minTtlMs), options.maxTtlMs);
         await sleep(
           runtime,
-          waitMs + randomFraction(runtime) * Math.min(JITTER_SHARE * waitMs, MOST_JITTER_MS),
+          waitMs + randomFraction(runtime) * Math.min(JITTER_SHARE * waitMs, MAX_JITTER_MS),
           signal,
         );
       }

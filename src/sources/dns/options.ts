@@ -30,7 +30,7 @@ export type ResolvedDnsOptions = Required<Omit<DnsOptions, 'scheme' | 'servers'>
 export const dnsOptionNames = ['servers', 'minTtlMs', 'maxTtlMs', 'timeoutMs', 'scheme'];
 export const dnsQueryNames = ['server', 'minTtlMs', 'maxTtlMs', 'timeoutMs', 'scheme'];
 
-const LONGEST_MS = 86_400_000;
+const MAX_MS = 86_400_000;
 
 /** The options in a URL's query. */
 export function dnsOptionsOf(url: URL): DnsOptions {
@@ -47,11 +47,11 @@ export function dnsOptionsOf(url: URL): DnsOptions {
 export function resolveDnsOptions(where: string, options: DnsOptions): ResolvedDnsOptions {
   const { servers = [], minTtlMs = 5_000, maxTtlMs = 300_000, timeoutMs = 2_000, scheme } = options;
   if (!Array.isArray(servers)) throw new DisgoverError('BAD_SOURCE', `${where}: servers must be an array`);
-  const least = checkInteger(`${where}: minTtlMs`, minTtlMs, 500, LONGEST_MS);
+  const least = checkInteger(`${where}: minTtlMs`, minTtlMs, 500, MAX_MS);
   return {
     servers: servers.map(parseServer),
     minTtlMs: least,
-    maxTtlMs: checkInteger(`${where}: maxTtlMs`, maxTtlMs, least, LONGEST_MS),
+    maxTtlMs: checkInteger(`${where}: maxTtlMs`, maxTtlMs, least, MAX_MS),
     timeoutMs: checkInteger(`${where}: timeoutMs`, timeoutMs, 10, 60_000),
     scheme: scheme === undefined ? undefined : checkScheme(where, scheme),
   };

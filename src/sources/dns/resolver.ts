@@ -9,7 +9,7 @@ import { rcodeOf } from './rcode.js';
 
 const ROUNDS = 2;
 /** Aliases that are followed. */
-const MOST_ALIASES = 8;
+const MAX_ALIASES = 8;
 
 /** What was said of a name; `records` is empty where there are none of the type. */
 export interface Resolved<Record> {
@@ -82,7 +82,7 @@ function read<Type extends keyof RecordOf>(
 /** The name and those that it is an alias of, in small letters. */
 function aliasesOf(name: string, answers: readonly Answer[]): Set<string> {
   const owners = new Set([name.toLowerCase()]);
-  for (let i = 0; i < MOST_ALIASES; i++)
+  for (let i = 0; i < MAX_ALIASES; i++)
     for (const record of answers)
       if (record.type === 'CNAME' && owners.has(record.name.toLowerCase()))
         owners.add(record.data.toLowerCase());

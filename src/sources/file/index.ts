@@ -17,7 +17,7 @@ export interface SeedFileOptions {
   readonly pollMs?: number;
 }
 
-const MOST_BYTES = 262_144;
+const MAX_BYTES = 262_144;
 const FORM = 'file:///path/of/seeds[?pollMs=1000]';
 
 /**
@@ -83,7 +83,7 @@ async function stateOf(path: string): Promise<string> {
 
 async function readAll(path: string, transport: string): Promise<ReadSeeds | DisgoverError> {
   try {
-    const bytes = await readFileBytes(path, 'SEED_FILE_UNREADABLE', MOST_BYTES);
+    const bytes = await readFileBytes(path, 'SEED_FILE_UNREADABLE', MAX_BYTES);
     return readSeeds(bytes, transport, quote(path));
   } catch (fault) {
     return asDisgoverError(fault);

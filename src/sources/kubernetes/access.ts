@@ -39,7 +39,7 @@ interface Cluster {
 /** Stands in for the user that a context does not name. */
 const ANONYMOUS = { name: 'disgover: anonymous' };
 /** Of what a credential plugin prints. */
-const MOST_CHARACTERS = 300;
+const MAX_CHARACTERS = 300;
 
 /** @throws DisgoverError `ERR_K8S_NOT_IN_CLUSTER`, `ERR_PACKAGE_MISSING`, `ERR_BAD_SOURCE`. */
 export async function accessTo(
@@ -78,7 +78,7 @@ async function ofServiceAccount(env: NodeJS.ProcessEnv, folder: string): Promise
 }
 
 async function ofKubeconfig(path: string, context: string | undefined): Promise<Access> {
-  const where = path === '' ? 'the kubeconfig' : `the kubeconfig ${quote(path, MOST_CHARACTERS)}`;
+  const where = path === '' ? 'the kubeconfig' : `the kubeconfig ${quote(path, MAX_CHARACTERS)}`;
   let config: KubeConfig;
   try {
     // Before the package, which takes seconds to load.
@@ -107,7 +107,7 @@ async function ofKubeconfig(path: string, context: string | undefined): Promise<
       try {
         await config.applyToHTTPSOptions(options);
       } catch (cause) {
-        const said = quote(String(cause instanceof Error ? cause.message : cause).trim(), MOST_CHARACTERS);
+        const said = quote(String(cause instanceof Error ? cause.message : cause).trim(), MAX_CHARACTERS);
         throw new DisgoverError('SOURCE_DENIED', `${where} gives no credentials: ${said}`, { cause });
       }
       // The package makes an agent for each request. It is needed for the way through a proxy only; without one it would open a connection each time.

@@ -8,14 +8,14 @@ import { get, type HttpContext, type HttpOptions, parseJson, readText } from '..
 import type { Access } from './access.js';
 
 /** Some 1,000 slices of 100 endpoints. */
-const MOST_LIST_BYTES = 32 * 1_024 * 1_024;
+const MAX_LIST_BYTES = 32 * 1_024 * 1_024;
 /** One slice has at most 1,000 endpoints. */
-const MOST_EVENT_BYTES = 4 * 1_024 * 1_024;
-const MOST_STATUS_BYTES = 65_536;
+const MAX_EVENT_BYTES = 4 * 1_024 * 1_024;
+const MAX_STATUS_BYTES = 65_536;
 /** Credential plugins ask a cloud, and some of them a person. */
 const CREDENTIALS_MS = 30_000;
 /** Names the account, the verb and the namespace that a Role has to allow. */
-const MOST_MESSAGE_CHARACTERS = 300;
+const MAX_MESSAGE_CHARACTERS = 300;
 
 export interface WatchEvent {
   readonly type?: unknown;
@@ -36,7 +36,7 @@ export class ApiClient {
   /** @throws DisgoverError `ERR_SOURCE_*`, `ERR_TLS_FAILED`; `Gone` */
   async get(path: string): Promise<unknown> {
     const url = this.#url(path);
-    return parseJson(url, await readText(url, await this.#open(url), MOST_LIST_BYTES, this.#context));
+    return parseJson(url, await readText(url, await this.#open(url), MAX_LIST_BYTES, this.#context));
   }
 
   /** The events of a watch until it ends, breaks off, or has been silent for too long. @throws as `get`, when it does not even begin. */
@@ -47,14 +47,14 @@ export class ApiClient {
     const listen = () => runtime.setTimer(silenceMs, () => response.destroy());
     let timer = listen();
     try {
-      // Bounded by MOST_EVENT_BYTES.
+      // Bounded by MAX_EVENT_BYTES.
       let line = '';
       response.setEncoding('utf8');
       for await (const text of response) {
         timer.cancel();
         const lines = (line + text).split('\n');
         line = lines.pop() ?? '';
-        if (line.length > MOST_EVENT_BYTES) throw tooLong(url);
+        if (line.length > MAX_EVENT_BYTES) throw tooLong(url);
         for (const one of lines) if (one !== '') yield parseJson(url, one) as WatchEvent;
         timer = listen();
       }
@@ -97,9 +97,9 @@ export class ApiClient {
 
   async #refusal(url: URL, response: IncomingMessage): Promise<unknown> {
     const { statusCode = 0 } = response;
-    const text = await readText(url, response, MOST_STATUS_BYTES, this.#context).catch(() => '');
+    const text = await readText(url, response, MAX_STATUS_BYTES, this.#context).catch(() => '');
     if (statusCode === 410) return new Gone();
-    const said = quote(messageOf(text), MOST_MESSAGE_CHARACTERS);
+    const said = quote(messageOf(text), MAX_MESSAGE_CHARACTERS);
     if (statusCode === 401)
       return new DisgoverError(
         'SOURCE_DENIED',
@@ -137,6 +137,6 @@ function messageOf(text: string): string {
 function tooLong(url: URL): DisgoverError {
   return new DisgoverError(
     'SOURCE_BAD_ANSWER',
-    `${url.host}: an event of more than ${MOST_EVENT_BYTES} characters`,
+    `${url.host}: an event of more than ${MAX_EVENT_BYTES} characters`,
   );
 }

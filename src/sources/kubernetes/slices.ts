@@ -25,11 +25,11 @@ interface SlicePort {
   readonly port?: unknown;
 }
 
-const MOST_SLICES = 1_000;
+const MAX_SLICES = 1_000;
 const DEFAULT_PORT_NAME = 'disgover';
 
 export class Slices {
-  // Bounded by MOST_SLICES.
+  // Bounded by MAX_SLICES.
   #byName = new Map<string, EndpointSlice>();
 
   replace(slices: readonly EndpointSlice[]): void {
@@ -39,7 +39,7 @@ export class Slices {
 
   put(slice: EndpointSlice): void {
     const name = nameOf(slice);
-    if (this.#byName.has(name) || this.#byName.size < MOST_SLICES) this.#byName.set(name, slice);
+    if (this.#byName.has(name) || this.#byName.size < MAX_SLICES) this.#byName.set(name, slice);
   }
 
   /** What to check when there are no seeds. */

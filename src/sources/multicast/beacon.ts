@@ -18,12 +18,12 @@ const JITTER_SHARE = 0.2;
 /** Announcements that may be lost in a row. */
 const LIFE_INTERVALS = 3.5;
 /** Packets a second that one sender is listened to for, and answers a second that we give. */
-const MOST_HEARD_A_SECOND = 20;
-const MOST_ANSWERS_A_SECOND = 20;
+const MAX_HEARD_A_SECOND = 20;
+const MAX_ANSWERS_A_SECOND = 20;
 /** Senders that are told apart within a second. */
-const MOST_SENDERS = 256;
+const MAX_SENDERS = 256;
 /** A clock that is set back by less is caught up with: others pass over packets that are older than the last. */
-const MOST_AHEAD_MS = 60_000;
+const MAX_AHEAD_MS = 60_000;
 /** Within which those that had no answer hear us together. */
 const SOON_MS = 1_000;
 
@@ -31,8 +31,8 @@ export class Beacon {
   readonly #target: MulticastTarget;
   readonly #node: SourceContext;
   readonly #heard = new Heard();
-  readonly #packets = new SecondCounts(MOST_HEARD_A_SECOND, MOST_SENDERS);
-  readonly #answers = new SecondCounts(MOST_ANSWERS_A_SECOND, 1);
+  readonly #packets = new SecondCounts(MAX_HEARD_A_SECOND, MAX_SENDERS);
+  readonly #answers = new SecondCounts(MAX_ANSWERS_A_SECOND, 1);
   #sockets: GroupSockets | undefined;
   #timer: Timer | undefined;
   #interfacesTimer: Timer | undefined;
@@ -146,7 +146,7 @@ export class Beacon {
 
   #packet(lifetimeS: number, asks: boolean): Buffer | undefined {
     const date = Math.floor(wallClock(this.#node.runtime));
-    const isFarAhead = this.#lastTime - date > MOST_AHEAD_MS;
+    const isFarAhead = this.#lastTime - date > MAX_AHEAD_MS;
     const time = isFarAhead ? date : Math.max(date, this.#lastTime + 1);
     this.#lastTime = time;
     return encodePacket({ lifetime: Math.ceil(lifetimeS), time, asks, body: this.#contact() }, this.#node);

@@ -15,8 +15,8 @@ interface Entry {
 }
 
 /** A wire where more nodes are heard has seeds enough. */
-const MOST_HEARD = 256;
-const LONGEST_LIFETIME_S = 300;
+const MAX_HEARD = 256;
+const MAX_LIFETIME_S = 300;
 const GOODBYE_REMEMBERED_MS = 300_000;
 /** Of what strangers name, nothing is dialled where other services live. */
 const FIRST_PORT = 1_024;
@@ -24,7 +24,7 @@ const FIRST_PORT = 1_024;
 const places: ReadonlySet<Scope> = new Set(['private', 'public', 'reserved']);
 
 export class Heard {
-  // Bounded by MOST_HEARD; entries leave when they expire.
+  // Bounded by MAX_HEARD; entries leave when they expire.
   readonly #entries = new Map<string, Entry>();
 
   /** Whether the seeds have changed. `isLocal`: it was said on this machine, whose loopback addresses are ours as well. */
@@ -33,10 +33,10 @@ export class Heard {
     if (id === undefined || id === ownId) return false;
     this.#expire(now);
     const before = this.#entries.get(id);
-    if (before === undefined ? this.#entries.size >= MOST_HEARD : time <= before.time) return false;
+    if (before === undefined ? this.#entries.size >= MAX_HEARD : time <= before.time) return false;
     const addresses = [transport ?? []].flat().filter((address) => mayBeDialled(address, isLocal));
     const isGoodbye = lifetime === 0 || addresses.length === 0;
-    const forMs = isGoodbye ? GOODBYE_REMEMBERED_MS : 1_000 * Math.min(lifetime, LONGEST_LIFETIME_S);
+    const forMs = isGoodbye ? GOODBYE_REMEMBERED_MS : 1_000 * Math.min(lifetime, MAX_LIFETIME_S);
     const seed = isGoodbye ? undefined : { id, transport: addresses };
     this.#entries.delete(id); // so that the last heard stands last
     this.#entries.set(id, { seed, time, expiresAt: now + forMs });

@@ -17,9 +17,9 @@ export interface Interface {
 }
 
 /** A machine with more (one for each of its containers) names the one that it means. */
-const MOST_INTERFACES = 16;
+const MAX_INTERFACES = 16;
 /** Smaller networks have no address of broadcast (RFC 3021). */
-const MOST_BROADCAST_BITS = 30;
+const MAX_BROADCAST_BITS = 30;
 
 /** Those that are up, or the one of this name or address. Without a network, the machine's own loopback: its processes find each other. */
 export function interfacesOf(family: Family, wanted: string | undefined): readonly Interface[] {
@@ -35,7 +35,7 @@ export function interfacesOf(family: Family, wanted: string | undefined): readon
   });
   if (wanted !== undefined) return all.filter(({ name, address }) => name === wanted || address === wanted);
   const external = all.filter(({ isInternal }) => !isInternal);
-  return (external.length > 0 ? external : all).slice(0, MOST_INTERFACES);
+  return (external.length > 0 ? external : all).slice(0, MAX_INTERFACES);
 }
 
 /** Those in whose network the address means every host: 255.255.255.255 in each, the last address of a network there (RFC 919). */
@@ -44,7 +44,7 @@ export function whereBroadcast(address: string, interfaces: readonly Interface[]
   if (bytes === undefined || bytes.every((byte) => byte === 255)) return interfaces;
   const inverted = bytes.map((byte) => 255 - byte);
   const isLastOf = (block: Cidr) =>
-    block.bits <= MOST_BROADCAST_BITS &&
+    block.bits <= MAX_BROADCAST_BITS &&
     holds(block, bytes) &&
     printIp(masked(inverted, block.bits)) === printIp(inverted);
   return interfaces.filter(({ blocks }) => blocks.some(isLastOf));

@@ -19,7 +19,7 @@ const GROUP_BYTES = 16;
 const ASKS = 1;
 const SEALED = 2;
 /** By how much the clocks of members may differ, and so how long a packet that was recorded may be of use. */
-const MOST_SKEW_MS = 300_000;
+const MAX_SKEW_MS = 300_000;
 
 const at = { version: 4, flags: 5, lifetime: 6, time: 8, group: 24, length: 40 } as const;
 
@@ -76,7 +76,7 @@ export function decodePacket(bytes: Buffer, { group, seal }: Sealing, now: numbe
   if (wanted !== undefined) {
     const given = bytes.subarray(end, end + SEAL_BYTES);
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return undefined;
-    if (Math.abs(now - time) > MOST_SKEW_MS) return undefined;
+    if (Math.abs(now - time) > MAX_SKEW_MS) return undefined;
   }
   const body = parsed(bytes.toString('utf8', HEAD_BYTES, end));
   return { lifetime: bytes.readUInt16BE(at.lifetime), time, asks: (flags & ASKS) !== 0, body };

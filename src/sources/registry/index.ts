@@ -28,7 +28,7 @@ export interface RegistryOptions {
 
 const OPTION_NAMES = ['url', 'intervalMs', 'timeoutMs', 'tokenFile', 'caFile'];
 /** Contacts for 64 seeds take 200 KB at most. */
-const MOST_BYTES = 1_048_576;
+const MAX_BYTES = 1_048_576;
 const JITTER_SHARE = 0.1;
 const NOBODY = 'the registry answers with an empty list: check its path, and that nodes are entered there';
 
@@ -86,7 +86,7 @@ async function read(
   };
   const response = await get(url, { ...options, headers }, context);
   const { statusCode = 0 } = response;
-  const text = await readText(url, response, MOST_BYTES, context);
+  const text = await readText(url, response, MAX_BYTES, context);
   if (statusCode === 304 && etag !== undefined) return undefined;
   if (statusCode !== 200) throw refusal(url, statusCode, response.headers.location);
   // Go writes an empty list as null.

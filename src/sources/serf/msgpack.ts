@@ -6,7 +6,7 @@ export type Value = null | boolean | number | bigint | Buffer | Value[] | Readon
 export type Encodable = string | number | { readonly [key: string]: Encodable };
 
 /** Deeper is nothing that Serf says. */
-const MOST_DEPTH = 8;
+const MAX_DEPTH = 8;
 const [FIX_MAP, FIX_STR, STR_16, UINT_32, MAP_16] = [0x80, 0xa0, 0xda, 0xce, 0xde];
 
 /** Strings as the older specification has them, which is what Serf reads. */
@@ -33,7 +33,7 @@ function head(length: number, short: number, shorterThan: number, long: number):
 }
 
 /** Tags and names of members are far shorter. */
-const MOST_STRING_BYTES = 1_048_576;
+const MAX_STRING_BYTES = 1_048_576;
 
 /** An array or a map whose items are still to come. */
 class Open {
@@ -69,7 +69,7 @@ export class Decoder {
   /** What is not decoded yet: less than a chunk and a string. */
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
-  // Bounded by MOST_DEPTH.
+  // Bounded by MAX_DEPTH.
   readonly #open: Open[] = [];
 
   push(chunk: Buffer): void {
@@ -84,7 +84,7 @@ export class Decoder {
       const item = this.#item();
       if (item === undefined) return undefined;
       if (item instanceof Open && !item.isWhole) {
-        if (this.#open.length >= MOST_DEPTH) throw new RangeError('nested too deep');
+        if (this.#open.length >= MAX_DEPTH) throw new RangeError('nested too deep');
         this.#open.push(item);
         continue;
       }
@@ -173,7 +173,7 @@ export class Decoder {
 
   #string(size: number, length = this.#length(size)): Buffer | undefined {
     if (length === undefined) return undefined;
-    if (length > MOST_STRING_BYTES) throw new RangeError(`a string of ${length} B`);
+    if (length > MAX_STRING_BYTES) throw new RangeError(`a string of ${length} B`);
     return this.#fixed(size + length, (at) => this.#bytes.subarray(at + size, at + size + length));
   }
 

@@ -19,7 +19,7 @@ interface Pending {
 
 const TIMEOUT_MS = 5_000;
 /** The members of a very large cluster. */
-const MOST_BYTES = 16 * 1_024 * 1_024;
+const MAX_BYTES = 16 * 1_024 * 1_024;
 const KEEP_ALIVE_MS = 30_000;
 
 export class SerfRpc {
@@ -149,7 +149,7 @@ export class SerfRpc {
         if (this.#bodyOf === undefined) this.#onHeader(mapOf(value));
         else this.#onMessage(this.#bodyOf, mapOf(value));
       }
-      if (this.#bytes > MOST_BYTES) this.#fail('SOURCE_BAD_ANSWER', `more than ${MOST_BYTES} B`);
+      if (this.#bytes > MAX_BYTES) this.#fail('SOURCE_BAD_ANSWER', `more than ${MAX_BYTES} B`);
     } catch (fault) {
       this.#fail(
         'SOURCE_BAD_ANSWER',

@@ -27,7 +27,7 @@ export interface ArbiterCheckOptions {
 }
 
 const OPTIONS = ['samples', 'seed', 'runs', 'timeMs', 'strict'];
-const LONGEST_MS = 3_600_000;
+const MAX_MS = 3_600_000;
 
 /**
  * Tries an arbiter on contacts, and reports which laws it breaks, each with the smallest contacts that were found to break it.
@@ -48,7 +48,7 @@ export function checkArbiter(
   const { samples, seed = 1, runs = 200, timeMs = 10_000, strict = false } = options;
   checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   checkInteger('runs', runs, 1, 1_000_000);
-  checkInteger('timeMs', timeMs, 1, LONGEST_MS);
+  checkInteger('timeMs', timeMs, 1, MAX_MS);
   checkBoolean('strict', strict);
   const runtime = new SystemRuntime();
   const endsAt = runtime.now() + timeMs;

@@ -11,7 +11,7 @@ type Path = readonly string[];
 type Kind = 'number' | 'text' | 'list' | 'map';
 
 /** Each tells one field more. */
-const MOST_ROUNDS = 40;
+const MAX_ROUNDS = 40;
 
 /** Two different values of a kind. Those of a map are found out as fields are. */
 const examples: Readonly<Record<Kind, readonly [unknown, unknown]>> = {
@@ -52,7 +52,7 @@ export function withFieldsRead(
   contacts: readonly [Fields, Fields],
 ): [Fields, Fields] {
   let [a, b] = contacts;
-  for (let round = 0; round < MOST_ROUNDS; round++) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     const learnt = watch(arbiter, a, b) ?? watch(arbiter, b, a);
     if (learnt === undefined) break;
     const [one, other] = examples[learnt.kind];

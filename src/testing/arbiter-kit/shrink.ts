@@ -3,7 +3,7 @@
 import type { Fields } from './variation.js';
 
 /** Each tries the arbiter a few times. */
-const MOST_TRIES = 2_000;
+const MAX_TRIES = 2_000;
 
 /** `evidence`: what the contacts show, or undefined where they show nothing. */
 export function shrink<Evidence>(
@@ -18,7 +18,7 @@ export function shrink<Evidence>(
     isSmaller = false;
     for (const simpler of simplerContacts(best.contacts)) {
       if (!isBefore(simpler, best.contacts)) continue;
-      if (++tries > MOST_TRIES) return best.shown;
+      if (++tries > MAX_TRIES) return best.shown;
       const shown = evidence(simpler);
       if (shown === undefined) continue;
       best = { contacts: simpler, shown };

@@ -49,10 +49,10 @@ const FIELDS = [
   'check',
 ] satisfies (keyof Scenario)[];
 
-const MOST_NODES = 100_000;
-const MOST = 100_000_000;
+const MAX_NODES = 100_000;
+const MAX_COUNT = 100_000_000;
 /** A year: what no run lasts. */
-const LONGEST_MS = 366 * 86_400_000;
+const MAX_MS = 366 * 86_400_000;
 const USUAL_LATENCY: Latency = { type: 'lognormal', medianMs: 25, sigma: 0.5 };
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, with the path of what is wrong. */
@@ -63,13 +63,13 @@ export function resolveScenario(scenario: Scenario): ResolvedScenario {
   const { options = () => ({}), check = () => {} } = scenario;
   if (typeof name !== 'string') throw badOption('scenario.name must be a string');
   checkInteger('scenario.seed', seed, 0, Number.MAX_SAFE_INTEGER);
-  checkInteger('scenario.nodes', nodes, 1, MOST_NODES);
+  checkInteger('scenario.nodes', nodes, 1, MAX_NODES);
   checkInteger('scenario.k', k, 1, limits.contactsInReply);
   checkInteger('scenario.alpha', alpha, 1, k);
   checkBoolean('scenario.identities', identities);
   checkLatency('scenario.latency', latency);
   checkShare('scenario.loss', loss);
-  checkNumber('scenario.durationMs', durationMs, 0, LONGEST_MS);
+  checkNumber('scenario.durationMs', durationMs, 0, MAX_MS);
   checkFunction('scenario.options', options);
   checkFunction('scenario.check', check);
   const entities = resolveEntities(scenario.entities);
@@ -89,7 +89,7 @@ function resolveJoin(join: ScenarioJoin = {}): ResolvedScenario['join'] {
   checkFields('scenario.join', join, ['overMs', 'seeds', 'settleMs']);
   const { overMs, seeds = 1, settleMs = 60_000 } = join;
   checkInteger('scenario.join.seeds', seeds, 1, 20);
-  checkNumber('scenario.join.settleMs', settleMs, 0, LONGEST_MS);
+  checkNumber('scenario.join.settleMs', settleMs, 0, MAX_MS);
   return { seeds, settleMs, ...resolveOver('scenario.join', overMs) };
 }
 
@@ -99,7 +99,7 @@ function resolveChurn(churn: Churn): Required<Churn> {
   const { leave = 0, newId = 0, snapshot = 0, spared = 1 } = churn;
   for (const [name, share] of Object.entries({ leave, newId, snapshot }))
     checkShare(`scenario.churn.${name}`, share);
-  checkInteger('scenario.churn.spared', spared, 0, MOST_NODES);
+  checkInteger('scenario.churn.spared', spared, 0, MAX_NODES);
   const sessions = checkDistribution('scenario.churn.sessions', churn.sessions);
   const downtimes = checkDistribution('scenario.churn.downtimes', churn.downtimes);
   return { sessions, downtimes, leave, newId, snapshot, spared };
@@ -108,7 +108,7 @@ function resolveChurn(churn: Churn): Required<Churn> {
 function resolveEntities(given: number | Entities = 0): Entities {
   const entities = typeof given === 'number' ? { count: given } : given;
   checkFields('scenario.entities', entities, ['count', 'overMs', 'data']);
-  checkInteger('scenario.entities.count', entities.count, 0, MOST);
+  checkInteger('scenario.entities.count', entities.count, 0, MAX_COUNT);
   resolveOver('scenario.entities', entities.overMs);
   return entities;
 }
@@ -117,7 +117,7 @@ function resolveLookups(given: number | Lookups = 0, entities: Entities): Resolv
   const lookups = typeof given === 'number' ? { count: given } : given;
   checkFields('scenario.lookups', lookups, ['count', 'overMs', 'absent', 'paths']);
   const { count, overMs, absent = 0, paths = 1 } = lookups;
-  checkInteger('scenario.lookups.count', count, 0, MOST);
+  checkInteger('scenario.lookups.count', count, 0, MAX_COUNT);
   checkShare('scenario.lookups.absent', absent);
   checkInteger('scenario.lookups.paths', paths, 1, limits.contactsInReply);
   if (count > 0 && entities.count === 0 && absent < 1)
@@ -126,13 +126,13 @@ function resolveLookups(given: number | Lookups = 0, entities: Entities): Resolv
 }
 
 function resolveOver(where: string, overMs: unknown): { readonly overMs?: number } {
-  return overMs === undefined ? {} : { overMs: checkNumber(`${where}.overMs`, overMs, 0, LONGEST_MS) };
+  return overMs === undefined ? {} : { overMs: checkNumber(`${where}.overMs`, overMs, 0, MAX_MS) };
 }
 
 function checkAction(value: unknown, i: number): Action {
   const where = `scenario.actions[${i}]`;
   const { atMs, name, run } = checkFields(where, value, ['atMs', 'name', 'run']);
-  checkNumber(`${where}.atMs`, atMs, 0, LONGEST_MS);
+  checkNumber(`${where}.atMs`, atMs, 0, MAX_MS);
   if (name !== undefined && typeof name !== 'string') throw badOption(`${where}.name must be a string`);
   checkFunction(`${where}.run`, run);
   return value as Action;

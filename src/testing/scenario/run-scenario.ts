@@ -30,7 +30,7 @@ export interface RunScenarioOptions {
 }
 
 /** Virtual time that a run may take, beyond what its scenario says: a year. */
-const MOST_MS = 366 * 86_400_000;
+const MAX_MS = 366 * 86_400_000;
 /** For what is in flight when nodes close. */
 const SETTLED_MS = 10_000;
 
@@ -86,7 +86,7 @@ class ScenarioRun {
     const abort = () => this.#fail(this.#signal?.reason);
     this.#signal?.addEventListener('abort', abort, { once: true });
     const result = await this.#runtime
-      .run(() => Promise.race([this.#play(), failed]), { maxMs: MOST_MS })
+      .run(() => Promise.race([this.#play(), failed]), { maxMs: MAX_MS })
       .finally(() => this.#signal?.removeEventListener('abort', abort));
     await this.#runtime.advance(SETTLED_MS);
     const left = { timers: this.#runtime.pendingTimers, openEnds: this.nodes.network.openEnds };

@@ -18,7 +18,7 @@ interface Entity {
   readonly holders: ReadonlyMap<ScenarioNode, number>;
 }
 
-export interface WorkloadDependencies {
+export interface WorkloadParts {
   readonly scenario: ResolvedScenario;
   readonly nodes: ScenarioNetwork;
   readonly onEvent: (event: ScenarioEvent) => void;
@@ -37,28 +37,28 @@ export class Workload {
     ...{ right: 0, absent: 0, wrong: 0, missed: 0, failed: 0, interrupted: 0 },
   };
   announcesFailed = 0;
-  readonly #deps: WorkloadDependencies;
+  readonly #parts: WorkloadParts;
   // As many as the scenario has.
   readonly #entities: Entity[] = [];
 
-  constructor(deps: WorkloadDependencies) {
-    this.#deps = deps;
+  constructor(parts: WorkloadParts) {
+    this.#parts = parts;
   }
 
   register(): Promise<void> {
-    const { scenario, nodes, onProgress } = this.#deps;
+    const { scenario, nodes, onProgress } = this.#parts;
     const { count, overMs } = scenario.entities;
     return paced({ count, overMs, runtime: nodes.runtime, onDone: onProgress }, () => this.#registerOne());
   }
 
   lookUp(): Promise<void> {
-    const { scenario, nodes, onProgress } = this.#deps;
+    const { scenario, nodes, onProgress } = this.#parts;
     const { count, overMs } = scenario.lookups;
     return paced({ count, overMs, runtime: nodes.runtime, onDone: onProgress }, () => this.#lookUpOne());
   }
 
   async #registerOne(): Promise<void> {
-    const { scenario, nodes } = this.#deps;
+    const { scenario, nodes } = this.#parts;
     const host = nodes.anyUp(nodes.chance.entities);
     if (host === undefined) return this.#failed('nobody is up');
     const { data } = scenario.entities;
@@ -84,14 +84,14 @@ export class Workload {
   }
 
   #holdersOf(id: string): ReadonlyMap<ScenarioNode, number> {
-    const { nodes, scenario } = this.#deps;
+    const { nodes, scenario } = this.#parts;
     const key = keyOf(bytesOfContactId(parseContactId(id)));
     const all = nodes.up.map((node) => ({ node, key: nodes.keyOf(node) }));
     return new Map(closestOf(key, all, scenario.k).map(({ node }) => [node, node.starts]));
   }
 
   async #lookUpOne(): Promise<void> {
-    const { nodes, scenario, onEvent } = this.#deps;
+    const { nodes, scenario, onEvent } = this.#parts;
     const random = nodes.chance.lookups;
     const isAbsent = random.fraction() < scenario.lookups.absent;
     const entity = isAbsent ? undefined : this.#anyEntity();
@@ -123,7 +123,7 @@ export class Workload {
 
   /** One whose host is up. */
   #anyEntity(): Entity | undefined {
-    const random = this.#deps.nodes.chance.lookups;
+    const random = this.#parts.nodes.chance.lookups;
     for (let tries = 0; tries < TRIES; tries++) {
       const entity = this.#entities[random.integer(this.#entities.length)];
       if (entity?.host.isUp) return entity;

@@ -44,11 +44,11 @@ function setUp(others: readonly string[], ends: Record<string, End> = {}, reache
     network,
     onChange: (member) => member && changes.push(`${nameOf(member.contact.id)} ${member.state}`),
   });
-  const teller = idOf(others[0] ?? 'teller');
-  for (const name of others) members.heard(claimOn(name, 'alive', 1), teller);
+  const publisher = idOf(others[0] ?? 'teller');
+  for (const name of others) members.heard(claimOn(name, 'alive', 1), publisher);
   changes.length = 0;
   const stateOf = (name: string) => members.list.get(idOf(name))?.state;
-  return { runtime, members, pinged, asked, compared, changes, teller, stateOf };
+  return { runtime, members, pinged, asked, compared, changes, publisher, stateOf };
 }
 
 describe('Members', () => {
@@ -59,51 +59,51 @@ describe('Members', () => {
 
   it('refute each claim that this member is anything but alive', () => {
     for (const state of ['suspect', 'dead', 'left'] satisfies MemberState[]) {
-      const { members, teller } = setUp(['a']);
+      const { members, publisher } = setUp(['a']);
       const { incarnation, contact } = members.me;
-      members.heard(claimOn('me', state, incarnation + 5), teller);
+      members.heard(claimOn('me', state, incarnation + 5), publisher);
       expect(members.me).to.include({ state: 'alive', incarnation: incarnation + 6, contact });
-      expect(members.claimsFor(teller, 4_096).map(({ contact }) => contact.id)).to.include(idOf('me'));
+      expect(members.claimsFor(publisher, 4_096).map(({ contact }) => contact.id)).to.include(idOf('me'));
     }
   });
 
   it('take no notice of what was said of an earlier process', () => {
-    const { members, teller } = setUp(['a']);
+    const { members, publisher } = setUp(['a']);
     const { incarnation } = members.me;
-    members.heard(claimOn('me', 'dead', incarnation - 1), teller);
+    members.heard(claimOn('me', 'dead', incarnation - 1), publisher);
     expect(members.me.incarnation).to.equal(incarnation);
   });
 
   it('do not contend for ever with another process of the same id', () => {
-    const { members, teller } = setUp(['a']);
+    const { members, publisher } = setUp(['a']);
     const { incarnation } = members.me;
     const contact = memberContact('me', { tags: { rack: 'other' } });
     for (let i = 0; i < 10; i++)
-      members.heard(claimOn('me', 'alive', members.me.incarnation + 1, { contact }), teller);
+      members.heard(claimOn('me', 'alive', members.me.incarnation + 1, { contact }), publisher);
     expect(members.me.incarnation).to.equal(incarnation + 2);
   });
 
   it('take no notice of claims that nobody could refute', () => {
-    const { members, teller, stateOf } = setUp(['a', 'b']);
+    const { members, publisher, stateOf } = setUp(['a', 'b']);
     const { me } = members;
-    for (const name of ['me', 'b']) members.heard(claimOn(name, 'dead', 2 ** 48 - 1), teller);
+    for (const name of ['me', 'b']) members.heard(claimOn(name, 'dead', 2 ** 48 - 1), publisher);
     expect([members.me, stateOf('b')]).to.deep.equal([me, 'alive']);
-    members.heard(claimOn('me', 'alive', 2 ** 48 - 1), teller);
+    members.heard(claimOn('me', 'alive', 2 ** 48 - 1), publisher);
     expect(members.me.incarnation).to.equal(2 ** 48 - 1);
   });
 
   it('stay gone once they have left', () => {
-    const { members, teller } = setUp(['a']);
+    const { members, publisher } = setUp(['a']);
     members.leave();
-    members.heard({ ...members.me, state: 'suspect', incarnation: members.me.incarnation + 1 }, teller);
+    members.heard({ ...members.me, state: 'suspect', incarnation: members.me.incarnation + 1 }, publisher);
     expect(members.me.state).to.equal('left');
-    expect(members.claimsFor(teller, 4_096).map(({ state }) => state)).to.include('left');
+    expect(members.claimsFor(publisher, 4_096).map(({ state }) => state)).to.include('left');
   });
 
   it('tell a member first what is said of it', () => {
-    const { members, teller } = setUp(['a', 'b']);
+    const { members, publisher } = setUp(['a', 'b']);
     const dead = claimOn('b', 'dead', 1, { endedAt: 2e9 });
-    members.heard(dead, teller);
+    members.heard(dead, publisher);
     for (let times = 0; times < 3; times++) {
       const [first] = members.claimsFor(idOf('b'), 4_096);
       expect(first).to.include({ state: 'dead', contact: members.list.get(idOf('b'))?.contact });
@@ -111,8 +111,8 @@ describe('Members', () => {
   });
 
   it('answer what is outdated with what is known', () => {
-    const { members, teller } = setUp(['a', 'b']);
-    members.heard(claimOn('b', 'alive', 3), teller);
+    const { members, publisher } = setUp(['a', 'b']);
+    members.heard(claimOn('b', 'alive', 3), publisher);
     members.heard(claimOn('b', 'suspect', 2), idOf('c'));
     const claims = members.claimsFor(idOf('c'), 4_096).filter(({ contact }) => contact.id === idOf('b'));
     expect(claims[0]).to.include({ state: 'alive', incarnation: 3 });
@@ -137,11 +137,11 @@ describe('Members', () => {
   });
 
   it('take a member whose address refuses for dead after 2 s, once others confirm it', async () => {
-    const { runtime, members, teller, stateOf } = setUp(['a', 'b', 'c', 'd'], { b: 'refused' });
+    const { runtime, members, publisher, stateOf } = setUp(['a', 'b', 'c', 'd'], { b: 'refused' });
     members.lost(idOf('b'));
     await runtime.advance(100);
     expect(stateOf('b')).to.equal('suspect');
-    members.heard(claimOn('b', 'suspect', 1, { suspectedBy: ['a', 'c'] }), teller);
+    members.heard(claimOn('b', 'suspect', 1, { suspectedBy: ['a', 'c'] }), publisher);
     await runtime.advance(1_800);
     expect(stateOf('b')).to.equal('suspect');
     await runtime.advance(200);
@@ -154,11 +154,11 @@ describe('Members', () => {
   ] as const)
     it(`believe a \`dead\` of others after ${seconds} s, if ${suspects} members have to refute it`, async () => {
       const names = Array.from({ length: 500 }, (_, i) => `member ${i}`);
-      const { runtime, members, teller, stateOf } = setUp(names);
-      const sayDead = (name: string) => members.heard(claimOn(name, 'dead', 1, { endedAt: 2e9 }), teller);
+      const { runtime, members, publisher, stateOf } = setUp(names);
+      const sayDead = (name: string) => members.heard(claimOn(name, 'dead', 1, { endedAt: 2e9 }), publisher);
       members.start();
       for (const name of names.slice(1, suspects + 1)) sayDead(name);
-      for (const name of names.slice(2, suspects + 1)) members.heard(claimOn(name, 'alive', 2), teller);
+      for (const name of names.slice(2, suspects + 1)) members.heard(claimOn(name, 'alive', 2), publisher);
       await runtime.advance(seconds * 1_000 - 1);
       sayDead('member 1');
       expect(stateOf('member 1')).to.equal('suspect');
@@ -176,8 +176,8 @@ describe('Members', () => {
   });
 
   it('try the dead again, and compare lists with those that come back', async () => {
-    const { runtime, members, teller, pinged, compared, stateOf } = setUp(['a', 'b']);
-    members.heard(claimOn('b', 'dead', 1, { endedAt: runtime.now() / 1_000 }), teller);
+    const { runtime, members, publisher, pinged, compared, stateOf } = setUp(['a', 'b']);
+    members.heard(claimOn('b', 'dead', 1, { endedAt: runtime.now() / 1_000 }), publisher);
     members.start();
     await runtime.advance(10_100);
     expect(pinged).to.include('b');
@@ -194,10 +194,10 @@ describe('Members', () => {
   });
 
   it('repeat to others nothing that was there long before they came', () => {
-    const { runtime, members, teller } = setUp([]);
-    members.claimsFor(teller, 4_096);
-    members.heard(claimOn('old', 'alive', runtime.now() - 60_000), teller);
-    members.heard(claimOn('new', 'alive', runtime.now()), teller);
+    const { runtime, members, publisher } = setUp([]);
+    members.claimsFor(publisher, 4_096);
+    members.heard(claimOn('old', 'alive', runtime.now() - 60_000), publisher);
+    members.heard(claimOn('new', 'alive', runtime.now()), publisher);
     const told = members.claimsFor(idOf('other'), 4_096).map(({ contact }) => contact.id);
     expect(told).to.have.members([idOf('me'), idOf('new')]);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import { Join, type JoinDependencies } from '../../../src/dht/bootstrap/join.js';
+import { Join, type JoinParts } from '../../../src/dht/bootstrap/join.js';
 import type { DialTarget } from '../../../src/net/session/dialler.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from '../../support/contacts.js';
@@ -29,7 +29,7 @@ class Joining {
   walks = 0;
   readonly join: Join;
 
-  constructor(seeds: readonly string[], deps: Partial<JoinDependencies> = {}, seed = 1) {
+  constructor(seeds: readonly string[], deps: Partial<JoinParts> = {}, seed = 1) {
     this.runtime = new VirtualRuntime({ seed });
     const startMs = this.runtime.now();
     this.join = new Join({
@@ -47,7 +47,7 @@ class Joining {
         this.hasNodes = true;
         return { id: idOf(host), named: [encodedNodeOf(`named by ${host}`)] };
       },
-      walkHome: async (named) => {
+      selfLookup: async (named) => {
         this.walks++;
         this.named.push(...named.map(({ id }) => id));
         await this.runtime.sleep(20);

@@ -23,7 +23,10 @@ describe('converge', () => {
       },
     });
     await world.runtime.run(async () => {
-      const steps = converge(world.walker, { target: { key: target }, announced: [encodedOf('thing')] });
+      const steps = converge(world.lookupRunner, {
+        target: { key: target },
+        announced: [encodedOf('thing')],
+      });
       for await (const { type } of steps) expect(type).to.equal('answered');
     });
     expect(told).to.have.members(['at-1', 'at-8', 'at-9']);

@@ -51,7 +51,7 @@ describe('Finder', () => {
         expect(await finding.find()).to.deep.equal(finding.thing({ data: 'there' }));
         expect(finding.asked).to.deep.equal([8, 9]);
         expect(finding.aborted).to.deep.equal([9]);
-        expect([finding.inFlight, finding.runtime.pendingTimers, finding.walker.size]).to.deep.equal([
+        expect([finding.inFlight, finding.runtime.pendingTimers, finding.lookupRunner.size]).to.deep.equal([
           0, 0, 0,
         ]);
       });
@@ -326,7 +326,7 @@ describe('Finder', () => {
         expect(await outcome).to.equal('enough');
         await finding.runtime.advance(0);
         expect(finding.aborted).to.deep.equal([1, 2]);
-        expect([finding.walker.size, finding.runtime.pendingTimers]).to.deep.equal([0, 0]);
+        expect([finding.lookupRunner.size, finding.runtime.pendingTimers]).to.deep.equal([0, 0]);
       });
     });
 
@@ -380,7 +380,7 @@ describe('Finder', () => {
           for await (const _ of lookup(finding)) break;
         });
         expect(finding.aborted).to.deep.equal([2]);
-        expect([finding.walker.size, finding.runtime.pendingTimers]).to.deep.equal([0, 0]);
+        expect([finding.lookupRunner.size, finding.runtime.pendingTimers]).to.deep.equal([0, 0]);
       });
     }
   });

@@ -91,11 +91,9 @@ describe('a find among nodes of which some cannot be dialled', () => {
       await expectCode(finding.find({ timeoutMs: 5_000 }), 'ERR_LOOKUP_TIMEOUT');
       expect(finding.runtime.now() - startMs).to.be.within(5_000, 5_016);
       await finding.runtime.advance(limits.lookupMs);
-      expect([finding.runtime.pendingTimers, finding.walker.size, finding.askedOnBehalf]).to.deep.equal([
-        0,
-        0,
-        [1, 2],
-      ]);
+      expect([finding.runtime.pendingTimers, finding.lookupRunner.size, finding.askedOnBehalf]).to.deep.equal(
+        [0, 0, [1, 2]],
+      );
     });
   });
 

@@ -3,7 +3,7 @@ import { DisgoverError } from '../../../src/base/errors.js';
 import { type Abortable, AbortScope } from '../../../src/base/runtime/abort.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { Lookup } from '../../../src/dht/lookup/lookup.js';
-import { runLookup, type WalkDependencies, type WalkStep } from '../../../src/dht/lookup/run-lookup.js';
+import { runLookup, type WalkParts, type WalkStep } from '../../../src/dht/lookup/run-lookup.js';
 import { stepsOf } from '../../../src/dht/lookup/steps.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { keyOfName } from '../../support/ids.js';
@@ -25,9 +25,9 @@ class Driven {
   /** Milliseconds to the answer of each node; `Infinity`: never. Default 10. */
   readonly answerMs = new Map<number, number>();
   readonly dead = new Map<number, unknown>();
-  readonly deps: WalkDependencies;
+  readonly deps: WalkParts;
 
-  constructor(start: readonly number[], knows: Topology = {}, deps: Partial<WalkDependencies> = {}) {
+  constructor(start: readonly number[], knows: Topology = {}, deps: Partial<WalkParts> = {}) {
     this.network = topology(target, knows);
     this.lookup.hear(this.network.all(...start));
     this.deps = {

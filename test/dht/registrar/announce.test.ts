@@ -6,8 +6,8 @@ import type { Refusal } from '../../../src/base/errors.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { Arbitration } from '../../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../../src/dht/contacts/contacts.js';
-import { type AnnounceDependencies, announce, withdraw } from '../../../src/dht/registrar/announce.js';
-import type { Hearing } from '../../../src/dht/registrar/hearing.js';
+import type { AckLevel } from '../../../src/dht/registrar/ack-level.js';
+import { type AnnounceParts, announce, withdraw } from '../../../src/dht/registrar/announce.js';
 import type { NodesQuery } from '../../../src/net/rpc/client.js';
 import { encodedNodeOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
@@ -18,7 +18,7 @@ class Announced extends WalkNetwork {
   readonly refusals: Refusal[] = [];
   readonly told: (readonly [TransportInfo, NodesQuery])[] = [];
   readonly contacts: Contacts;
-  readonly deps: AnnounceDependencies;
+  readonly deps: AnnounceParts;
   readonly own = this.version(1, 'here');
 
   constructor(options: WalkNetworkOptions) {
@@ -34,7 +34,7 @@ class Announced extends WalkNetwork {
     );
     this.contacts.register(this.own);
     this.deps = {
-      walker: this.walker,
+      lookupRunner: this.lookupRunner,
       contacts: this.contacts,
       tell: async (host, query) => void this.told.push([host as TransportInfo, query]),
       onRefused: (_from, refusal) => this.refusals.push(refusal),
@@ -54,7 +54,7 @@ class Announced extends WalkNetwork {
     });
   }
 
-  announce(): Promise<Hearing> {
+  announce(): Promise<AckLevel> {
     return this.runtime.run(announce(this.own, this.deps));
   }
 }

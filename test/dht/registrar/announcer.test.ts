@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
+import type { AckLevel } from '../../../src/dht/registrar/ack-level.js';
 import { Announcer } from '../../../src/dht/registrar/announcer.js';
-import type { Hearing } from '../../../src/dht/registrar/hearing.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { whenDone } from '../../support/callers.js';
 import { expectCode } from '../../support/expect-code.js';
@@ -21,7 +21,7 @@ class Announcing {
   readonly announced: (readonly [string, number])[] = [];
   readonly unregistered = new Set<string>();
   /** How many hear an announce. */
-  hearing: Hearing = 'enough';
+  ackLevel: AckLevel = 'enough';
   hasNodes = true;
   lifetimeMs: number = limits.registrationMs;
   /** So many are announced together. */
@@ -39,7 +39,7 @@ class Announcing {
       this.mostAtOnce = Math.max(this.mostAtOnce, ++this.running);
       await this.runtime.sleep(this.announceMs);
       this.running--;
-      return this.hearing;
+      return this.ackLevel;
     },
     isRegistered: (id) => !this.unregistered.has(id),
     lifetimeMs: () => this.lifetimeMs,
@@ -48,7 +48,7 @@ class Announcing {
     sweep: async (ids, onSwept) => {
       this.sweeps.push(ids.length);
       for (const id of ids) this.announced.push([id, this.runtime.now() - this.startMs]);
-      onSwept(ids, this.hearing);
+      onSwept(ids, this.ackLevel);
     },
   });
 
@@ -84,16 +84,16 @@ describe('Announcer', () => {
 
   for (const lifetimeMs of [limits.registrationLeastMs, 30_000, 300_000])
     it(`announces again at least three times in a lifetime of ${lifetimeMs} ms, heard or not`, async () => {
-      for (const hearing of ['enough', 'none'] as const) {
+      for (const ackLevel of ['enough', 'none'] as const) {
         const announcing = new Announcing();
-        Object.assign(announcing, { hearing, lifetimeMs });
+        Object.assign(announcing, { ackLevel, lifetimeMs });
         await announcing.announce('a');
         await announcing.runtime.advance(10 * lifetimeMs);
         const times = announcing.timesOf('a');
         for (const [i, at] of times.slice(1).entries())
           expect(at - (times[i] ?? 0)).to.be.at.most(0.4 * lifetimeMs);
         expect(times).to.have.length.at.least(28);
-        if (hearing === 'enough') expect(times).to.have.length.at.most(68);
+        if (ackLevel === 'enough') expect(times).to.have.length.at.most(68);
       }
     });
 
@@ -199,7 +199,7 @@ describe('Announcer', () => {
   context('when nobody heard it', () => {
     it('resolves, and announces again after 10 s', async () => {
       const announcing = new Announcing();
-      announcing.hearing = 'none';
+      announcing.ackLevel = 'none';
       await announcing.announce('a');
       await announcing.runtime.advance(60 * SECOND);
       const times = announcing.timesOf('a');
@@ -211,9 +211,9 @@ describe('Announcer', () => {
     it('does so though others are due much later', async () => {
       const announcing = new Announcing();
       await announcing.announce('heard');
-      announcing.hearing = 'none';
+      announcing.ackLevel = 'none';
       await announcing.announce('unheard');
-      announcing.hearing = 'enough';
+      announcing.ackLevel = 'enough';
       await announcing.runtime.advance(12 * SECOND);
       expect(announcing.timesOf('unheard')).to.have.length(2);
       expect(announcing.timesOf('heard')).to.have.length(1);
@@ -223,11 +223,11 @@ describe('Announcer', () => {
   context('when too few have heard it', () => {
     it('announces again within seconds, then less and less often, whatever comes of it', async () => {
       const announcing = new Announcing();
-      announcing.hearing = 'few';
+      announcing.ackLevel = 'few';
       await announcing.announce('a');
       await announcing.runtime.advance(12 * SECOND);
       expect(announcing.timesOf('a')).to.have.length(2);
-      announcing.hearing = 'enough';
+      announcing.ackLevel = 'enough';
       await announcing.runtime.advance(limits.republishMs);
       const times = announcing.timesOf('a');
       const pauses = times.slice(1).map((at, i) => at - (times[i] ?? 0));
@@ -237,7 +237,7 @@ describe('Announcer', () => {
 
     it('begins so again when it is registered anew', async () => {
       const announcing = new Announcing();
-      announcing.hearing = 'few';
+      announcing.ackLevel = 'few';
       await announcing.announce('a');
       await announcing.runtime.advance(400 * SECOND);
       const before = announcing.timesOf('a').length;

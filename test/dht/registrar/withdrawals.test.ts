@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import type { Hearing } from '../../../src/dht/registrar/hearing.js';
+import type { AckLevel } from '../../../src/dht/registrar/ack-level.js';
 import { Withdrawals } from '../../../src/dht/registrar/withdrawals.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { whenDone } from '../../support/callers.js';
@@ -17,7 +17,7 @@ class Withdrawing {
   readonly told: EncodedContact[] = [];
   sweeps = 0;
   /** How many hear of a withdrawal. */
-  hearing: Hearing = 'enough';
+  ackLevel: AckLevel = 'enough';
   hasNodes = true;
   readonly withdrawals = new Withdrawals({
     runtime: this.runtime,
@@ -25,7 +25,7 @@ class Withdrawing {
     tell: async (contact) => {
       this.told.push(contact);
       await this.runtime.sleep(10);
-      return this.hearing;
+      return this.ackLevel;
     },
     sweep: async (contactOf, ids, onSwept) => {
       this.sweeps++;
@@ -34,7 +34,7 @@ class Withdrawing {
         const contact = contactOf(id);
         if (contact !== undefined) this.told.push(contact);
       }
-      onSwept(ids, this.hearing);
+      onSwept(ids, this.ackLevel);
     },
     isWorthSweeping: (count) => count > limits.announcesAtOnce,
     hasNodes: () => this.hasNodes,
@@ -110,11 +110,11 @@ describe('Withdrawals', () => {
     expect(withdrawals.size).to.equal(0);
   });
 
-  for (const hearing of ['few', 'none'] as const)
-    it(`tells again within seconds, then less and less often, where ${hearing} have heard`, async () => {
+  for (const ackLevel of ['few', 'none'] as const)
+    it(`tells again within seconds, then less and less often, where ${ackLevel} have heard`, async () => {
       const withdrawing = new Withdrawing();
       const { withdrawals, told, runtime } = withdrawing;
-      withdrawing.hearing = hearing;
+      withdrawing.ackLevel = ackLevel;
       await runtime.run(withdrawAt(withdrawals, encodedOf('a')));
       await runtime.advance(12_000);
       expect(told).to.have.length(2);
@@ -126,7 +126,7 @@ describe('Withdrawals', () => {
   it('tells nobody again once the id is registered anew', async () => {
     const withdrawing = new Withdrawing();
     const { withdrawals, told, runtime } = withdrawing;
-    withdrawing.hearing = 'few';
+    withdrawing.ackLevel = 'few';
     await runtime.run(withdrawAt(withdrawals, encodedOf('a')));
     expect(withdrawals.forget(encodedOf('a').id)).to.equal(true);
     await runtime.advance(60_000);

@@ -7,7 +7,7 @@ import { encodedNodeOf } from '../../support/contacts.js';
 import { distanceOf, keyAtDistance, keyOfName } from '../../support/ids.js';
 
 const target = keyOfName('target');
-const teller = keyOfName('teller');
+const publisher = keyOfName('teller');
 const budget = 1_048_576;
 const idsOf = (contacts: readonly EncodedContact[]) => contacts.map(({ id }) => id);
 const nodes = (count: number, name = 'node') =>
@@ -33,7 +33,7 @@ describe('Hints', () => {
   it('gives the bytes that were heard', () => {
     const hints = new Hints(budget);
     const [contact] = nodes(1) as [EncodedContact];
-    hints.heard(contact, teller, 0);
+    hints.heard(contact, publisher, 0);
     expect(hints.closest(target, 1, 0)[0]?.bytes).to.deep.equal(contact.bytes);
   });
 
@@ -63,8 +63,8 @@ describe('Hints', () => {
 
     it('keeps what was said first, and for longer', () => {
       const hints = new Hints(budget);
-      hints.heard(contact, teller, 0);
-      hints.heard(moved, teller, limits.hintHeardMs);
+      hints.heard(contact, publisher, 0);
+      hints.heard(moved, publisher, limits.hintHeardMs);
       expect(hints.closest(target, 1, 2 * limits.hintHeardMs)[0]?.bytes).to.deep.equal(contact.bytes);
       expect(hints.closest(target, 1, 2 * limits.hintHeardMs + 1_000)).to.deep.equal([]);
       expect(hints.size).to.equal(0);
@@ -72,7 +72,7 @@ describe('Hints', () => {
 
     it('takes what has answered in place of hearsay', () => {
       const hints = new Hints(budget);
-      hints.heard(contact, teller, 0);
+      hints.heard(contact, publisher, 0);
       hints.answered(moved, 0);
       expect(hints.closest(target, 1, limits.hintAnsweredMs)[0]?.bytes).to.deep.equal(moved.bytes);
     });
@@ -80,9 +80,9 @@ describe('Hints', () => {
     it('does not take hearsay in place of what has answered, until that is old', () => {
       const hints = new Hints(budget);
       hints.answered(contact, 0);
-      hints.heard(moved, teller, limits.hintAnsweredMs);
+      hints.heard(moved, publisher, limits.hintAnsweredMs);
       expect(hints.closest(target, 1, limits.hintAnsweredMs)[0]?.bytes).to.deep.equal(contact.bytes);
-      hints.heard(moved, teller, limits.hintAnsweredMs + 1_000);
+      hints.heard(moved, publisher, limits.hintAnsweredMs + 1_000);
       expect(hints.closest(target, 1, limits.hintAnsweredMs + 1_000)[0]?.bytes).to.deep.equal(moved.bytes);
     });
   });
@@ -121,14 +121,14 @@ describe('Hints', () => {
     hearAll(none, nodes(1));
     expect([none.size, none.bytes, none.most]).to.deep.equal([0, 0, 0]);
     const hints = new Hints(budget);
-    hints.heard(encodedNodeOf('long', { data: 'x'.repeat(limits.hintContactBytes) }), teller, 0);
+    hints.heard(encodedNodeOf('long', { data: 'x'.repeat(limits.hintContactBytes) }), publisher, 0);
     expect(hints.size).to.equal(0);
   });
 
   context('when one teller names thousands', () => {
     it('keeps a sixteenth of all for it, and what others say has its place', () => {
       const hints = new Hints(budget);
-      for (const contact of nodes(3_000, 'fake')) hints.heard(contact, teller, 0);
+      for (const contact of nodes(3_000, 'fake')) hints.heard(contact, publisher, 0);
       expect(hints.size).to.equal(Math.ceil(hints.most / 16));
       hearAll(hints, nodes(100));
       expect(hints.size).to.be.at.least(Math.ceil(hints.most / 16) + 98);

@@ -50,9 +50,9 @@ describe('Refresh', () => {
 
   it('knows whether our neighbours were looked for', () => {
     const refresh = new Refresh(own);
-    expect(refresh.hasWalkedHome).to.equal(false);
+    expect(refresh.hasRunSelfLookup).to.equal(false);
     refresh.walked(own, 100);
-    expect(refresh.hasWalkedHome).to.equal(true);
+    expect(refresh.hasRunSelfLookup).to.equal(true);
   });
 
   it('knows when a bucket was walked to', () => {

@@ -5,7 +5,7 @@ import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { addressesOf } from '../../../src/base/wire/addresses.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import { Routing, type RoutingDependencies, type RoutingPeers } from '../../../src/dht/routing/routing.js';
+import { Routing, type RoutingParts, type RoutingPeers } from '../../../src/dht/routing/routing.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf, fillBucket, nodesInBucket } from '../../support/contacts.js';
 import { keyOfName } from '../../support/ids.js';
@@ -17,7 +17,7 @@ const MINUTE = 60_000;
 const elsewhere = (name: string) =>
   encodedNodeOf(name, { transport: { type: 'memory', host: 'elsewhere', port: 1 } });
 
-interface TableOptions extends Partial<Omit<RoutingDependencies, 'peers'>> {
+interface TableOptions extends Partial<Omit<RoutingParts, 'peers'>> {
   readonly peers?: Partial<RoutingPeers>;
 }
 
@@ -52,7 +52,7 @@ class Table {
           this.routing.add(contact);
           return closestOf(target, this.network, 3);
         },
-        walkHome: async () => {
+        selfLookup: async () => {
           this.walksHome++;
           this.routing.walked(own);
         },
@@ -544,7 +544,7 @@ describe('Routing', () => {
       let walks = 0;
       const table: Table = new Table({
         peers: {
-          walkHome: async () => {
+          selfLookup: async () => {
             walks++;
             await table.runtime.sleep(10);
           },
@@ -608,30 +608,30 @@ describe('Routing', () => {
 
   context('when a walk begins', () => {
     const target = keyOfName('target');
-    const [teller, ...named] = Array.from({ length: 12 }, (_, i) => encodedNodeOf(`n-${i}`)) as [
+    const [publisher, ...named] = Array.from({ length: 12 }, (_, i) => encodedNodeOf(`n-${i}`)) as [
       EncodedContact,
       ...EncodedContact[],
     ];
     const closestNamed = closestOf(target, named, 12);
-    const setUp = (options: Partial<RoutingDependencies> = {}) => {
+    const setUp = (options: Partial<RoutingParts> = {}) => {
       const table = new Table(options);
-      table.add(teller);
-      table.routing.heard(named, teller);
+      table.add(publisher);
+      table.routing.heard(named, publisher);
       return table;
     };
 
     it('starts from six of those that were named as well, closest first', () => {
       const { routing } = setUp();
       const start = routing.start(target, 3);
-      expect(start).to.have.members([teller, ...start.filter(({ id }) => id !== teller.id)]);
-      expect(start.filter(({ id }) => id !== teller.id).map(({ id }) => id)).to.deep.equal(
+      expect(start).to.have.members([publisher, ...start.filter(({ id }) => id !== publisher.id)]);
+      expect(start.filter(({ id }) => id !== publisher.id).map(({ id }) => id)).to.deep.equal(
         closestNamed.slice(0, 6).map(({ id }) => id),
       );
       expect(start.map(({ id }) => id)).to.deep.equal(closestOf(target, start, 9).map(({ id }) => id));
     });
 
     it('tells nobody else of them', () => {
-      expect(setUp().routing.closest(target, 20)).to.deep.equal([teller]);
+      expect(setUp().routing.closest(target, 20)).to.deep.equal([publisher]);
     });
 
     it('leaves out nodes no closer than those that it asks first anyway', () => {
@@ -645,7 +645,7 @@ describe('Routing', () => {
       const [first] = closestNamed as [EncodedContact];
       routing.failed(first.id, first);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
-      routing.heard([first], teller);
+      routing.heard([first], publisher);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
     });
 
@@ -665,7 +665,7 @@ describe('Routing', () => {
         if (when !== '') routing.failed(gone.id, gone);
         routing.left(gone);
         await table.settle(limits.goodbyeMs - 1);
-        routing.heard([gone], teller);
+        routing.heard([gone], publisher);
         await table.settle(1);
         expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(gone.id);
       });
@@ -679,7 +679,7 @@ describe('Routing', () => {
 
     it('starts with no node that was only named, when none is known', () => {
       const table = new Table();
-      table.routing.heard(named, teller);
+      table.routing.heard(named, publisher);
       expect(table.routing.start(target, 3)).to.deep.equal([]);
     });
 

@@ -5,7 +5,7 @@ import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { encode } from '../../../src/base/wire/encode.js';
 import type { FindNode, Nodes } from '../../../src/base/wire/messages.js';
-import { answerFindNode, type FindNodeDependencies } from '../../../src/net/rpc/handlers/find-node.js';
+import { answerFindNode, type FindNodeParts } from '../../../src/net/rpc/handlers/find-node.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { contactOfLength, encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
@@ -17,7 +17,7 @@ const thing = encodedOf('thing');
 
 function answer(
   request: Partial<FindNode>,
-  deps: Partial<FindNodeDependencies> = {},
+  deps: Partial<FindNodeParts> = {},
 ): ReturnType<typeof answerFindNode> {
   return answerFindNode(
     {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
-import { answerPing, type PingDependencies } from '../../../src/net/rpc/handlers/ping.js';
+import { answerPing, type PingParts } from '../../../src/net/rpc/handlers/ping.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { encodedOf } from '../../support/contacts.js';
 import { idBytesOf, idOf } from '../../support/ids.js';
@@ -9,7 +9,7 @@ const ask = (name: string) => ({ type: 'ping', requestId: 7, id: idBytesOf(idOf(
 const own = encodedOf('node');
 const hosted = encodedOf('actor');
 const asker = {} as Session;
-const answer = (name: string, passOn: PingDependencies['passOn'] = () => undefined) =>
+const answer = (name: string, passOn: PingParts['passOn'] = () => undefined) =>
   answerPing(ask(name), asker, {
     own: () => own,
     hosted: (id) => (id === hosted.id ? hosted : undefined),

@@ -1,14 +1,10 @@
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
-import { Shifts } from '../../../src/base/runtime/shifts.js';
+import { TickBudget } from '../../../src/base/runtime/tick-budget.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { FindNode } from '../../../src/base/wire/messages.js';
-import {
-  type TakeDependencies,
-  type Taken,
-  takeAnnounced,
-} from '../../../src/net/rpc/handlers/take-announced.js';
+import { type Taken, type TakeParts, takeAnnounced } from '../../../src/net/rpc/handlers/take-announced.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
@@ -19,7 +15,7 @@ const contacts = (name: string, count: number) =>
 
 class Scene {
   readonly runtime = new VirtualRuntime();
-  readonly shifts = new Shifts(this.runtime, 1);
+  readonly shifts = new TickBudget(this.runtime, 1);
   readonly taken: string[] = [];
   pauses = 0;
   readonly session = {
@@ -28,7 +24,7 @@ class Scene {
     resume: () => void this.pauses--,
   } as unknown as Session;
 
-  take(announced: EncodedContact[], withdrawn: EncodedContact[] = [], deps: Partial<TakeDependencies> = {}) {
+  take(announced: EncodedContact[], withdrawn: EncodedContact[] = [], deps: Partial<TakeParts> = {}) {
     const request: FindNode = {
       type: 'findNode',
       requestId: 1,

@@ -6,9 +6,9 @@ import { Identity, isSigned } from '../../../src/base/identity/identity.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { decode } from '../../../src/base/wire/decode.js';
 import type { Hello, Proof } from '../../../src/base/wire/messages.js';
-import { Acquaintances } from '../../../src/net/session/acquaintances.js';
 import { GroupSecrets } from '../../../src/net/session/group-secrets.js';
 import { Handshake, type HandshakeContext } from '../../../src/net/session/handshake.js';
+import { PeerKeyCache } from '../../../src/net/session/peer-key-cache.js';
 import { SeenNonces } from '../../../src/net/session/seen-nonces.js';
 import { RawKeys, secretProof, transcriptOf } from '../../support/raw-keys.js';
 import { bytesOfHex, hexOf, readVectors } from '../../support/vectors.js';
@@ -52,9 +52,9 @@ const { handshakes, weakKeys } = readVectors<{
 
 /** A node as the vector has it, with the keys, the nonce and the memory that it says. */
 function contextOf(own: SideVector, other: SideVector, { group, secret }: HandshakeVector): HandshakeContext {
-  const acquaintances = new Acquaintances(() => bytesOfHex(own.exchangeSeed as string));
+  const peerKeys = new PeerKeyCache(() => bytesOfHex(own.exchangeSeed as string));
   if (own.remembers)
-    acquaintances.remember(parseContactId(other.contact.id), bytesOfHex(other.exchangeKey as string));
+    peerKeys.remember(parseContactId(other.contact.id), bytesOfHex(other.exchangeKey as string));
   return {
     own: () => EncodedContact.from(own.contact),
     group,
@@ -62,7 +62,7 @@ function contextOf(own: SideVector, other: SideVector, { group, secret }: Handsh
     identity: own.seed === undefined ? undefined : new Identity(bytesOfHex(own.seed)),
     requiresIdentity: false,
     secrets: new GroupSecrets(secret === undefined ? [] : bytesOfHex(secret)),
-    acquaintances,
+    peerKeys,
     seenNonces: new SeenNonces(),
     onSignature: () => {},
   };

@@ -267,7 +267,7 @@ describe('Handshake', () => {
 
     it('takes no hash of a peer that has signed such a key', () => {
       const { a, b } = pair();
-      b.context.acquaintances.remember(a.contact.id, lowOrder[0] as Uint8Array);
+      b.context.peerKeys.remember(a.contact.id, lowOrder[0] as Uint8Array);
       const { dialled } = shake(a, b, {
         helloOfDialler: hello({ exchangeKey: lowOrder[0] }),
         // What anybody can reckon from a secret of zeros.
@@ -280,7 +280,7 @@ describe('Handshake', () => {
       const { a, b } = pair();
       shake(a, b);
       const mallory = new Shaking('m', { identity: Identity.generate() });
-      const borrowed = hello({ exchangeKey: a.context.acquaintances.exchangeKey });
+      const borrowed = hello({ exchangeKey: a.context.peerKeys.exchangeKey });
       const { dialled } = shake(mallory, b, {
         helloOfDialler: borrowed,
       });

@@ -412,7 +412,7 @@ describe('Session', () => {
           [],
           faults,
         ]);
-        expect(b.acquaintances.size).to.equal(0);
+        expect(b.peerKeys.size).to.equal(0);
         expect(b.pool.size).to.equal(0);
       });
     }

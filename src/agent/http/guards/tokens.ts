@@ -21,7 +21,7 @@ export interface Token {
 }
 
 const NAMED = ['read', 'write', 'admin'] as const;
-const LEAST_CHARACTERS = 16;
+const MIN_CHARACTERS = 16;
 
 /**
  * Parses a token file: one `TOKEN SCOPE…` per line, `#` starts a comment. Error messages name the line and never the token.
@@ -50,8 +50,8 @@ export function checkToken(token: Token, where: string): Token {
   const refuse = (detail: string) => {
     throw new DisgoverError('BAD_TOKEN', `${where}: ${detail}`);
   };
-  if (!/^[!-~]+$/.test(token.token) || token.token.length < LEAST_CHARACTERS)
-    refuse(`a token has ${LEAST_CHARACTERS} visible ASCII characters at least`);
+  if (!/^[!-~]+$/.test(token.token) || token.token.length < MIN_CHARACTERS)
+    refuse(`a token has ${MIN_CHARACTERS} visible ASCII characters at least`);
   if (token.scopes.length === 0)
     refuse('after the token comes what it allows: read, write, register:web-*, admin');
   for (const scope of token.scopes) {

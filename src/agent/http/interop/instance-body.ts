@@ -11,7 +11,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const FIELDS = ['address', 'app_name', 'last_update'] satisfies (keyof Instance)[];
 const EXAMPLE = '{"address": "10.0.0.7:80", "app_name": "web", "last_update": 1766600000}';
 /** Tells seconds from milliseconds: this number is the year 5138 in seconds, and 1973 in milliseconds. */
-const MOST_SECONDS = 1e11;
+const MAX_SECONDS = 1e11;
 
 /**
  * `type`: the header Content-Type. Only its charset is used, because `curl -d` and Python's urllib declare every body as a form.
@@ -44,7 +44,7 @@ function textOf(fields: Fields, name: keyof Instance): string {
 function secondsOf(time: unknown): number {
   const rule = 'last_update must be an integer, the Unix time in seconds';
   if (typeof time !== 'number' || !Number.isInteger(time) || time < 0) refuse(`${rule}, got ${got(time)}`);
-  if (time >= MOST_SECONDS) refuse(`${rule}, got ${time}: that is in milliseconds or less`);
+  if (time >= MAX_SECONDS) refuse(`${rule}, got ${time}: that is in milliseconds or less`);
   return time;
 }
 

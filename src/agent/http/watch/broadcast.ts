@@ -37,7 +37,7 @@ type Written = Map<string, Buffer | undefined>;
 
 /** A round sends the new changes to all watchers. The pause after it is this many times as long, so rounds take at most a tenth of the time. */
 const PAUSE = 9;
-const LONGEST_PAUSE_MS = 250;
+const MAX_PAUSE_MS = 250;
 /** Heartbeats without progress after which a client is disconnected. */
 const GIVEN_UP_AFTER = 2;
 
@@ -138,7 +138,7 @@ export class Broadcast {
     // Node.js writes to the sockets after this function has returned, and that takes most of the time.
     queueMicrotask(() => {
       const endedAt = this.#runtime.now();
-      this.#pauseEndsAt = endedAt + Math.min(PAUSE * (endedAt - startedAt), LONGEST_PAUSE_MS);
+      this.#pauseEndsAt = endedAt + Math.min(PAUSE * (endedAt - startedAt), MAX_PAUSE_MS);
     });
     if (this.#cluster.changes.isEnded) this.end();
     else if (this.#watchers.size > 0) this.#awaitChange();

@@ -2,7 +2,7 @@
 // wait at once, and suspended functions with their promises take several times the memory (bench: `memory --loop`).
 
 import { unwait, wait } from '../../../base/runtime/abort.js';
-import type { Caller } from '../turns.js';
+import type { Caller } from '../announce-queue.js';
 
 /** A call that is `done` or `failed` waits for `resume`. */
 type State = 'queued' | 'waiting' | 'done' | 'failed' | 'ended';

@@ -5,31 +5,31 @@ import type { Contact } from '../../../base/contracts/contact.js';
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import type { DisgoverError } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
-import { Slices } from '../../../base/runtime/slices.js';
+import { TimeSlicer } from '../../../base/runtime/time-slicer.js';
 import type { Call, Queued } from './call.js';
-import { RegisterCall, type RegisterDependencies } from './register-call.js';
-import { UnregisterCall, type UnregisterDependencies } from './unregister-call.js';
+import { RegisterCall, type RegisterParts } from './register-call.js';
+import { UnregisterCall, type UnregisterParts } from './unregister-call.js';
 
-interface Dependencies extends RegisterDependencies, UnregisterDependencies {
+interface CallsParts extends RegisterParts, UnregisterParts {
   readonly onFault: (fault: unknown) => void;
 }
 
 export class Calls {
-  readonly #deps: Dependencies;
-  readonly #beginning: Slices<Queued>;
+  readonly #parts: CallsParts;
+  readonly #beginning: TimeSlicer<Queued>;
   #closed: DisgoverError | undefined;
 
-  constructor(runtime: Runtime, deps: Omit<Dependencies, 'wake' | 'takeBack'>) {
+  constructor(runtime: Runtime, parts: Omit<CallsParts, 'wake' | 'takeBack'>) {
     // A queue of its own: a call that is aborted does not wait until all others have begun.
-    const resuming = new Slices<Queued>(runtime, (call) => call.resume());
-    this.#deps = {
-      ...deps,
+    const resuming = new TimeSlicer<Queued>(runtime, (call) => call.resume());
+    this.#parts = {
+      ...parts,
       wake: (call) => resuming.add(call),
       takeBack: (id) => this.#takeBack(id),
       announce: (contact, call) =>
-        this.#closed === undefined ? deps.announce(contact, call) : call.onAbort(this.#closed),
+        this.#closed === undefined ? parts.announce(contact, call) : call.onAbort(this.#closed),
     };
-    this.#beginning = new Slices(runtime, (call) =>
+    this.#beginning = new TimeSlicer(runtime, (call) =>
       this.#closed === undefined ? call.begin() : call.onAbort(this.#closed),
     );
   }
@@ -39,12 +39,12 @@ export class Calls {
    * replacement stays. @throws as `Disgover.register`.
    */
   register(contact: unknown, options: RegisterOptions): Promise<Contact> {
-    return this.#begin(new RegisterCall(this.#deps, contact, options));
+    return this.#begin(new RegisterCall(this.#parts, contact, options));
   }
 
   /** Resolves to false where the arbiter keeps what is known against the contact. @throws as `Disgover.unregister`. */
   unregister(contact: unknown, signal: AbortSignal | undefined): Promise<boolean> {
-    return this.#begin(new UnregisterCall(this.#deps, contact, signal));
+    return this.#begin(new UnregisterCall(this.#parts, contact, signal));
   }
 
   /** Rejects the calls that have not begun, or have yet to register their contact. */
@@ -64,10 +64,10 @@ export class Calls {
   }
 
   #takeBack(id: ContactId): void {
-    const call = new UnregisterCall(this.#deps, id, undefined);
+    const call = new UnregisterCall(this.#parts, id, undefined);
     call.begin();
     call.result.catch((fault) => {
-      if (fault?.code !== 'ERR_CLOSED') this.#deps.onFault(fault);
+      if (fault?.code !== 'ERR_CLOSED') this.#parts.onFault(fault);
     });
   }
 }

@@ -7,12 +7,12 @@ import { limits } from '../../../base/limits.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
 import type { Contacts } from '../../contacts/contacts.js';
+import type { Caller } from '../announce-queue.js';
 import type { Entities } from '../entities.js';
-import type { Caller } from '../turns.js';
 import { Call, type Wake } from './call.js';
 import type { Overlap, Overlaps } from './overlaps.js';
 
-export interface RegisterDependencies {
+export interface RegisterParts {
   readonly wake: Wake;
   readonly contacts: Contacts;
   readonly entities: Entities;
@@ -37,7 +37,7 @@ const ATTEMPTS = 3;
 
 export class RegisterCall extends Call<Contact> implements Registering {
   readonly lifetimeSeconds: number | undefined;
-  readonly #deps: RegisterDependencies;
+  readonly #parts: RegisterParts;
   /** The contact of the application, or what `Entities.read` has made of it. */
   #given: unknown;
   /** From the first step on: the calls for the same id, and the number of this one among them. */
@@ -49,9 +49,9 @@ export class RegisterCall extends Call<Contact> implements Registering {
   /** Whether the id was not registered before this call. */
   #isNew = false;
 
-  constructor(deps: RegisterDependencies, contact: unknown, { signal, ttlMs }: RegisterOptions) {
-    super(deps.wake, signal);
-    this.#deps = deps;
+  constructor(parts: RegisterParts, contact: unknown, { signal, ttlMs }: RegisterOptions) {
+    super(parts.wake, signal);
+    this.#parts = parts;
     this.#given = contact;
     const isUsual = ttlMs === undefined || ttlMs === limits.registrationMs;
     this.lifetimeSeconds = isUsual ? undefined : Math.ceil(ttlMs / 1_000);
@@ -59,7 +59,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
 
   /** @throws as `Entities.read`. */
   get given(): EncodedContact {
-    const given = this.#given instanceof EncodedContact ? this.#given : this.#deps.entities.read(this.#given);
+    const given =
+      this.#given instanceof EncodedContact ? this.#given : this.#parts.entities.read(this.#given);
     this.#given = given;
     return given;
   }
@@ -69,9 +70,9 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected firstStep(): Contact | undefined {
-    this.#overlap = this.#deps.overlaps.enter(this.given.id);
+    this.#overlap = this.#parts.overlaps.enter(this.given.id);
     this.#number = this.#overlap.last;
-    const isReady = this.#deps.ready();
+    const isReady = this.#parts.ready();
     if (isReady === undefined) return this.#announceFirst();
     isReady.then(
       () => this.onDone(),
@@ -81,7 +82,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected nextStep(): Contact | undefined {
-    const { contacts, entities } = this.#deps;
+    const { contacts, entities } = this.#parts;
     const announced = this.#announced;
     if (announced === undefined) return this.#announceFirst();
     const against = this.#decides && this.#attempts < ATTEMPTS ? contacts.against(announced) : undefined;
@@ -94,8 +95,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
     if (overlap === undefined) return;
     overlap.isTentative &&= hasFailed;
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
-    if (haveAllFailed || (hasFailed && this.#isNew && this.#decides)) this.#deps.takeBack(overlap.id);
-    this.#deps.overlaps.leave(overlap);
+    if (haveAllFailed || (hasFailed && this.#isNew && this.#decides)) this.#parts.takeBack(overlap.id);
+    this.#parts.overlaps.leave(overlap);
   }
 
   /** Whether no later call has changed what is registered. */
@@ -104,7 +105,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   #announceFirst(): Contact | undefined {
-    const { contacts, entities } = this.#deps;
+    const { contacts, entities } = this.#parts;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
     const first = entities.nextOf(contacts.latest(id), this.given);
@@ -119,12 +120,12 @@ export class RegisterCall extends Call<Contact> implements Registering {
     this.signal?.throwIfAborted();
     this.#announced = version;
     this.#attempts++;
-    this.#deps.announce(version, this);
+    this.#parts.announce(version, this);
   }
 
   /** The contact that stands; `version` where a later call has unregistered the id. */
   #standing(version: EncodedContact): Contact {
-    const standing = this.#deps.contacts.registered(version.id) ?? version;
+    const standing = this.#parts.contacts.registered(version.id) ?? version;
     const { contact } = standing;
     standing.forgetParsed(); // kept by the thousand (bench: `memory`)
     return contact;

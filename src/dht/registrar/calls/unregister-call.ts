@@ -4,15 +4,15 @@ import { contactIdOf, isIdAlone } from '../../../base/id/contact-id.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
 import type { Contacts } from '../../contacts/contacts.js';
+import type { Caller } from '../announce-queue.js';
 import type { Entities } from '../entities.js';
-import type { Caller } from '../turns.js';
 import { Call, type Wake } from './call.js';
 import type { Overlaps } from './overlaps.js';
 
 /** `unregister`: the arbiter may keep a known contact instead. `release`: the registration ends in any case. */
 export type Ending = 'unregister' | 'release';
 
-export interface UnregisterDependencies {
+export interface UnregisterParts {
   readonly wake: Wake;
   readonly contacts: Contacts;
   readonly entities: Entities;
@@ -27,13 +27,13 @@ export interface UnregisterDependencies {
 }
 
 export class UnregisterCall extends Call<boolean> {
-  readonly #deps: UnregisterDependencies;
+  readonly #parts: UnregisterParts;
   /** An id or a contact of the application, or what `Entities.readEnded` has made of it. */
   #given: unknown;
 
-  constructor(deps: UnregisterDependencies, contact: unknown, signal: AbortSignal | undefined) {
-    super(deps.wake, signal);
-    this.#deps = deps;
+  constructor(parts: UnregisterParts, contact: unknown, signal: AbortSignal | undefined) {
+    super(parts.wake, signal);
+    this.#parts = parts;
     this.#given = contact;
   }
 
@@ -41,11 +41,11 @@ export class UnregisterCall extends Call<boolean> {
     const given = this.#given;
     if (typeof given === 'string') return;
     if (isIdAlone(given)) this.#given = contactIdOf(given);
-    else this.#given = copyOfPlain(given) ?? this.#deps.entities.readEnded(given);
+    else this.#given = copyOfPlain(given) ?? this.#parts.entities.readEnded(given);
   }
 
   protected firstStep(): boolean | undefined {
-    const { contacts, entities, overlaps } = this.#deps;
+    const { contacts, entities, overlaps } = this.#parts;
     const given = this.#given;
     if (given instanceof EncodedContact) return this.#withdraw(given, 'unregister');
     if (!isIdAlone(given)) return this.#withdraw(entities.readEnded(given), 'unregister');
@@ -57,13 +57,13 @@ export class UnregisterCall extends Call<boolean> {
   }
 
   protected nextStep(): boolean {
-    this.#deps.onWithdrawn();
+    this.#parts.onWithdrawn();
     return true;
   }
 
   #withdraw(contact: EncodedContact, how: Ending): false | undefined {
-    if (!this.#deps.end(contact, how, this)) return false;
-    this.#deps.overlaps.overrule(contact.id);
+    if (!this.#parts.end(contact, how, this)) return false;
+    this.#parts.overlaps.overrule(contact.id);
     return undefined;
   }
 }

@@ -2,15 +2,15 @@
 // it: a million at once would hold up the event loop.
 
 /** The bits of a double that the prefix leaves for the index. */
-const MOST_ITEMS = 2 ** 20;
+const MAX_ITEMS = 2 ** 20;
 /** Parts of the key space, by the first byte of the keys. */
 const PARTS = 256;
 const PART_SIZE = 2 ** 32 / PARTS;
 
 export class KeyOrder {
   /** How many items there may be. */
-  static readonly mostItems = MOST_ITEMS;
-  // Prefix and index as one number, since numbers are sorted a dozen times as fast as anything else. Bounded by MOST_ITEMS.
+  static readonly mostItems = MAX_ITEMS;
+  // Prefix and index as one number, since numbers are sorted a dozen times as fast as anything else. Bounded by MAX_ITEMS.
   readonly #order: Float64Array;
   /** The first place of each part, and the end. */
   readonly #starts = new Uint32Array(PARTS + 1);
@@ -18,7 +18,7 @@ export class KeyOrder {
 
   /** `prefixes`: of the keys of the items, in the order of the items. */
   constructor(prefixes: Uint32Array) {
-    if (prefixes.length > MOST_ITEMS) throw new RangeError(`${prefixes.length} > ${MOST_ITEMS} items`);
+    if (prefixes.length > MAX_ITEMS) throw new RangeError(`${prefixes.length} > ${MAX_ITEMS} items`);
     this.#order = new Float64Array(prefixes.length);
     const ends = this.#starts.subarray(1);
     for (const prefix of prefixes) (ends[partOf(prefix)] as number)++;
@@ -27,7 +27,7 @@ export class KeyOrder {
     for (let index = 0; index < prefixes.length; index++) {
       const prefix = prefixes[index] as number;
       const part = partOf(prefix);
-      this.#order[next[part] as number] = prefix * MOST_ITEMS + index;
+      this.#order[next[part] as number] = prefix * MAX_ITEMS + index;
       (next[part] as number)++;
     }
   }
@@ -38,7 +38,7 @@ export class KeyOrder {
 
   /** The index of the item at a place of the order. */
   indexAt(place: number): number {
-    return this.#at(place) % MOST_ITEMS;
+    return this.#at(place) % MAX_ITEMS;
   }
 
   /** The first place whose prefix is not below `prefix`. */
@@ -50,7 +50,7 @@ export class KeyOrder {
     let high = this.#starts[part + 1] as number;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#order[middle] as number) < prefix * MOST_ITEMS) low = middle + 1;
+      if ((this.#order[middle] as number) < prefix * MAX_ITEMS) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -58,7 +58,7 @@ export class KeyOrder {
 
   #at(place: number): number {
     // Before it is sorted, too, each part has its own items.
-    this.#sort(partOf((this.#order[place] as number) / MOST_ITEMS));
+    this.#sort(partOf((this.#order[place] as number) / MAX_ITEMS));
     return this.#order[place] as number;
   }
 

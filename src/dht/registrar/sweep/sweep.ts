@@ -12,25 +12,25 @@ import { prefixOf } from '../../../base/id/prefix.js';
 import { limits } from '../../../base/limits.js';
 import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
-import { awaitedSlices, type InSlice } from '../../../base/runtime/slices.js';
-import { Slots } from '../../../base/runtime/slots.js';
+import { Semaphore } from '../../../base/runtime/semaphore.js';
+import { awaitedSlices, type InSlice } from '../../../base/runtime/time-slicer.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
-import type { Walker } from '../../lookup/walker.js';
+import type { LookupRunner } from '../../lookup/lookup-runner.js';
+import type { AckLevel } from '../ack-level.js';
 import { toldOfWithdrawal } from '../announce.js';
 import { hearingOf } from '../audience.js';
-import type { Hearing } from '../hearing.js';
 import { Density } from './density.js';
 import { KeyOrder } from './key-order.js';
 import { KnownNodes } from './known-nodes.js';
 import type { Region } from './region.js';
 import { RegionSweep } from './region-sweep.js';
 
-export interface SweepDependencies {
+export interface SweepParts {
   readonly runtime: Runtime;
-  readonly walker: Walker;
+  readonly lookupRunner: LookupRunner;
   readonly alarms: Alarms;
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
   /** A region was swept, or walked to first. */
@@ -50,7 +50,7 @@ export interface SweepTask {
   /** A node that is alive does not take the contact. */
   readonly onRefused: (contact: EncodedContact) => void;
   /** These ids of a region have been told. Resolves when what its nodes have said is dealt with. Does not reject. */
-  readonly onSwept: (ids: readonly ContactId[], hearing: Hearing) => Promise<void>;
+  readonly onSwept: (ids: readonly ContactId[], ackLevel: AckLevel) => Promise<void>;
 }
 
 /** Many ids are swept in so many parts of the key space beside each other: one after the other waits for the slowest node of each. */
@@ -79,20 +79,20 @@ interface Told {
 
 export class Sweep {
   readonly #task: SweepTask;
-  readonly #deps: SweepDependencies;
+  readonly #parts: SweepParts;
   readonly #signal: Abortable;
   /** How many nodes are told of each id. */
   readonly #told: number;
-  readonly #slots = new Slots(limits.sweepFrames, limits.requestsInFlight, 'announces');
+  readonly #slots = new Semaphore(limits.sweepFrames, limits.requestsInFlight, 'announces');
   /** A region has a thousand ids for each of k nodes: too much for one turn of the event loop. */
   readonly #inSlice: InSlice;
 
-  constructor(task: SweepTask, deps: SweepDependencies, signal: Abortable) {
+  constructor(task: SweepTask, parts: SweepParts, signal: Abortable) {
     this.#task = task;
-    this.#deps = deps;
+    this.#parts = parts;
     this.#signal = signal;
-    this.#inSlice = awaitedSlices(deps.runtime);
-    const { k } = deps.walker;
+    this.#inSlice = awaitedSlices(parts.runtime);
+    const { k } = parts.lookupRunner;
     this.#told = task.how === 'withdrawn' ? toldOfWithdrawal(k) : k;
   }
 
@@ -116,7 +116,10 @@ export class Sweep {
 
   /** Lets others have a turn. */
   #pause(ms = 0): Promise<void> {
-    return abortable(new Promise<void>((resolve) => void this.#deps.alarms.after(ms, resolve)), this.#signal);
+    return abortable(
+      new Promise<void>((resolve) => void this.#parts.alarms.after(ms, resolve)),
+      this.#signal,
+    );
   }
 
   async #sweepArc(order: KeyOrder, start: number, end: number): Promise<void> {
@@ -146,17 +149,21 @@ export class Sweep {
 
   /** Sees to it that the nodes around a key are known, by a walk where too few of them are. False when it reaches nobody. */
   async #approach(key: Key, known: KnownNodes, density: Density): Promise<boolean> {
-    const { walker, count } = this.#deps;
+    const { lookupRunner, count } = this.#parts;
     const region = known.regionAround(prefixOf(key), this.#told);
     if (density.isMet(region, known.in(region).length)) return true;
     count('sweepLookup');
     try {
       // Until the nearest few have answered: the others are told at once, and asked by that.
-      await walker.run({ target: { key } }, { signal: this.#signal, count: walker.alpha }, (step) => {
-        if (step.type === 'failed') return false;
-        this.#hear([step.peer.contact, ...step.nodes.contacts], known);
-        return false;
-      });
+      await lookupRunner.run(
+        { target: { key } },
+        { signal: this.#signal, count: lookupRunner.alpha },
+        (step) => {
+          if (step.type === 'failed') return false;
+          this.#hear([step.peer.contact, ...step.nodes.contacts], known);
+          return false;
+        },
+      );
       return known.size > 0;
     } catch {
       this.#signal.throwIfAborted();
@@ -171,7 +178,7 @@ export class Sweep {
     known: KnownNodes,
     next: Key | undefined,
   ): Promise<void> {
-    this.#deps.count('sweepRegion');
+    this.#parts.count('sweepRegion');
     const keys = await this.#inSlice(() => ids.map(keyOfId));
     const sweep = new RegionSweep(keys, region, known, this.#told);
     const told: Told = { known, heard: new Set(), refused: new Set() };
@@ -198,9 +205,10 @@ export class Sweep {
 
   /** Nodes that have failed a short while ago are not told; they are missing all the same. */
   #hear(nodes: readonly EncodedContact[], known: KnownNodes): void {
-    const { walker } = this.#deps;
-    known.hear(nodes.filter((node) => walker.isEligible(node)));
-    for (const node of nodes) if (!walker.isEligible(node) && !this.#task.isOwn(node.id)) known.miss(node);
+    const { lookupRunner } = this.#parts;
+    known.hear(nodes.filter((node) => lookupRunner.isEligible(node)));
+    for (const node of nodes)
+      if (!lookupRunner.isEligible(node) && !this.#task.isOwn(node.id)) known.miss(node);
   }
 
   /** Each by itself, since a withdrawal may have to be signed first. */
@@ -248,7 +256,7 @@ export class Sweep {
         // A contact that was replaced since the frame was put together is outdated: its next version may have been told already.
         contacts = contacts.filter((one) => !told.refused.has(one.id) && contactOf(one.id) === one);
         if (contacts.length === 0) return undefined;
-        return this.#deps.findNode(node, { target, [how]: contacts }, this.#signal);
+        return this.#parts.findNode(node, { target, [how]: contacts }, this.#signal);
       });
       if (nodes === undefined) return true;
       await this.#inSlice(() => {

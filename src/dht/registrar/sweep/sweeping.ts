@@ -3,26 +3,26 @@
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
-import { Shifts } from '../../../base/runtime/shifts.js';
-import type { AnnounceDependencies } from '../announce.js';
-import type { PartsForRegistrar } from '../registrar.js';
-import type { OnSwept } from '../turns.js';
-import { Sweep, type SweepDependencies, type SweepTask } from './sweep.js';
-import { SweptAnswers, type SweptAnswersDependencies } from './swept-answers.js';
+import { TickBudget } from '../../../base/runtime/tick-budget.js';
+import type { AnnounceParts } from '../announce.js';
+import type { OnSwept } from '../announce-queue.js';
+import type { RegistrarParts } from '../registrar.js';
+import { Sweep, type SweepParts, type SweepTask } from './sweep.js';
+import { SweptAnswers, type SweptAnswersParts } from './swept-answers.js';
 
 /** From here on a sweep asks less than one announce after the other does. */
 const IDS_IN_REGION = 2;
 
 export class Sweeping {
-  readonly #parts: PartsForRegistrar;
-  readonly #deps: SweepDependencies & SweptAnswersDependencies;
+  readonly #parts: RegistrarParts;
+  readonly #deps: SweepParts & SweptAnswersParts;
   /** A region in one turn of the event loop: a thousand callers go on then, and the next region is told. */
-  readonly #settling: Shifts;
+  readonly #settling: TickBudget;
 
-  constructor(parts: PartsForRegistrar, deps: AnnounceDependencies) {
+  constructor(parts: RegistrarParts, deps: AnnounceParts) {
     this.#parts = parts;
     const { alarms, arbitration, options, reports } = parts;
-    this.#settling = new Shifts(options.runtime, 1);
+    this.#settling = new TickBudget(options.runtime, 1);
     this.#deps = {
       ...deps,
       runtime: options.runtime,
@@ -53,10 +53,10 @@ export class Sweeping {
       contactOf: (id) => contacts.registrations.own(id),
       onAnswer: (nodes, from, told) => answers.hear(nodes, from, told),
       onRefused: (own) => answers.refused(own),
-      onSwept: async (swept, hearing) => {
+      onSwept: async (swept, ackLevel) => {
         await answers.settle();
         await this.#settling.next();
-        onSwept(swept, hearing);
+        onSwept(swept, ackLevel);
       },
     };
     await new Sweep(task, this.#deps, signal).run();
@@ -77,9 +77,9 @@ export class Sweeping {
       contactOf,
       onAnswer: () => {},
       onRefused: () => {},
-      onSwept: async (swept, hearing) => {
+      onSwept: async (swept, ackLevel) => {
         await this.#settling.next();
-        onSwept(swept, hearing);
+        onSwept(swept, ackLevel);
       },
     };
     return new Sweep(task, this.#deps, signal).run();

@@ -10,10 +10,10 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
-import { type AnnounceDependencies, announce } from '../announce.js';
+import { type AnnounceParts, announce } from '../announce.js';
 import { Answers } from '../answers.js';
 
-export interface SweptAnswersDependencies extends AnnounceDependencies {
+export interface SweptAnswersParts extends AnnounceParts {
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
   /** The contact that the arbiter keeps. */
   readonly decide: (incumbent: EncodedContact, candidate: EncodedContact) => EncodedContact;
@@ -31,7 +31,7 @@ interface Displaced {
 }
 
 export class SweptAnswers {
-  readonly #deps: SweptAnswersDependencies;
+  readonly #parts: SweptAnswersParts;
   readonly #signal: Abortable;
   readonly #answers: Answers;
   // Of one region: bounded by limits.sweepRegionIds, each by the different contacts that its k holders have had.
@@ -41,10 +41,10 @@ export class SweptAnswers {
   // Hosts of older contacts. Bounded by limits.sweepHosts, each by limits.contactsInAnnounce, and those of a region.
   readonly #displaced = new Map<string, Displaced>();
 
-  constructor(deps: SweptAnswersDependencies, signal: Abortable) {
-    this.#deps = deps;
+  constructor(parts: SweptAnswersParts, signal: Abortable) {
+    this.#parts = parts;
     this.#signal = signal;
-    this.#answers = new Answers(deps, (own, host) => this.#displace(own, host));
+    this.#answers = new Answers(parts, (own, host) => this.#displace(own, host));
   }
 
   hear(nodes: Nodes, from: EncodedContact, told: readonly EncodedContact[]): void {
@@ -53,11 +53,11 @@ export class SweptAnswers {
     for (const before of nodes.conflicts) {
       const own = byId.get(before.id);
       // Registered anew meanwhile: it is announced again.
-      if (own === undefined || this.#deps.contacts.registrations.own(own.id) !== own) continue;
+      if (own === undefined || this.#parts.contacts.registrations.own(own.id) !== own) continue;
       const parsed = before.parse();
-      if (parsed instanceof Refusal) this.#deps.onRefused(from, parsed);
+      if (parsed instanceof Refusal) this.#parts.onRefused(from, parsed);
       // Only a withdrawn contact is kept against ours. If the arbiter prefers ours or a merge, the contact was held, and is renewed.
-      else if (this.#deps.decide(before, own) !== before)
+      else if (this.#parts.decide(before, own) !== before)
         this.#answers.stood(own, before, limits.registrationMs, from);
       else this.#ask({ own, before, from });
       own.forgetParsed(); // kept by the thousand
@@ -74,7 +74,7 @@ export class SweptAnswers {
     this.#questions = [];
     this.#refused = new Set();
     await this.#inTurn(questions, (question) => this.#askAgain(question));
-    await this.#inTurn([...refused], (own) => announce(own, this.#deps, { signal: this.#signal }));
+    await this.#inTurn([...refused], (own) => announce(own, this.#parts, { signal: this.#signal }));
     for (const { host, contacts } of this.#displaced.values())
       if (contacts.size >= limits.contactsInAnnounce) await this.#tellHost(host, contacts);
   }
@@ -94,7 +94,7 @@ export class SweptAnswers {
 
   async #askAgain({ own, before, from }: Question): Promise<void> {
     const query = { target: { id: own.idBytes }, announced: [own] };
-    const nodes = await this.#deps.findNode(from, query, this.#signal);
+    const nodes = await this.#parts.findNode(from, query, this.#signal);
     const isRepeated = nodes.conflicts.some((again) => again.equals(before));
     const conflicts = isRepeated ? nodes.conflicts : [before, ...nodes.conflicts];
     this.#answers.hear(own, { ...nodes, conflicts }, from);
@@ -113,7 +113,7 @@ export class SweptAnswers {
     contacts.clear();
     for (const announced of frames) {
       const [{ idBytes: id }] = announced as [EncodedContact];
-      await this.#deps.tell(host, { target: { id }, announced }, this.#signal);
+      await this.#parts.tell(host, { target: { id }, announced }, this.#signal);
     }
   }
 

@@ -9,7 +9,7 @@ import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { FindNode, HandedOver, Nodes, Target } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
-import { type TakeDependencies, type Taken, takeAnnounced } from './take-announced.js';
+import { type Taken, type TakeParts, takeAnnounced } from './take-announced.js';
 
 /** The contact of exactly an id, and for how long it is vouched for. */
 export interface Exact {
@@ -17,7 +17,7 @@ export interface Exact {
   readonly ttlMs: number;
 }
 
-export interface FindNodeDependencies extends TakeDependencies {
+export interface FindNodeParts extends TakeParts {
   /** The node's own contact. */
   own(): EncodedContact;
   /** How many nodes are named, at most. */
@@ -45,32 +45,32 @@ export interface FindNodeDependencies extends TakeDependencies {
 export function answerFindNode(
   request: FindNode,
   session: Session,
-  deps: FindNodeDependencies,
+  parts: FindNodeParts,
 ): Nodes | Refusal | Promise<Nodes | Refusal> {
-  const taken = takeAnnounced(request, session, deps);
-  if (taken instanceof Promise) return taken.then((later) => answerWith(later, request, session, deps));
-  return answerWith(taken, request, session, deps);
+  const taken = takeAnnounced(request, session, parts);
+  if (taken instanceof Promise) return taken.then((later) => answerWith(later, request, session, parts));
+  return answerWith(taken, request, session, parts);
 }
 
 function answerWith(
   before: Taken,
   request: FindNode,
   session: Session,
-  deps: FindNodeDependencies,
+  parts: FindNodeParts,
 ): Nodes | Refusal | Promise<Nodes | Refusal> {
   if (before instanceof Refusal) return before;
   const { target } = request;
-  if (request.isJoining && !session.isGuest) deps.joined(session);
-  if (request.handedOver !== undefined) deps.handedOver(request.handedOver);
-  const answer = (exact: Exact | undefined) => nodesOf(request, session, deps, exact, before);
+  if (request.isJoining && !session.isGuest) parts.joined(session);
+  if (request.handedOver !== undefined) parts.handedOver(request.handedOver);
+  const answer = (exact: Exact | undefined) => nodesOf(request, session, parts, exact, before);
   if ('key' in target) return answer(undefined);
   const id = contactIdOfBytes(target.id);
-  const exact = deps.exact(id);
+  const exact = parts.exact(id);
   // A host that announces is told what stands here in any case.
-  const isInDoubt = exact !== undefined && request.announced.length === 0 && deps.isInDoubt(exact.contact);
+  const isInDoubt = exact !== undefined && request.announced.length === 0 && parts.isInDoubt(exact.contact);
   if (exact !== undefined && !isInDoubt) return answer(exact);
   if (!request.onBehalf) return answer(exact && { contact: exact.contact, ttlMs: 0 });
-  const found = deps.findFor(id, session);
+  const found = parts.findFor(id, session);
   if (found instanceof Refusal) return found;
   return found.then((outcome) => (outcome instanceof Refusal ? outcome : answer(outcome)));
 }
@@ -78,29 +78,29 @@ function answerWith(
 function nodesOf(
   { requestId, target, exactWillDo, announced }: FindNode,
   session: Session,
-  deps: FindNodeDependencies,
+  parts: FindNodeParts,
   exact: Exact | undefined,
   before: readonly EncodedContact[],
 ): Nodes {
   const key = keyIn(target);
-  const nearest = deps.closest(key, deps.k + 1, session);
+  const nearest = parts.closest(key, parts.k + 1, session);
   const others = nearest.filter(({ id }) => id !== session.peer?.id);
   // A node that was a holder once says by its closer neighbours that it is none any more. The asker may be one of them.
-  const furthest = nearest[deps.k - 1];
-  const isHolder = furthest === undefined || compareDistance(key, deps.own().key, furthest.key) < 0;
+  const furthest = nearest[parts.k - 1];
+  const isHolder = furthest === undefined || compareDistance(key, parts.own().key, furthest.key) < 0;
   const ttlSeconds = Math.floor((exact?.ttlMs ?? 0) / 1_000);
   const closest = exactWillDo && ttlSeconds > 0 && isHolder ? [] : others;
   const room = { bytes: limits.frameBytes - limits.envelopeBytes - (exact?.contact.bytes.length ?? 0) };
-  const beyond = exact === undefined && 'id' in target && deps.isBeyond(session);
-  const mark = announced.length === 0 ? undefined : deps.markFor(announced, session);
+  const beyond = exact === undefined && 'id' in target && parts.isBeyond(session);
+  const mark = announced.length === 0 ? undefined : parts.markFor(announced, session);
   return {
     type: 'nodes',
     requestId,
-    contacts: fitting(closest.slice(0, deps.k), room),
+    contacts: fitting(closest.slice(0, parts.k), room),
     conflicts: fitting(before, room),
     ...(exact && { exact: { contact: exact.contact, ttlSeconds } }),
     ...(beyond && { beyond }),
-    ...(deps.isUnreached(session) && { unreached: true }),
+    ...(parts.isUnreached(session) && { unreached: true }),
     ...(mark !== undefined && { mark }),
   };
 }

@@ -6,7 +6,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Claim, Ping, Pong } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
-export interface PingDependencies {
+export interface PingParts {
   /** The node's own contact. */
   own(): EncodedContact;
   /** The node's own contact, or the current contact of a local registration. */
@@ -23,11 +23,11 @@ export interface PingDependencies {
 export function answerPing(
   { requestId, id, claims }: Ping,
   asker: Session,
-  deps: PingDependencies,
+  parts: PingParts,
 ): Pong | Refusal | Promise<Pong> {
   if (claims !== undefined)
-    return { type: 'pong', requestId, confirmed: claims.map((claim) => deps.isAnnounced(claim)) };
-  const node = deps.own();
+    return { type: 'pong', requestId, confirmed: claims.map((claim) => parts.isAnnounced(claim)) };
+  const node = parts.own();
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
   const pong = (contact: EncodedContact | undefined): Pong => ({
     type: 'pong',
@@ -35,8 +35,8 @@ export function answerPing(
     ...(contact && { contact }),
   });
   const asked = contactIdOfBytes(id);
-  const contact = deps.hosted(asked);
+  const contact = parts.hosted(asked);
   if (contact !== undefined) return pong(contact);
-  const passed = deps.passOn(asked, asker);
+  const passed = parts.passOn(asked, asker);
   return passed instanceof Promise ? passed.then(pong) : (passed ?? pong(undefined));
 }

@@ -7,7 +7,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
-export interface TakeDependencies {
+export interface TakeParts {
   /** Resolves when what the request announces and withdraws can be taken. `undefined` where that is now. */
   ready(request: FindNode, session: Session): Promise<void> | undefined;
   /** Resolves when the next part may be taken. `undefined` where that is now. */
@@ -27,13 +27,9 @@ export type Taken = readonly EncodedContact[] | Refusal;
 const PART = limits.contactsInPart;
 
 /** Where it has to wait, nothing more is read of the session meanwhile: what else its node announces waits with the system, and takes no memory. */
-export function takeAnnounced(
-  request: FindNode,
-  session: Session,
-  deps: TakeDependencies,
-): Taken | Promise<Taken> {
-  const taking = new Taking(request, session, deps);
-  const ready = deps.ready(request, session);
+export function takeAnnounced(request: FindNode, session: Session, parts: TakeParts): Taken | Promise<Taken> {
+  const taking = new Taking(request, session, parts);
+  const ready = parts.ready(request, session);
   if (taking.isOver) return ready === undefined ? [] : ready.then(() => []);
   return taking.go(ready) ?? taking.outcome;
 }
@@ -41,16 +37,16 @@ export function takeAnnounced(
 class Taking {
   readonly #request: FindNode;
   readonly #session: Session;
-  readonly #deps: TakeDependencies;
+  readonly #parts: TakeParts;
   readonly #before: EncodedContact[] = [];
   #refusal: Refusal | undefined;
   /** Where the next part begins, in what is withdrawn and then in what is announced. */
   #at = 0;
 
-  constructor(request: FindNode, session: Session, deps: TakeDependencies) {
+  constructor(request: FindNode, session: Session, parts: TakeParts) {
     this.#request = request;
     this.#session = session;
-    this.#deps = deps;
+    this.#parts = parts;
   }
 
   get isOver(): boolean {
@@ -64,11 +60,11 @@ class Taking {
 
   /** As far as it goes without waiting; the rest in the promise. */
   go(ready: Promise<void> | undefined): Promise<Taken> | undefined {
-    let turn = ready ?? this.#deps.turn();
+    let turn = ready ?? this.#parts.turn();
     while (turn === undefined) {
       this.#takePart();
       if (this.isOver) return undefined;
-      turn = this.#deps.turn();
+      turn = this.#parts.turn();
     }
     return this.#goOn(turn, ready !== undefined);
   }
@@ -77,12 +73,12 @@ class Taking {
     this.#session.pause();
     try {
       await first;
-      if (isReady) await this.#deps.turn();
+      if (isReady) await this.#parts.turn();
       // A node that has left gets no answer, and announces again.
       while (this.#session.endedBy === undefined) {
         this.#takePart();
         if (this.isOver) break;
-        await this.#deps.turn();
+        await this.#parts.turn();
       }
     } finally {
       this.#session.resume();
@@ -101,12 +97,12 @@ class Taking {
 
   #takeWithdrawn(i: number): Refusal | undefined {
     const contact = this.#request.withdrawn[i] as EncodedContact;
-    return this.#deps.withdrawn(contact, this.#session)?.within(`withdrawn[${i}]`);
+    return this.#parts.withdrawn(contact, this.#session)?.within(`withdrawn[${i}]`);
   }
 
   #takeAnnounced(i: number): Refusal | undefined {
     const contact = this.#request.announced[i] as EncodedContact;
-    const outcome = this.#deps.announced(contact, this.#session, this.#request.afterMark);
+    const outcome = this.#parts.announced(contact, this.#session, this.#request.afterMark);
     // Only its bytes are kept from here on. Parsed, 3 KB of empty lists take 40.
     contact.forgetParsed();
     if (outcome instanceof Refusal) return outcome.within(`announced[${i}]`);

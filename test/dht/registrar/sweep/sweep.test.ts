@@ -36,9 +36,9 @@ class Sweeping {
         contactOf: (id) => this.contacts.get(id),
         onAnswer: () => {},
         onRefused: ({ id }) => this.refused.push(id),
-        onSwept: async (swept, hearing) => {
-          (hearing === 'none' ? this.unheard : this.heard).push(...swept);
-          if (hearing === 'few') this.heardByFew.push(...swept);
+        onSwept: async (swept, ackLevel) => {
+          (ackLevel === 'none' ? this.unheard : this.heard).push(...swept);
+          if (ackLevel === 'few') this.heardByFew.push(...swept);
         },
       },
       this.network.sweepDependencies,

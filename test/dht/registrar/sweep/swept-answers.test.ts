@@ -45,7 +45,7 @@ class Answering {
     for (const own of this.own) this.contacts.register(own);
     this.answers = new SweptAnswers(
       {
-        walker: this.network.walker,
+        lookupRunner: this.network.lookupRunner,
         contacts: this.contacts,
         tell: async (host, query) => void this.told.push([host as TransportInfo, query]),
         onRefused: () => {},

@@ -1,0 +1,121 @@
+// Answers nodes that ask for admission. The leading controller decides; all other members pass the question on to it.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { itemBytes, readItems } from '../codec.js';
+import type { Authority, JoinRequest } from './authority.js';
+import { isCertified } from './certificate.js';
+import { areRelated, type Decisions, positionIn } from './decisions.js';
+import type { Gate } from './gate.js';
+import { PendingJoins } from './pending-joins.js';
+
+/** Time limit for the leader, which writes to its log meanwhile. */
+const DECIDING_MS = 4_000;
+/** Time limit for an answer. It includes the time in which the asked member asks the leader. */
+const ANSWER_MS = 6_000;
+
+export interface JoinHandlerParts {
+  readonly host: () => ExtensionHost;
+  readonly decisions: Decisions;
+  readonly gate: Gate;
+  readonly authority: Authority | undefined;
+  /** The contact of a living member. */
+  readonly contactOf: (member: ContactId) => EncodedContact | undefined;
+  readonly isLed: () => boolean;
+  /** Why a controller cannot decide. */
+  readonly cause: () => string | undefined;
+  /** Whether this node itself waits for admission, or is refused. */
+  readonly isOutside: () => boolean;
+  readonly isSeed: (node: ContactId) => boolean;
+  /** Treats a node as a member for a while. */
+  readonly trust: (node: ContactId) => void;
+}
+
+export class JoinHandler {
+  readonly guests: PendingJoins;
+  readonly #parts: JoinHandlerParts;
+
+  constructor(parts: JoinHandlerParts) {
+    this.#parts = parts;
+    this.guests = new PendingJoins(() => parts.host().runtime.now());
+  }
+
+  /** `undefined`: this node knows no control plane that could admit the other one. The promise does not reject. */
+  answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
+    const { decisions, authority } = this.#parts;
+    const { system } = decisions;
+    // The decisions of a former member are out of date.
+    if (system === undefined || (authority === undefined && this.#parts.isOutside())) return undefined;
+    const [belongsTo, position] = [ask.contact.belongsTo, ask.contact.position].map(positionIn);
+    const theirs = belongsTo ?? position;
+    const isForeign = theirs !== undefined && !areRelated(system, theirs);
+    // Only a controller takes over the members of another cluster, and only those that ask for it.
+    return isForeign && !(position && authority?.maySucceed?.(position)) ? undefined : this.#answer(ask);
+  }
+
+  async #answer(ask: EncodedContact): Promise<EncodedContact> {
+    const { host, decisions, gate, authority, trust } = this.#parts;
+    let answer = await this.#decide(ask);
+    if (answer.standing === 'guest' && this.#isNeededController(ask)) {
+      trust(ask.id);
+      answer = { id: ask.id, standing: 'member' };
+    }
+    if (answer.standing === 'guest') this.guests.add(ask);
+    else this.guests.delete(ask.id);
+    const theirs = answer.standing === 'member' ? positionIn(ask.contact.position) : undefined;
+    const isAhead = theirs !== undefined && (await authority?.covers?.(theirs)) === false;
+    const isMember = gate.isCurrent && gate.isAdmitted(host().contact.id as ContactId);
+    return EncodedContact.from({
+      ...answer,
+      ahead: isAhead || undefined,
+      cause: answer.standing === 'guest' && answer.leader === undefined ? this.#parts.cause() : answer.cause,
+      position: isMember ? decisions.position : undefined,
+      certificate: authority?.certificate?.(),
+    });
+  }
+
+  /** If no controller can decide, the node waits as a guest. */
+  async #decide(ask: EncodedContact): Promise<Contact> {
+    const { host, authority, decisions, contactOf, isLed } = this.#parts;
+    const { id } = ask;
+    const known = decisions.admitted(id);
+    const decided =
+      known === undefined
+        ? await authority?.decide(requestIn(ask), ask.contact.certificate)
+        : ({ standing: 'member', member: known.member } as const);
+    const { leader } = decisions.system ?? {};
+    // The new member reads registrations from others than the leader first.
+    if (decided !== undefined) return { id, ...decided, leader: isLed() ? leader : undefined };
+    const contact = leader && leader !== host().contact.id ? contactOf(leader) : undefined;
+    const answer = contact && (await askPeer(host(), contact.contact, ask, DECIDING_MS));
+    return answer ?? { id, standing: 'guest' };
+  }
+
+  /** Without a leader, a member lets in a controller of its store, and a seed that can begin a new store. */
+  #isNeededController({ id, contact: { certificate, isFounder } }: EncodedContact): boolean {
+    const { decisions, isLed, isSeed } = this.#parts;
+    return (
+      !isLed() && ((isFounder === true && isSeed(id)) || isCertified(decisions.system?.key, id, certificate))
+    );
+  }
+}
+
+/** Asks a peer to admit a node. Resolves to `undefined` if it gives no answer. Does not reject. */
+export async function askPeer(
+  host: ExtensionHost,
+  peer: Contact,
+  ask: EncodedContact,
+  timeoutMs = ANSWER_MS,
+): Promise<Contact | undefined> {
+  const bytes = await host.ask(peer, itemBytes({ type: 'ask', contact: ask }), { timeoutMs }).catch(() => {});
+  for (const item of readItems(bytes ?? new Uint8Array()))
+    if (item.type === 'answer' && item.contact.id === ask.id) return item.contact.contact;
+  return undefined;
+}
+
+export function requestIn({ id, contact: { roles } }: EncodedContact): JoinRequest {
+  const names = Array.isArray(roles) ? roles.filter((role) => typeof role === 'string' && role !== '') : [];
+  return { node: id, roles: names };
+}

@@ -1,0 +1,181 @@
+// Asks for the admission of this node until it is admitted.
+
+import type { Contact } from '../../base/contracts/contact.js';
+import type { ExtensionHost } from '../../base/contracts/extension.js';
+import { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { jittered } from '../../base/runtime/random.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Standing } from './authority.js';
+import { whyRefused } from './control-view.js';
+import { areRelated, isLater, positionIn } from './decisions.js';
+import { askPeer } from './join-handler.js';
+
+const AGAIN_MS = 1_000;
+/** While one peer has a leader, all seeds and peers are asked only in every so many rounds. */
+const FULL_ROUND = 4;
+/** Pause if no member answers or the node is refused. An operator may still approve it. */
+const LATER_MS = 5_000;
+
+export interface JoinRequesterParts {
+  readonly alarms: Alarms;
+  readonly host: ExtensionHost;
+  /** The contact of this node, with its roles and tags. Does not reject. */
+  readonly question: () => Promise<EncodedContact>;
+  /** Dials the seeds again. Does not reject. */
+  readonly meet: () => Promise<void>;
+  /** Whether the node needs an admission even if no member answers. */
+  readonly isControlled: () => boolean;
+  /** Whether this node is an admitted controller that can decide. */
+  readonly isDeciding: () => boolean;
+  readonly onAnswer: (peer: ContactId, answer: Contact) => void;
+  /** Joins the members after the admission. Resolves to whether it succeeded; the members may not know of the admission yet. */
+  readonly onAdmitted: (leader: ContactId | undefined) => Promise<boolean>;
+  /** `standing` or `answer` may have changed. */
+  readonly onStanding: () => void;
+}
+
+export class JoinRequester {
+  readonly #parts: JoinRequesterParts;
+  #isEnded = false;
+  #isAsking = false;
+  /** Set during a long pause. */
+  #later: Alarm | undefined;
+  /** The best informed answer that has not admitted this node. */
+  #lastNo: Contact | undefined;
+  #last: Contact | undefined;
+  /** The peer that has last answered for a leader. */
+  #lastPeer: ContactId | undefined;
+  #rounds = 0;
+  #standing: Standing['standing'] = 'member';
+
+  constructor(parts: JoinRequesterParts) {
+    this.#parts = parts;
+  }
+
+  get standing(): Standing['standing'] {
+    return this.#standing;
+  }
+
+  /** Undefined if no member has answered the last question. */
+  get answer(): Contact | undefined {
+    return this.#last;
+  }
+
+  /** True from the first question until the node is admitted. */
+  get isAsking(): boolean {
+    return this.#isAsking;
+  }
+
+  /**
+   * Resolves to whether a control plane decides about this node. A guest goes on asking.
+   * @throws DisgoverError `ERR_NOT_ADMITTED` if the node is refused.
+   */
+  async begin(): Promise<boolean> {
+    const { meet, host, isControlled } = this.#parts;
+    if (this.#isAsking) return true;
+    await meet();
+    // The seed may have refused an earlier greeting, from before this node announced that it wants to be a member.
+    if (host.peers().length === 0) await meet();
+    const answered = await this.#ask();
+    if (answered === undefined && !isControlled()) return false;
+    this.#stand(answered ?? 'guest');
+    if (answered !== 'refused') return true;
+    const why = whyRefused(host.contact.id as ContactId, this.#last);
+    throw new DisgoverError(
+      'NOT_ADMITTED',
+      `the control plane of the cluster does not let this node in: ${why}`,
+    );
+  }
+
+  /** Asks again. Call it at each sign that the node is not a member. */
+  resume(): void {
+    if (!this.#isAsking) void this.#round();
+    else if (this.#later !== undefined && this.#standing !== 'refused') this.#askAfter(AGAIN_MS);
+  }
+
+  end(): void {
+    this.#isEnded = true;
+  }
+
+  async #round(): Promise<void> {
+    if (this.#isEnded) return;
+    this.#isAsking = true;
+    this.#later = undefined;
+    const isBrief = this.#last?.leader !== undefined && ++this.#rounds % FULL_ROUND !== 0;
+    if (!isBrief) await this.#parts.meet();
+    this.#stand(await this.#ask(isBrief ? this.#lastPeer : undefined));
+  }
+
+  /** Applies an answer, and asks again later if the node is not admitted. */
+  #stand(answered: Standing['standing'] | undefined): void {
+    if (this.#isEnded) return;
+    this.#isAsking = answered !== 'member';
+    if (this.#isAsking) this.#askAfter(answered === 'guest' ? AGAIN_MS : LATER_MS);
+    else this.#lastNo = undefined;
+    // Only a leader takes a refusal back.
+    const isStillRefused =
+      this.#standing === 'refused' && answered === 'guest' && this.#last?.leader === undefined;
+    if (answered !== undefined && !isStillRefused) this.#standing = answered;
+    this.#parts.onStanding();
+  }
+
+  #askAfter(ms: number): void {
+    const { alarms, host } = this.#parts;
+    this.#later?.cancel();
+    const alarm = alarms.after(jittered(host.runtime, ms, 0.5), () => void this.#round());
+    this.#later = ms === LATER_MS ? alarm : undefined;
+  }
+
+  /** Resolves to `undefined` if no member answers. Does not reject. */
+  async #ask(only?: ContactId): Promise<Standing['standing'] | undefined> {
+    // The host throws if the node has closed meanwhile.
+    const answer = await this.#answer(only).catch(() => undefined);
+    this.#last = answer;
+    if (answer === undefined) return this.#parts.isDeciding() ? 'member' : undefined;
+    const { standing, leader } = answer;
+    if (standing !== 'member') return standing === 'refused' ? standing : 'guest';
+    if (await this.#parts.onAdmitted(leader as ContactId | undefined)) return 'member';
+    // Only members name a position. A controller that is the only member has nobody to join.
+    return answer.position === undefined && this.#parts.isDeciding() ? 'member' : 'guest';
+  }
+
+  /**
+   * The first answer of a member with a leader. Otherwise the answer with the latest decisions: members
+   * that are cut off or removed themselves may still have this node in theirs.
+   */
+  async #answer(only: ContactId | undefined): Promise<Contact | undefined> {
+    const { host, question, onAnswer } = this.#parts;
+    const ask = await question();
+    let best: Contact | undefined;
+    const peers = host.peers();
+    const chosen = peers.filter(({ id }) => id === only);
+    const answers = (chosen.length > 0 ? chosen : peers).map(async (peer) => {
+      const answer = await askPeer(host, peer, ask);
+      if (answer === undefined) throw new Error('no answer');
+      onAnswer(peer.id as ContactId, answer);
+      if (answer.standing !== 'member' && outranks(answer, this.#lastNo)) this.#lastNo = answer;
+      if (answer.leader !== undefined) {
+        this.#lastPeer = peer.id as ContactId;
+        return answer;
+      }
+      if (answer.standing === 'member' && outranks(this.#lastNo, answer)) throw new Error('outdated');
+      if (
+        best === undefined ||
+        outranks(answer, best) ||
+        (answer.standing === 'member' && !outranks(best, answer))
+      )
+        best = answer;
+      throw new Error('no decision');
+    });
+    return Promise.any(answers).catch(() => best);
+  }
+}
+
+/** Whether the sender of `a` knows later decisions than that of `b`. One that is no member, or has them only from its store, names none. */
+function outranks(a: Contact | undefined, b: Contact | undefined): boolean {
+  const [first, second] = [positionIn(a?.position), positionIn(b?.position)];
+  if (first === undefined || second === undefined) return first !== undefined;
+  return areRelated(first, second) && isLater(first, second);
+}

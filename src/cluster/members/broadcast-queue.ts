@@ -1,0 +1,135 @@
+// Spreads news about members. News that was sent least often goes first, so that old news does not delay new.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { type Claim, claimBytes } from './claim.js';
+import { NEIGHBOURS } from './neighbours.js';
+
+/** A message with less than this share of its room left counts as full. */
+const FULL_SHARE = 1 / 16;
+
+interface News {
+  readonly claim: Claim;
+  readonly bytes: number;
+  /** Whether this node is the source of the claim. */
+  readonly isOwn: boolean;
+  sends: number;
+  /** Members that have received or sent the claim. Bounded by the members of a small cluster, or by the sends. */
+  readonly knownBy: Set<ContactId>;
+}
+
+export class BroadcastQueue {
+  readonly #living: () => number;
+  // Bounded by limits.memberNews. The news that was sent most often is dropped.
+  readonly #news = new Map<ContactId, News>();
+  /** The same news by the number of its sends. A partition makes news of half of all members, too much to sort for each message. */
+  readonly #bySends: Set<News>[] = [];
+  /** Newer claims for members that have sent outdated ones. Bounded by limits.memberNews, in members and per member. The oldest is dropped. */
+  readonly #corrections = new Map<ContactId, Map<ContactId, Claim>>();
+
+  /** `living`: number of living members, this one included. */
+  constructor(living: () => number) {
+    this.#living = living;
+  }
+
+  get isEmpty(): boolean {
+    return this.#news.size === 0 && this.#corrections.size === 0;
+  }
+
+  /** Replaces older news about the same member. `from`: the member that has sent it. */
+  add(claim: Claim, from?: ContactId): void {
+    const { id } = claim.contact;
+    const knownBy = new Set<ContactId>();
+    if (from !== undefined && from !== id) knownBy.add(from);
+    if (from !== undefined && claim.state === 'alive') knownBy.add(id);
+    this.#drop(this.#news.get(id));
+    const news = { claim, bytes: claimBytes(claim), isOwn: from === undefined, sends: 0, knownBy };
+    this.#news.set(id, news);
+    this.#sent(0).add(news);
+    if (this.#news.size <= limits.memberNews) return;
+    const [oldest] = this.#bySends.findLast(({ size }) => size > 0) ?? [];
+    this.#drop(oldest);
+  }
+
+  has(id: ContactId): boolean {
+    return this.#news.has(id);
+  }
+
+  /** The member has ended and no longer counts as informed. */
+  ended(id: ContactId): void {
+    for (const { knownBy } of this.#news.values()) knownBy.delete(id);
+  }
+
+  /** A member has sent a claim that is already known here. */
+  knows(member: ContactId, claim: Claim): void {
+    const news = this.#news.get(claim.contact.id);
+    if (news?.claim.incarnation === claim.incarnation && news.claim.state === claim.state)
+      news.knownBy.add(member);
+  }
+
+  /** Sends a newer claim with the next message to a member that has sent an outdated one. */
+  correct(member: ContactId, claim: Claim): void {
+    const corrections = this.#corrections.get(member) ?? new Map<ContactId, Claim>();
+    this.#corrections.set(member, corrections.set(claim.contact.id, claim));
+    for (const bounded of [corrections, this.#corrections]) {
+      const [oldest] = bounded.keys();
+      if (bounded.size > limits.memberNews && oldest !== undefined) bounded.delete(oldest);
+    }
+  }
+
+  /** The claims for one message to `peer`, up to `budget` bytes. */
+  take(peer: ContactId, budget: number): Claim[] {
+    const taken = this.takeCorrections(peer, budget);
+    if (this.#news.size === 0) return taken;
+    const living = this.#living();
+    let left = taken.reduce((bytes, claim) => bytes - claimBytes(claim), budget);
+    for (const news of this.#leastSentFirst()) {
+      const { claim, bytes, knownBy } = news;
+      if (bytes > left && left < budget * FULL_SHARE) break;
+      if (bytes <= left && !knownBy.has(peer)) {
+        left -= bytes;
+        this.#sent(news.sends).delete(news);
+        this.#sent(++news.sends).add(news);
+        knownBy.add(peer);
+        taken.push(claim);
+      }
+      if (isTold(news, living)) this.#drop(news);
+    }
+    return taken;
+  }
+
+  takeCorrections(peer: ContactId, budget: number): Claim[] {
+    const corrections = this.#corrections.get(peer);
+    if (corrections === undefined) return [];
+    this.#corrections.delete(peer);
+    let left = budget;
+    return [...corrections.values()].filter((claim) => {
+      left -= claimBytes(claim);
+      return left >= 0;
+    });
+  }
+
+  *#leastSentFirst(): Iterable<News> {
+    for (const news of this.#bySends) if (news.size > 0) yield* news;
+  }
+
+  /** The news that was sent so many times. */
+  #sent(sends: number): Set<News> {
+    this.#bySends[sends] ??= new Set();
+    return this.#bySends[sends];
+  }
+
+  #drop(news: News | undefined): void {
+    if (news === undefined) return;
+    this.#news.delete(news.claim.contact.id);
+    this.#sent(news.sends).delete(news);
+  }
+}
+
+/** Whether the news needs no more sends: all others know it, or it was sent often enough to reach them by gossip. In a small cluster, its source tells each member. */
+function isTold({ sends, isOwn, knownBy }: News, living: number): boolean {
+  // A new member does not know the others yet.
+  if (living === 1) return false;
+  const byChance = 4 * Math.ceil(Math.log10(living + 1));
+  return knownBy.size >= living - 1 || (sends >= byChance && !(isOwn && living <= NEIGHBOURS));
+}

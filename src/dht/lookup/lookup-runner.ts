@@ -1,0 +1,280 @@
+// Every walk of a node starts here: a place among the lookups, the nodes to start with, the deadline, and what the driver needs.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
+import { ClosestList } from '../../base/id/closest-list.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { type Key, keyOf } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
+import { type Abortable, AbortScope, abortable, onAbort } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { Semaphore } from '../../base/runtime/semaphore.js';
+import { addressesOf } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Nodes, Target } from '../../base/wire/messages.js';
+import type { NodesQuery } from '../../net/rpc/client.js';
+import type { Bootstrap } from '../bootstrap/bootstrap.js';
+import type { ResolvedOptions } from '../options.js';
+import type { Peers } from '../peers.js';
+import type { Bridges } from '../relay/bridges.js';
+import { isBridging, type Reach } from '../routing/reach.js';
+import type { Routing } from '../routing/routing.js';
+import { DisjointLookup } from './disjoint-lookup.js';
+import { type Holders, likelyHolders } from './holders.js';
+import { Lookup, type LookupEnd } from './lookup.js';
+import { OnBehalf } from './on-behalf.js';
+import { runLookup, type Visit, type WalkParts, type WalkStep } from './run-lookup.js';
+import { stepsOf } from './steps.js';
+
+export interface WalkOptions {
+  /** Default limits.lookupMs. */
+  readonly timeoutMs?: number;
+  readonly signal?: Abortable | undefined;
+  /** Disjoint paths, default 1. */
+  readonly paths?: number;
+  /** How many of the closest must have answered. Default the node's k. */
+  readonly count?: number;
+  /** Most requests in flight. Default the node's alpha. */
+  readonly concurrency?: number;
+  /** Once the alpha closest have answered, asks all of the k closest at once. Default false. */
+  readonly burst?: boolean;
+  /** One holder of the target is enough: the likeliest is asked alone, until one has denied it. Default false. */
+  readonly oneWillDo?: boolean;
+  /** Then, how many of the k closest have to deny the target. Default all of them, as always when a node has failed lately. */
+  readonly denials?: number;
+  /** Sessions that are opened on the way end with the answers: nobody is to be asked again soon. Default false. */
+  readonly once?: boolean;
+  /** The nodes to ask first. Default the closest of our own table. */
+  readonly start?: readonly EncodedContact[];
+  /** At the end, ask nodes that know others beyond our reach to look for the target. Default false. */
+  readonly onBehalf?: boolean;
+}
+
+/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
+export interface LookupRunnerParts {
+  readonly options: Pick<ResolvedOptions, 'k' | 'alpha'> & {
+    readonly runtime: Pick<Runtime, 'now'>;
+    readonly transports: readonly { readonly name: string }[];
+  };
+  readonly alarms: Alarms;
+  readonly self: {
+    readonly contact: Pick<EncodedContact, 'key' | 'addresses'> & { readonly id: string };
+    readonly spoken: Reach;
+  };
+  readonly bootstrap: Pick<Bootstrap, 'start' | 'tried'>;
+  readonly bridges: Pick<Bridges, 'contacts'>;
+  readonly peers: Pick<Peers, 'start'>;
+  readonly pool: {
+    get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
+    roundTripOf(id: ContactId): { readonly lateMs: number };
+  };
+  readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'walked'>;
+  /** `toldBy`: the node that named the contact; absent for one of our own table. */
+  findNode(
+    contact: EncodedContact,
+    query: NodesQuery,
+    options: { readonly signal: Abortable; readonly once: boolean },
+    toldBy: EncodedContact | undefined,
+  ): Promise<Nodes>;
+  /** Asks the node to look for the target on our behalf. */
+  findThrough(bridge: EncodedContact, target: Target, signal: Abortable): Promise<Nodes>;
+}
+
+export class LookupRunner {
+  readonly k: number;
+  readonly alpha: number;
+  readonly #parts: LookupRunnerParts;
+  /** The transports of the node, where it has several. */
+  readonly #kinds: readonly string[] | undefined;
+  readonly #driver: Omit<WalkParts, 'findNode'>;
+  readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
+  // Ends every walk when the node closes. Bounded by limits.lookups and limits.lookupsQueued.
+  readonly #running = new Set<AbortScope>();
+  #closed: DisgoverError | undefined;
+
+  constructor(parts: LookupRunnerParts) {
+    const { k, alpha, runtime, transports } = parts.options;
+    this.#parts = parts;
+    this.k = k;
+    this.alpha = alpha;
+    this.#kinds = transports.length === 1 ? undefined : transports.map(({ name }) => name);
+    this.#driver = {
+      now: () => runtime.now(),
+      alarms: parts.alarms,
+      lateMs: (id) => parts.pool.roundTripOf(id).lateMs,
+      isEligible: (contact) => this.isEligible(contact),
+    };
+  }
+
+  get size(): number {
+    return this.#running.size;
+  }
+
+  /** A list for the nodes closest to a target, as many as a walk may need to start with, that begins with those of our own table. */
+  nearest(target: Key, count: number): ClosestList<EncodedContact> {
+    const capacity = this.#kinds === undefined ? count : this.#kinds.length * limits.lookupCandidates;
+    const nearest = new ClosestList<EncodedContact>(target, capacity);
+    for (const contact of this.#parts.peers.start(target, count)) nearest.add(contact);
+    return nearest;
+  }
+
+  /** Whether the contact is of another node, which has not failed lately. */
+  isEligible(contact: EncodedContact): boolean {
+    const { self, routing } = this.#parts;
+    return contact.id !== self.contact.id && !routing.isQuarantined(contact.id, contact);
+  }
+
+  /**
+   * The same as `run`, for callers that look at each step: yields each answer and failure, and returns why the walk ended; `undefined` where
+   * `isEnough` has ended it. @throws as `run`.
+   */
+  walk(
+    query: NodesQuery,
+    options: WalkOptions = {},
+    isEnough?: Visit,
+  ): AsyncGenerator<WalkStep, LookupEnd | undefined, undefined> {
+    const run = (signal: Abortable, visit: Visit) => this.run(query, { ...options, signal }, visit);
+    return stepsOf(run, options.signal, isEnough);
+  }
+
+  /**
+   * Walks towards the query's target, and shows each answer and failure to `visit` until that has seen enough. Resolves to why the walk
+   * ended, to `undefined` where `visit` has ended it.
+   * @throws DisgoverError `ERR_NO_NODES` when nobody was reached, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; or the
+   * signal's reason.
+   */
+  async run(query: NodesQuery, options: WalkOptions, visit: Visit): Promise<LookupEnd | undefined> {
+    if (this.#closed !== undefined) throw this.#closed;
+    options.signal?.throwIfAborted();
+    const { timeoutMs = limits.lookupMs } = options;
+    const stop = new AbortScope();
+    const removeAbort = onAbort(options.signal, () => stop.abort(options.signal?.reason));
+    const target = 'key' in query.target ? query.target.key : keyOf(query.target.id);
+    let lookup = this.#lookup(target, options);
+    const alarm = this.#parts.alarms.after(timeoutMs, () => {
+      const detail = `${timeoutMs} ms, ${lookup.requests} asked, ${lookup.answers} answered`;
+      stop.abort(new DisgoverError('LOOKUP_TIMEOUT', detail));
+    });
+    this.#running.add(stop);
+    let leave = () => {};
+    const release = () => {
+      leave();
+      this.#running.delete(stop);
+      alarm.cancel();
+      removeAbort();
+    };
+    // Release at once on abort: the caller may never ask for the next step.
+    stop.add({ onAbort: release });
+    try {
+      leave = await this.#slots.enter(stop);
+      lookup.hear(options.start ?? (await this.#start(target, stop)));
+      this.#parts.routing.walked(target);
+      let end = await this.#follow(lookup, query, target, options, stop, visit);
+      if (end === 'nobody' && options.start === undefined) {
+        // Dials from before the network came back fail after it has: each node is dialled once more.
+        lookup = this.#lookup(target, options);
+        lookup.hear(await this.#start(target, stop));
+        end = await this.#follow(lookup, query, target, options, stop, visit);
+      }
+      if (end === 'nobody') throw this.#noNodes(`${lookup.requests} asked, none answered`);
+      return end;
+    } finally {
+      release();
+    }
+  }
+
+  close(reason: DisgoverError): void {
+    this.#closed = reason;
+    for (const stop of this.#running) stop.abort(reason);
+  }
+
+  async #follow(
+    lookup: Lookup | DisjointLookup,
+    query: NodesQuery,
+    target: Key,
+    { onBehalf, once = false }: WalkOptions,
+    stop: AbortScope,
+    visit: Visit,
+  ): Promise<LookupEnd | undefined> {
+    const findNode: WalkParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) =>
+      this.#parts.findNode(
+        contact,
+        exactWillDo ? { ...query, exactWillDo } : query,
+        { signal, once },
+        toldBy?.contact,
+      );
+    const deps = { ...this.#driver, findNode };
+    if (!onBehalf) return runLookup(lookup, deps, stop, visit);
+    const others = this.#onBehalf(query.target, target);
+    const end = await runLookup(lookup, deps, stop, (step) => {
+      others.note(step);
+      return visit(step);
+    });
+    if (end === undefined || end === 'nobody') return end;
+    return (await others.ask(stop, visit)) ? undefined : end;
+  }
+
+  #onBehalf(target: Target, key: Key): OnBehalf {
+    const { self, bridges } = this.#parts;
+    return new OnBehalf(key, {
+      now: this.#driver.now,
+      isBridging: (contact) => isBridging(self.spoken, contact),
+      bridges: () => bridges.contacts,
+      findThrough: (contact, signal) => this.#parts.findThrough(contact, target, signal),
+    });
+  }
+
+  #lookup(
+    target: Key,
+    { paths = 1, count, concurrency, burst, oneWillDo, denials }: WalkOptions,
+  ): Lookup | DisjointLookup {
+    const kinds = this.#kinds?.length ?? 1;
+    const { contact: self } = this.#parts.self;
+    const options = {
+      k: count ?? this.k,
+      alpha: concurrency ?? this.alpha,
+      burst,
+      maxCandidates: kinds * limits.lookupCandidates,
+      maxRequests: kinds * (paths === 1 ? limits.lookupRequests : limits.lookupPathsRequests),
+      kindsOf: this.#kinds && ((contact: EncodedContact) => this.#kindsOf(contact)),
+      // A node that nobody can dial holds nothing.
+      own: self.addresses.length > 0 ? self.key : undefined,
+      holders: oneWillDo && paths === 1 && kinds === 1 ? this.#holders(target, denials) : undefined,
+    };
+    return paths === 1 ? new Lookup(target, options) : new DisjointLookup(target, paths, options);
+  }
+
+  #holders(target: Key, denials: number | undefined): Holders {
+    const { pool, routing } = this.#parts;
+    return {
+      isLikely: likelyHolders(target, this.k, routing.networkSize),
+      isAtHand: (contact) => pool.get(contact)?.isOpen === true,
+      denials: routing.isCalm ? denials : undefined,
+    };
+  }
+
+  /** The node's transports by which the contact can be dialled. */
+  #kindsOf(contact: EncodedContact): readonly string[] {
+    const addresses = addressesOf(contact);
+    return (this.#kinds ?? []).filter((name) => addresses.some(({ type }) => type === name));
+  }
+
+  async #start(target: Key, signal: Abortable): Promise<readonly EncodedContact[]> {
+    const { peers, bootstrap, routing } = this.#parts;
+    const known = peers.start(target, this.k);
+    if (known.length > 0) return known;
+    // Nodes that have just dialled this one are known as soon as they answer at their address.
+    await Promise.all([bootstrap.start(signal), abortable(routing.settled(), signal)]);
+    signal.throwIfAborted();
+    const found = peers.start(target, this.k);
+    if (found.length > 0) return found;
+    throw this.#noNodes('no other node is known');
+  }
+
+  #noNodes(detail: string): DisgoverError {
+    const { count, fault: cause } = this.#parts.bootstrap.tried;
+    const seeds = count === 0 ? 'no seeds' : `${count} ${count === 1 ? 'seed' : 'seeds'} tried`;
+    const why = cause === undefined ? '' : `, last: ${cause.message}`;
+    return new DisgoverError('NO_NODES', `${seeds}, ${detail}${why}`, { cause });
+  }
+}

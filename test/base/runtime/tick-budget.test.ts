@@ -1,0 +1,36 @@
+import { expect } from 'chai';
+import { TickBudget } from '../../../src/base/runtime/tick-budget.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+
+describe('TickBudget', () => {
+  it('do so many parts in a turn, and the others in their order in those that follow', async () => {
+    const runtime = new VirtualRuntime();
+    const shifts = new TickBudget(runtime, 2);
+    const done: string[] = [];
+    const work = async (name: string) => {
+      for (let part = 1; part <= 2; part++) {
+        await shifts.next();
+        done.push(`${name}${part}`);
+      }
+    };
+    const all = Promise.all(['a', 'b', 'c'].map(work));
+    expect(done).to.deep.equal([]);
+    await runtime.run(all);
+    expect(done).to.deep.equal(['a1', 'b1', 'c1', 'a2', 'b2', 'c2']);
+  });
+
+  it('let a single caller go on at once', () => {
+    const shifts = new TickBudget(new VirtualRuntime(), 2);
+    expect([shifts.next(), shifts.next()]).to.deep.equal([undefined, undefined]);
+    expect(shifts.next()).to.be.a('promise');
+  });
+
+  it('leave no timer when they are closed', () => {
+    const runtime = new VirtualRuntime();
+    const shifts = new TickBudget(runtime, 2);
+    void shifts.next();
+    shifts.close();
+    void shifts.next();
+    expect(runtime.pendingTimers).to.equal(0);
+  });
+});

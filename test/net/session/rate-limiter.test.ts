@@ -1,0 +1,118 @@
+import { expect } from 'chai';
+import { Refusal } from '../../../src/base/errors.js';
+import { limits } from '../../../src/base/limits.js';
+import { Alarms } from '../../../src/base/runtime/alarms.js';
+import type { Request } from '../../../src/base/wire/messages.js';
+import { RateLimiter } from '../../../src/net/session/rate-limiter.js';
+import type { Session } from '../../../src/net/session/session.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
+import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
+import { keyOfName } from '../../support/ids.js';
+
+const ping: Request = { type: 'ping', requestId: 1, id: encodedOf('x').idBytes };
+const find: Request = {
+  type: 'findNode',
+  requestId: 1,
+  target: { key: keyOfName('x') },
+  announced: [],
+  withdrawn: [],
+};
+const announce = (count: number): Request => ({
+  ...find,
+  announced: Array.from({ length: count }, () => encodedOf('x')),
+});
+
+class Scene {
+  readonly runtime = new VirtualRuntime();
+  readonly shares = new RateLimiter({
+    options: { runtime: this.runtime },
+    alarms: new Alarms(this.runtime),
+    dialPolicy: { isStranger: (host) => host.startsWith('stranger') },
+  });
+  paused = 0;
+
+  session(remote: string, name: string): Session {
+    const pause = () => void this.paused++;
+    const resume = () => void this.paused--;
+    return { remote: `${remote}:1`, peer: encodedNodeOf(name), pause, resume } as unknown as Session;
+  }
+
+  /** How many of so many requests are within the share. */
+  within(session: Session, request: Request, count: number): number {
+    let within = 0;
+    for (let i = 0; i < count; i++) if (this.shares.excess(request, session) === undefined) within++;
+    return within;
+  }
+}
+
+describe('RateLimiter', () => {
+  const { requests, contacts, links, claims } = limits.strangerShare;
+
+  it('are one for all strangers at an address, and one each for other peers', () => {
+    const scene = new Scene();
+    const most = requests.atOnce;
+    expect(scene.within(scene.session('stranger', 'a'), find, most)).to.equal(most);
+    expect(scene.within(scene.session('stranger', 'b'), find, 10)).to.equal(0);
+    expect(scene.within(scene.session('stranger-2', 'a'), find, 10)).to.equal(10);
+    for (const name of ['c', 'd'])
+      expect(scene.within(scene.session('10.0.0.1', name), find, 2 * most)).to.equal(2 * most);
+  });
+
+  it('come back with time', async () => {
+    const scene = new Scene();
+    const session = scene.session('stranger', 'a');
+    scene.within(session, find, requests.atOnce);
+    await scene.runtime.advance(1_000);
+    expect(scene.within(session, find, 2 * requests.perSecond)).to.equal(requests.perSecond);
+  });
+
+  it('take a PING for less than a FIND-NODE, and a search on behalf for more', () => {
+    const count = (request: Request) => {
+      const scene = new Scene();
+      return scene.within(scene.session('stranger', 'a'), request, 52 * requests.atOnce);
+    };
+    expect(count(ping)).to.be.closeTo(50 * requests.atOnce, requests.atOnce);
+    expect(count({ ...find, onBehalf: true })).to.equal(requests.atOnce / 8);
+  });
+
+  it('count the contacts that are announced', () => {
+    const scene = new Scene();
+    const session = scene.session('stranger', 'a');
+    expect(scene.within(session, announce(500), 400)).to.equal(contacts.atOnce / 500);
+    expect(scene.within(session, find, 10)).to.equal(10);
+  });
+
+  it('refuse what is beyond them after a while, in which nothing is read of the peer', async () => {
+    const scene = new Scene();
+    const session = scene.session('stranger', 'a');
+    scene.within(session, find, requests.atOnce);
+    let refusal: unknown;
+    void scene.shares.excess(find, session)?.then((outcome) => {
+      refusal = outcome;
+    });
+    expect(scene.paused).to.equal(1);
+    await scene.runtime.advance(200);
+    expect([scene.paused, refusal]).to.deep.equal([1, undefined]);
+    await scene.runtime.advance(100);
+    expect(scene.paused).to.equal(0);
+    expect(refusal).to.be.instanceOf(Refusal).with.property('code', 'RATE_LIMITED');
+  });
+
+  it('bound the connections and the claims of strangers, and of nobody else', () => {
+    const scene = new Scene();
+    const { shares } = scene;
+    const count = (may: () => boolean) => Array.from({ length: 500 }, may).filter((is) => is).length;
+    expect(count(() => shares.mayConnect('stranger:5'))).to.equal(links.atOnce);
+    expect(count(() => shares.mayConnect('127.0.0.1:5'))).to.equal(500);
+    const session = scene.session('stranger', 'a');
+    expect(count(() => shares.mayClaim(session))).to.equal(claims.atOnce);
+  });
+
+  it('are enough for the busiest of honest peers', () => {
+    const scene = new Scene();
+    // 100,000 registrations at each of the few nodes of a small network, twice within the hour, beside 100 finds a second.
+    const session = scene.session('stranger', 'a');
+    expect(scene.within(session, announce(500), 200)).to.equal(200);
+    expect(scene.within(session, find, 100)).to.equal(100);
+  });
+});
