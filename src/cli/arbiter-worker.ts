@@ -2,7 +2,7 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { loadArbiter } from '../agent/config/arbiter-file.js';
-import { asDisgoverError, type FaultCode } from '../base/errors.js';
+import { asDisgoverError, detailOf, type FaultCode } from '../base/errors.js';
 import { type ArbiterCheckOptions, checkArbiter } from '../testing/arbiter-kit/check-arbiter.js';
 import type { ArbiterReport } from '../testing/arbiter-kit/report.js';
 
@@ -20,8 +20,8 @@ async function answerTo({ file, options }: CheckRequest): Promise<CheckAnswer> {
   try {
     return { type: 'report', report: checkArbiter(await loadArbiter(file), options) };
   } catch (thrown) {
-    const { fault, message } = asDisgoverError(thrown);
-    return { type: 'fault', fault, message: message.slice(`${fault}: `.length) };
+    const error = asDisgoverError(thrown);
+    return { type: 'fault', fault: error.fault, message: detailOf(error) };
   }
 }
 

@@ -38,9 +38,9 @@ export function seedFaultLogger(
     },
     warn: (fields, message) => {
       const { seed, source, code = '', detail, state } = fields as Fields;
-      if (message === 'seed failed' && seed !== undefined)
+      if (seed !== undefined)
         onFault({ seed, code: code.slice('ERR_'.length) as FaultCode, message: detail ?? '' });
-      else if (message === 'source failed' && source !== undefined) onSourceFault(source, detail ?? '');
+      else if (source !== undefined) onSourceFault(source, detail ?? '');
       // Changes of state are also reported by events.
       else if (state === undefined) onWarning(detail === undefined ? message : `${code}: ${detail}`);
     },
