@@ -24,7 +24,7 @@ import { LookupRunner } from '../dht/lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import { OwnNode } from '../dht/own-node.js';
 import { Peers } from '../dht/peers.js';
-import { liftWithdrawals } from '../dht/registrar/lift-withdrawals.js';
+import { liftWithdrawals } from '../dht/registrar/publish/lift-withdrawals.js';
 import { Registrar } from '../dht/registrar/registrar.js';
 import { askHost } from '../dht/relay/ask-host.js';
 import { Bridges } from '../dht/relay/bridges.js';

@@ -12,10 +12,10 @@ import type { Known } from '../contacts/held-contacts.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
-import { HandingOver } from './handing-over.js';
+import { HandOverReceiver } from './hand-over-receiver.js';
+import { HandOverSender } from './hand-over-sender.js';
 import { SetCompletion, type SetCompletionParts } from './set-completion.js';
 import { StaleReplicas } from './stale-replicas.js';
-import { TakingOver } from './taking-over.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface HandOverParts extends SetCompletionParts {
@@ -37,8 +37,8 @@ const VISIT_MS = 30_000;
 
 export class HandOver {
   readonly #parts: HandOverParts;
-  readonly #handingOver: HandingOver;
-  readonly #takingOver: TakingOver;
+  readonly #sender: HandOverSender;
+  readonly #receiver: HandOverReceiver;
   readonly #staleReplicas: StaleReplicas;
   readonly #sets: SetCompletion;
   readonly #startedAt: number;
@@ -49,7 +49,7 @@ export class HandOver {
     const now = () => options.runtime.now();
     this.#startedAt = now();
     this.#sets = new SetCompletion(parts);
-    this.#handingOver = new HandingOver({
+    this.#sender = new HandOverSender({
       now,
       alarms,
       k: options.k,
@@ -69,7 +69,7 @@ export class HandOver {
       nodes: () => parts.routing.closest(self.contact.key, parts.routing.size),
       onReturned: (lapsed) => this.#takeAgain(lapsed),
     });
-    this.#takingOver = new TakingOver({
+    this.#receiver = new HandOverReceiver({
       now,
       alarms,
       isWanted: (contact) => this.#isWanted(contact),
@@ -91,17 +91,17 @@ export class HandOver {
 
   /** How many contacts wait until their hosts have confirmed them. */
   get unconfirmed(): number {
-    return this.#takingOver.size;
+    return this.#receiver.size;
   }
 
   /** The node says that it is joining. */
   joined(node: EncodedContact): void {
-    this.#handingOver.joined(node);
+    this.#sender.joined(node);
   }
 
   /** The node has left the table. */
   left(node: EncodedContact): void {
-    this.#handingOver.left(node);
+    this.#sender.left(node);
     this.#staleReplicas.reviewSoon();
   }
 
@@ -120,7 +120,7 @@ export class HandOver {
 
   /** Another node says that this one is to hold these. */
   take(handedOver: readonly HandedOver[]): void {
-    this.#takingOver.take(handedOver);
+    this.#receiver.take(handedOver);
   }
 
   /** Whether this node announces what another one was handed as its contact. */
@@ -148,9 +148,9 @@ export class HandOver {
   }
 
   close(): void {
-    this.#handingOver.close();
+    this.#sender.close();
     this.#staleReplicas.close();
-    this.#takingOver.close();
+    this.#receiver.close();
   }
 
   /** Holds the contact again once its host has confirmed it. A contact whose host this node cannot dial stays in doubt. */
@@ -158,7 +158,7 @@ export class HandOver {
     const { self, contacts } = this.#parts;
     if (!self.canDial(contact)) return;
     contacts.held.drop(contact);
-    this.#takingOver.take([{ contact, ttlSeconds: Math.floor(ttlMs / 1_000) }]);
+    this.#receiver.take([{ contact, ttlSeconds: Math.floor(ttlMs / 1_000) }]);
   }
 
   /** Whether this node is one of the k closest, as far as it knows, and does not hold the contact yet. */

@@ -11,10 +11,10 @@ import type { Contacts } from '../contacts/contacts.js';
 import type { RelayService } from '../relay/relay-service.js';
 import type { Reports } from '../reports.js';
 import { reachOf } from '../routing/reach.js';
-import { Senders, type SendersParts } from './senders.js';
+import { AddressVerifier, type AddressVerifierParts } from './address-verifier.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface HolderParts extends SendersParts {
+export interface HolderParts extends AddressVerifierParts {
   readonly shifts: TickBudget;
   readonly contacts: Contacts;
   readonly relayService: Pick<RelayService, 'announced' | 'withdrawn'>;
@@ -37,7 +37,7 @@ const ANSWER_MS = 250;
 
 export class Holder {
   readonly #parts: HolderParts;
-  readonly #senders: Senders;
+  readonly #senders: AddressVerifier;
   // Bounded by limits.verifications and limits.claimsAtOnce.
   readonly #asked = new Map<Session, Asked>();
   // Of all contacts that wait. Bounded by limits.announcedWaitingBytes.
@@ -45,7 +45,7 @@ export class Holder {
 
   constructor(parts: HolderParts) {
     this.#parts = parts;
-    this.#senders = new Senders(parts);
+    this.#senders = new AddressVerifier(parts);
   }
 
   /** Resolves when the request can be judged, or has to be answered. `undefined` where that is now. */

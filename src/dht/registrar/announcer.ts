@@ -7,7 +7,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import type { AckLevel } from './ack-level.js';
 import { AnnounceQueue, type AnnounceQueueParts, type Caller } from './announce-queue.js';
-import { AT_ONCE, Renewals } from './renewals.js';
+import { AT_ONCE, RepublishSchedule } from './republish-schedule.js';
 
 export interface AnnouncerParts extends Omit<AnnounceQueueParts, 'onDone'> {
   readonly isRegistered: (id: ContactId) => boolean;
@@ -24,7 +24,7 @@ const REPEAT_MS = 10_000;
 export class Announcer {
   readonly #parts: AnnouncerParts;
   readonly #announceQueue: AnnounceQueue;
-  readonly #renewals: Renewals;
+  readonly #renewals: RepublishSchedule;
   // Registered while no other node was known: no holder has heard of them. Bounded by the registrations.
   readonly #untold = new Set<ContactId>();
   // When a claim was last answered. Bounded by the registrations: entries go with them.
@@ -38,7 +38,7 @@ export class Announcer {
       ...parts,
       onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
     });
-    this.#renewals = new Renewals({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
+    this.#renewals = new RepublishSchedule({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
   }
 
   get size(): number {

@@ -23,15 +23,15 @@ import type { Routing } from '../routing/routing.js';
 import { Absence } from './absence.js';
 import type { Caller } from './announce-queue.js';
 import { Announcer } from './announcer.js';
-import { Calls } from './calls/calls.js';
+import { CallQueue } from './calls/call-queue.js';
 import { Overlaps } from './calls/overlaps.js';
 import type { Registering } from './calls/register-call.js';
 import type { Ending } from './calls/unregister-call.js';
-import { Entities } from './entities.js';
-import { Publisher } from './publisher.js';
-import { Refusals } from './refusals.js';
+import { ContactBuilder } from './contact-builder.js';
+import { Publisher } from './publish/publisher.js';
+import { Refusals } from './publish/refusals.js';
+import { SelfCheck } from './publish/self-check.js';
 import { RelayedEntities } from './relayed-entities.js';
-import { SelfCheck } from './self-check.js';
 import { Turnover } from './turnover.js';
 import { ExactVersions } from './versions.js';
 import { Withdrawals } from './withdrawals.js';
@@ -59,9 +59,9 @@ const WITHDRAW_MS = 1_500;
 export class Registrar {
   readonly versions: ExactVersions;
   readonly #parts: RegistrarParts;
-  readonly #calls: Calls;
+  readonly #calls: CallQueue;
   readonly #overlaps: Overlaps;
-  readonly #entities: Entities;
+  readonly #entities: ContactBuilder;
   readonly #publisher: Publisher;
   readonly #announcer: Announcer;
   readonly #withdrawals: Withdrawals;
@@ -81,7 +81,7 @@ export class Registrar {
     this.#turnover = new Turnover(now);
     this.#sleepWatch = new SleepWatch(runtime);
     this.#relays = this.#makeRelays(now);
-    this.#entities = new Entities(parts, this.#relays);
+    this.#entities = new ContactBuilder(parts, this.#relays);
     this.#relayed = new RelayedEntities(parts, this.#entities, this.#relays);
     const refusals = new Refusals(parts);
     const selfCheck = new SelfCheck(parts, refusals);
@@ -124,7 +124,7 @@ export class Registrar {
       release: (contact, caller) => this.#end(contact, 'release', caller),
       withdrawals: this.#withdrawals,
     });
-    this.#calls = new Calls(runtime, {
+    this.#calls = new CallQueue(runtime, {
       contacts,
       entities: this.#entities,
       overlaps: this.#overlaps,

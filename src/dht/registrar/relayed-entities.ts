@@ -10,7 +10,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson, copyOfJson } from '../../base/wire/json.js';
 import { LIFETIME_BYTES } from '../../base/wire/messages.js';
 import type { Relays } from '../relay/relays.js';
-import type { Entities } from './entities.js';
+import type { ContactBuilder } from './contact-builder.js';
 import type { RegistrarParts } from './registrar.js';
 
 /** Bytes that a frame has beside each contact: its length and its lifetime. */
@@ -18,14 +18,14 @@ const ADDED_BYTES = 2 + LIFETIME_BYTES;
 
 export class RelayedEntities {
   readonly #parts: RegistrarParts;
-  readonly #entities: Entities;
+  readonly #entities: ContactBuilder;
   readonly #relays: Pick<Relays, 'addresses'>;
   // Bounded by the registrations: entries go with them.
   readonly #given = new LazyMap<ContactId, EncodedContact>();
   // Versions that have been announced.
   readonly #told = new WeakSet<EncodedContact>();
 
-  constructor(parts: RegistrarParts, entities: Entities, relays: Pick<Relays, 'addresses'>) {
+  constructor(parts: RegistrarParts, entities: ContactBuilder, relays: Pick<Relays, 'addresses'>) {
     this.#parts = parts;
     this.#entities = entities;
     this.#relays = relays;

@@ -7,12 +7,12 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Caller } from './announce-queue.js';
 import type { Registering } from './calls/register-call.js';
-import type { Entities } from './entities.js';
+import type { ContactBuilder } from './contact-builder.js';
 import type { Withdrawals } from './withdrawals.js';
 
 export interface ExactVersionsParts {
   readonly contacts: Contacts;
-  readonly entities: Entities;
+  readonly entities: ContactBuilder;
   readonly announce: (contact: EncodedContact, call: Registering) => void;
   readonly release: (contact: EncodedContact, caller: Caller) => void;
   readonly withdrawals: Pick<Withdrawals, 'withdraw'>;
@@ -74,9 +74,9 @@ export class ExactVersions implements Versions {
 class Publication implements Registering {
   readonly onDone: () => void;
   readonly #contact: EncodedContact;
-  readonly #entities: Entities;
+  readonly #entities: ContactBuilder;
 
-  constructor(contact: EncodedContact, entities: Entities, onDone: () => void) {
+  constructor(contact: EncodedContact, entities: ContactBuilder, onDone: () => void) {
     this.#contact = contact;
     this.#entities = entities;
     this.onDone = onDone;

@@ -7,7 +7,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AckLevel } from './ack-level.js';
 import { AnnounceQueue, type AnnounceQueueParts, type Caller } from './announce-queue.js';
-import { AT_ONCE, Renewals } from './renewals.js';
+import { AT_ONCE, RepublishSchedule } from './republish-schedule.js';
 
 export interface WithdrawalsParts
   extends Omit<AnnounceQueueParts, 'onDone' | 'onDeserted' | 'tell' | 'sweep'> {
@@ -32,7 +32,7 @@ export class Withdrawals {
   // Bounded by what was registered.
   readonly #contacts = new LazyMap<ContactId, EncodedContact>();
   readonly #announceQueue: AnnounceQueue;
-  readonly #renewals: Renewals;
+  readonly #renewals: RepublishSchedule;
   #farewell: Farewell | undefined;
 
   constructor(parts: WithdrawalsParts) {
@@ -47,7 +47,7 @@ export class Withdrawals {
       onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
       onDeserted: () => this.#farewell?.end(),
     });
-    this.#renewals = new Renewals({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
+    this.#renewals = new RepublishSchedule({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
   }
 
   get size(): number {

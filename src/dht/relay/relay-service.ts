@@ -13,7 +13,7 @@ import type { Finder } from '../lookup/find.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
-import { announceFor, withdraw } from '../registrar/announce.js';
+import { announceFor, withdraw } from '../registrar/publish/announce.js';
 import { reachOf } from '../routing/reach.js';
 import type { Routing } from '../routing/routing.js';
 import { FindsForOthers } from './finds-for-others.js';

@@ -8,14 +8,14 @@ import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
 import type { Contacts } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
-import type { Entities } from '../entities.js';
+import type { ContactBuilder } from '../contact-builder.js';
 import { Call, type Wake } from './call.js';
 import type { Overlap, Overlaps } from './overlaps.js';
 
 export interface RegisterParts {
   readonly wake: Wake;
   readonly contacts: Contacts;
-  readonly entities: Entities;
+  readonly entities: ContactBuilder;
   readonly overlaps: Overlaps;
   /** Resolves when it is known where entities can be asked for. Absent where that is known already. */
   readonly ready: () => Promise<void> | undefined;
@@ -38,7 +38,7 @@ const ATTEMPTS = 3;
 export class RegisterCall extends Call<Contact> implements Registering {
   readonly lifetimeSeconds: number | undefined;
   readonly #parts: RegisterParts;
-  /** The contact of the application, or what `Entities.read` has made of it. */
+  /** The contact of the application, or what `ContactBuilder.read` has made of it. */
   #given: unknown;
   /** From the first step on: the calls for the same id, and the number of this one among them. */
   #overlap: Overlap | undefined;
@@ -57,7 +57,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     this.lifetimeSeconds = isUsual ? undefined : Math.ceil(ttlMs / 1_000);
   }
 
-  /** @throws as `Entities.read`. */
+  /** @throws as `ContactBuilder.read`. */
   get given(): EncodedContact {
     const given =
       this.#given instanceof EncodedContact ? this.#given : this.#parts.entities.read(this.#given);

@@ -5,7 +5,7 @@ import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
 import type { Contacts } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
-import type { Entities } from '../entities.js';
+import type { ContactBuilder } from '../contact-builder.js';
 import { Call, type Wake } from './call.js';
 import type { Overlaps } from './overlaps.js';
 
@@ -15,7 +15,7 @@ export type Ending = 'unregister' | 'release';
 export interface UnregisterParts {
   readonly wake: Wake;
   readonly contacts: Contacts;
-  readonly entities: Entities;
+  readonly entities: ContactBuilder;
   readonly overlaps: Overlaps;
   /**
    * Ends the registration of the contact's id at once. The caller is done when the holders were told. Returns false where the arbiter keeps
@@ -28,7 +28,7 @@ export interface UnregisterParts {
 
 export class UnregisterCall extends Call<boolean> {
   readonly #parts: UnregisterParts;
-  /** An id or a contact of the application, or what `Entities.readEnded` has made of it. */
+  /** An id or a contact of the application, or what `ContactBuilder.readEnded` has made of it. */
   #given: unknown;
 
   constructor(parts: UnregisterParts, contact: unknown, signal: AbortSignal | undefined) {

@@ -10,8 +10,8 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
-import { type AnnounceParts, announce } from '../announce.js';
-import { Answers } from '../answers.js';
+import { type AnnounceParts, announce } from '../publish/announce.js';
+import { Answers } from '../publish/answers.js';
 
 export interface SweptAnswersParts extends AnnounceParts {
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;

@@ -1,18 +1,18 @@
 import { expect } from 'chai';
-import { partsOfHolder } from '../../../bench/lib/played-node.js';
-import { vectorClock } from '../../../src/base/arbiter/vector-clock.js';
-import type { TransportInfo } from '../../../src/base/contracts/transport.js';
-import type { Refusal } from '../../../src/base/errors.js';
-import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import { Arbitration } from '../../../src/dht/contacts/arbitrate.js';
-import { Contacts } from '../../../src/dht/contacts/contacts.js';
-import type { AckLevel } from '../../../src/dht/registrar/ack-level.js';
-import { type AnnounceParts, announce, withdraw } from '../../../src/dht/registrar/announce.js';
-import type { NodesQuery } from '../../../src/net/rpc/client.js';
-import { encodedNodeOf } from '../../support/contacts.js';
-import { expectCode } from '../../support/expect-code.js';
-import { addressOf } from '../../support/sessions.js';
-import { WalkNetwork, type WalkNetworkOptions } from '../../support/walks.js';
+import { partsOfHolder } from '../../../../bench/lib/played-node.js';
+import { vectorClock } from '../../../../src/base/arbiter/vector-clock.js';
+import type { TransportInfo } from '../../../../src/base/contracts/transport.js';
+import type { Refusal } from '../../../../src/base/errors.js';
+import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
+import { Arbitration } from '../../../../src/dht/contacts/arbitrate.js';
+import { Contacts } from '../../../../src/dht/contacts/contacts.js';
+import type { AckLevel } from '../../../../src/dht/registrar/ack-level.js';
+import { type AnnounceParts, announce, withdraw } from '../../../../src/dht/registrar/publish/announce.js';
+import type { NodesQuery } from '../../../../src/net/rpc/client.js';
+import { encodedNodeOf } from '../../../support/contacts.js';
+import { expectCode } from '../../../support/expect-code.js';
+import { addressOf } from '../../../support/sessions.js';
+import { WalkNetwork, type WalkNetworkOptions } from '../../../support/walks.js';
 
 class Announced extends WalkNetwork {
   readonly refusals: Refusal[] = [];

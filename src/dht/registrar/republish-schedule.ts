@@ -22,7 +22,7 @@ export const AT_ONCE = 8_192;
 /** Registrations that are due within this part of their period are announced with those that are due, where that makes a sweep. */
 const TOGETHER = 0.25;
 
-export interface RenewalsParts {
+export interface RepublishScheduleParts {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
   readonly isWorthSweeping: (count: number) => boolean;
@@ -30,8 +30,8 @@ export interface RenewalsParts {
   readonly onDue: (ids: readonly ContactId[]) => void;
 }
 
-export class Renewals {
-  readonly #parts: RenewalsParts;
+export class RepublishSchedule {
+  readonly #parts: RepublishScheduleParts;
   readonly #runtime: Runtime;
   // Registrations of one period, which is the usual one halved as often as the index says. Their lists are in order of time but for the
   // jitter. At most as many as there are halvings from the longest lifetime to the shortest; bounded by the registrations.
@@ -49,7 +49,7 @@ export class Renewals {
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
 
-  constructor(parts: RenewalsParts) {
+  constructor(parts: RepublishScheduleParts) {
     const { runtime } = parts;
     this.#parts = parts;
     this.#runtime = runtime;

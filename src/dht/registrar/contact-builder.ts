@@ -23,7 +23,7 @@ const OPTIONS = [
   ['standby', 'only an agent keeps standbys: register(contact, { standby }) of AgentClient'],
 ] as const;
 
-export class Entities {
+export class ContactBuilder {
   readonly #parts: RegistrarParts;
   readonly #relays: Pick<Relays, 'addresses'>;
 

@@ -14,7 +14,7 @@ interface CallsParts extends RegisterParts, UnregisterParts {
   readonly onFault: (fault: unknown) => void;
 }
 
-export class Calls {
+export class CallQueue {
   readonly #parts: CallsParts;
   readonly #beginning: TimeSlicer<Queued>;
   #closed: DisgoverError | undefined;

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { signed } from '../../../arbiters/signed.js';
-import { vectorClock } from '../../../arbiters/vector-clock.js';
-import { Refusal } from '../../../src/base/errors.js';
-import { Identity } from '../../../src/base/identity/identity.js';
-import type { Contact, Disgover, DisgoverEvents } from '../../../src/index.js';
-import { memory } from '../../../transports/memory/index.js';
-import { idOf } from '../../support/ids.js';
-import { type NodeOptions, SimulatedNodes } from '../../support/simulated-nodes.js';
+import { signed } from '../../../../arbiters/signed.js';
+import { vectorClock } from '../../../../arbiters/vector-clock.js';
+import { Refusal } from '../../../../src/base/errors.js';
+import { Identity } from '../../../../src/base/identity/identity.js';
+import type { Contact, Disgover, DisgoverEvents } from '../../../../src/index.js';
+import { memory } from '../../../../transports/memory/index.js';
+import { idOf } from '../../../support/ids.js';
+import { type NodeOptions, SimulatedNodes } from '../../../support/simulated-nodes.js';
 
 type Refused = DisgoverEvents['registrationRefused'];
 

@@ -22,7 +22,7 @@ export interface Confirmation {
   readonly afterMark?: number;
 }
 
-export interface TakingOverParts {
+export interface HandOverReceiverParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Whether this node should hold the contact, and does not. */
@@ -52,8 +52,8 @@ const FIRST_PAUSE_MS = 5_000;
 /** One of the places for hosts that are asked is taken for at least so long: other nodes cannot make this one knock at more doors. */
 const MIN_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
 
-export class TakingOver {
-  readonly #parts: TakingOverParts;
+export class HandOverReceiver {
+  readonly #parts: HandOverReceiverParts;
   // Bounded by limits.handedBytes.
   readonly #hosts = new LazyMap<string, Host>();
   // Hosts that are to be asked, in order. Bounded likewise.
@@ -62,7 +62,7 @@ export class TakingOver {
   #asked = 0;
   #isClosed = false;
 
-  constructor(parts: TakingOverParts) {
+  constructor(parts: HandOverReceiverParts) {
     this.#parts = parts;
   }
 

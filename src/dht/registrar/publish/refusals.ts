@@ -1,10 +1,10 @@
 // Tells the application which of its registrations another node refuses to hold: once for each registration and reason.
 
-import type { FaultCode } from '../../base/errors.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Arbitration } from '../contacts/arbitrate.js';
-import type { Contacts } from '../contacts/contacts.js';
-import type { Reports } from '../reports.js';
+import type { FaultCode } from '../../../base/errors.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Arbitration } from '../../contacts/arbitrate.js';
+import type { Contacts } from '../../contacts/contacts.js';
+import type { Reports } from '../../reports.js';
 
 interface RefusalsParts {
   readonly contacts: Contacts;

@@ -13,7 +13,7 @@ import type { Peers } from '../peers.js';
 import type { Routing } from '../routing/routing.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface SendersParts {
+export interface AddressVerifierParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
   readonly peers: Pick<Peers, 'pingAt'>;
@@ -25,10 +25,10 @@ export interface SendersParts {
  * `proved`: the node has answered at all its addresses that this node may dial. `unasked`: there is none, so that its word is
  * taken. `silent`: it does not answer. `busy`: there is no time to ask.
  */
-export type Whereabouts = 'proved' | 'unasked' | 'silent' | 'busy';
+export type AddressStatus = 'proved' | 'unasked' | 'silent' | 'busy';
 
 interface Finding {
-  readonly whereabouts: Whereabouts;
+  readonly whereabouts: AddressStatus;
   readonly until: number;
 }
 
@@ -38,21 +38,21 @@ const FOUND_MS = 10_000;
 /** A node under load may miss a deadline, and so may this one. */
 const ATTEMPTS = 3;
 const PAUSE_MS = 1_000;
-const NOT_YET: ReadonlySet<Whereabouts> = new Set(['silent', 'busy']);
+const NOT_YET: ReadonlySet<AddressStatus> = new Set(['silent', 'busy']);
 
 /** Codes for addresses that this node never dials. */
 const BEYOND: ReadonlySet<string> = new Set(['ERR_NO_TRANSPORT_FOR', 'ERR_HOSTNAME_NOT_ALLOWED']);
 
-export class Senders {
-  readonly #parts: SendersParts;
+export class AddressVerifier {
+  readonly #parts: AddressVerifierParts;
   readonly #findings = new WeakMap<Session, Finding>();
 
-  constructor(parts: SendersParts) {
+  constructor(parts: AddressVerifierParts) {
     this.#parts = parts;
   }
 
   /** Where the peer of the session is, as far as that is known. */
-  whereabouts(session: Session): Whereabouts | undefined {
+  whereabouts(session: Session): AddressStatus | undefined {
     const peer = session.peer as EncodedContact;
     const { routing, self } = this.#parts;
     let areProved: boolean | undefined;
@@ -82,7 +82,7 @@ export class Senders {
     this.#findings.set(session, { whereabouts, until: this.#parts.options.runtime.now() + FOUND_MS });
   }
 
-  async #ask({ peer, isAddressProved }: Session): Promise<Whereabouts> {
+  async #ask({ peer, isAddressProved }: Session): Promise<AddressStatus> {
     const { routing, self } = this.#parts;
     const contact = peer as EncodedContact;
     const asked = routing.askAtAddress(contact, isAddressProved);

@@ -1,16 +1,16 @@
 // The nodes that are to hear of one id, and those that have heard. Nodes that do not answer are counted as well: they may be back soon,
 // and a find asks them first.
 
-import { ClosestList } from '../../base/id/closest-list.js';
-import type { ContactId } from '../../base/id/contact-id.js';
-import type { Key } from '../../base/id/key.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { AckLevel } from './ack-level.js';
+import { ClosestList } from '../../../base/id/closest-list.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { Key } from '../../../base/id/key.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { AckLevel } from '../ack-level.js';
 
 /** Where fewer than this share of the nodes have heard, they are told again soon. A few dead ones are named by others all the time. */
 const ENOUGH = 0.75;
 
-export class Audience {
+export class AckCounter {
   readonly #wanted: ClosestList<EncodedContact>;
   readonly #isOwn: (id: ContactId) => boolean;
   // Bounded by the requests of a walk.

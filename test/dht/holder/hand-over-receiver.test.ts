@@ -4,7 +4,7 @@ import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { HandedOver } from '../../../src/base/wire/messages.js';
-import { type Confirmation, TakingOver } from '../../../src/dht/holder/taking-over.js';
+import { type Confirmation, HandOverReceiver } from '../../../src/dht/holder/hand-over-receiver.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 
@@ -18,13 +18,13 @@ const hostedAt = ({ contact: { transport } }: EncodedContact, count: number): Ha
     ttlSeconds: 3_000,
   }));
 
-describe('TakingOver', () => {
+describe('HandOverReceiver', () => {
   /** `answer`: what becomes of each request to a host, in their order. */
   const world = (answer: (request: number, claims: number) => boolean[] | DisgoverError) => {
     const runtime = new VirtualRuntime({ seed: 1 });
     const asked: { readonly at: number; readonly claims: number }[] = [];
     const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
-    const takingOver = new TakingOver({
+    const receiver = new HandOverReceiver({
       now: () => runtime.now(),
       alarms: new Alarms(runtime),
       isWanted: () => true,
@@ -37,23 +37,23 @@ describe('TakingOver', () => {
       hold: (contact, ttlMs) => held.push({ contact, ttlMs }),
     });
     const start = runtime.now();
-    return { runtime, asked, held, takingOver };
+    return { runtime, asked, held, receiver };
   };
   const all = (_request: number, claims: number) => Array<boolean>(claims).fill(true);
 
   it('asks a host of many contacts in few requests', async () => {
-    const { runtime, asked, held, takingOver } = world(all);
-    takingOver.take(hostedAt(host, 1_000));
+    const { runtime, asked, held, receiver } = world(all);
+    receiver.take(hostedAt(host, 1_000));
     await runtime.advance(MINUTE);
     expect(held).to.have.length(1_000);
     expect(asked).to.have.length.below(12);
   });
 
   it('asks a host that does not answer again, and then holds the contact for what is left of its time', async () => {
-    const { runtime, held, takingOver } = world((request, claims) =>
+    const { runtime, held, receiver } = world((request, claims) =>
       request < 3 ? new DisgoverError('TIMEOUT', 'asleep') : all(request, claims),
     );
-    takingOver.take(hostedAt(host, 1));
+    receiver.take(hostedAt(host, 1));
     await runtime.advance(MINUTE);
     // The pauses are of 5 and 10 seconds.
     expect(held).to.have.length(1);
@@ -61,24 +61,24 @@ describe('TakingOver', () => {
   });
 
   it('gives up a host that never answers', async () => {
-    const { runtime, asked, takingOver } = world(() => new DisgoverError('TIMEOUT', 'gone'));
-    takingOver.take(hostedAt(host, 3));
+    const { runtime, asked, receiver } = world(() => new DisgoverError('TIMEOUT', 'gone'));
+    receiver.take(hostedAt(host, 3));
     await runtime.advance(10 * MINUTE);
     expect(asked).to.have.length(6);
-    expect(takingOver.size).to.equal(0);
+    expect(receiver.size).to.equal(0);
   });
 
   it('drops what is of a host that it may not dial', async () => {
-    const { runtime, asked, takingOver } = world(() => new DisgoverError('NO_TRANSPORT_FOR', 'a page'));
-    takingOver.take(hostedAt(host, 3));
+    const { runtime, asked, receiver } = world(() => new DisgoverError('NO_TRANSPORT_FOR', 'a page'));
+    receiver.take(hostedAt(host, 3));
     await runtime.advance(MINUTE);
     expect(asked).to.have.length(1);
-    expect(takingOver.size).to.equal(0);
+    expect(receiver.size).to.equal(0);
   });
 
   it('asks no more hosts in a second than it dials for others', async () => {
-    const { runtime, asked, takingOver } = world(all);
-    for (let i = 0; i < 100; i++) takingOver.take(hostedAt(encodedNodeOf(`host-${i}`), 1));
+    const { runtime, asked, receiver } = world(all);
+    for (let i = 0; i < 100; i++) receiver.take(hostedAt(encodedNodeOf(`host-${i}`), 1));
     await runtime.advance(MINUTE);
     expect(asked).to.have.length(100);
     const inOneSecond = asked.map(
@@ -88,9 +88,9 @@ describe('TakingOver', () => {
   });
 
   it('keeps no more than it has room for', async () => {
-    const { takingOver } = world(() => new DisgoverError('TIMEOUT', 'asleep'));
-    for (let i = 0; i < 30; i++) takingOver.take(hostedAt(encodedNodeOf(`host-${i}`), 1_000));
+    const { receiver } = world(() => new DisgoverError('TIMEOUT', 'asleep'));
+    for (let i = 0; i < 30; i++) receiver.take(hostedAt(encodedNodeOf(`host-${i}`), 1_000));
     const most = limits.handedBytes / limits.heldEntryOverheadBytes;
-    expect(takingOver.size).to.be.within(most / 2, most);
+    expect(receiver.size).to.be.within(most / 2, most);
   });
 });

@@ -1,26 +1,26 @@
 // Tells the holders: a lookup towards the key, and one burst to the k closest that carries the contact.
 
-import type { TransportInfo } from '../../base/contracts/transport.js';
+import type { TransportInfo } from '../../../base/contracts/transport.js';
 import {
   type DisgoverError,
   type FaultCode,
   isContactRefused,
   type Refusal,
   RequestRefused,
-} from '../../base/errors.js';
-import { bytesOfContactId } from '../../base/id/contact-id.js';
-import { keyOf } from '../../base/id/key.js';
-import type { Abortable } from '../../base/runtime/abort.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Nodes } from '../../base/wire/messages.js';
-import type { NodesQuery } from '../../net/rpc/client.js';
-import { wasNotDialled } from '../../net/session/dial-policy.js';
-import type { Contacts } from '../contacts/contacts.js';
-import { converge } from '../lookup/converge.js';
-import type { LookupRunner, WalkOptions } from '../lookup/lookup-runner.js';
-import type { AckLevel } from './ack-level.js';
+} from '../../../base/errors.js';
+import { bytesOfContactId } from '../../../base/id/contact-id.js';
+import { keyOf } from '../../../base/id/key.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Nodes } from '../../../base/wire/messages.js';
+import type { NodesQuery } from '../../../net/rpc/client.js';
+import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import type { Contacts } from '../../contacts/contacts.js';
+import { converge } from '../../lookup/converge.js';
+import type { LookupRunner, WalkOptions } from '../../lookup/lookup-runner.js';
+import type { AckLevel } from '../ack-level.js';
+import { AckCounter } from './acks.js';
 import { Answers, KNOWS_BETTER } from './answers.js';
-import { Audience } from './audience.js';
 
 export interface AnnounceParts {
   readonly contacts: Contacts;
@@ -117,7 +117,7 @@ async function tellHolders(
   onNodes: (nodes: Nodes, from: EncodedContact) => void,
   onRefused: (holder: EncodedContact, refusal: RequestRefused) => void = () => {},
 ): Promise<AckLevel> {
-  const audience = new Audience(
+  const audience = new AckCounter(
     keyOf(query.target.id),
     lookupRunner.k,
     (id) => contacts.hosted(id) !== undefined,

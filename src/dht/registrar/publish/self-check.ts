@@ -1,13 +1,13 @@
 // After its first registration a node asks one of the holders for it. A node that names an address at which nobody reaches it is held
 // nowhere, and would not hear of that: holders answer its announces before they have asked there.
 
-import type { ContactId } from '../../base/id/contact-id.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
-import type { RpcClient } from '../../net/rpc/client.js';
-import type { Contacts } from '../contacts/contacts.js';
-import type { OwnNode } from '../own-node.js';
-import type { Routing } from '../routing/routing.js';
-import type { AckLevel } from './ack-level.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { Alarms } from '../../../base/runtime/alarms.js';
+import type { RpcClient } from '../../../net/rpc/client.js';
+import type { Contacts } from '../../contacts/contacts.js';
+import type { OwnNode } from '../../own-node.js';
+import type { Routing } from '../../routing/routing.js';
+import type { AckLevel } from '../ack-level.js';
 import type { Refusals } from './refusals.js';
 
 interface SelfCheckParts {

@@ -1,12 +1,12 @@
 // What holders answer to an announce: which contact of the id they had before, and which they have now. Our registration meets both by the
 // arbiter. The host of an older contact is told of ours.
 
-import type { TransportInfo } from '../../base/contracts/transport.js';
-import { type FaultCode, Refusal } from '../../base/errors.js';
-import { addressesOf } from '../../base/wire/addresses.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Nodes } from '../../base/wire/messages.js';
-import type { Observed } from '../contacts/contact-rules.js';
+import type { TransportInfo } from '../../../base/contracts/transport.js';
+import { type FaultCode, Refusal } from '../../../base/errors.js';
+import { addressesOf } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Nodes } from '../../../base/wire/messages.js';
+import type { Observed } from '../../contacts/contact-rules.js';
 import type { AnnounceParts } from './announce.js';
 
 /** Why a holder does not take a contact though nothing is wrong with it: it has something else of the id, or has had. */

@@ -1,21 +1,21 @@
 // Tells other nodes of what is registered here, and of its end: the holders, the relays of a node that nobody can dial, and the hosts of
 // contacts that a registration has replaced.
 
-import { DisgoverError, isContactRefused } from '../../base/errors.js';
-import type { ContactId } from '../../base/id/contact-id.js';
-import type { Abortable } from '../../base/runtime/abort.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { NodesQuery } from '../../net/rpc/client.js';
-import { wasNotDialled } from '../../net/session/dial-policy.js';
-import type { DialTarget } from '../../net/session/dialler.js';
-import type { Relays } from '../relay/relays.js';
-import type { AckLevel } from './ack-level.js';
+import { DisgoverError, isContactRefused } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { NodesQuery } from '../../../net/rpc/client.js';
+import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import type { DialTarget } from '../../../net/session/dialler.js';
+import type { Relays } from '../../relay/relays.js';
+import type { AckLevel } from '../ack-level.js';
+import type { RegistrarParts } from '../registrar.js';
+import type { RelayedEntities } from '../relayed-entities.js';
+import { Sweeping } from '../sweep/sweeping.js';
 import { type AnnounceParts, announce, withdraw } from './announce.js';
 import { FormerHosts } from './former-hosts.js';
 import type { Refusals } from './refusals.js';
-import type { RegistrarParts } from './registrar.js';
-import type { RelayedEntities } from './relayed-entities.js';
-import { Sweeping } from './sweep/sweeping.js';
 
 export class Publisher {
   /** Tells of many in one go. */

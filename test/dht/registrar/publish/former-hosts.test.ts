@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import type { ContactId } from '../../../src/base/id/contact-id.js';
-import { limits } from '../../../src/base/limits.js';
-import { Alarms } from '../../../src/base/runtime/alarms.js';
-import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import { FormerHosts } from '../../../src/dht/registrar/former-hosts.js';
-import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
-import { encodedOf } from '../../support/contacts.js';
-import { addressOf } from '../../support/sessions.js';
+import type { ContactId } from '../../../../src/base/id/contact-id.js';
+import { limits } from '../../../../src/base/limits.js';
+import { Alarms } from '../../../../src/base/runtime/alarms.js';
+import type { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
+import { FormerHosts } from '../../../../src/dht/registrar/publish/former-hosts.js';
+import { VirtualRuntime } from '../../../../src/testing/virtual-runtime.js';
+import { encodedOf } from '../../../support/contacts.js';
+import { addressOf } from '../../../support/sessions.js';
 
 class Telling {
   readonly runtime = new VirtualRuntime();

@@ -13,7 +13,7 @@ import type { HandedOver } from '../../base/wire/messages.js';
 import { type HeldContact, lifetimeMsOf } from '../contacts/held-contacts.js';
 import { type Changes, newHoldersOf } from './new-holders.js';
 
-export interface HandingOverParts {
+export interface HandOverSenderParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly own: () => EncodedContact;
@@ -50,8 +50,8 @@ const SLICE = 256;
 /** Before each contact: its remaining time, and its length. */
 const HEAD_BYTES = 6;
 
-export class HandingOver {
-  readonly #parts: HandingOverParts;
+export class HandOverSender {
+  readonly #parts: HandOverSenderParts;
   // When nodes joined that have done so lately. Bounded by limits.changesRemembered: later ones are left to the hosts.
   readonly #joinedAt = new LazyMap<ContactId, number>();
   // Those of them that are still to be served. Bounded likewise.
@@ -62,7 +62,7 @@ export class HandingOver {
   #isRunning = false;
   #isClosed = false;
 
-  constructor(parts: HandingOverParts) {
+  constructor(parts: HandOverSenderParts) {
     this.#parts = parts;
   }
 

@@ -1,11 +1,11 @@
 // A holder cannot tell a late announce from a new registration of a withdrawn contact. So it answers with the
 // number of its last tombstone. A host that still has the contact repeats the announce with that number.
 
-import { Refusal } from '../../base/errors.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Nodes } from '../../base/wire/messages.js';
-import type { NodesQuery, RequestOptions, RpcClient } from '../../net/rpc/client.js';
-import type { Contacts } from '../contacts/contacts.js';
+import { Refusal } from '../../../base/errors.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { Nodes } from '../../../base/wire/messages.js';
+import type { NodesQuery, RequestOptions, RpcClient } from '../../../net/rpc/client.js';
+import type { Contacts } from '../../contacts/contacts.js';
 
 export interface LiftWithdrawalsParts {
   readonly client: Pick<RpcClient, 'findNode'>;

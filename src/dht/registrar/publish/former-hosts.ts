@@ -1,15 +1,15 @@
 // Hosts of contacts that a registration of this node has replaced. They are told at once; those that do not answer are told again, so that
 // a host which was cut off learns soon after its return what it has lost.
 
-import type { TransportInfo } from '../../base/contracts/transport.js';
-import type { ContactId } from '../../base/id/contact-id.js';
-import { limits } from '../../base/limits.js';
-import type { Abortable } from '../../base/runtime/abort.js';
-import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
-import { LazyMap } from '../../base/runtime/lazy-map.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { framesOf } from '../../base/wire/frames.js';
-import type { NodesQuery } from '../../net/rpc/client.js';
+import type { TransportInfo } from '../../../base/contracts/transport.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { Abortable } from '../../../base/runtime/abort.js';
+import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
+import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { framesOf } from '../../../base/wire/frames.js';
+import type { NodesQuery } from '../../../net/rpc/client.js';
 
 export interface FormerHostsParts {
   readonly now: () => number;
