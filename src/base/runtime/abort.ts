@@ -1,21 +1,24 @@
-// Cancellation, in one place. AbortSignal is what applications pass; inside, an AbortScope does the same for less, since a lookup
-// cancels dozens of requests. However many wait for a signal, it has one listener, which goes with the last of them.
+// Cancellation. Applications pass an AbortSignal. The engine uses the cheaper AbortScope, because one lookup
+// cancels dozens of requests. All waiters of an AbortSignal share one event listener.
 
-/** What can be waited for to abort: an AbortSignal, or a scope of our own. */
+import type { Runtime } from '../contracts/runtime.js';
+import type { Alarms } from './alarms.js';
+
+/** An AbortSignal or an AbortScope. */
 export interface Abortable {
   readonly aborted: boolean;
   readonly reason: unknown;
   throwIfAborted(): void;
 }
 
-/** A listener of a signal. An object, since a closure for each request costs more than the request (bench: `rpc`). */
+/** An abort listener. It is an object because a closure costs more than a whole request (bench: `rpc`). */
 export interface Waiter {
-  /** The signal has aborted. Called once. */
+  /** Called at most once. */
   onAbort(reason: unknown): void;
 }
 
 export class AbortScope implements Abortable {
-  // Bounded by what its owner starts: the requests of a lookup, the callers of a dial.
+  // Bounded by the owner's work: the requests of a lookup, the callers of a dial.
   readonly #waiters = new Set<Waiter>();
   #aborted = false;
   #reason: unknown;
@@ -28,7 +31,7 @@ export class AbortScope implements Abortable {
     return this.#reason;
   }
 
-  /** How many wait for it. */
+  /** The number of waiters. */
   get size(): number {
     return this.#waiters.size;
   }
@@ -37,7 +40,7 @@ export class AbortScope implements Abortable {
     if (this.#aborted) throw this.#reason;
   }
 
-  /** Calls all listeners. Idempotent: the first reason stays. */
+  /** Calls all waiters. Later calls do nothing, so the first reason stays. */
   abort(reason: unknown): void {
     if (this.#aborted) return;
     this.#aborted = true;
@@ -46,7 +49,6 @@ export class AbortScope implements Abortable {
     this.#waiters.clear();
   }
 
-  /** The waiter is told when the scope aborts, unless it is removed before. */
   add(waiter: Waiter): void {
     this.#waiters.add(waiter);
   }
@@ -54,18 +56,25 @@ export class AbortScope implements Abortable {
   remove(waiter: Waiter): void {
     this.#waiters.delete(waiter);
   }
+
+  /** Creates an AbortSignal that aborts with this scope, for functions that need a real one. */
+  toSignal(): AbortSignal {
+    const controller = new AbortController();
+    onAbort(this, () => controller.abort(this.#reason));
+    return controller.signal;
+  }
 }
 
-/** The scope that stands for a signal while somebody waits for it. */
+/** The waiters of each AbortSignal. An entry exists only while the signal has waiters. */
 const scopes = new WeakMap<AbortSignal, AbortScope>();
 
-/** The waiter is told when the signal, which has not aborted, does. */
+/** Adds a waiter. The signal must not have aborted yet. */
 export function wait(signal: Abortable, waiter: Waiter): void {
   if (signal instanceof AbortScope) return signal.add(waiter);
   scopeOf(signal as AbortSignal).add(waiter);
 }
 
-/** Takes back a `wait`. */
+/** Removes a waiter. */
 export function unwait(signal: Abortable, waiter: Waiter): void {
   if (signal instanceof AbortScope) return signal.remove(waiter);
   const scope = scopes.get(signal as AbortSignal);
@@ -76,7 +85,7 @@ export function unwait(signal: Abortable, waiter: Waiter): void {
   (signal as AbortSignal).removeEventListener('abort', onSignal);
 }
 
-/** Runs `run` when the signal aborts, or at once when it has. Returns what takes it back. */
+/** Calls `run` when the signal aborts, or at once if it has. Returns a function that removes the listener. */
 export function onAbort(signal: Abortable | undefined, run: () => void): () => void {
   if (signal === undefined) return () => {};
   if (signal.aborted) {
@@ -88,13 +97,49 @@ export function onAbort(signal: Abortable | undefined, run: () => void): () => v
   return () => unwait(signal, waiter);
 }
 
-/** Rejects with the signal's reason as soon as it aborts; otherwise settles like `promise`, which goes on by itself. */
+/** Settles like `promise`, but rejects as soon as the signal aborts. The work behind `promise` continues. */
 export function abortable<Result>(promise: Promise<Result>, signal: Abortable | undefined): Promise<Result> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
     const remove = onAbort(signal, () => reject(signal.reason));
     promise.then(resolve, reject).finally(remove);
   });
+}
+
+export interface TimeoutOptions {
+  /** The runtime, or the node's alarms, which are cheaper and up to 16 ms late. */
+  readonly timers: Pick<Runtime, 'setTimer'> | Pick<Alarms, 'after'>;
+  /** `undefined` means no time limit. */
+  readonly ms: number | undefined;
+  readonly signal?: Abortable | undefined;
+  /** Creates the abort reason when the time is over. Default: the reason is `undefined`. */
+  readonly reason?: () => unknown;
+}
+
+/**
+ * Runs `work` with a scope that aborts after `ms` or with the signal, and settles like `work`. The timer and
+ * the listener are removed as soon as the scope aborts or `work` settles.
+ */
+export async function withTimeout<Result>(
+  { timers, ms, signal, reason }: TimeoutOptions,
+  work: (scope: AbortScope) => Promise<Result>,
+): Promise<Result> {
+  const scope = new AbortScope();
+  const removeListener = onAbort(signal, () => scope.abort(signal?.reason));
+  if (scope.aborted) return work(scope);
+  const expire = () => scope.abort(reason?.());
+  const timer =
+    ms === undefined ? undefined : 'after' in timers ? timers.after(ms, expire) : timers.setTimer(ms, expire);
+  const release = () => {
+    timer?.cancel();
+    removeListener();
+  };
+  scope.add({ onAbort: release });
+  try {
+    return await work(scope);
+  } finally {
+    release();
+  }
 }
 
 function scopeOf(signal: AbortSignal): AbortScope {

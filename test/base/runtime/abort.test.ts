@@ -1,6 +1,9 @@
 import { getEventListeners } from 'node:events';
 import { expect } from 'chai';
-import { AbortScope, abortable, onAbort } from '../../../src/base/runtime/abort.js';
+import sinon from 'sinon';
+import { AbortScope, abortable, onAbort, withTimeout } from '../../../src/base/runtime/abort.js';
+import { Alarms } from '../../../src/base/runtime/alarms.js';
+import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 
 const reasonOf = (promise: Promise<unknown>) =>
   promise.then(
@@ -182,5 +185,56 @@ describe('abortable', () => {
     fail(new Error('late'));
     expect(await reasonOf(waiting)).to.deep.equal({ reason: 'enough' });
     await new Promise((resolve) => setImmediate(resolve));
+  });
+});
+
+describe('withTimeout', () => {
+  const untilAborted = (scope: AbortScope) => abortable(new Promise(() => {}), scope);
+
+  function spiedTimers() {
+    const cancel = sinon.spy();
+    return { cancel, timers: { setTimer: sinon.spy(() => ({ cancel })) } };
+  }
+
+  for (const [name, timersOf] of [
+    ['the runtime', (runtime: VirtualRuntime) => runtime],
+    ['alarms', (runtime: VirtualRuntime) => new Alarms(runtime)],
+  ] as const) {
+    it(`aborts with the given reason when the time is over, by ${name}`, async () => {
+      const runtime = new VirtualRuntime();
+      const options = { timers: timersOf(runtime), ms: 100, reason: () => 'late' };
+      const settled = sinon.spy();
+      void reasonOf(withTimeout(options, untilAborted)).then(settled);
+      await runtime.advance(99);
+      expect(settled.args).to.deep.equal([]);
+      await runtime.advance(20);
+      expect(settled.args).to.deep.equal([[{ reason: 'late' }]]);
+    });
+  }
+
+  it('returns the result, and removes its timer and listener', async () => {
+    const { timers, cancel } = spiedTimers();
+    const { signal } = new AbortController();
+    expect(await withTimeout({ timers, ms: 100, signal }, async () => 7)).to.equal(7);
+    expect([cancel.called, getEventListeners(signal, 'abort')]).to.deep.equal([true, []]);
+  });
+
+  it('passes on the reason of the signal, and cancels the timer before the work ends', () => {
+    const { timers, cancel } = spiedTimers();
+    const signal = new AbortScope();
+    let inner: AbortSignal | undefined;
+    void withTimeout({ timers, ms: 100, signal }, (scope) => {
+      inner = scope.toSignal();
+      return new Promise(() => {});
+    });
+    signal.abort('gone');
+    expect([inner?.reason, cancel.called]).to.deep.equal(['gone', true]);
+  });
+
+  it('sets no timer without a time limit, or when the signal has aborted', async () => {
+    const { timers } = spiedTimers();
+    await withTimeout({ timers, ms: undefined }, async () => {});
+    const aborted = withTimeout({ timers, ms: 100, signal: AbortSignal.abort('gone') }, untilAborted);
+    expect([await reasonOf(aborted), timers.setTimer.called]).to.deep.equal([{ reason: 'gone' }, false]);
   });
 });
