@@ -270,7 +270,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
   ],
   'readers of files rest on errors, and on the places of JSON faults': [
     'src/io/files/pem.ts → src/io/key-file.ts',
-    only(['src/io/files/'], ...base, 'src/base/wire/text-fault.ts'),
+    only(['src/io/files/'], ...base, 'src/base/wire/syntax-errors.ts'),
   ],
   'keys rest on contracts, errors, limits, ids, the runtime and the readers of files': [
     'src/base/identity/identity.ts → src/base/wire/json.ts',

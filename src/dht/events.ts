@@ -3,7 +3,7 @@
 import type { Contact } from '../base/contracts/contact.js';
 import type { FaultCode } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import { catchLateFault } from '../base/runtime/late-fault.js';
+import { catchRejection } from '../base/runtime/catch-rejection.js';
 import { LazyMap } from '../base/runtime/lazy-map.js';
 import type { JoinState } from './bootstrap/report.js';
 import type { ArbiterFault } from './contacts/arbitrate.js';
@@ -81,7 +81,7 @@ export class Events {
     };
     for (const listener of [...(this.#listeners.get(name) ?? [])]) {
       try {
-        catchLateFault((listener as Listener<Name>)(event), onFault);
+        catchRejection((listener as Listener<Name>)(event), onFault);
       } catch (cause) {
         onFault(cause);
       }

@@ -23,7 +23,7 @@ import { type ContactId, parseContactId } from '../base/id/contact-id.js';
 import { Identity } from '../base/identity/identity.js';
 import { limits } from '../base/limits.js';
 import { checkOptionNames, unknownName } from '../base/option-names.js';
-import { catchLateFault } from '../base/runtime/late-fault.js';
+import { catchRejection } from '../base/runtime/catch-rejection.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import type { DialRules } from '../net/session/dial-policy.js';
 import type { DialTarget } from '../net/session/dialler.js';
@@ -342,7 +342,7 @@ function guarded<Value extends object>(value: Value, methods: readonly (string &
     method,
     (...args: readonly unknown[]) => {
       try {
-        catchLateFault((value[method] as (...args: readonly unknown[]) => unknown)(...args));
+        catchRejection((value[method] as (...args: readonly unknown[]) => unknown)(...args));
       } catch {
         // The fault cannot be reported: what reports has failed.
       }
@@ -388,7 +388,7 @@ function isArbiterName(name: unknown): boolean {
 function synchronous(arbiterDefaults: ArbiterDefaults): ArbiterDefaults {
   return (contact, context) => {
     const filled: unknown = arbiterDefaults(contact, context);
-    if (!catchLateFault(filled)) return filled as Contact;
+    if (!catchRejection(filled)) return filled as Contact;
     throw badOption('arbiterDefaults returned a promise: it must return the contact at once');
   };
 }

@@ -11,7 +11,7 @@ import { TickBudget } from '../base/runtime/tick-budget.js';
 import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { meetContacts } from '../base/wire/contact-interner.js';
+import { retainInterner } from '../base/wire/contact-interner.js';
 import type { Nodes, Target } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { Admission } from '../dht/contacts/admission.js';
@@ -129,7 +129,7 @@ export class Engine {
     this.relayService = new RelayService(this);
     this.registrar = new Registrar(this);
     // Last: a constructor that throws has nothing to let go of.
-    this.#forgetMet = meetContacts();
+    this.#forgetMet = retainInterner();
   }
 
   /** Listens on every transport. @throws what they throw. */

@@ -1,6 +1,6 @@
 // From a server to an address that it listens at.
 import type { Server } from 'node:net';
-import { listenFault } from '../../src/io/sockets/listen-fault.js';
+import { listenError } from '../../src/io/sockets/listen-error.js';
 import { endpoint } from '../../src/plugin.js';
 
 /** @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`. */
@@ -11,7 +11,7 @@ export function bind(
   return new Promise((resolve, reject) => {
     server.once('listening', resolve);
     // Stays for good: a server also tells of connections that it could not accept, for want of file descriptors.
-    server.on('error', (cause) => reject(listenFault(cause, endpoint(host, port))));
+    server.on('error', (cause) => reject(listenError(cause, endpoint(host, port))));
     server.listen({ host, port });
   });
 }

@@ -3,7 +3,7 @@
 import { createServer } from 'node:net';
 import { endpoint, isLoopback, isWildcard } from '../../base/address/host.js';
 import type { DisgoverError } from '../../base/errors.js';
-import { listenFault } from '../../io/sockets/listen-fault.js';
+import { listenError } from '../../io/sockets/listen-error.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';
 import type { HostAndPort } from './kinds.js';
@@ -70,7 +70,7 @@ async function checkAvailable(listener: Listener): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       if (['EMFILE', 'ENFILE'].includes(cause.code ?? '')) return reject(cause);
-      reject(listenFault(cause, urlOf(listener)));
+      reject(listenError(cause, urlOf(listener)));
     });
     server.listen({ host, port, exclusive: true }, () => server.close(() => resolve()));
   });

@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { checkHost, endpoint, isWildcard } from '../../base/address/host.js';
 import { DisgoverError, shown } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import { listenFault } from '../../io/sockets/listen-fault.js';
+import { listenError } from '../../io/sockets/listen-error.js';
 import { endpointOf } from '../../resolve/endpoint.js';
 import type { AgentParts } from '../agent.js';
 import { Clients } from './clients.js';
@@ -130,6 +130,6 @@ async function listen(at: DnsAddress, handlers: Handlers, tries = FREE_PORT_TRIE
     close();
     if (cause instanceof DisgoverError) throw cause;
     if (at.port === 0 && udp !== undefined && tries > 1) return listen(at, handlers, tries - 1);
-    throw listenFault(cause as Error, `dns://${endpoint(at.host, at.port)}`);
+    throw listenError(cause as Error, `dns://${endpoint(at.host, at.port)}`);
   }
 }

@@ -6,7 +6,7 @@ import { endpoint, isLoopback } from '../../base/address/host.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { listenFault } from '../../io/sockets/listen-fault.js';
+import { listenError } from '../../io/sockets/listen-error.js';
 import type { AgentParts } from '../agent.js';
 import { whySecond } from '../readiness.js';
 import { failureText, headersOf, statusOf } from './answer.js';
@@ -135,7 +135,7 @@ function limitsOf({ limits: given = {} }: Pick<HttpOptions, 'limits'>): HttpLimi
 
 function listen(server: Server, host: string, port: number): Promise<void> {
   return new Promise((resolve, reject) => {
-    server.once('error', (cause) => reject(listenFault(cause, `http://${endpoint(host, port)}`)));
+    server.once('error', (cause) => reject(listenError(cause, `http://${endpoint(host, port)}`)));
     server.listen(port, host, resolve);
   });
 }

@@ -13,7 +13,7 @@ export function oldestOfMost<Item>(
   // Bounded by the items.
   const places = new Map<string, { readonly oldest: Item; count: number }>();
   for (const item of oldestFirst) {
-    const name = placeOf(hostOf(item));
+    const name = subnetOf(hostOf(item));
     const place = places.get(name);
     if (place === undefined) places.set(name, { oldest: item, count: 1 });
     else place.count++;
@@ -24,7 +24,7 @@ export function oldestOfMost<Item>(
 }
 
 /** Where a host is, for counts: an address of IPv6 is one of many that a single host may have. */
-export function placeOf(host: string): string {
+export function subnetOf(host: string): string {
   const bytes = host.includes(':') ? parseIp(host) : undefined;
   const plain = bytes && unmappedIp(bytes);
   if (plain === undefined) return host;

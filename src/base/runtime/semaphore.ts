@@ -19,7 +19,7 @@ export class Semaphore {
   }
 
   /** Resolves, when it is our turn, to what gives the slot back. @throws DisgoverError `ERR_BUSY`; the signal's reason. */
-  async enter(signal: Abortable): Promise<() => void> {
+  async acquire(signal: Abortable): Promise<() => void> {
     signal.throwIfAborted();
     if (this.#taken >= this.#most) {
       if (this.#waiting.size >= this.#mostWaiting) {

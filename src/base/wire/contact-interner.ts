@@ -43,7 +43,7 @@ export class ContactInterner {
 const met = new ContactInterner();
 
 /** As `ContactInterner.open`. */
-export function meetContacts(): () => void {
+export function retainInterner(): () => void {
   return met.open();
 }
 

@@ -5,7 +5,7 @@ import type { EncodedContact } from './contact-codec.js';
 
 /** The contacts in their order, cut into lists of which each fits a frame and leaves the answer room for as much again. */
 export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
-  return cutInto(
+  return batchesOf(
     limits.sweepFrameBytes,
     contacts,
     ({ bytes }) => LENGTH_BYTES + bytes.length,
@@ -14,7 +14,7 @@ export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly 
 }
 
 /** The items in their order, cut into lists of at most so many bytes, and at most `mostItems`. */
-export function* cutInto<Item>(
+export function* batchesOf<Item>(
   mostBytes: number,
   items: Iterable<Item>,
   bytesOf: (item: Item) => number,

@@ -5,7 +5,7 @@ import { quote, Refusal, typeName } from '../errors.js';
 import { equalBytes, textOf, utf8 } from '../id/bytes.js';
 import { limits } from '../limits.js';
 import { duplicateKey } from './duplicate-key.js';
-import { jsonFault, utf8Fault } from './text-fault.js';
+import { describeJsonError, describeUtf8Error } from './syntax-errors.js';
 
 const LONE_SURROGATE = /[\ud800-\udfff]/u;
 const NOTHING: readonly string[] = Object.freeze([]);
@@ -74,13 +74,13 @@ function readJson(bytes: Uint8Array): unknown | Refusal {
   try {
     text = textOf(bytes);
   } catch {
-    return new Refusal('BAD_ENCODING', utf8Fault(bytes));
+    return new Refusal('BAD_ENCODING', describeUtf8Error(bytes));
   }
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    return new Refusal('BAD_JSON', jsonFault(text));
+    return new Refusal('BAD_JSON', describeJsonError(text));
   }
   const duplicate = duplicateKey(text);
   if (duplicate !== undefined) return new Refusal('DUPLICATE_KEY', duplicate);

@@ -492,7 +492,7 @@ export class ControlLog {
   }
 
   async #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const leave = await this.#turns.enter(this.#end.signal);
+    const leave = await this.#turns.acquire(this.#end.signal);
     try {
       return await work();
     } finally {

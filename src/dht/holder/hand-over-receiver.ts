@@ -9,7 +9,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import { claimOf } from '../../base/wire/claims.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { cutInto } from '../../base/wire/frames.js';
+import { batchesOf } from '../../base/wire/frames.js';
 import { CLAIM_HASH_BYTES, type Claim, type HandedOver } from '../../base/wire/messages.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 
@@ -137,7 +137,7 @@ export class HandOverReceiver {
     const bytesOf = ({ contact }: Waiting) => 1 + contact.idBytes.length + CLAIM_HASH_BYTES;
     try {
       while (host.waiting.size > 0 && !this.#isClosed) {
-        const [asked = []] = cutInto(limits.partsBytes, host.waiting.values(), bytesOf);
+        const [asked = []] = batchesOf(limits.partsBytes, host.waiting.values(), bytesOf);
         const {
           confirmed,
           host: peer,

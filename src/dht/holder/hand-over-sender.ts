@@ -8,7 +8,7 @@ import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { cutInto } from '../../base/wire/frames.js';
+import { batchesOf } from '../../base/wire/frames.js';
 import type { HandedOver } from '../../base/wire/messages.js';
 import { type HeldContact, lifetimeMsOf } from '../contacts/held-contacts.js';
 import { type Changes, newHoldersOf } from './new-holders.js';
@@ -156,7 +156,7 @@ export class HandOverSender {
     const tellOne = async ([node, list]: [EncodedContact, readonly HandedOver[]]) => {
       const bytesOf = ({ contact }: HandedOver) => HEAD_BYTES + contact.bytes.length;
       try {
-        for (const handedOver of cutInto(limits.partsBytes, list, bytesOf))
+        for (const handedOver of batchesOf(limits.partsBytes, list, bytesOf))
           await this.#parts.tell(node, handedOver);
       } catch {
         // It is slow, or gone as well.

@@ -166,7 +166,7 @@ export class LookupRunner {
     // Release at once on abort: the caller may never ask for the next step.
     stop.add({ onAbort: release });
     try {
-      leave = await this.#slots.enter(stop);
+      leave = await this.#slots.acquire(stop);
       lookup.hear(options.start ?? (await this.#start(target, stop)));
       this.#parts.routing.walked(target);
       let end = await this.#follow(lookup, query, target, options, stop, visit);

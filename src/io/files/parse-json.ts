@@ -1,7 +1,7 @@
 // JSON that people write, on a command line or in a file: a mistake is told by its place and its cause.
 
 import { DisgoverError, quote } from '../../base/errors.js';
-import { jsonFaultPosition } from '../../base/wire/text-fault.js';
+import { jsonErrorPosition } from '../../base/wire/syntax-errors.js';
 import { decodeText } from './decode-text.js';
 
 const SHOWN = 12;
@@ -13,7 +13,7 @@ export function parseJson(saved: string | Uint8Array, where: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    const position = jsonFaultPosition(text);
+    const position = jsonErrorPosition(text);
     const lines = text.slice(0, position).split('\n');
     const at = `${lines.length}:${(lines.at(-1) ?? '').length + 1}`;
     throw new DisgoverError('BAD_JSON', `${where}: line:column ${at}: ${faultAt(text, position)}`, {

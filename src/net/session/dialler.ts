@@ -141,7 +141,7 @@ export class Dialler {
       stop.abort(new DisgoverError('BUSY', `${limits.dials} dials under way for ${TURN_MS} ms`));
     const alarm = this.#parts.alarms.after(TURN_MS, late);
     try {
-      return await this.#turns.enter(stop.signal);
+      return await this.#turns.acquire(stop.signal);
     } finally {
       alarm.cancel();
     }

@@ -2,7 +2,7 @@
 
 import type { Link, LinkHandlers, TransportInfo } from '../../base/contracts/transport.js';
 import { quoteThrown } from '../../base/errors.js';
-import { catchLateFault } from '../../base/runtime/late-fault.js';
+import { catchRejection } from '../../base/runtime/catch-rejection.js';
 
 export class GuardedLink implements Link {
   readonly #link: Link;
@@ -64,7 +64,7 @@ export class GuardedLink implements Link {
 
   #run(call: () => unknown): void {
     try {
-      catchLateFault(call(), (fault) => this.#failed(fault));
+      catchRejection(call(), (fault) => this.#failed(fault));
     } catch (fault) {
       this.#failed(fault);
     }

@@ -2,7 +2,7 @@
 // the same machine, network or closed group by their id, since a whole cluster may share an address.
 
 import { hostOfEndpoint } from '../../base/address/host.js';
-import { placeOf } from '../../base/address/oldest-of-most.js';
+import { subnetOf } from '../../base/address/oldest-of-most.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -77,7 +77,7 @@ export class RateLimiter {
   #mayStranger(kind: string, remote: string, allowance: Allowance): boolean {
     const host = hostOfEndpoint(remote);
     if (!this.#parts.dialPolicy.isStranger(host)) return true;
-    const slot = this.#buckets.slotOf(`${kind} ${placeOf(host)}`);
+    const slot = this.#buckets.slotOf(`${kind} ${subnetOf(host)}`);
     return this.#buckets.take(slot, 1, allowance, this.#parts.options.runtime.now());
   }
 
@@ -86,7 +86,7 @@ export class RateLimiter {
     if (known !== undefined) return known;
     const host = hostOfEndpoint(session.remote);
     const isStranger = this.#parts.dialPolicy.isStranger(host);
-    const name = isStranger ? placeOf(host) : (session.peer as EncodedContact).id;
+    const name = isStranger ? subnetOf(host) : (session.peer as EncodedContact).id;
     const requests = this.#buckets.slotOf(`requests ${name}`);
     const standing = { isStranger, name, requests, contacts: undefined };
     this.#standings.set(session, standing);

@@ -3,7 +3,7 @@
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { quoteThrown, Refusal, typeName } from '../../base/errors.js';
-import { catchLateFault } from '../../base/runtime/late-fault.js';
+import { catchRejection } from '../../base/runtime/catch-rejection.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
 import { type Ambience, within } from './ambience.js';
@@ -50,7 +50,7 @@ function call(arbiter: ArbiterFunction, incumbent: Contact | undefined, candidat
 
 /** `known`: texts of contacts, which need no further check. */
 function textOfResult(result: unknown, id: string, known: readonly (Text | undefined)[]): Text {
-  if (catchLateFault(result)) throw new Refusal('ARBITER_BAD_RESULT', 'returns a promise');
+  if (catchRejection(result)) throw new Refusal('ARBITER_BAD_RESULT', 'returns a promise');
   if (typeof result !== 'object' || result === null)
     throw new Refusal('ARBITER_BAD_RESULT', `returns ${typeName(result)}`);
   const text = canonicalJson(result);

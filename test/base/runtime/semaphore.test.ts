@@ -7,7 +7,7 @@ const never = new AbortScope();
 
 /** Enters, and writes down when the place is there. */
 function enter(slots: Semaphore, entered: string[], name: string, signal = never): Promise<() => void> {
-  const place = slots.enter(signal);
+  const place = slots.acquire(signal);
   place.then(
     () => entered.push(name),
     () => {},
@@ -20,7 +20,7 @@ const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 describe('Semaphore', () => {
   context('when there is a place', () => {
     it('gives it at once', async () => {
-      const leave = await new Semaphore(1, 0, 'walks').enter(never);
+      const leave = await new Semaphore(1, 0, 'walks').acquire(never);
       expect(leave).to.be.a('function');
     });
   });
@@ -56,15 +56,15 @@ describe('Semaphore', () => {
 
     it('refuses more than may wait', async () => {
       const slots = new Semaphore(1, 1, 'walks');
-      await slots.enter(never);
-      slots.enter(never).catch(() => {});
-      await expectCode(slots.enter(never), 'ERR_BUSY');
+      await slots.acquire(never);
+      slots.acquire(never).catch(() => {});
+      await expectCode(slots.acquire(never), 'ERR_BUSY');
     });
 
     it('forgets a caller that stops waiting', async () => {
       const slots = new Semaphore(1, 1, 'walks');
       const entered: string[] = [];
-      const leave = await slots.enter(never);
+      const leave = await slots.acquire(never);
       const scope = new AbortScope();
       const left = enter(slots, entered, 'b', scope).catch((reason) => reason);
       scope.abort('gone');
@@ -78,7 +78,7 @@ describe('Semaphore', () => {
     it('passes on the place of a caller that stops waiting at the moment of its turn', async () => {
       const slots = new Semaphore(1, 2, 'walks');
       const entered: string[] = [];
-      const leave = await slots.enter(never);
+      const leave = await slots.acquire(never);
       const scope = new AbortScope();
       const left = enter(slots, entered, 'b', scope).catch((reason) => reason);
       enter(slots, entered, 'c');
@@ -92,7 +92,7 @@ describe('Semaphore', () => {
     it('keeps the place of a caller that stops waiting before it hears of its turn', async () => {
       const slots = new Semaphore(1, 2, 'walks');
       const entered: string[] = [];
-      const leave = await slots.enter(never);
+      const leave = await slots.acquire(never);
       const scope = new AbortScope();
       enter(slots, entered, 'b', scope).catch(() => {});
       leave();
@@ -109,8 +109,8 @@ describe('Semaphore', () => {
       const slots = new Semaphore(1, 0, 'walks');
       const scope = new AbortScope();
       scope.abort('gone');
-      expect(await slots.enter(scope).catch((reason) => reason)).to.equal('gone');
-      await slots.enter(never);
+      expect(await slots.acquire(scope).catch((reason) => reason)).to.equal('gone');
+      await slots.acquire(never);
     });
   });
 });

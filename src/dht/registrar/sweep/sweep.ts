@@ -248,7 +248,7 @@ export class Sweep {
     frame: readonly EncodedContact[],
     told: Told,
   ): Promise<boolean> {
-    const leave = await this.#slots.enter(this.#signal);
+    const leave = await this.#slots.acquire(this.#signal);
     const { contactOf, how, onAnswer } = this.#task;
     let contacts = frame;
     try {

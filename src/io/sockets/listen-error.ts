@@ -9,7 +9,7 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /** `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_NOT_AVAILABLE`. `address`: as the user writes it. */
-export function listenFault(cause: NodeJS.ErrnoException, address: string): DisgoverError {
+export function listenError(cause: NodeJS.ErrnoException, address: string): DisgoverError {
   const { code = cause.message } = cause;
   const fault = code === 'EADDRINUSE' ? 'ADDRESS_IN_USE' : 'ADDRESS_NOT_AVAILABLE';
   return new DisgoverError(fault, `${address}: ${reasons[code] ?? code}`, { cause });

@@ -2,7 +2,7 @@
 // here decides what is accepted.
 
 /** What is told of bytes that are no UTF-8. */
-export function utf8Fault(bytes: Uint8Array): string {
+export function describeUtf8Error(bytes: Uint8Array): string {
   return `invalid UTF-8 at byte ${validUtf8Length(bytes)}`;
 }
 
@@ -33,12 +33,12 @@ const TOKEN = new RegExp(`(${STRING.source})|(${SCALAR.source})|[[\\]{}:,]`, 'y'
 type Wanted = 'value' | 'item' | 'key' | 'property' | 'colon' | 'next';
 
 /** What is told of a text that `JSON.parse` has refused. */
-export function jsonFault(text: string): string {
-  return `position ${jsonFaultPosition(text)}`;
+export function describeJsonError(text: string): string {
+  return `position ${jsonErrorPosition(text)}`;
 }
 
 /** Where a text stops being JSON (RFC 8259): the start of the first token that cannot stand there, or the end of the text. */
-export function jsonFaultPosition(text: string): number {
+export function jsonErrorPosition(text: string): number {
   // Bounded by the length of the text, at most 3 KiB.
   const open: string[] = [];
   let wanted: Wanted | undefined = 'value';
