@@ -16,7 +16,7 @@ export interface PlayedNode
   readonly lateMs?: number;
   /** Default so many that nobody is likely to be a holder. */
   readonly networkSize?: number;
-  readonly onWalked?: LookupRunnerParts['routing']['walked'];
+  readonly onLookup?: LookupRunnerParts['routing']['lookedUp'];
 }
 
 export function partsOf(node: PlayedNode): LookupRunnerParts {
@@ -34,7 +34,7 @@ export function partsOf(node: PlayedNode): LookupRunnerParts {
       isCalm: true,
       networkSize,
       settled: async () => {},
-      walked: node.onWalked ?? (() => {}),
+      lookedUp: node.onLookup ?? (() => {}),
     },
     findNode: node.findNode,
     findThrough:

@@ -20,7 +20,7 @@ function networkOf(count: number) {
   return { target, answers, start: answers.get((nodes[0] as EncodedContact).id) ?? [], nodes };
 }
 
-function walk({ target, answers, start }: ReturnType<typeof networkOf>) {
+function lookUp({ target, answers, start }: ReturnType<typeof networkOf>) {
   const lookup = new Lookup(target, {
     k: K,
     alpha: 3,
@@ -48,12 +48,12 @@ export const cases: readonly MicroCase[] = [
   {
     name: 'lookup / walk to the end / 1,000 nodes',
     prove: () => {
-      const closest = walk(network).closest.map(({ contact }) => contact);
+      const closest = lookUp(network).closest.map(({ contact }) => contact);
       holds(
         'the k closest',
         closestOf(network.target, network.nodes, K).every((node, i) => node === closest[i]),
       );
     },
-    run: () => walk(network),
+    run: () => lookUp(network),
   },
 ];

@@ -7,11 +7,11 @@ import type { SeededRandom } from '../../src/testing/seeded-random.js';
 import { checkLeft } from '../lib/check-left.js';
 import { type Attack, Lies } from './adversaries.js';
 import { Contacts, indexOf } from './contacts.js';
+import { driveToEnd } from './drive.js';
 import { Known } from './known.js';
 import { keyOfPoint, Nodes, type Point, randomPoint } from './nodes.js';
 import { integerBelow, type Parts } from './parts.js';
 import { Tables } from './tables.js';
-import { walkToEnd } from './walk.js';
 
 /** What a time-out costs, in median round trips. */
 const TIME_OUT = 5;
@@ -98,14 +98,14 @@ export class Network {
     if (target === 'entity') {
       const point = randomPoint(this.#random);
       const holders = this.#nodes.closest(point, k);
-      return this.#walk(asker, point, holders, (peer) => holders.includes(indexOf(peer.contact)));
+      return this.#run(asker, point, holders, (peer) => holders.includes(indexOf(peer.contact)));
     }
     const node = this.#honest(() => integerBelow(this.#random, this.#nodes.count), asker);
     const isNode = (contact: EncodedContact) => indexOf(contact) === node;
-    return this.#walk(asker, this.#nodes.pointOf(node), [], (_, named) => named.some(isNode), isNode);
+    return this.#run(asker, this.#nodes.pointOf(node), [], (_, named) => named.some(isNode), isNode);
   }
 
-  #walk(
+  #run(
     asker: number,
     point: Point,
     holders: readonly number[],
@@ -117,10 +117,10 @@ export class Network {
     const { nodes, contacts } = { nodes: this.#nodes, contacts: this.#contacts };
     const lies = new Lies(attack, k, point, key, { nodes, contacts, isAdversary: (i) => this.#lies(i) });
     const start = this.#nearest(asker, point, true).map((index) => contacts.of(index));
-    const walk = this.#newWalk(key);
-    walk.hear(start);
+    const lookup = this.#newLookup(key);
+    lookup.hear(start);
     let found: Find | undefined = holders.includes(asker) || start.some(isTarget) ? AT_ONCE : undefined;
-    const timeToEnd = walkToEnd(walk, {
+    const timeToEnd = driveToEnd(lookup, {
       ask: (contact) => {
         const index = indexOf(contact);
         if (this.#lies(index)) return lies.next();
@@ -133,24 +133,24 @@ export class Network {
       onAnswer: (peer, named, time) => {
         if (found !== undefined || this.#lies(indexOf(peer.contact)) || !brings(peer, named)) return;
         // A node that was asked for the exact contact alone names no others.
-        const answers = walk.answers + (peer.exactWillDo ? 0 : 1);
-        found = { hops: peer.depth, requests: walk.requests, answers, time };
+        const answers = lookup.answers + (peer.exactWillDo ? 0 : 1);
+        found = { hops: peer.depth, requests: lookup.requests, answers, time };
       },
     });
-    const reached = new Set(walk.closest.map((peer) => indexOf(peer.contact)));
+    const reached = new Set(lookup.closest.map((peer) => indexOf(peer.contact)));
     const truth = nodes.closest(point, k, (index) => index !== asker && this.#isDead[index] === 0);
     const missed = truth.filter((index) => !reached.has(index)).length;
     return {
       table: this.#tables.sizeOf(asker),
       found,
-      requestsToEnd: walk.requests,
-      answersToEnd: walk.answers,
+      requestsToEnd: lookup.requests,
+      answersToEnd: lookup.answers,
       timeToEnd,
       recall: 1 - missed / truth.length,
     };
   }
 
-  #newWalk(key: Key) {
+  #newLookup(key: Key) {
     const { Lookup, DisjointLookup, likelyHolders, maxRequests, maxPathsRequests, maxCandidates } =
       this.#parts;
     const { k, alpha, paths, target, nodes, plain, denials } = this.#options;

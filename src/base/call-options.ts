@@ -54,12 +54,12 @@ export function checkRegister(options: RegisterOptions): RegisterOptions {
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
 export function checkLookup(call: string, options: LookupOptions): LookupOptions {
-  return checkWalk(call, options, LOOKUP);
+  return checkLookupOptions(call, options, LOOKUP);
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
 export function checkFind(call: string, options: FindOptions): FindOptions {
-  checkWalk(call, options, FIND);
+  checkLookupOptions(call, options, FIND);
   const { fresh, agree } = options;
   if (fresh !== undefined && typeof fresh !== 'boolean')
     throw new DisgoverError('BAD_OPTION', `fresh must be a boolean, got ${typeName(fresh)}`);
@@ -67,7 +67,7 @@ export function checkFind(call: string, options: FindOptions): FindOptions {
   return options;
 }
 
-function checkWalk<Options extends LookupOptions>(
+function checkLookupOptions<Options extends LookupOptions>(
   call: string,
   options: Options,
   known: readonly string[],

@@ -66,11 +66,11 @@ class Member {
     if (hello === undefined) throw new Error('no HELLO');
     this.#sessions.set(hello.contact.id, peer);
     this.#table.set(hello.contact.id, hello.contact);
-    await this.walk({ key: keyOfId(this.contact.id) });
+    await this.lookUp({ key: keyOfId(this.contact.id) });
   }
 
   /** §9.3: to the 20 closest that answer; stops at `exact`. */
-  async walk(
+  async lookUp(
     target: { readonly id: string } | { readonly key: Buffer },
     announced: readonly RawContact[] = [],
   ): Promise<{ readonly exact: RawContact | undefined; readonly closest: readonly RawContact[] }> {
@@ -95,7 +95,7 @@ class Member {
   async register(contact: RawContact): Promise<void> {
     const hosted = { ...contact, transport: this.contact.transport };
     this.#held.set(contact.id, hosted);
-    await this.walk({ id: contact.id }, [hosted]);
+    await this.lookUp({ id: contact.id }, [hosted]);
   }
 
   async close(): Promise<void> {
@@ -233,7 +233,7 @@ for (const { name, options, proofs, memberId } of groups)
 
     it('finds an entity that is registered at a node, by walking', async () => {
       await nodes[5]?.register({ id: idOf('entity of a node'), data: 'found' });
-      const { exact } = await member.walk({ id: idOf('entity of a node') });
+      const { exact } = await member.lookUp({ id: idOf('entity of a node') });
       expect(exact).to.deep.include({ data: 'found', transport: nodes[5]?.contact.transport });
     });
 
@@ -243,11 +243,11 @@ for (const { name, options, proofs, memberId } of groups)
       expect(member.holds).to.include(idOf('brief'));
       expect(await node.unregister(idOf('brief'))).to.equal(true);
       expect(member.holds).not.to.include(idOf('brief'));
-      expect((await member.walk({ id: idOf('brief') })).exact).to.equal(undefined);
+      expect((await member.lookUp({ id: idOf('brief') })).exact).to.equal(undefined);
     });
 
     it('learns that nobody has an id', async () => {
-      const { exact, closest } = await member.walk({ id: idOf('nobody') });
+      const { exact, closest } = await member.lookUp({ id: idOf('nobody') });
       expect(exact).to.equal(undefined);
       expect(closest).to.have.lengthOf(nodes.length);
     });

@@ -6,7 +6,7 @@ import type { Nodes } from '../../src/base/wire/messages.js';
 import { DisjointLookup } from '../../src/dht/lookup/disjoint-lookup.js';
 import { Lookup, type LookupEnd } from '../../src/dht/lookup/lookup.js';
 import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
-import { runLookup, type WalkStep } from '../../src/dht/lookup/run-lookup.js';
+import { type QueryStep, runLookup } from '../../src/dht/lookup/run-lookup.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { keyOfName } from '../support/ids.js';
 import { type Network, type Topology, topology } from '../support/topology.js';
@@ -43,7 +43,7 @@ const scene: fc.Arbitrary<Scene> = fc.integer({ min: 1, max: 24 }).chain((size) 
 });
 
 /** What both kinds of lookup are asked and told. */
-interface Walk {
+interface LookupMachine {
   next: Lookup['next'];
   asked: Lookup['asked'];
   answered: Lookup['answered'];
@@ -60,16 +60,21 @@ interface Outcome {
 }
 
 /** Drives the lookup to its end; fails when more than `mostAwaited` are awaited at once, or when it does not end. */
-function drive(walk: Walk, network: Network, { dead, chance }: Scene, mostAwaited: number): Outcome {
+function drive(
+  lookup: LookupMachine,
+  network: Network,
+  { dead, chance }: Scene,
+  mostAwaited: number,
+): Outcome {
   const inFlight: LookupPeer[] = [];
   const asked: number[] = [];
   const answered: number[] = [];
   let now = 0;
   for (let step = 0; step < 1_000; step++) {
-    const move = walk.next(now);
+    const move = lookup.next(now);
     if (move.type === 'end') return { reason: move.reason, asked, answered };
     if (move.type === 'ask') {
-      walk.asked(move.peer, now, now + 10);
+      lookup.asked(move.peer, now, now + 10);
       inFlight.push(move.peer);
       asked.push(network.distanceOf(move.peer.contact));
       expect(inFlight.filter(({ lateAt }) => lateAt > now).length).to.be.at.most(mostAwaited);
@@ -84,23 +89,28 @@ function drive(walk: Walk, network: Network, { dead, chance }: Scene, mostAwaite
     const [peer] = inFlight.splice(dice % inFlight.length, 1) as [LookupPeer];
     const distance = network.distanceOf(peer.contact);
     if (dead.includes(distance)) {
-      walk.failed(peer);
+      lookup.failed(peer);
     } else {
-      walk.answered(peer, network.namedBy(peer.contact));
+      lookup.answered(peer, network.namedBy(peer.contact));
       answered.push(distance);
     }
     // A second answer of a node changes nothing.
-    expect(walk.answered(peer, network.all(0))).to.equal(false);
-    expect(walk.failed(peer)).to.equal(false);
+    expect(lookup.answered(peer, network.all(0))).to.equal(false);
+    expect(lookup.failed(peer)).to.equal(false);
   }
   return expect.fail('it does not end');
 }
 
-function checkOutcome({ asked, answered }: Outcome, walk: Walk, network: Network, k: number): number[] {
+function checkOutcome(
+  { asked, answered }: Outcome,
+  lookup: LookupMachine,
+  network: Network,
+  k: number,
+): number[] {
   expect(new Set(asked).size, 'somebody was asked twice').to.equal(asked.length);
-  expect(walk.requests).to.equal(asked.length);
-  expect(walk.answers).to.equal(answered.length);
-  const closest = walk.closest.map(({ contact }) => network.distanceOf(contact));
+  expect(lookup.requests).to.equal(asked.length);
+  expect(lookup.answers).to.equal(answered.length);
+  const closest = lookup.closest.map(({ contact }) => network.distanceOf(contact));
   expect(closest).to.deep.equal([...new Set(closest)].sort((a, b) => a - b));
   expect(closest.length).to.be.at.most(k);
   expect(answered).to.include.members(closest);
@@ -166,7 +176,7 @@ describe('DisjointLookup, whatever the network', () => {
 });
 
 describe('runLookup, in every interleaving', () => {
-  const walkOf = (given: Scene, s: fc.Scheduler) => {
+  const setUp = (given: Scene, s: fc.Scheduler) => {
     const runtime = new VirtualRuntime();
     const network = topology(target, given.knows);
     const lookup = new Lookup(target, given);
@@ -194,12 +204,12 @@ describe('runLookup, in every interleaving', () => {
   it('settles once, with a step for each request that was settled', async () => {
     await fc.assert(
       fc.asyncProperty(scene, fc.scheduler(), async (given, s) => {
-        const { lookup, asked, deps, runtime } = walkOf(given, s);
-        const steps: WalkStep[] = [];
+        const { lookup, asked, deps, runtime } = setUp(given, s);
+        const steps: QueryStep[] = [];
         const ends: unknown[] = [];
-        const visit = (step: WalkStep) => steps.push(step) === 0;
-        const walked = runLookup(lookup, deps, new AbortScope(), visit).then((end) => ends.push(end));
-        await s.waitFor(walked);
+        const visit = (step: QueryStep) => steps.push(step) === 0;
+        const running = runLookup(lookup, deps, new AbortScope(), visit).then((end) => ends.push(end));
+        await s.waitFor(running);
         expect(ends).to.have.length(1);
         expect(new Set(asked).size).to.equal(asked.length);
         expect(new Set(steps.map(({ peer }) => peer)).size).to.equal(steps.length);
@@ -213,16 +223,16 @@ describe('runLookup, in every interleaving', () => {
   it('rejects once with the reason when it is aborted at any moment', async () => {
     await fc.assert(
       fc.asyncProperty(scene, fc.scheduler(), fc.nat(10), async (given, s, after) => {
-        const { lookup, deps, runtime } = walkOf(given, s);
+        const { lookup, deps, runtime } = setUp(given, s);
         const scope = new AbortScope();
         const outcomes: unknown[] = [];
-        const walked = runLookup(lookup, deps, scope, () => false).then(
+        const running = runLookup(lookup, deps, scope, () => false).then(
           () => outcomes.push('ended'),
           (reason) => outcomes.push(reason),
         );
         for (let i = 0; i < after && s.count() > 0; i++) await s.waitOne();
         scope.abort('enough');
-        await walked;
+        await running;
         expect(outcomes).to.have.length(1);
         expect(outcomes[0]).to.be.oneOf(['ended', 'enough']);
         expect(scope.size).to.equal(0);

@@ -1,4 +1,4 @@
-// A finder in front of the network of `walks.ts`.
+// A finder in front of the network of `lookup-network.ts`.
 
 import { partsOfHolder } from '../../bench/lib/played-node.js';
 import type { ArbiterFunction, ArbiterParts } from '../../src/base/contracts/arbiter.js';
@@ -12,14 +12,14 @@ import { Finder, type FindOptions } from '../../src/dht/lookup/find.js';
 import { Quarantine } from '../../src/dht/routing/quarantine.js';
 import { Extensions } from '../../src/net/extensions.js';
 import { encodedNodeOf } from './contacts.js';
-import { WalkNetwork, type WalkNetworkOptions } from './walks.js';
+import { LookupNetwork, type LookupNetworkOptions } from './lookup-network.js';
 
 const clock: ArbiterFunction = (incumbent, candidate) =>
   incumbent !== undefined && Number(incumbent.clock ?? 0) > Number(candidate.clock ?? 0)
     ? incumbent
     : candidate;
 
-export class Finding extends WalkNetwork {
+export class Finding extends LookupNetwork {
   readonly refusals: Refusal[] = [];
   /** What the host of the entity says; `undefined`: it does not answer, `none`: it has none. */
   host: Contact | 'none' | undefined;
@@ -29,7 +29,7 @@ export class Finding extends WalkNetwork {
   readonly contacts: Contacts;
   readonly finder: Finder;
 
-  constructor(options: WalkNetworkOptions, arbiter = clock, parts?: ArbiterParts) {
+  constructor(options: LookupNetworkOptions, arbiter = clock, parts?: ArbiterParts) {
     super(options);
     const own = encodedNodeOf('own');
     const now = () => this.runtime.now();

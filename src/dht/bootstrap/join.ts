@@ -68,8 +68,8 @@ export class Join {
   #isAnswered = false;
   #state: JoinState = 'joining';
   #round: ReturnType<typeof newRound> | undefined;
-  #walk: Promise<unknown> | undefined;
-  #hasWalked = false;
+  #pendingSelfLookup: Promise<unknown> | undefined;
+  #hasRunSelfLookup = false;
   #wasJoined = false;
   #changedAt: number;
   /** The seed that was asked last goes alone until then. */
@@ -138,7 +138,7 @@ export class Join {
   onNodeGone(id: ContactId): void {
     if (this.#isClosed) return;
     const isAlone = !this.#parts.hasNodes();
-    if (isAlone) this.#hasWalked = false;
+    if (isAlone) this.#hasRunSelfLookup = false;
     // Full jitter, so that a thousand nodes that lost one seed do not come back together.
     const retryAt = FIRST_RETRY_MS / 2 + this.#soon(FIRST_RETRY_MS);
     for (const seed of this.#seeds.others)
@@ -226,14 +226,14 @@ export class Join {
 
   /** Once; and again where a seed turns out to know others than we have met. */
   async #selfLookup(named: readonly EncodedContact[]): Promise<void> {
-    while (this.#walk !== undefined) await this.#walk;
-    const isFirst = !this.#hasWalked;
+    while (this.#pendingSelfLookup !== undefined) await this.#pendingSelfLookup;
+    const isFirst = !this.#hasRunSelfLookup;
     if (this.#isClosed || !this.#parts.hasNodes() || !(isFirst || this.#parts.isNews(named))) return;
-    this.#hasWalked = true;
+    this.#hasRunSelfLookup = true;
     if (isFirst) this.#spread();
-    this.#walk = this.#parts.selfLookup(named);
-    await this.#walk;
-    this.#walk = undefined;
+    this.#pendingSelfLookup = this.#parts.selfLookup(named);
+    await this.#pendingSelfLookup;
+    this.#pendingSelfLookup = undefined;
     if (!isFirst) this.#parts.onMerged();
   }
 
@@ -259,10 +259,10 @@ export class Join {
     this.#settleAlarm?.cancel();
     if (this.#parts.hasNodes()) {
       // Our own seed has come into the table as it answered: home is walked to first.
-      if (this.#walk !== undefined && !this.#wasJoined) return;
+      if (this.#pendingSelfLookup !== undefined && !this.#wasJoined) return;
       const asked = this.#seeds.others.filter(({ isAsked }) => isAsked);
       const patientUntil = Math.max(0, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
-      if (!this.#hasWalked && patientUntil > this.#now) return this.#settleAt(patientUntil);
+      if (!this.#hasRunSelfLookup && patientUntil > this.#now) return this.#settleAt(patientUntil);
       return this.#joined();
     }
     if (this.#round !== undefined) {

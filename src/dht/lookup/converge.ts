@@ -7,20 +7,20 @@
 import { keyOf } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
-import type { LookupRunner, WalkOptions } from './lookup-runner.js';
-import type { WalkStep } from './run-lookup.js';
+import type { LookupRunner, RunOptions } from './lookup-runner.js';
+import type { QueryStep } from './run-lookup.js';
 
-export interface ConvergeOptions extends Pick<WalkOptions, 'signal' | 'count'> {
+export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count'> {
   /** Hears of each node that was known or named on the way, whether it works or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
 }
 
-/** Yields the answers and failures of the burst. `count`: how many of the closest it goes to, default k. @throws as `LookupRunner.walk`. */
+/** Yields the answers and failures of the burst. `count`: how many of the closest it goes to, default k. @throws as `LookupRunner.steps`. */
 export async function* converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
   { signal, count = lookupRunner.k, onNamed = () => {} }: ConvergeOptions = {},
-): AsyncGenerator<WalkStep, void, undefined> {
+): AsyncGenerator<QueryStep, void, undefined> {
   const { target } = query;
   const nearest = lookupRunner.nearest('key' in target ? target.key : keyOf(target.id), count);
   onNamed(nearest.items);
@@ -33,5 +33,5 @@ export async function* converge(
     for (const contact of step.nodes.contacts) if (lookupRunner.isEligible(contact)) nearest.add(contact);
     return false;
   });
-  yield* lookupRunner.walk(query, { signal, count, start: nearest.items, concurrency: count });
+  yield* lookupRunner.steps(query, { signal, count, start: nearest.items, concurrency: count });
 }

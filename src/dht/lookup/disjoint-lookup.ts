@@ -10,9 +10,9 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { Lookup, type LookupMove, type LookupOptions } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
-import type { Walk } from './run-lookup.js';
+import type { LookupMachine } from './run-lookup.js';
 
-export class DisjointLookup implements Walk {
+export class DisjointLookup implements LookupMachine {
   readonly #paths: readonly Lookup[];
   readonly #options: LookupOptions;
   readonly #target: Key;

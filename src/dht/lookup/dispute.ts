@@ -4,7 +4,7 @@
 import { compareDistance } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { WalkStep } from './run-lookup.js';
+import type { QueryStep } from './run-lookup.js';
 
 /** One closer node without the contact is usual: it has just joined. */
 const DENIALS = 2;
@@ -16,7 +16,7 @@ export class Votes {
   readonly #lacking: Key[] = [];
   #isOnBehalf = false;
 
-  add(step: WalkStep, hasContact: boolean): void {
+  add(step: QueryStep, hasContact: boolean): void {
     if (step.type === 'failed') return;
     this.#isOnBehalf ||= hasContact && step.isOnBehalf === true;
     (hasContact ? this.#having : this.#lacking).push(step.peer.key);

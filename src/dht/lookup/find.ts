@@ -14,8 +14,8 @@ import type { Reports } from '../reports.js';
 import type { Quarantine } from '../routing/quarantine.js';
 import { Votes } from './dispute.js';
 import { heardOfFormerHolder } from './former-holders.js';
-import type { LookupRunner, WalkOptions } from './lookup-runner.js';
-import type { WalkStep } from './run-lookup.js';
+import type { LookupRunner, RunOptions } from './lookup-runner.js';
+import type { QueryStep } from './run-lookup.js';
 import { SingleFlight } from './single-flight.js';
 import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
 import { type VerifyOptions, type VerifyParts, verifyWithHost } from './verify-with-host.js';
@@ -85,7 +85,7 @@ const NOTHING: Heard = Object.freeze({});
 
 export class Finder {
   readonly #parts: FinderParts;
-  readonly #walks = new SingleFlight<EncodedContact | undefined>();
+  readonly #searches = new SingleFlight<EncodedContact | undefined>();
 
   constructor(parts: FinderParts) {
     this.#parts = parts;
@@ -93,7 +93,7 @@ export class Finder {
 
   /** Walks under way. */
   get size(): number {
-    return this.#walks.size;
+    return this.#searches.size;
   }
 
   find(id: ContactId, options: FindOptions = {}): Promise<EncodedContact | undefined> {
@@ -155,8 +155,8 @@ export class Finder {
     const isThorough = fresh || agree > 1 || paths > 1;
     // An id has no space in it.
     const key = `${id} ${agree} ${paths} ${timeoutMs} ${onBehalf} ${isThorough}`;
-    return this.#walks.join(key, options.signal, (signal) =>
-      this.#walk(id, agree, {
+    return this.#searches.join(key, options.signal, (signal) =>
+      this.#search(id, agree, {
         paths,
         signal,
         onBehalf,
@@ -169,19 +169,19 @@ export class Finder {
   }
 
   /** The steps of a walk to the id, which ends with the first that found it. Asks the network even for what is known here. */
-  async *lookup(id: ContactId, options: WalkOptions): AsyncGenerator<LookupStep, LookupOutcome, undefined> {
+  async *lookup(id: ContactId, options: RunOptions): AsyncGenerator<LookupStep, LookupOutcome, undefined> {
     const target = { id: bytesOfContactId(id) };
     const key = keyOf(target.id);
     const deadline = this.#deadlineOf(options);
-    let last: { readonly step: WalkStep; readonly contact: EncodedContact } | undefined;
+    let last: { readonly step: QueryStep; readonly contact: EncodedContact } | undefined;
     let revived: typeof last;
-    const isFound = (step: WalkStep): boolean => {
+    const isFound = (step: QueryStep): boolean => {
       const { found, withdrawn } = this.#heardIn(step, id);
       if (withdrawn !== undefined) revived ??= { step, contact: withdrawn };
       if (found !== undefined) last = { step, contact: found };
       return found !== undefined;
     };
-    const steps = this.#parts.lookupRunner.walk(
+    const steps = this.#parts.lookupRunner.steps(
       { target },
       { ...options, onBehalf: true, oneWillDo: true, burst: true },
       isFound,
@@ -208,10 +208,10 @@ export class Finder {
     }
   }
 
-  async #walk(
+  async #search(
     id: ContactId,
     agree: number,
-    options: WalkOptions & { readonly signal: Abortable },
+    options: RunOptions & { readonly signal: Abortable },
   ): Promise<EncodedContact | undefined> {
     const { arbitration, contacts, lookupRunner } = this.#parts;
     const own = contacts.registrations.own(id);
@@ -230,7 +230,7 @@ export class Finder {
     const votes = new Votes();
     const { signal } = options;
     const deadline = this.#deadlineOf(options);
-    const visit = (step: WalkStep): boolean => {
+    const visit = (step: QueryStep): boolean => {
       if (isUnsure(step, options)) isSure = false;
       const { found, withdrawn } = this.#heardIn(step, id, standing);
       votes.add(step, (found ?? withdrawn) !== undefined);
@@ -272,7 +272,7 @@ export class Finder {
     }
   }
 
-  #deadlineOf({ timeoutMs = limits.lookupMs }: WalkOptions): number {
+  #deadlineOf({ timeoutMs = limits.lookupMs }: RunOptions): number {
     return this.#parts.options.runtime.now() + timeoutMs;
   }
 
@@ -281,7 +281,7 @@ export class Finder {
   }
 
   /** `earlier`: the contact after the answers before this one. */
-  #heardIn(step: WalkStep, id: ContactId, earlier?: EncodedContact): Heard {
+  #heardIn(step: QueryStep, id: ContactId, earlier?: EncodedContact): Heard {
     if (step.type === 'failed' || step.nodes.exact === undefined) return NOTHING;
     const { contact, ttlSeconds } = step.nodes.exact;
     const { contacts, reports } = this.#parts;
@@ -332,7 +332,7 @@ export class Finder {
 }
 
 /** Whether there are nodes that might know more than was asked for. */
-function isUnsure(step: WalkStep, { onBehalf }: WalkOptions): boolean {
+function isUnsure(step: QueryStep, { onBehalf }: RunOptions): boolean {
   if (step.type === 'failed') return step.isOnBehalf === true;
   return step.nodes.beyond === true && !onBehalf;
 }

@@ -7,11 +7,11 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Contacts } from '../contacts/contacts.js';
-import type { WalkStep } from './run-lookup.js';
+import type { QueryStep } from './run-lookup.js';
 
 /** The contact of the id that such a node has answered. The host itself knows what is true now; of a set, only holders have anything. */
 export function heardOfFormerHolder(
-  step: WalkStep,
+  step: QueryStep,
   id: ContactId,
   contacts: Pick<Contacts, 'isShared'>,
 ): EncodedContact | undefined {

@@ -23,10 +23,10 @@ import { DisjointLookup } from './disjoint-lookup.js';
 import { type Holders, likelyHolders } from './holders.js';
 import { Lookup, type LookupEnd } from './lookup.js';
 import { OnBehalf } from './on-behalf.js';
-import { runLookup, type Visit, type WalkParts, type WalkStep } from './run-lookup.js';
+import { type DriverParts, type QueryStep, runLookup, type Visit } from './run-lookup.js';
 import { stepsOf } from './steps.js';
 
-export interface WalkOptions {
+export interface RunOptions {
   /** Default limits.lookupMs. */
   readonly timeoutMs?: number;
   readonly signal?: Abortable | undefined;
@@ -68,7 +68,7 @@ export interface LookupRunnerParts {
     get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
     roundTripOf(id: ContactId): { readonly lateMs: number };
   };
-  readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'walked'>;
+  readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'>;
   /** `toldBy`: the node that named the contact; absent for one of our own table. */
   findNode(
     contact: EncodedContact,
@@ -86,7 +86,7 @@ export class LookupRunner {
   readonly #parts: LookupRunnerParts;
   /** The transports of the node, where it has several. */
   readonly #kinds: readonly string[] | undefined;
-  readonly #driver: Omit<WalkParts, 'findNode'>;
+  readonly #driver: Omit<DriverParts, 'findNode'>;
   readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
   // Ends every walk when the node closes. Bounded by limits.lookups and limits.lookupsQueued.
   readonly #running = new Set<AbortScope>();
@@ -128,11 +128,11 @@ export class LookupRunner {
    * The same as `run`, for callers that look at each step: yields each answer and failure, and returns why the walk ended; `undefined` where
    * `isEnough` has ended it. @throws as `run`.
    */
-  walk(
+  steps(
     query: NodesQuery,
-    options: WalkOptions = {},
+    options: RunOptions = {},
     isEnough?: Visit,
-  ): AsyncGenerator<WalkStep, LookupEnd | undefined, undefined> {
+  ): AsyncGenerator<QueryStep, LookupEnd | undefined, undefined> {
     const run = (signal: Abortable, visit: Visit) => this.run(query, { ...options, signal }, visit);
     return stepsOf(run, options.signal, isEnough);
   }
@@ -143,7 +143,7 @@ export class LookupRunner {
    * @throws DisgoverError `ERR_NO_NODES` when nobody was reached, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; or the
    * signal's reason.
    */
-  async run(query: NodesQuery, options: WalkOptions, visit: Visit): Promise<LookupEnd | undefined> {
+  async run(query: NodesQuery, options: RunOptions, visit: Visit): Promise<LookupEnd | undefined> {
     if (this.#closed !== undefined) throw this.#closed;
     options.signal?.throwIfAborted();
     const { timeoutMs = limits.lookupMs } = options;
@@ -168,7 +168,7 @@ export class LookupRunner {
     try {
       leave = await this.#slots.acquire(stop);
       lookup.hear(options.start ?? (await this.#start(target, stop)));
-      this.#parts.routing.walked(target);
+      this.#parts.routing.lookedUp(target);
       let end = await this.#follow(lookup, query, target, options, stop, visit);
       if (end === 'nobody' && options.start === undefined) {
         // Dials from before the network came back fail after it has: each node is dialled once more.
@@ -192,11 +192,11 @@ export class LookupRunner {
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
     target: Key,
-    { onBehalf, once = false }: WalkOptions,
+    { onBehalf, once = false }: RunOptions,
     stop: AbortScope,
     visit: Visit,
   ): Promise<LookupEnd | undefined> {
-    const findNode: WalkParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) =>
+    const findNode: DriverParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) =>
       this.#parts.findNode(
         contact,
         exactWillDo ? { ...query, exactWillDo } : query,
@@ -226,7 +226,7 @@ export class LookupRunner {
 
   #lookup(
     target: Key,
-    { paths = 1, count, concurrency, burst, oneWillDo, denials }: WalkOptions,
+    { paths = 1, count, concurrency, burst, oneWillDo, denials }: RunOptions,
   ): Lookup | DisjointLookup {
     const kinds = this.#kinds?.length ?? 1;
     const { contact: self } = this.#parts.self;

@@ -9,7 +9,7 @@ import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { LookupPeer } from './lookup-peer.js';
-import type { Visit, WalkStep } from './run-lookup.js';
+import type { QueryStep, Visit } from './run-lookup.js';
 
 export interface OnBehalfParts {
   readonly now: () => number;
@@ -32,7 +32,7 @@ export class OnBehalf {
   }
 
   /** A step of the walk. It may show which nodes to ask afterwards. */
-  note(step: WalkStep): void {
+  note(step: QueryStep): void {
     if (step.type !== 'answered') return;
     if (step.nodes.beyond) this.#beyond.add(step.peer);
     this.#isBridged ||= this.#parts.isBridging(step.peer.contact);
@@ -54,7 +54,7 @@ export class OnBehalf {
     return met.map((contact) => new LookupPeer(contact));
   }
 
-  async #ask(peer: LookupPeer, signal: Abortable): Promise<WalkStep> {
+  async #ask(peer: LookupPeer, signal: Abortable): Promise<QueryStep> {
     const { now, findThrough } = this.#parts;
     const sentAt = now();
     try {

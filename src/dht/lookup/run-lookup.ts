@@ -14,7 +14,7 @@ import type { LookupEnd, LookupMove } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
 
 /** What a driver needs of a lookup: one list, or several disjoint ones. */
-export interface Walk {
+export interface LookupMachine {
   next(now: number): LookupMove;
   asked(peer: LookupPeer, now: number, lateAt: number): void;
   answered(
@@ -31,7 +31,7 @@ export interface Walk {
   readonly closest: readonly LookupPeer[];
 }
 
-export interface WalkParts {
+export interface DriverParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Sends the request. Rejects when the peer does not answer. */
@@ -42,7 +42,7 @@ export interface WalkParts {
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
 
-export type WalkStep = (
+export type QueryStep = (
   | { readonly type: 'answered'; readonly nodes: Nodes }
   | { readonly type: 'failed'; readonly fault: DisgoverError }
 ) & {
@@ -53,7 +53,7 @@ export type WalkStep = (
 };
 
 /** Sees each step. True: enough is known, the walk may end. */
-export type Visit = (step: WalkStep) => boolean;
+export type Visit = (step: QueryStep) => boolean;
 
 /** The reason with which requests still in flight are aborted. No caller sees it, so one object serves all. */
 const ended = new DisgoverError('CLOSED', 'the lookup has ended');
@@ -63,27 +63,27 @@ const ended = new DisgoverError('CLOSED', 'the lookup has ended');
  * request in flight ends in the same turn. Rejects with the signal's reason, or with what `visit` throws.
  */
 export function runLookup(
-  walk: Walk,
-  parts: WalkParts,
+  lookup: LookupMachine,
+  parts: DriverParts,
   signal: Abortable,
   visit: Visit,
 ): Promise<LookupEnd | undefined> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) reject(signal.reason);
-    else new Drive(walk, parts, signal, visit, resolve, reject).go();
+    else new Drive(lookup, parts, signal, visit, resolve, reject).go();
   });
 }
 
 class Drive implements Waiter {
-  readonly #walk: Walk;
-  readonly #parts: WalkParts;
+  readonly #lookup: LookupMachine;
+  readonly #parts: DriverParts;
   readonly #signal: Abortable;
   readonly #visit: Visit;
   readonly #resolve: (end: LookupEnd | undefined) => void;
   readonly #reject: (reason: unknown) => void;
   readonly #requests = new AbortScope();
   // Bounded by the requests in flight.
-  readonly #arrived: WalkStep[] = [];
+  readonly #arrived: QueryStep[] = [];
   // Rings when the first request in flight is late. An alarm that would ring sooner stays.
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
@@ -91,14 +91,14 @@ class Drive implements Waiter {
   #isOver = false;
 
   constructor(
-    walk: Walk,
-    parts: WalkParts,
+    lookup: LookupMachine,
+    parts: DriverParts,
     signal: Abortable,
     visit: Visit,
     resolve: (end: LookupEnd | undefined) => void,
     reject: (reason: unknown) => void,
   ) {
-    this.#walk = walk;
+    this.#lookup = lookup;
     this.#parts = parts;
     this.#signal = signal;
     this.#visit = visit;
@@ -133,39 +133,39 @@ class Drive implements Waiter {
       this.#take(step);
       return true;
     }
-    const move = this.#walk.next(this.#parts.now());
+    const move = this.#lookup.next(this.#parts.now());
     if (move.type === 'ask') this.#ask(move.peer);
     else if (move.type === 'end') this.#end(move.reason);
     else if (move.until !== undefined) this.#watch(move.until);
     return move.type === 'ask';
   }
 
-  #take(step: WalkStep): void {
-    if (step.type === 'failed') this.#walk.failed(step.peer, !wasNotDialled(step.fault));
+  #take(step: QueryStep): void {
+    if (step.type === 'failed') this.#lookup.failed(step.peer, !wasNotDialled(step.fault));
     else {
       const { contacts, exact } = step.nodes;
       const eligible = contacts.filter(this.#parts.isEligible);
-      this.#walk.answered(step.peer, eligible, exact !== undefined, contacts);
+      this.#lookup.answered(step.peer, eligible, exact !== undefined, contacts);
     }
     // A node without a transport of ours was not asked: there is no step to show.
     if (step.type === 'failed' && step.fault.code === 'ERR_NO_TRANSPORT_FOR') return;
     if (this.#visit(step)) return this.#end(undefined);
     // Its contact is not enough, and it has not named its neighbours.
     const isAlone = step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
-    if (isAlone && step.peer.exactWillDo) this.#walk.again?.(step.peer);
+    if (isAlone && step.peer.exactWillDo) this.#lookup.again?.(step.peer);
   }
 
   #ask(peer: LookupPeer): void {
     const { now, lateMs, findNode } = this.#parts;
     const sentAt = now();
-    this.#walk.asked(peer, sentAt, sentAt + lateMs(peer.contact.id));
+    this.#lookup.asked(peer, sentAt, sentAt + lateMs(peer.contact.id));
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
       (fault) => this.#arrive({ type: 'failed', peer, fault: asDisgoverError(fault), ms: now() - sentAt }),
     );
   }
 
-  #arrive(step: WalkStep): void {
+  #arrive(step: QueryStep): void {
     if (this.#isOver) return;
     this.#arrived.push(step);
     this.go();

@@ -11,38 +11,38 @@ interface Shared<Result> {
 
 export class SingleFlight<Result> {
   // Bounded by the lookups that may run and wait.
-  readonly #walks = new LazyMap<string, Shared<Result>>();
+  readonly #flights = new LazyMap<string, Shared<Result>>();
 
   get size(): number {
-    return this.#walks.size;
+    return this.#flights.size;
   }
 
-  /** The result of the walk under way for `key`, or of the one that `walk` begins. */
+  /** The result of the walk under way for `key`, or of the one that `start` begins. */
   async join(
     key: string,
     signal: Abortable | undefined,
-    walk: (signal: Abortable) => Promise<Result>,
+    start: (signal: Abortable) => Promise<Result>,
   ): Promise<Result> {
-    const shared = this.#walks.get(key) ?? this.#begin(key, walk);
+    const shared = this.#flights.get(key) ?? this.#begin(key, start);
     shared.callers++;
     try {
       return await abortable(shared.result, signal);
     } finally {
       if (--shared.callers === 0) {
-        if (this.#walks.get(key) === shared) this.#walks.delete(key);
+        if (this.#flights.get(key) === shared) this.#flights.delete(key);
         shared.stop.abort(signal?.reason);
       }
     }
   }
 
-  #begin(key: string, walk: (signal: Abortable) => Promise<Result>): Shared<Result> {
+  #begin(key: string, start: (signal: Abortable) => Promise<Result>): Shared<Result> {
     const stop = new AbortScope();
-    const result = walk(stop).finally(() => {
-      if (this.#walks.get(key) === shared) this.#walks.delete(key);
+    const result = start(stop).finally(() => {
+      if (this.#flights.get(key) === shared) this.#flights.delete(key);
     });
     result.catch(() => {}); // every caller may have left
     const shared: Shared<Result> = { result, stop, callers: 0 };
-    this.#walks.set(key, shared);
+    this.#flights.set(key, shared);
     return shared;
   }
 }

@@ -2,7 +2,7 @@
 
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
 import type { LookupEnd } from './lookup.js';
-import type { Visit, WalkStep } from './run-lookup.js';
+import type { QueryStep, Visit } from './run-lookup.js';
 
 /** No caller sees it. */
 const left = new Error('the loop was left');
@@ -16,11 +16,11 @@ export async function* stepsOf(
   run: (signal: Abortable, visit: Visit) => Promise<LookupEnd | undefined>,
   signal: Abortable | undefined,
   isEnough: Visit = () => false,
-): AsyncGenerator<WalkStep, LookupEnd | undefined, undefined> {
+): AsyncGenerator<QueryStep, LookupEnd | undefined, undefined> {
   signal?.throwIfAborted();
   const stop = new AbortScope();
   const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
-  const arrived: WalkStep[] = []; // bounded by the requests of a walk
+  const arrived: QueryStep[] = []; // bounded by the requests of a walk
   let wake = () => {};
   let end: { readonly reason: LookupEnd | undefined } | { readonly fault: unknown } | undefined;
   const settle = (outcome: NonNullable<typeof end>) => {

@@ -6,7 +6,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 import type { LookupEnd } from './lookup.js';
-import type { WalkStep } from './run-lookup.js';
+import type { QueryStep } from './run-lookup.js';
 
 /** One node that answered, or did not. */
 export interface LookupStep {
@@ -47,7 +47,7 @@ export interface LookupTrace {
   readonly steps: readonly LookupStep[];
 }
 
-export function stepOf(step: WalkStep, target: Key, found: Contact | undefined): LookupStep {
+export function stepOf(step: QueryStep, target: Key, found: Contact | undefined): LookupStep {
   const { peer, ms } = step;
   return {
     type: step.type,

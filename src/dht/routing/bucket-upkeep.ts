@@ -9,7 +9,7 @@ import { healthReport, type RoutingHealth } from './health-report.js';
 import { Refresh } from './refresh.js';
 import type { RoutingPeers } from './routing.js';
 import type { RoutingTable } from './routing-table.js';
-import { walkAfterMs } from './upkeep.js';
+import { refreshIntervalMs } from './upkeep.js';
 
 export interface BucketUpkeepParts {
   readonly own: Key;
@@ -31,7 +31,7 @@ export class BucketUpkeep {
   readonly #refresh: Refresh;
   readonly #filler: Filler;
   /** When nodes that the walk home has passed over may be asked again. */
-  #walkAgainAt: number | undefined;
+  #selfLookupAt: number | undefined;
   #isRefreshing = false;
   #isClosed = false;
 
@@ -48,8 +48,8 @@ export class BucketUpkeep {
   }
 
   /** A lookup has walked towards `target`: its bucket is fresh. */
-  walked(target: Key): void {
-    this.#refresh.walked(target, this.#parts.runtime.now());
+  lookedUp(target: Key): void {
+    this.#refresh.lookedUp(target, this.#parts.runtime.now());
   }
 
   /** The bucket has lost an entry, and no node waits for the place. */
@@ -68,7 +68,7 @@ export class BucketUpkeep {
    */
   joined(passedOverUntil: number | undefined): Promise<void> {
     this.#refresh.forgetFilled();
-    this.#walkAgainAt = passedOverUntil;
+    this.#selfLookupAt = passedOverUntil;
     return this.refresh();
   }
 
@@ -78,8 +78,8 @@ export class BucketUpkeep {
     if (this.#isRefreshing || this.#isClosed || table.size === 0) return;
     this.#isRefreshing = true;
     try {
-      const isDue = runtime.now() >= (this.#walkAgainAt ?? Number.POSITIVE_INFINITY);
-      if (isDue) this.#walkAgainAt = undefined;
+      const isDue = runtime.now() >= (this.#selfLookupAt ?? Number.POSITIVE_INFINITY);
+      if (isDue) this.#selfLookupAt = undefined;
       // A restarted node may be dialled before it has asked a seed. It holds nothing all the same.
       const isJoining = !this.#refresh.hasRunSelfLookup;
       if (isDue || isJoining) await peers.selfLookup([], isJoining);
@@ -104,6 +104,6 @@ export class BucketUpkeep {
     const { table, own, k, runtime } = this.#parts;
     const nearest = table.bucketOfNearest(k);
     if (nearest === undefined) return [];
-    return this.#refresh.stale(nearest, runtime.now(), (bucket) => walkAfterMs(own, bucket));
+    return this.#refresh.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
   }
 }

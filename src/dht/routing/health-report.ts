@@ -54,9 +54,9 @@ export function healthReport(table: RoutingTable, own: Key, refresh: Refresh, no
         doubtful: number;
         verifiedAt: number;
       };
-      const walkedAt = refresh.walkedAt(index);
-      const walked = walkedAt === undefined ? {} : { walkedMsAgo: now - walkedAt };
-      return { index, size, doubtful, verifiedMsAgo: now - verifiedAt, ...walked };
+      const lookedUpAt = refresh.lookedUpAt(index);
+      const lookedUp = lookedUpAt === undefined ? {} : { walkedMsAgo: now - lookedUpAt };
+      return { index, size, doubtful, verifiedMsAgo: now - verifiedAt, ...lookedUp };
     }),
   };
 }

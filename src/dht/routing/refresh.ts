@@ -6,7 +6,7 @@ import type { Key } from '../../base/id/key.js';
 export class Refresh {
   readonly #own: Key;
   // One moment a bucket, at most 256.
-  readonly #walkedAt = new Map<number, number>();
+  readonly #lookedUpAt = new Map<number, number>();
   // Buckets that were filled, at most 256: until then, that a lookup went there is not enough.
   readonly #filled = new Set<number>();
   // Those of them that have lost an entry since, which is as if they had not been.
@@ -18,17 +18,17 @@ export class Refresh {
   }
 
   /** A lookup has walked towards `target`. */
-  walked(target: Key, now: number): void {
+  lookedUp(target: Key, now: number): void {
     const bucket = bucketIndex(this.#own, target);
     if (bucket === undefined) this.#hasRunSelfLookup = true;
-    else this.#walkedAt.set(bucket, now);
+    else this.#lookedUpAt.set(bucket, now);
   }
 
   /** The bucket has all that was found for it. */
   filled(bucket: number, now: number): void {
     this.#filled.add(bucket);
     this.#lost.delete(bucket);
-    this.#walkedAt.set(bucket, now);
+    this.#lookedUpAt.set(bucket, now);
   }
 
   /** All buckets are to be filled anew. */
@@ -59,12 +59,12 @@ export class Refresh {
     const stale: number[] = [];
     for (let bucket = 255; bucket >= nearest; bucket--) {
       const isFilled = this.#filled.has(bucket) && !this.#lost.has(bucket);
-      if (!isFilled || (this.#walkedAt.get(bucket) as number) < now - msOf(bucket)) stale.push(bucket);
+      if (!isFilled || (this.#lookedUpAt.get(bucket) as number) < now - msOf(bucket)) stale.push(bucket);
     }
     return stale;
   }
 
-  walkedAt(bucket: number): number | undefined {
-    return this.#walkedAt.get(bucket);
+  lookedUpAt(bucket: number): number | undefined {
+    return this.#lookedUpAt.get(bucket);
   }
 }

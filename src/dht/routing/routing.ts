@@ -356,8 +356,8 @@ export class Routing implements CheckedTable {
   }
 
   /** A lookup has walked towards `target`: its bucket is fresh. */
-  walked(target: Key): void {
-    this.#upkeep.walked(target);
+  lookedUp(target: Key): void {
+    this.#upkeep.lookedUp(target);
   }
 
   /** This node reaches the network again: walks home and fills its buckets anew. */

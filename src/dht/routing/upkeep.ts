@@ -14,7 +14,7 @@ const RESTED_MS = (ROUND_MS * 2) / 3;
  * After how long a node fills a bucket again: 10 to 20 minutes. Each node has its own times, by the bytes of its key, which are as good
  * as chance.
  */
-export function walkAfterMs(own: Key, bucket: number): number {
+export function refreshIntervalMs(own: Key, bucket: number): number {
   const share = (own[bucket % own.length] as number) / 255;
   return (ROUND_MS * 2 * (1 + share)) / 3;
 }

@@ -26,7 +26,7 @@ class Joining {
   merged = 0;
   hasNodes = false;
   readonly named: string[] = [];
-  walks = 0;
+  selfLookups = 0;
   readonly join: Join;
 
   constructor(seeds: readonly string[], deps: Partial<JoinParts> = {}, seed = 1) {
@@ -48,7 +48,7 @@ class Joining {
         return { id: idOf(host), named: [encodedNodeOf(`named by ${host}`)] };
       },
       selfLookup: async (named) => {
-        this.walks++;
+        this.selfLookups++;
         this.named.push(...named.map(({ id }) => id));
         await this.runtime.sleep(20);
       },
@@ -81,7 +81,7 @@ describe('Join', () => {
   it('is isolated, and asks again, when the seed that answered is nobody to start from', async () => {
     const joining = new Joining(['a'], { hasNodes: () => false });
     await joining.runtime.run(joining.join.join());
-    expect([joining.join.state, joining.walks]).to.deep.equal(['isolated', 0]);
+    expect([joining.join.state, joining.selfLookups]).to.deep.equal(['isolated', 0]);
     await joining.runtime.advance(2_000);
     expect(joining.asked.length).to.be.above(1);
     joining.join.close();
@@ -110,7 +110,7 @@ describe('Join', () => {
       const joining = new Joining(['a']);
       const joined = joining.join.join();
       await joining.runtime.advance(25);
-      expect([joining.join.state, joining.walks]).to.deep.equal(['joining', 1]);
+      expect([joining.join.state, joining.selfLookups]).to.deep.equal(['joining', 1]);
       await joining.runtime.run(joined);
       expect(joining.states).to.deep.equal(['joined']);
     });
@@ -190,7 +190,7 @@ describe('Join', () => {
       const joining = new Joining(['a', 'b', 'c', 'd']);
       joining.known.add('c');
       await joining.run();
-      expect([joining.asked, joining.walks]).to.deep.equal([['a'], 1]);
+      expect([joining.asked, joining.selfLookups]).to.deep.equal([['a'], 1]);
       await joining.runtime.advance(11 * SECOND);
       expect(joining.asked.toSorted()).to.deep.equal(['a', 'b', 'd']);
       joining.join.close();
@@ -201,7 +201,7 @@ describe('Join', () => {
       await joining.run();
       joining.isNews = true;
       await joining.runtime.advance(11 * SECOND);
-      expect([joining.walks, joining.merged]).to.deep.equal([2, 1]);
+      expect([joining.selfLookups, joining.merged]).to.deep.equal([2, 1]);
       joining.join.close();
     });
 
@@ -321,7 +321,7 @@ describe('Join', () => {
       await joining.run();
       joining.join.offer(OPTION, []);
       await joining.runtime.advance(60 * SECOND);
-      expect([joining.states, joining.walks]).to.deep.equal([['joined'], 1]);
+      expect([joining.states, joining.selfLookups]).to.deep.equal([['joined'], 1]);
       joining.join.close();
     });
 

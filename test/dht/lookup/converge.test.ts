@@ -4,15 +4,15 @@ import { addressesOf } from '../../../src/base/wire/addresses.js';
 import { converge } from '../../../src/dht/lookup/converge.js';
 import { contactAtDistance, encodedOf } from '../../support/contacts.js';
 import { keyOfName } from '../../support/ids.js';
+import { LookupNetwork } from '../../support/lookup-network.js';
 import { nodesReply } from '../../support/sessions.js';
-import { WalkNetwork } from '../../support/walks.js';
 
 describe('converge', () => {
   it('tells a node where it has answered, though another named it at a former address first', async () => {
     const target = keyOfName('thing');
     const moved = contactAtDistance(target, 1, { transport: { type: 'memory', host: 'former', port: 1 } });
     const told: unknown[] = [];
-    const world: WalkNetwork = new WalkNetwork({
+    const world: LookupNetwork = new LookupNetwork({
       start: [8, 9],
       findNode: async (contact, { announced = [] }) => {
         const host = addressesOf(contact)[0]?.host;

@@ -9,7 +9,7 @@ import { type Topology, topology } from '../../support/topology.js';
 
 const target = keyOfName('target');
 
-class Walked {
+class ManualLookup {
   readonly lookup: DisjointLookup;
   readonly network;
   readonly peers = new Map<number, LookupPeer>();
@@ -69,13 +69,13 @@ class Walked {
 describe('DisjointLookup', () => {
   context('when it begins', () => {
     it('deals the known nodes to its paths, and asks one node on each', () => {
-      const walked = new Walked(3, [1, 2, 3, 4], {});
-      expect(walked.ask()).to.deep.equal([1, 2, 3]);
-      expect(walked.lookup.next(0)).to.deep.equal({ type: 'wait', until: 100 });
+      const manual = new ManualLookup(3, [1, 2, 3, 4], {});
+      expect(manual.ask()).to.deep.equal([1, 2, 3]);
+      expect(manual.lookup.next(0)).to.deep.equal({ type: 'wait', until: 100 });
     });
 
     it('ends with nobody when nobody is known', () => {
-      expect(new Walked(2, [], {}).lookup.next(0)).to.deep.equal({ type: 'end', reason: 'nobody' });
+      expect(new ManualLookup(2, [], {}).lookup.next(0)).to.deep.equal({ type: 'end', reason: 'nobody' });
     });
   });
 
@@ -83,25 +83,25 @@ describe('DisjointLookup', () => {
     const knows = { 8: [1, 2], 9: [1, 2] };
 
     it('asks it on one of them only', () => {
-      const walked = new Walked(2, [8, 9], knows);
-      expect(walked.finish()).to.deep.equal({ type: 'end', reason: 'closest' });
-      expect(walked.asked).to.have.members([8, 9, 1, 2]);
-      expect([walked.lookup.requests, walked.lookup.answers]).to.deep.equal([4, 4]);
+      const manual = new ManualLookup(2, [8, 9], knows);
+      expect(manual.finish()).to.deep.equal({ type: 'end', reason: 'closest' });
+      expect(manual.asked).to.have.members([8, 9, 1, 2]);
+      expect([manual.lookup.requests, manual.lookup.answers]).to.deep.equal([4, 4]);
     });
 
     it('has it once among the closest', () => {
-      const walked = new Walked(2, [8, 9], knows);
-      walked.finish();
-      expect(walked.closest).to.deep.equal([1, 2]);
+      const manual = new ManualLookup(2, [8, 9], knows);
+      manual.finish();
+      expect(manual.closest).to.deep.equal([1, 2]);
     });
   });
 
   context('when a path is told lies only', () => {
     it('is not led astray on the others', () => {
       // 9 names its accomplices, which answer and name nobody; 8 knows the way to 1.
-      const walked = new Walked(2, [8, 9], { 8: [5], 9: [20, 21, 22], 5: [1] });
-      walked.finish();
-      expect(walked.closest[0]).to.equal(1);
+      const manual = new ManualLookup(2, [8, 9], { 8: [5], 9: [20, 21, 22], 5: [1] });
+      manual.finish();
+      expect(manual.closest[0]).to.equal(1);
     });
   });
 
@@ -111,9 +111,9 @@ describe('DisjointLookup', () => {
     const hostOf = ({ contact }: LookupPeer) => addressesOf(contact)[0]?.host;
 
     /** Each of two paths is told of it at one address; it answers at `there` only. Returns the hosts that were asked, and the closest. */
-    const walk = (told: readonly [string, string], there: string) => {
+    const lookUp = (told: readonly [string, string], there: string) => {
       const lookup = new DisjointLookup(target, 2, { k: 3, alpha: 3, maxRequests: 128, maxCandidates: 256 });
-      const { network } = new Walked(2, [], {});
+      const { network } = new ManualLookup(2, [], {});
       lookup.hear(network.all(8, 9));
       const asked: unknown[] = [];
       for (let move = lookup.next(0); move.type === 'ask'; move = lookup.next(0)) {
@@ -128,40 +128,40 @@ describe('DisjointLookup', () => {
     };
 
     it('asks it where the second says when it fails where the first does', () => {
-      const { asked, closest } = walk(['false', 'true'], 'true');
+      const { asked, closest } = lookUp(['false', 'true'], 'true');
       expect([asked, closest[0]]).to.deep.equal([['false', 'true'], 'true']);
     });
 
     it('asks it once where it has answered, or failed, at the first address', () => {
-      expect(walk(['true', 'false'], 'true').asked).to.deep.equal(['true']);
-      expect(walk(['false', 'false'], 'true').asked).to.deep.equal(['false']);
+      expect(lookUp(['true', 'false'], 'true').asked).to.deep.equal(['true']);
+      expect(lookUp(['false', 'false'], 'true').asked).to.deep.equal(['false']);
     });
   });
 
   context('when a node fails', () => {
     it('goes on with the next of its path', () => {
-      const walked = new Walked(2, [1, 2, 3, 4], {});
-      walked.ask();
-      expect(walked.lookup.failed(walked.peers.get(1) as LookupPeer)).to.equal(true);
-      expect(walked.ask()).to.deep.equal([3]);
-      expect(walked.lookup.failed(walked.peers.get(1) as LookupPeer)).to.equal(false);
+      const manual = new ManualLookup(2, [1, 2, 3, 4], {});
+      manual.ask();
+      expect(manual.lookup.failed(manual.peers.get(1) as LookupPeer)).to.equal(true);
+      expect(manual.ask()).to.deep.equal([3]);
+      expect(manual.lookup.failed(manual.peers.get(1) as LookupPeer)).to.equal(false);
     });
   });
 
   context('when a node is late', () => {
     it('says until when to wait for the first of all paths', () => {
-      const walked = new Walked(2, [1, 2], {});
-      walked.ask();
-      walked.answer(2);
-      expect(walked.lookup.next(0)).to.deep.equal({ type: 'wait', until: 100 });
+      const manual = new ManualLookup(2, [1, 2], {});
+      manual.ask();
+      manual.answer(2);
+      expect(manual.lookup.next(0)).to.deep.equal({ type: 'wait', until: 100 });
     });
   });
 
   context('when the requests of all paths together are spent', () => {
     it('ends with requests', () => {
-      const walked = new Walked(2, [1, 2, 3, 4, 5, 6], {}, { k: 3, maxRequests: 3 });
-      expect(walked.finish()).to.deep.equal({ type: 'end', reason: 'requests' });
-      expect(walked.lookup.requests).to.equal(3);
+      const manual = new ManualLookup(2, [1, 2, 3, 4, 5, 6], {}, { k: 3, maxRequests: 3 });
+      expect(manual.finish()).to.deep.equal({ type: 'end', reason: 'requests' });
+      expect(manual.lookup.requests).to.equal(3);
     });
   });
 });

@@ -5,7 +5,7 @@ import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { contactOf, encodedNodeOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { Finding } from '../../support/finding.js';
-import type { WalkNetworkOptions } from '../../support/walks.js';
+import type { LookupNetworkOptions } from '../../support/lookup-network.js';
 
 const union: ArbiterFunction = (incumbent, candidate) => {
   const items = [incumbent, candidate].flatMap((contact) => (contact?.data as string[] | undefined) ?? []);
@@ -276,7 +276,7 @@ describe('Finder', () => {
 
     context('when several holders are to agree', () => {
       it('asks until so many have answered, and returns what the arbiter makes of them', async () => {
-        const finding = new Finding({ start: [1, 2, 3, 4], k: 4 } as WalkNetworkOptions, union);
+        const finding = new Finding({ start: [1, 2, 3, 4], k: 4 } as LookupNetworkOptions, union);
         for (const [at, item] of [...'abcd'].entries())
           finding.holds.set(at + 1, finding.thing({ data: [item] }));
         expect(await finding.find({ agree: 3 })).to.deep.equal(finding.thing({ data: ['a', 'b', 'c'] }));

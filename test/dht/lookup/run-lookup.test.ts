@@ -3,7 +3,7 @@ import { DisgoverError } from '../../../src/base/errors.js';
 import { type Abortable, AbortScope } from '../../../src/base/runtime/abort.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { Lookup } from '../../../src/dht/lookup/lookup.js';
-import { runLookup, type WalkParts, type WalkStep } from '../../../src/dht/lookup/run-lookup.js';
+import { type DriverParts, type QueryStep, runLookup } from '../../../src/dht/lookup/run-lookup.js';
 import { stepsOf } from '../../../src/dht/lookup/steps.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { keyOfName } from '../../support/ids.js';
@@ -25,9 +25,9 @@ class Driven {
   /** Milliseconds to the answer of each node; `Infinity`: never. Default 10. */
   readonly answerMs = new Map<number, number>();
   readonly dead = new Map<number, unknown>();
-  readonly deps: WalkParts;
+  readonly deps: DriverParts;
 
-  constructor(start: readonly number[], knows: Topology = {}, deps: Partial<WalkParts> = {}) {
+  constructor(start: readonly number[], knows: Topology = {}, deps: Partial<DriverParts> = {}) {
     this.network = topology(target, knows);
     this.lookup.hear(this.network.all(...start));
     this.deps = {
@@ -49,20 +49,20 @@ class Driven {
     };
   }
 
-  walk(signal?: Abortable) {
+  iterate(signal?: Abortable) {
     return stepsOf((stop, visit) => runLookup(this.lookup, this.deps, stop, visit), signal);
   }
 
-  async collect(signal?: Abortable): Promise<{ steps: WalkStep[]; end: unknown }> {
-    const steps: WalkStep[] = [];
-    const walk = this.walk(signal);
-    for (let next = await walk.next(); ; next = await walk.next()) {
+  async collect(signal?: Abortable): Promise<{ steps: QueryStep[]; end: unknown }> {
+    const steps: QueryStep[] = [];
+    const iterate = this.iterate(signal);
+    for (let next = await iterate.next(); ; next = await iterate.next()) {
       if (next.done) return { steps, end: next.value };
       steps.push(next.value);
     }
   }
 
-  shown(steps: readonly WalkStep[]): unknown[] {
+  shown(steps: readonly QueryStep[]): unknown[] {
     return steps.map(({ type, peer, ms }) => [type, this.network.distanceOf(peer.contact), ms]);
   }
 }
@@ -122,10 +122,10 @@ describe('runLookup', () => {
     it('rejects with what its visitor throws, with nothing left in flight', async () => {
       const driven = new Driven([7, 8, 9]);
       const fault = new RangeError('a bug');
-      const walked = runLookup(driven.lookup, driven.deps, new AbortScope(), () => {
+      const running = runLookup(driven.lookup, driven.deps, new AbortScope(), () => {
         throw fault;
       });
-      const outcome = await driven.runtime.run(walked.catch((reason) => reason));
+      const outcome = await driven.runtime.run(running.catch((reason) => reason));
       expect([outcome, driven.signals.every(({ aborted }) => aborted)]).to.deep.equal([fault, true]);
     });
   });
@@ -221,7 +221,7 @@ describe('runLookup', () => {
       const driven = new Driven([1, 2, 3]);
       driven.answerMs.set(2, Number.POSITIVE_INFINITY);
       await driven.runtime.run(async () => {
-        for await (const _ of driven.walk()) break;
+        for await (const _ of driven.iterate()) break;
       });
       expect(driven.signals).to.have.length.of.at.least(2);
       expect(driven.signals.every(({ aborted }) => aborted)).to.equal(true);
@@ -252,9 +252,9 @@ describe('runLookup', () => {
     it('rejects after the step that the caller was at, though others have arrived', async () => {
       const driven = new Driven([1, 2]);
       const scope = new AbortScope();
-      const steps: WalkStep[] = [];
+      const steps: QueryStep[] = [];
       const outcome = driven.runtime.run(async () => {
-        for await (const step of driven.walk(scope)) {
+        for await (const step of driven.iterate(scope)) {
           steps.push(step);
           await driven.runtime.sleep(100);
           scope.abort('enough');

@@ -4,7 +4,7 @@ import { type Abortable, onAbort } from '../../../src/base/runtime/abort.js';
 import { SingleFlight } from '../../../src/dht/lookup/single-flight.js';
 
 /** Walks that end when the test says so. */
-class Walks {
+class Flights {
   readonly shared = new SingleFlight<string>();
   readonly stopped: unknown[] = [];
   begun = 0;
@@ -35,84 +35,84 @@ const reasonOf = (promise: Promise<unknown>) =>
 describe('SingleFlight', () => {
   context('when a thousand ask for the same', () => {
     it('walks once and tells all of them', async () => {
-      const walks = new Walks();
-      const asked = Array.from({ length: 1_000 }, () => walks.join('a'));
-      walks.end('found');
+      const flights = new Flights();
+      const asked = Array.from({ length: 1_000 }, () => flights.join('a'));
+      flights.end('found');
       expect(new Set(await Promise.all(asked))).to.deep.equal(new Set(['found']));
-      expect(walks.begun).to.equal(1);
+      expect(flights.begun).to.equal(1);
     });
 
     it('tells all of them why it failed', async () => {
-      const walks = new Walks();
-      const asked = [walks.join('a'), walks.join('a')].map(reasonOf);
-      walks.fail('broken');
+      const flights = new Flights();
+      const asked = [flights.join('a'), flights.join('a')].map(reasonOf);
+      flights.fail('broken');
       expect(await Promise.all(asked)).to.deep.equal(['broken', 'broken']);
     });
   });
 
   context('when they ask for different things', () => {
     it('walks for each', () => {
-      const walks = new Walks();
-      walks.join('a');
-      walks.join('b');
-      expect([walks.begun, walks.shared.size]).to.deep.equal([2, 2]);
+      const flights = new Flights();
+      flights.join('a');
+      flights.join('b');
+      expect([flights.begun, flights.shared.size]).to.deep.equal([2, 2]);
     });
   });
 
   context('when one of them leaves', () => {
     it('goes on for the others', async () => {
-      const walks = new Walks();
+      const flights = new Flights();
       const leaving = new AbortController();
-      const [left, stayed] = [walks.join('a', leaving.signal), walks.join('a')];
+      const [left, stayed] = [flights.join('a', leaving.signal), flights.join('a')];
       leaving.abort('gone');
       expect(await reasonOf(left)).to.equal('gone');
-      expect(walks.stopped).to.deep.equal([]);
-      walks.end('found');
+      expect(flights.stopped).to.deep.equal([]);
+      flights.end('found');
       expect(await stayed).to.equal('found');
     });
   });
 
   context('when the last of them leaves', () => {
     it('stops the walk with that reason', async () => {
-      const walks = new Walks();
+      const flights = new Flights();
       const [first, last] = [new AbortController(), new AbortController()];
-      const left = [walks.join('a', first.signal), walks.join('a', last.signal)].map(reasonOf);
+      const left = [flights.join('a', first.signal), flights.join('a', last.signal)].map(reasonOf);
       first.abort('one');
       last.abort('two');
       expect(await Promise.all(left)).to.deep.equal(['one', 'two']);
-      expect(walks.stopped).to.deep.equal(['two']);
+      expect(flights.stopped).to.deep.equal(['two']);
     });
 
     it('serves callers of the same turn', async () => {
-      const walks = new Walks();
+      const flights = new Flights();
       const leaving = new AbortController();
-      const left = walks.join('a', leaving.signal);
+      const left = flights.join('a', leaving.signal);
       leaving.abort('gone');
-      const next = walks.join('a');
+      const next = flights.join('a');
       expect(await reasonOf(left)).to.equal('gone');
-      walks.end('found');
+      flights.end('found');
       expect(await next).to.equal('found');
     });
 
     it('keeps nothing', async () => {
-      const walks = new Walks();
+      const flights = new Flights();
       const leaving = new AbortController();
-      const left = reasonOf(walks.join('a', leaving.signal));
+      const left = reasonOf(flights.join('a', leaving.signal));
       leaving.abort('gone');
       await left;
-      expect(walks.shared.size).to.equal(0);
+      expect(flights.shared.size).to.equal(0);
       expect(getEventListeners(leaving.signal, 'abort')).to.have.length(0);
     });
   });
 
   context('when it has ended', () => {
     it('begins another walk for the next caller', async () => {
-      const walks = new Walks();
-      const first = walks.join('a');
-      walks.end('found');
+      const flights = new Flights();
+      const first = flights.join('a');
+      flights.end('found');
       await first;
-      walks.join('a');
-      expect(walks.begun).to.equal(2);
+      flights.join('a');
+      expect(flights.begun).to.equal(2);
     });
   });
 });

@@ -56,7 +56,7 @@ describe('collectTrace', () => {
     ...fields,
   });
 
-  async function* walk(steps: readonly LookupStep[], end: LookupOutcome, ended?: () => void) {
+  async function* iterate(steps: readonly LookupStep[], end: LookupOutcome, ended?: () => void) {
     try {
       yield* steps;
       return end;
@@ -72,7 +72,7 @@ describe('collectTrace', () => {
     const ended = () => {
       hasEnded = true;
     };
-    const trace = await collectTrace(id, walk(steps, 'closest', ended), () => 0);
+    const trace = await collectTrace(id, iterate(steps, 'closest', ended), () => 0);
     expect(trace).to.deep.equal({
       id,
       found,
@@ -87,14 +87,14 @@ describe('collectTrace', () => {
 
   for (const end of ['closest', 'requests'] as const) {
     it(`says how far it went when it ended with ${end} and found nothing`, async () => {
-      const trace = await collectTrace(id, walk([step(1), step(3), step(2)], end), () => 0);
+      const trace = await collectTrace(id, iterate([step(1), step(3), step(2)], end), () => 0);
       expect(trace).to.include({ end, hops: 3, requests: 3 });
       expect(trace).not.to.have.property('found');
     });
   }
 
   it('is of no hops when nobody had to be asked', async () => {
-    expect(await collectTrace(id, walk([], 'closest'), () => 0)).to.include({ hops: 0, requests: 0 });
+    expect(await collectTrace(id, iterate([], 'closest'), () => 0)).to.include({ hops: 0, requests: 0 });
   });
 
   it('measures the time from the first step on', async () => {

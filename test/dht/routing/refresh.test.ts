@@ -23,13 +23,13 @@ describe('Refresh', () => {
   it('names none that was filled once, and walked to within the time', () => {
     const refresh = new Refresh(own);
     refresh.filled(255, 100);
-    refresh.walked(inBucket(255), 500);
+    refresh.lookedUp(inBucket(255), 500);
     expect(refresh.stale(255, 1_400, age)).to.deep.equal([]);
   });
 
   it('names one that was walked to, and never filled', () => {
     const refresh = new Refresh(own);
-    refresh.walked(inBucket(255), 500);
+    refresh.lookedUp(inBucket(255), 500);
     expect(refresh.stale(255, 500, age)).to.deep.equal([255]);
   });
 
@@ -51,14 +51,14 @@ describe('Refresh', () => {
   it('knows whether our neighbours were looked for', () => {
     const refresh = new Refresh(own);
     expect(refresh.hasRunSelfLookup).to.equal(false);
-    refresh.walked(own, 100);
+    refresh.lookedUp(own, 100);
     expect(refresh.hasRunSelfLookup).to.equal(true);
   });
 
   it('knows when a bucket was walked to', () => {
     const refresh = new Refresh(own);
-    refresh.walked(own, 1);
-    refresh.walked(inBucket(7), 5);
-    expect([refresh.walkedAt(7), refresh.walkedAt(8)]).to.deep.equal([5, undefined]);
+    refresh.lookedUp(own, 1);
+    refresh.lookedUp(inBucket(7), 5);
+    expect([refresh.lookedUpAt(7), refresh.lookedUpAt(8)]).to.deep.equal([5, undefined]);
   });
 });

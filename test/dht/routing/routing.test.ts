@@ -25,7 +25,7 @@ class Table {
   readonly runtime = new VirtualRuntime();
   readonly pings = pingRecorder();
   readonly addressPings = pingRecorder();
-  walksHome = 0;
+  selfLookups = 0;
   /** The nodes that an asked node names. All of them answer. */
   readonly network: EncodedContact[] = [];
   readonly asked: (readonly [EncodedContact, Key])[] = [];
@@ -53,8 +53,8 @@ class Table {
           return closestOf(target, this.network, 3);
         },
         selfLookup: async () => {
-          this.walksHome++;
-          this.routing.walked(own);
+          this.selfLookups++;
+          this.routing.lookedUp(own);
         },
         ...peers,
       },
@@ -534,31 +534,31 @@ describe('Routing', () => {
       table.asked.length = 0;
       table.network.push(neighbour, news);
       await table.settle(3 * MINUTE);
-      expect(table.walksHome).to.equal(1);
+      expect(table.selfLookups).to.equal(1);
       expect(table.asked).to.deep.equal([[neighbour, own]]);
       expect(table.addressPings.pinged).to.deep.equal([news]);
       expect(table.routing.get(news.id)).to.equal(news);
     });
 
     it('walks home once at a time', async () => {
-      let walks = 0;
+      let selfLookups = 0;
       const table: Table = new Table({
         peers: {
           selfLookup: async () => {
-            walks++;
+            selfLookups++;
             await table.runtime.sleep(10);
           },
         },
       });
       table.add(...nodesInBucket(own, 254, 1));
       await table.runtime.run(Promise.all([table.routing.refresh(), table.routing.refresh()]));
-      expect(walks).to.equal(1);
+      expect(selfLookups).to.equal(1);
     });
 
     it('walks nowhere while it knows nobody', async () => {
       const table = new Table();
       await table.routing.refresh();
-      expect(table.walksHome).to.equal(0);
+      expect(table.selfLookups).to.equal(0);
     });
 
     it('fills every bucket up to that of its furthest neighbour, by at most two requests a second', async () => {
@@ -709,7 +709,7 @@ describe('Routing', () => {
       const table = new Table();
       const far = fillBucket(table.routing, own, 255, 2);
       fillBucket(table.routing, own, 252, 1);
-      table.routing.walked(far[0]?.key as Key);
+      table.routing.lookedUp(far[0]?.key as Key);
       await table.settle(1_000);
       table.routing.failed(far[0]?.id as EncodedContact['id']);
       expect(table.routing.health()).to.deep.equal({

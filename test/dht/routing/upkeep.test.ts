@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { TableEntry } from '../../../src/dht/routing/routing-table.js';
-import { nextTurn, nextTurnMs, walkAfterMs } from '../../../src/dht/routing/upkeep.js';
+import { nextTurn, nextTurnMs, refreshIntervalMs } from '../../../src/dht/routing/upkeep.js';
 import { keyOfName } from '../../support/ids.js';
 
 const MINUTE = 60_000;
@@ -31,7 +31,7 @@ describe('the upkeep of a table', () => {
   });
 
   it('fills a bucket again after 10 to 20 minutes, which differ from node to node', () => {
-    const times = Array.from({ length: 50 }, (_, i) => walkAfterMs(keyOfName(`node-${i}`), 0) / MINUTE);
+    const times = Array.from({ length: 50 }, (_, i) => refreshIntervalMs(keyOfName(`node-${i}`), 0) / MINUTE);
     expect(Math.min(...times)).to.be.within(10, 11);
     expect(Math.max(...times)).to.be.within(19, 20);
   });

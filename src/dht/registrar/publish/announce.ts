@@ -17,7 +17,7 @@ import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import type { Contacts } from '../../contacts/contacts.js';
 import { converge } from '../../lookup/converge.js';
-import type { LookupRunner, WalkOptions } from '../../lookup/lookup-runner.js';
+import type { LookupRunner, RunOptions } from '../../lookup/lookup-runner.js';
 import type { AckLevel } from '../ack-level.js';
 import { AckCounter } from './acks.js';
 import { Answers, KNOWS_BETTER } from './answers.js';
@@ -46,7 +46,7 @@ const HOSTS_TOLD = 8;
 export async function announce(
   own: EncodedContact,
   parts: AnnounceParts,
-  options: Pick<WalkOptions, 'signal'> = {},
+  options: Pick<RunOptions, 'signal'> = {},
 ): Promise<AckLevel> {
   const query = { target: { id: bytesOfContactId(own.id) }, announced: [own] };
   // Bounded by HOSTS_TOLD.
@@ -85,7 +85,7 @@ export function toldOfWithdrawal(k: number): number {
 export function withdraw(
   own: EncodedContact,
   parts: Parts,
-  options: Pick<WalkOptions, 'signal'> = {},
+  options: Pick<RunOptions, 'signal'> = {},
 ): Promise<AckLevel> {
   const query = { target: { id: bytesOfContactId(own.id) }, withdrawn: [own] };
   const count = toldOfWithdrawal(parts.lookupRunner.k);
@@ -96,7 +96,7 @@ export function withdraw(
 async function askFirst(
   { target }: NodesQuery,
   { lookupRunner }: Parts,
-  options: Pick<WalkOptions, 'signal'>,
+  options: Pick<RunOptions, 'signal'>,
   isOne: (nodes: Nodes, from: EncodedContact) => boolean,
 ): Promise<void> {
   try {
@@ -113,7 +113,7 @@ async function askFirst(
 async function tellHolders(
   query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
   { lookupRunner, contacts }: Parts,
-  options: Pick<WalkOptions, 'signal' | 'count'>,
+  options: Pick<RunOptions, 'signal' | 'count'>,
   onNodes: (nodes: Nodes, from: EncodedContact) => void,
   onRefused: (holder: EncodedContact, refusal: RequestRefused) => void = () => {},
 ): Promise<AckLevel> {

@@ -68,7 +68,7 @@ const LATER_MS = 2_000;
 const ATTEMPTS = 4;
 
 /** Walks that reach nobody, one after the other, before all that is left is given up. */
-const FAILED_WALKS = 3;
+const MAX_FAILED_LOOKUPS = 3;
 
 /** What one node was told of, and what has come of it. */
 interface Told {
@@ -127,17 +127,17 @@ export class Sweep {
     const known = new KnownNodes();
     const density = new Density();
     const idAt = (place: number) => ids[order.indexAt(place)] as ContactId;
-    let failedWalks = 0;
+    let failedLookups = 0;
     for (let place = start; place < end; ) {
       this.#signal.throwIfAborted();
       const key = keyOfId(idAt(place));
       known.leaveBehind(key);
       if (!(await this.#approach(key, known, density))) {
-        if (++failedWalks === FAILED_WALKS) return;
+        if (++failedLookups === MAX_FAILED_LOOKUPS) return;
         await onSwept([idAt(place++)], 'none');
         continue;
       }
-      failedWalks = 0;
+      failedLookups = 0;
       const region = known.regionAround(prefixOf(key), this.#told);
       const until = Math.min(end, order.placeOf(region.last + 1), place + limits.sweepRegionIds);
       const inRegion = Array.from({ length: until - place }, (_, i) => idAt(place + i));

@@ -11,17 +11,17 @@ import { type AnnounceParts, announce, withdraw } from '../../../../src/dht/regi
 import type { NodesQuery } from '../../../../src/net/rpc/client.js';
 import { encodedNodeOf } from '../../../support/contacts.js';
 import { expectCode } from '../../../support/expect-code.js';
+import { LookupNetwork, type LookupNetworkOptions } from '../../../support/lookup-network.js';
 import { addressOf } from '../../../support/sessions.js';
-import { WalkNetwork, type WalkNetworkOptions } from '../../../support/walks.js';
 
-class Announced extends WalkNetwork {
+class Announced extends LookupNetwork {
   readonly refusals: Refusal[] = [];
   readonly told: (readonly [TransportInfo, NodesQuery])[] = [];
   readonly contacts: Contacts;
   readonly deps: AnnounceParts;
   readonly own = this.version(1, 'here');
 
-  constructor(options: WalkNetworkOptions) {
+  constructor(options: LookupNetworkOptions) {
     super(options);
     const node = encodedNodeOf('here');
     const now = () => this.runtime.now();

@@ -15,7 +15,7 @@ import { contactOf } from './contacts.js';
 import { idOf, keyOfName } from './ids.js';
 import { type Network, type Topology, topology } from './topology.js';
 
-export interface WalkNetworkOptions
+export interface LookupNetworkOptions
   extends Partial<Pick<PlayedNode, 'bootstrap' | 'findNode' | 'isEligible'>> {
   readonly k?: number;
   /** Distances of the nodes in our own table. */
@@ -31,7 +31,7 @@ export interface WalkNetworkOptions
 const LOST_MS = 3_000;
 
 /** Nodes are written as their distances from the key of `thing`, which is what walks look for. */
-export class WalkNetwork {
+export class LookupNetwork {
   readonly runtime = new VirtualRuntime();
   readonly alarms = new Alarms(this.runtime);
   readonly id = idOf('thing');
@@ -60,14 +60,14 @@ export class WalkNetwork {
   readonly findsFor = new Map<number, Contact>();
   /** Nodes that look for us and never answer. */
   readonly lostFor = new Set<number>();
-  readonly walkedTo: unknown[] = [];
+  readonly targets: unknown[] = [];
   /** Distances of the nodes in our own table. */
   readonly table: number[];
   answerMs = 10;
   ttlSeconds = 3_600;
   #inFlight = 0;
 
-  constructor({ start, knows = {}, k = 3, bridging, bridges = [], ...node }: WalkNetworkOptions) {
+  constructor({ start, knows = {}, k = 3, bridging, bridges = [], ...node }: LookupNetworkOptions) {
     this.network = topology(this.target, knows, bridging);
     this.table = [...start];
     const parts = partsOf({
@@ -77,7 +77,7 @@ export class WalkNetwork {
       findThrough: (contact, _target, signal) => this.#findThrough(contact, signal),
       bridges: { contacts: this.network.all(...bridges) },
       start: () => this.network.all(...this.table),
-      onWalked: (key) => this.walkedTo.push(key),
+      onLookup: (key) => this.targets.push(key),
       ...node,
     });
     this.lookupRunner = new LookupRunner(parts);

@@ -2,9 +2,9 @@
 
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
-import type { Walk } from '../../src/dht/lookup/run-lookup.js';
+import type { LookupMachine } from '../../src/dht/lookup/run-lookup.js';
 
-export interface WalkParts {
+export interface DriveParts {
   /** What the node answers, or `undefined` when it is dead. */
   readonly ask: (contact: EncodedContact) => readonly EncodedContact[] | undefined;
   /** How long the answer takes, or the time-out. */
@@ -22,16 +22,16 @@ interface Arrival {
 }
 
 /** Walks to the end, and returns when that was. */
-export function walkToEnd(walk: Walk, { ask, roundTrip, late, onAnswer }: WalkParts): number {
+export function driveToEnd(lookup: LookupMachine, { ask, roundTrip, late, onAnswer }: DriveParts): number {
   let now = 0;
   // Bounded by the requests in flight.
   const arrivals: Arrival[] = [];
   for (;;) {
-    const move = walk.next(now);
+    const move = lookup.next(now);
     if (move.type === 'end') return now;
     if (move.type === 'ask') {
       const named = ask(move.peer.contact);
-      walk.asked(move.peer, now, now + late);
+      lookup.asked(move.peer, now, now + late);
       arrivals.push({ at: now + roundTrip(named !== undefined), peer: move.peer, named });
       continue;
     }
@@ -43,10 +43,10 @@ export function walkToEnd(walk: Walk, { ask, roundTrip, late, onAnswer }: WalkPa
     }
     const [{ at, peer, named }] = arrivals.splice(first, 1) as [Arrival];
     now = at;
-    if (named === undefined) walk.failed(peer);
+    if (named === undefined) lookup.failed(peer);
     else {
       onAnswer(peer, named, now);
-      walk.answered(peer, named);
+      lookup.answered(peer, named);
     }
   }
 }
