@@ -1,4 +1,4 @@
-// Writes what is made of the table of keys of the agent's configuration: disgover.example.toml, and the table in docs/AGENT.md.
+// Writes what is made of the table of keys of the agent's configuration: disgover.example.toml, and the table in docs/CONFIGURATION.md.
 //   node --import tsx --conditions disgover-source tools/write-configuration.ts
 import { readFileSync, writeFileSync } from 'node:fs';
 import { exampleOfConfiguration, tableOfKeys } from '../src/agent/config/example.js';
@@ -6,8 +6,8 @@ import { exampleOfConfiguration, tableOfKeys } from '../src/agent/config/example
 const inRoot = (path: string) => new URL(`../${path}`, import.meta.url);
 
 writeFileSync(inRoot('disgover.example.toml'), exampleOfConfiguration());
-const manual = readFileSync(inRoot('docs/AGENT.md'), 'utf8');
+const manual = readFileSync(inRoot('docs/CONFIGURATION.md'), 'utf8');
 writeFileSync(
-  inRoot('docs/AGENT.md'),
+  inRoot('docs/CONFIGURATION.md'),
   manual.replace(/^\| key \| flag \|[\s\S]*?(?=\n\n)/m, () => tableOfKeys()),
 );

@@ -270,7 +270,7 @@ export class Disgover {
   }
 
   /**
-   * Replaces the secrets of the group, for sessions to come; those that are open stay. `docs/SECURITY.md` has the steps by which
+   * Replaces the secrets of the group, for sessions to come; those that are open stay. `docs/ACCESS.md` has the steps by which
    * a running group changes its secret.
    * @throws DisgoverError `ERR_BAD_KEY`, `ERR_BAD_OPTION`; nothing has changed then.
    */

@@ -49,7 +49,7 @@ describe('the documents', function () {
     const agent = new DisgoverCommand(['agent', '--http', '127.0.0.1:0', '--json']);
     try {
       const { http } = JSON.parse(await agent.line());
-      const asking = program('docs/AGENT.md', 'new AgentClient()');
+      const asking = program('docs/CLIENT.md', 'new AgentClient()');
       const code = asking.replace('new AgentClient()', `new AgentClient({ url: '${http}' })`);
       expect(await linesOf(inline(code))).to.deep.equal(["{ url: 'http://10.0.0.7:8080' }"]);
     } finally {
@@ -122,7 +122,7 @@ describe('the documents', function () {
 
   it('have a node that keeps its key, and refuses a node without the secret', async () => {
     writeFileSync(join(folder, 'group.secret'), `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
-    const started = inFolder(program('docs/API.md', 'admit:'));
+    const started = inFolder(program('docs/ACCESS.md', 'admit:'));
     const rest = `const options = { transport: tcp(), group: 'shop-production', seeds: [node.contact] };
       const stranger = await Disgover.start({ ...options, logger: { debug() {}, info() {}, warn() {}, error() {} } });
       console.log(stranger.state, await stranger.find('Zg==').catch(({ cause }) => cause.code));

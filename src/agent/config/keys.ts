@@ -1,4 +1,4 @@
-// All configuration keys. Flags, environment variables, the TOML file, its example and the table in docs/AGENT.md derive from this table.
+// All configuration keys. Flags, environment variables, the TOML file, its example and the table in docs/CONFIGURATION.md derive from this table.
 
 import { limits } from '../../base/limits.js';
 import { defaultSizes, orderRanges } from '../../control/orders/order-sizes.js';
@@ -148,7 +148,7 @@ export const keys = {
   data_dir: one(path, {
     flag: '--data <folder>',
     about: 'The folder for the key of the agent and for the contacts that are registered through it.',
-    default: '[`~/.local/state/disgover/8642`](#the-data-folder)',
+    default: '[`~/.local/state/disgover/8642`](AGENT.md#the-data-folder)',
     example: '"/var/lib/disgover"',
   }),
   arbiter: one(arbiter, {

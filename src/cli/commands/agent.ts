@@ -27,7 +27,7 @@ When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM withdraw
 its registrations and end it. SIGHUP reads the configuration again.
 `;
 
-/** Headings of the help, by table of the configuration file. The limits are hidden, because they are many; docs/AGENT.md has them. */
+/** Headings of the help, by table of the configuration file. The limits are hidden, because they are many; docs/CONFIGURATION.md has them. */
 const headings = {
   tls: 'Encrypted links:',
   intervals: 'Intervals:',
