@@ -3,7 +3,7 @@
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Conflict, Displacement, Equivocation } from '../../src/dht/contacts/conflict.js';
-import type { ContactsParts } from '../../src/dht/contacts/contacts.js';
+import type { ContactsParts } from '../../src/dht/contacts/parts.js';
 import type { LookupRunnerParts } from '../../src/dht/lookup/lookup-runner.js';
 
 export interface PlayedNode

@@ -11,8 +11,8 @@ import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';
 import type { RoutingEvents } from '../dht/routing/routing.js';
 import type { ClientEvents } from '../net/rpc/question.js';
+import type { DialTarget } from '../net/session/dial-policy.js';
 import { wasNotDialled } from '../net/session/dial-policy.js';
-import type { DialTarget } from '../net/session/dialler.js';
 import type { Session } from '../net/session/session.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */

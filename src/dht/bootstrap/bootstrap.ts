@@ -12,7 +12,7 @@ import { shuffled } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { DialTarget } from '../../net/session/dialler.js';
+import type { DialTarget } from '../../net/session/dial-policy.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';

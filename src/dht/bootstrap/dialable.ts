@@ -2,7 +2,7 @@
 
 import { checkHost, checkPort } from '../../base/address/host.js';
 import { addressesOf } from '../../base/wire/addresses.js';
-import type { DialTarget } from '../../net/session/dialler.js';
+import type { DialTarget } from '../../net/session/dial-policy.js';
 
 /** Transports whose hosts are IP addresses and names. Other transports read their own hosts. */
 export const overSockets: ReadonlySet<string> = new Set(['tcp', 'ws']);

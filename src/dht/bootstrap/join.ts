@@ -11,7 +11,7 @@ import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { DialTarget } from '../../net/session/dialler.js';
+import type { DialTarget } from '../../net/session/dial-policy.js';
 import type { JoinState } from './report.js';
 import { FIRST_RETRY_MS, retryMs } from './retry.js';
 import { fallbackOf, type KnownSeed, type Namer, SeedList } from './seed-list.js';

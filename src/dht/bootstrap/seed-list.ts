@@ -7,7 +7,7 @@ import type { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { DialTarget } from '../../net/session/dialler.js';
+import type { DialTarget } from '../../net/session/dial-policy.js';
 import { overSockets } from './dialable.js';
 
 /** A source of seeds, or the options of the node. */

@@ -8,7 +8,7 @@ import type { TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError, quote, typeName } from '../../base/errors.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { DialTarget } from '../../net/session/dialler.js';
+import type { DialTarget } from '../../net/session/dial-policy.js';
 import { checkDialable, overSockets } from './dialable.js';
 
 const LAST_PORT = 65_535;

@@ -4,7 +4,7 @@ import type { BootstrapSource, SeedUpdate, SourceContext } from '../../base/cont
 import { asDisgoverError, DisgoverError, typeName } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
-import type { DialTarget } from '../../net/session/dialler.js';
+import type { DialTarget } from '../../net/session/dial-policy.js';
 import { LAST_RETRY_MS, retryMs } from './retry.js';
 import { resolveSeed } from './seed.js';
 

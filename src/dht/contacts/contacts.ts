@@ -3,61 +3,21 @@
 
 import type { Verdict } from '../../base/contracts/arbiter.js';
 import type { Staleness } from '../../base/contracts/extension.js';
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import type { Key } from '../../base/id/key.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Reach } from '../routing/reach.js';
-import type { Admission, Circumstances } from './admission.js';
-import type { Arbitration } from './arbitrate.js';
-import type { Conflict, Equivocation } from './conflict.js';
+import type { Circumstances } from './admission.js';
 import { ContactCache } from './contact-cache.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
 import { DeadHosts } from './dead-hosts.js';
 import { HeldContacts, type Known } from './held-contacts.js';
 import { LocalRegistrations } from './local-registrations.js';
+import type { ContactStores, ContactsParts } from './parts.js';
 import { foreign, hostOf, isHostOrRelay, refusalOfAnnounce, type Sender } from './rights.js';
 import { SharedContacts } from './shared-contacts.js';
 import { SingleContacts } from './single-contacts.js';
-
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface ContactsParts {
-  readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'> };
-  readonly self: { readonly contact: EncodedContact };
-  readonly arbitration: Arbitration;
-  /** Asked before the arbiter about each contact from another node. Absent: all are admitted. */
-  readonly admission?: Admission | undefined;
-  /** The list of a cluster, or another extension that knows contacts. */
-  readonly extensions?: {
-    readonly isEmpty: boolean;
-    find(id: ContactId): EncodedContact | undefined;
-    latest(id: ContactId): EncodedContact | undefined;
-    vet(copy: EncodedContact): Staleness | undefined;
-    covers(node: ContactId): boolean;
-  };
-  readonly routing: { isTooFarToHold(key: Key, reach: Reach | undefined): boolean };
-  readonly reports: {
-    happened(name: 'conflict', conflict: Conflict): void;
-    happened(name: 'equivocation', equivocation: Equivocation): void;
-  };
-  readonly registrar: {
-    /** Another node claimed an id that is registered here, and lost. The holders should be told our contact again. */
-    onClaimRefused(id: ContactId): void;
-    /** A registration has lost to the contact of another node. */
-    onDisplaced(own: EncodedContact, standing: EncodedContact): void;
-  };
-}
-
-/** Where contacts are kept. Written by their rules alone. */
-export interface ContactStores {
-  readonly registrations: LocalRegistrations;
-  readonly held: HeldContacts;
-  readonly cache: ContactCache;
-  readonly deadHosts: DeadHosts;
-}
 
 type From = Partial<Pick<Circumstances, 'isWithdrawal' | 'isAnnounced' | 'isFromHost'>> & {
   readonly from?: EncodedContact | undefined;

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { settle } from './conflict.js';
 import type { Observed } from './contact-rules.js';
-import type { ContactStores, ContactsParts } from './contacts.js';
+import type { ContactStores, ContactsParts } from './parts.js';
 
 export class OwnContacts {
   readonly #parts: ContactsParts;

@@ -6,8 +6,8 @@ import { limits } from '../../base/limits.js';
 import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
-import type { ContactStores, ContactsParts } from './contacts.js';
 import { type Known, lifetimeMsOf } from './held-contacts.js';
+import type { ContactStores, ContactsParts } from './parts.js';
 import { hostOf, mayWithdraw, type Sender } from './rights.js';
 
 /** After this time, all members have the row of a part that was announced. */

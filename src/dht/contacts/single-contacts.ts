@@ -6,9 +6,9 @@ import { haveSameAddresses, isRelocated } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { settle } from './conflict.js';
 import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
-import type { ContactStores, ContactsParts } from './contacts.js';
 import { type Known, lifetimeMsOf } from './held-contacts.js';
 import { OwnContacts } from './own-contacts.js';
+import type { ContactStores, ContactsParts } from './parts.js';
 import { mayWithdraw, type Sender } from './rights.js';
 
 export class SingleContacts implements ContactRules {

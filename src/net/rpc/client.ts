@@ -3,7 +3,7 @@
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Claim, HandedOver, Nodes, Part, Pong, Target } from '../../base/wire/messages.js';
-import type { DialTarget } from '../session/dialler.js';
+import type { DialTarget } from '../session/dial-policy.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';
 import { type Asked, type AskOptions, type ClientEvents, TargetQuestion } from './question.js';

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { FindNode, Nodes, Ping, Pong, Request } from '../../base/wire/messages.js';
-import type { DialTarget } from '../session/dialler.js';
+import type { DialTarget } from '../session/dial-policy.js';
 import type { PendingOptions, Question } from '../session/pending-requests.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';

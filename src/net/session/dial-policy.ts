@@ -13,7 +13,9 @@ import { limits } from '../../base/limits.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { DialRate } from './dial-rate.js';
-import type { DialTarget } from './dialler.js';
+
+/** A contact, or the addresses of a node whose id is not known yet (a seed, the host of an entity). */
+export type DialTarget = EncodedContact | TransportInfo | readonly TransportInfo[];
 
 /** The option `dial`, checked. */
 export interface DialRules {

@@ -9,13 +9,10 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { wasNotDialled } from './dial-policy.js';
+import { type DialTarget, wasNotDialled } from './dial-policy.js';
 import { GuardedLink } from './guarded-link.js';
 import { race } from './race.js';
 import type { Dialled, Session } from './session.js';
-
-/** A contact; or one or several addresses of a node whose id is not known yet (a seed, the host of an entity). */
-export type DialTarget = EncodedContact | TransportInfo | readonly TransportInfo[];
 
 /** What `DialPolicy` says of a dial. */
 export interface DialRulings {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { Join, type JoinParts } from '../../../src/dht/bootstrap/join.js';
-import type { DialTarget } from '../../../src/net/session/dialler.js';
+import type { DialTarget } from '../../../src/net/session/dial-policy.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';

@@ -3,7 +3,7 @@ import { type DisgoverError, Refusal } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { RpcClient } from '../../../src/net/rpc/client.js';
-import type { DialTarget } from '../../../src/net/session/dialler.js';
+import type { DialTarget } from '../../../src/net/session/dial-policy.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idBytesOf, idOf } from '../../support/ids.js';
