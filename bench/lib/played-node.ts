@@ -24,7 +24,10 @@ export function partsOf(node: PlayedNode): LookupRunnerParts {
   return {
     options: { ...options, transports: [{ name: 'memory' }] },
     alarms: node.alarms,
-    self: { contact: { id: '', key: new Uint8Array(32) as Key, addresses: [] }, spoken: new Set(['memory']) },
+    self: {
+      contact: { id: '', key: new Uint8Array(32) as Key, addresses: [] },
+      transportNames: new Set(['memory']),
+    },
     bootstrap: node.bootstrap ?? { start: async () => {}, tried: { count: 0, fault: undefined } },
     bridges: node.bridges ?? { contacts: [] },
     peers: { start },

@@ -35,7 +35,7 @@ function observing(): MicroCase[] {
   const contacts = contactsWith(vectorClock());
   const standingOf = (contact: EncodedContact) => {
     const observed = contacts.found(contact, { ttlMs: 60_000, from: host });
-    return 'standing' in observed ? observed.standing : undefined;
+    return 'current' in observed ? observed.current : undefined;
   };
   const many = Array.from({ length: 4_096 }, () => anyContact({ transport, vectorClock: 1 }));
   const holder = contactsWith(vectorClock());

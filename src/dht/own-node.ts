@@ -12,7 +12,7 @@ import type { ResolvedOptions } from './options.js';
 
 export class OwnNode {
   /** The names of the transports that it has. */
-  readonly spoken: ReadonlySet<string>;
+  readonly transportNames: ReadonlySet<string>;
   readonly #options: ResolvedOptions;
   #contact: EncodedContact;
   // At most limits.addressesInContact.
@@ -21,7 +21,7 @@ export class OwnNode {
   /** @throws what the arbiter's defaults throw, and the codes of contacts. */
   constructor(options: ResolvedOptions) {
     this.#options = options;
-    this.spoken = new Set(options.transports.map(({ name }) => name));
+    this.transportNames = new Set(options.transports.map(({ name }) => name));
     this.#contact = this.#make(undefined);
   }
 
@@ -41,25 +41,25 @@ export class OwnNode {
     this.#addressKeys = new Set(addressesOf(this.#contact).map(addressKey));
   }
 
-  speaks(type: string): boolean {
-    return this.spoken.has(type);
+  hasTransport(type: string): boolean {
+    return this.transportNames.has(type);
   }
 
   /** Whether one of the contact's addresses is of a transport that this node has. */
   canDial(contact: EncodedContact): boolean {
-    for (const { type } of addressesOf(contact)) if (this.speaks(type)) return true;
+    for (const { type } of addressesOf(contact)) if (this.hasTransport(type)) return true;
     return false;
   }
 
   /** Whether the addresses, of those that this node speaks, are its own. */
   isAt(addresses: readonly TransportInfo[]): boolean {
-    let isSpoken = false;
+    let hasAny = false;
     for (const address of addresses) {
-      if (!this.speaks(address.type)) continue;
+      if (!this.hasTransport(address.type)) continue;
       if (!this.#addressKeys.has(addressKey(address))) return false;
-      isSpoken = true;
+      hasAny = true;
     }
-    return isSpoken;
+    return hasAny;
   }
 
   /**

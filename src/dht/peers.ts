@@ -35,7 +35,7 @@ export interface PeersParts {
   readonly self: OwnNode;
   readonly alarms: Alarms;
   readonly dialPolicy: DialPolicy;
-  readonly shares: RateLimiter;
+  readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
   readonly client: RpcClient;
   readonly routing: Routing;
@@ -112,8 +112,9 @@ export class Peers {
     const isElsewhere = !session.isDialled && routing.isElsewhere(peer);
     if (isElsewhere) session.isAddressProved = false;
     if (isElsewhere || session.reachedAt.length === 0) {
-      if (session.isDialled || isBridging(self.spoken, peer)) routing.verify(peer, session.isAddressProved);
-      else if (session.isAddressProved || this.#parts.shares.mayClaim(session))
+      if (session.isDialled || isBridging(self.transportNames, peer))
+        routing.verify(peer, session.isAddressProved);
+      else if (session.isAddressProved || this.#parts.rateLimiter.mayClaim(session))
         routing.called(peer, session.isAddressProved, this.#isBeingAsked(peer));
       return;
     }
@@ -182,7 +183,9 @@ export class Peers {
     const { self, dialPolicy, client } = this.#parts;
     dialPolicy.trust(seed);
     if (fallback !== undefined && seed instanceof EncodedContact) {
-      const isOurs = await fallback.accepts((tag, bytes) => client.tell(seed, tag, bytes, { visit: true }));
+      const isOurs = await fallback.accepts((tag, bytes) =>
+        client.askExtension(seed, tag, bytes, { visit: true }),
+      );
       if (!isOurs) throw new DisgoverError('CLUSTER_MISMATCH', 'the node has joined another cluster');
     }
     const query = { target: { key: self.contact.key } };
@@ -229,7 +232,7 @@ export class Peers {
     const { self, bridges, routing } = this.#parts;
     for (const contact of named) {
       if (bridges.size >= limits.onBehalfAsked) return;
-      if (isBridging(self.spoken, contact) && !routing.isQuarantined(contact.id, contact))
+      if (isBridging(self.transportNames, contact) && !routing.isQuarantined(contact.id, contact))
         routing.verify(contact);
     }
   }

@@ -50,7 +50,7 @@ export class Engine {
   readonly self: OwnNode;
   readonly alarms: Alarms;
   /** What others announce is taken in parts. */
-  readonly shifts: TickBudget;
+  readonly tickBudget: TickBudget;
   readonly extensions: Extensions;
   readonly arbitration: Arbitration;
   readonly admission: Admission | undefined;
@@ -60,7 +60,7 @@ export class Engine {
   readonly peerKeys: PeerKeyCache;
   readonly seenNonces = new SeenNonces();
   readonly dialPolicy: DialPolicy;
-  readonly shares: RateLimiter;
+  readonly rateLimiter: RateLimiter;
   readonly pool: SessionPool;
   readonly client: RpcClient;
   readonly peers: Peers;
@@ -84,7 +84,7 @@ export class Engine {
     this.reports = new Reports(options.logger, options.metrics, options.hasLogger);
     this.self = new OwnNode(options);
     this.alarms = new Alarms(runtime, () => this.registrar.onAway());
-    this.shifts = new TickBudget(runtime, limits.partsInTurn);
+    this.tickBudget = new TickBudget(runtime, limits.partsInTurn);
     const { reports, self, alarms } = this;
     this.extensions = new Extensions((fault) => reports.fault(fault));
 
@@ -100,13 +100,13 @@ export class Engine {
     const dispatcher = new Dispatcher(this);
     this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(SEED_BYTES));
     this.dialPolicy = new DialPolicy(this);
-    this.shares = new RateLimiter(this);
+    this.rateLimiter = new RateLimiter(this);
     this.pool = new SessionPool(options.transports, new Inbound(this), this.dialPolicy);
     this.client = new RpcClient(this.pool, dispatcher);
 
     // Other nodes
     this.peers = new Peers(this);
-    this.bridges = new Bridges(self.spoken);
+    this.bridges = new Bridges(self.transportNames);
     this.routing = new Routing({
       own: self.contact.key,
       k,
@@ -240,7 +240,7 @@ export class Engine {
     this.routing.close();
     this.pool.close();
     this.alarms.clear();
-    this.shifts.close();
+    this.tickBudget.close();
     this.#forgetMet();
     return lastWords;
   }

@@ -101,7 +101,7 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
     const late = () => stop.abort(new DisgoverError('TIMEOUT', `no answer in ${timeoutMs} ms`));
     const alarm = timeoutMs === undefined ? undefined : alarms.after(timeoutMs, late);
     try {
-      return await client.tell(EncodedContact.from(peer), tag, bytes, { signal: stop, anew, visit });
+      return await client.askExtension(EncodedContact.from(peer), tag, bytes, { signal: stop, anew, visit });
     } finally {
       alarm?.cancel();
       removeAbort();
@@ -131,7 +131,7 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
     routing.left(node);
     contacts.cache.forgetHost(node);
     contacts.deadHosts.add(node);
-    contacts.registrations.restore((standing) => contacts.isOfDeadHost(standing));
+    contacts.registrations.restore((current) => contacts.isOfDeadHost(current));
   }
 
   answered(contact: Contact): void {
@@ -159,11 +159,11 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
 
   isShared(own: Contact, other: Contact): boolean {
     const { arbitration } = this.#parts;
-    const standing = EncodedContact.from(other);
+    const current = EncodedContact.from(other);
     return (
-      arbitration.isPart(standing) ||
-      arbitration.isMerged(EncodedContact.from(own), standing) ||
-      arbitration.isOfSeveral(standing)
+      arbitration.isPart(current) ||
+      arbitration.isMerged(EncodedContact.from(own), current) ||
+      arbitration.isOfSeveral(current)
     );
   }
 

@@ -42,10 +42,10 @@ export interface InboundParts {
   readonly reports: Reports;
   readonly extensions: Extensions;
   readonly alarms: Alarms;
-  readonly shifts: TickBudget;
+  readonly tickBudget: TickBudget;
   readonly peerKeys: PeerKeyCache;
   readonly seenNonces: SeenNonces;
-  readonly shares: RateLimiter;
+  readonly rateLimiter: RateLimiter;
   readonly contacts: Contacts;
   readonly routing: Routing;
   readonly peers: Peers;
@@ -97,7 +97,7 @@ export class Inbound implements SessionHost, ReceiveParts {
   // Links and sessions
 
   mayConnect(remote: string): boolean {
-    return this.#parts.shares.mayConnect(remote);
+    return this.#parts.rateLimiter.mayConnect(remote);
   }
 
   onOpen(session: Session): void {
@@ -139,11 +139,11 @@ export class Inbound implements SessionHost, ReceiveParts {
   // Requests
 
   excess(request: Request, session: Session): Promise<Refusal> | undefined {
-    return this.#parts.shares.excess(request, session);
+    return this.#parts.rateLimiter.excess(request, session);
   }
 
   turn(): Promise<void> | undefined {
-    return this.#parts.shifts.next();
+    return this.#parts.tickBudget.next();
   }
 
   own(): EncodedContact {

@@ -41,7 +41,7 @@ export function snapshotOf({
   peerKeys,
   seenNonces,
   handOver,
-  shares,
+  rateLimiter,
   options,
   reports,
 }: Engine): Snapshot {
@@ -65,7 +65,7 @@ export function snapshotOf({
       { name: 'acquaintances', size: peerKeys.size, cap: limits.acquaintances },
       { name: 'nonces', size: seenNonces.size, cap: limits.noncesRemembered },
       { name: 'dials', size: dialPolicy.size, cap: 2 * limits.dialPrefixes },
-      { name: 'shares', size: shares.size, cap: limits.tokenBuckets },
+      { name: 'shares', size: rateLimiter.size, cap: limits.tokenBuckets },
       { name: 'lookups', size: lookupRunner.size, cap: limits.lookups + limits.lookupsQueued },
       { name: 'errands', size: finds, cap: limits.findsForOthers },
       { name: 'cache', size: contacts.cache.size, cap: limits.cacheEntries },

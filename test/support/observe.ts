@@ -2,7 +2,7 @@
 
 import type { Refusal } from '../../src/base/errors.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Found, HandedOver, Observed, Stood } from '../../src/dht/contacts/contact-rules.js';
+import type { Found, HandedOver, Observed, Reported } from '../../src/dht/contacts/contact-rules.js';
 import type { Contacts } from '../../src/dht/contacts/contacts.js';
 import type { Sender } from '../../src/dht/contacts/rights.js';
 
@@ -11,7 +11,7 @@ export type Observation =
   | { readonly type: 'unregistered' | 'released'; readonly withdrawal?: EncodedContact }
   | ({ readonly type: 'found' } & Found)
   | { readonly type: 'pinged' }
-  | ({ readonly type: 'stood' } & Stood)
+  | ({ readonly type: 'reported' } & Reported)
   | { readonly type: 'buried'; readonly from?: EncodedContact }
   | ({ readonly type: 'handedOver' } & HandedOver)
   | ({ readonly type: 'announced' | 'withdrawn' } & Sender);
@@ -28,8 +28,8 @@ export function observe(contacts: Contacts, contact: EncodedContact, how: Observ
       return contacts.found(contact, how);
     case 'pinged':
       return contacts.pinged(contact);
-    case 'stood':
-      return contacts.stood(contact, how);
+    case 'reported':
+      return contacts.reported(contact, how);
     case 'buried':
       return contacts.buried(contact, how.from);
     case 'handedOver':

@@ -126,9 +126,9 @@ export class Arbitration {
     }
   }
 
-  #sound(standing: EncodedContact): EncodedContact {
+  #sound(current: EncodedContact): EncodedContact {
     this.#faultsInARow = 0;
-    return standing;
+    return current;
   }
 
   #fault(

@@ -16,7 +16,7 @@ export interface Found {
 }
 
 /** A holder has a contact of an id that this node announces. */
-export interface Stood {
+export interface Reported {
   /** How long the holder keeps the contact. */
   readonly ttlMs: number;
   readonly from?: EncodedContact;
@@ -36,7 +36,7 @@ export interface HandedOver {
 
 export interface Observed {
   /** The contact that is kept now. Absent when none is kept: after a withdrawal, or when a withdrawn contact is announced. */
-  readonly standing?: EncodedContact;
+  readonly current?: EncodedContact;
   /** The contact that was kept before, if it was another one. */
   readonly before?: EncodedContact;
   /** A node that does not host the entity repeated a known contact: nothing has changed. */
@@ -64,7 +64,7 @@ export interface ContactRules {
   found(contact: EncodedContact, how: Found): Observed;
   /** The host answered a ping with the contact of its entity. */
   pinged(contact: EncodedContact): Observed;
-  stood(contact: EncodedContact, how: Stood): Observed;
+  reported(contact: EncodedContact, how: Reported): Observed;
   /** A holder refuses our contact because this one was withdrawn. */
   buried(contact: EncodedContact): Observed;
   announced(contact: EncodedContact, sender: Sender): Observed;

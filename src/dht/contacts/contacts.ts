@@ -10,7 +10,7 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Circumstances } from './admission.js';
 import { ContactCache } from './contact-cache.js';
-import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
+import type { ContactRules, Found, HandedOver, Observed, Reported } from './contact-rules.js';
 import { DeadHosts } from './dead-hosts.js';
 import { HeldContacts, type Known } from './held-contacts.js';
 import { LocalRegistrations } from './local-registrations.js';
@@ -113,26 +113,26 @@ export class Contacts implements ContactStores {
   }
 
   /** The contact that a find returns without asking other nodes. For a set, only one found a moment ago: its hosts come and go. */
-  believed(id: ContactId): EncodedContact | undefined {
+  findLocally(id: ContactId): EncodedContact | undefined {
     if (this.#shared.has(id) && this.cache.get(id) === undefined) return undefined;
     const known = this.known(id);
-    return known !== undefined && this.isOthersToHold(known) ? this.cache.get(id) : known;
+    return known !== undefined && this.isHeldElsewhere(known) ? this.cache.get(id) : known;
   }
 
   /** Whether this node is neither the host of the contact nor one of its k holders. A former holder hears of no later changes. */
-  isOthersToHold(contact: EncodedContact): boolean {
+  isHeldElsewhere(contact: EncodedContact): boolean {
     return (
       this.hosted(contact.id) === undefined && this.#parts.routing.isTooFarToHold(contact.key, undefined)
     );
   }
 
   /** The contact that displaces our own registration: the current one, or one that was withdrawn, whichever is newer. */
-  against(own: EncodedContact): EncodedContact | undefined {
+  displacerOf(own: EncodedContact): EncodedContact | undefined {
     const current = this.registrations.current(own.id);
-    const standing = current?.equals(own) ? undefined : current;
+    const other = current?.equals(own) ? undefined : current;
     const isPart = this.registrations.isPart(own.id);
     const buried = isPart ? this.#shared.tombstone(own) : this.held.tombstones.of(own.id);
-    return buried !== undefined && this.isBuriedBy(buried, standing ?? own) ? buried : standing;
+    return buried !== undefined && this.isBuriedBy(buried, other ?? own) ? buried : other;
   }
 
   /** Whether the contact is the withdrawn one, or the arbiter prefers the withdrawn one. */
@@ -187,8 +187,8 @@ export class Contacts implements ContactStores {
   }
 
   /** A holder has the contact of an id that this node announces. */
-  stood(contact: EncodedContact, how: Stood): Observed | Refusal {
-    return this.#stopped(contact, how) ?? this.#rulesFor(contact).stood(contact, how);
+  reported(contact: EncodedContact, how: Reported): Observed | Refusal {
+    return this.#stopped(contact, how) ?? this.#rulesFor(contact).reported(contact, how);
   }
 
   /** A holder refuses our contact because this one was withdrawn. */
@@ -285,18 +285,18 @@ export class Contacts implements ContactStores {
 
   /** Another node repeats a held contact: that does not extend its lifetime. */
   #echoed({ id }: EncodedContact): Observed {
-    const standing = this.exact(id)?.contact;
-    standing?.forgetParsed();
-    return { ...(standing && { standing }), isEcho: true };
+    const current = this.exact(id)?.contact;
+    current?.forgetParsed();
+    return { ...(current && { current }), isEcho: true };
   }
 
   /** No other node can change this node's own contact. */
   #aboutOurselves(contact: EncodedContact): Observed {
     const own = this.#parts.self.contact;
-    if (own.equals(contact)) return { standing: own };
+    if (own.equals(contact)) return { current: own };
     const conflict = { incumbent: own.contact, candidate: contact.contact, standing: own.contact };
     this.#parts.reports.happened('conflict', conflict);
-    return { standing: own, before: own };
+    return { current: own, before: own };
   }
 }
 

@@ -135,32 +135,33 @@ export class HeldContacts {
   }
 
   /**
-   * Keeps what an announce has brought. `before`: what was held, `announced`: what arrived, `standing`: what the arbiter made of both,
+   * Keeps what an announce has brought. `before`: what was held, `announced`: what arrived, `current`: what the arbiter made of both,
    * `announcer`: the node that announced it, `ttlMs`: default its lifetime.
    */
   announce(
     before: EncodedContact | undefined,
     announced: EncodedContact,
-    standing: EncodedContact,
+    current: EncodedContact,
     announcer?: ContactId,
     ttlMs?: number,
   ): void {
     const held = this.#held.get(announced.id);
-    const hasStood = before !== undefined && equalBytes(before.bytes, standing.bytes);
-    if (before === undefined || standing === announced || (hasStood && announced.equals(before)))
-      return this.#set(standing, undefined, announcer, ttlMs);
+    const isUnchanged = before !== undefined && equalBytes(before.bytes, current.bytes);
+    if (before === undefined || current === announced || (isUnchanged && announced.equals(before)))
+      return this.#set(current, undefined, announcer, ttlMs);
     const host = hostOf(announced);
     // A loser does not keep the winner alive; a part of what was merged does.
-    if (hasStood && !held?.sources?.has(host) && !this.#isOfSeveral(standing)) return standing.forgetParsed();
+    if (isUnchanged && !held?.sources?.has(host) && !this.#isOfSeveral(current))
+      return current.forgetParsed();
     const sources = new Map(held && (held.sources ?? [[hostOf(contactOf(held)), held]]));
     const { bytes, lifetimeSeconds } = announced;
     const until = this.#now() + (ttlMs ?? lifetimeMsOf(announced));
     sources.set(host, { bytes: keptCopyOf(bytes), lifetimeSeconds, until });
     // It lives as long as the contact of the host that announces least often.
-    if (!hasStood)
-      standing.lifetimeSeconds =
+    if (!isUnchanged)
+      current.lifetimeSeconds =
         before.lifetimeSeconds && lifetimeSeconds && Math.max(before.lifetimeSeconds, lifetimeSeconds);
-    this.#set(standing, new Map([...sources].slice(-limits.partsOfContact)), announcer, ttlMs);
+    this.#set(current, new Map([...sources].slice(-limits.partsOfContact)), announcer, ttlMs);
   }
 
   #set(

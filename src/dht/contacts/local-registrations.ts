@@ -7,7 +7,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { EndedRegistrations } from './ended-registrations.js';
 
 /** The current contact where it is not the registration itself: the newer one of an actor that moved, or the union of a set. */
-interface Standing {
+interface Override {
   readonly contact: EncodedContact;
   /** When the word of other nodes expires. From then on our own registration counts again. */
   readonly until: number;
@@ -25,7 +25,7 @@ export class LocalRegistrations {
   // Contacts as registered here, which are announced again and again. In the order of their last changes. Bounded by the application.
   #own = new Map<ContactId, EncodedContact>();
   // Only for registrations with another current contact: a million others need no entry (bench: `memory`). Bounded as above.
-  readonly #standing = new Map<ContactId, Standing>();
+  readonly #overrides = new Map<ContactId, Override>();
   // Ids of sets: our registration is one part beside those of other hosts. Bounded as above.
   readonly #parts = new Set<ContactId>();
   readonly #ended: EndedRegistrations;
@@ -88,7 +88,7 @@ export class LocalRegistrations {
 
   /** The contact that other nodes are given. */
   current(id: ContactId): EncodedContact | undefined {
-    return this.#standingNow(id)?.contact ?? this.#own.get(id);
+    return this.#overrideOf(id)?.contact ?? this.#own.get(id);
   }
 
   has(id: ContactId): boolean {
@@ -104,8 +104,8 @@ export class LocalRegistrations {
    * has none of its own.
    */
   ttlMs(id: ContactId): number {
-    const standing = this.#standingNow(id);
-    if (standing !== undefined) return standing.until - this.#now();
+    const override = this.#overrideOf(id);
+    if (override !== undefined) return override.until - this.#now();
     return 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Number.POSITIVE_INFINITY);
   }
 
@@ -124,14 +124,14 @@ export class LocalRegistrations {
     const lifetimeSeconds = before?.lifetimeSeconds;
     if (lifetimeSeconds !== undefined) own.lifetimeSeconds ??= lifetimeSeconds;
     // Where another contact had displaced it, listeners have taken it for moved.
-    const countsAgain = current === own && this.#standing.has(own.id);
+    const countsAgain = current === own && this.#overrides.has(own.id);
     const isChanged = countsAgain || before === undefined || !equalBytes(before.bytes, own.bytes);
     if (isChanged) this.#change(own);
     else own.change = before.change;
     this.#own.set(own.id, own);
     this.#parts.delete(own.id);
-    if (current === own) this.#standing.delete(own.id);
-    else this.#standing.set(own.id, { contact: current, until: this.#now() + ttlMs });
+    if (current === own) this.#overrides.delete(own.id);
+    else this.#overrides.set(own.id, { contact: current, until: this.#now() + ttlMs });
     if (isChanged) this.#tell(own.id, own);
   }
 
@@ -158,10 +158,10 @@ export class LocalRegistrations {
 
   /** Registrations of this node count again where the host that displaced them has died. Readers of the changes are told. */
   restore(hasDied: (contact: EncodedContact) => boolean): void {
-    for (const [id, { contact }] of [...this.#standing]) {
+    for (const [id, { contact }] of [...this.#overrides]) {
       const own = this.#own.get(id);
       if (own === undefined || !hasDied(contact)) continue;
-      this.#standing.delete(id);
+      this.#overrides.delete(id);
       this.#change(own);
       this.#own.set(id, own);
       this.#tell(id, own);
@@ -172,13 +172,13 @@ export class LocalRegistrations {
   clear(): Map<ContactId, EncodedContact> {
     const own = this.#own;
     this.#own = new Map();
-    this.#standing.clear();
+    this.#overrides.clear();
     this.#parts.clear();
     return own;
   }
 
   delete(id: ContactId): boolean {
-    this.#standing.delete(id);
+    this.#overrides.delete(id);
     this.#parts.delete(id);
     const hasEnded = this.#own.delete(id);
     if (hasEnded) this.#ended.add(id, this.#firstNumber + ++this.#changes);
@@ -198,8 +198,8 @@ export class LocalRegistrations {
     for (const listener of this.#listeners) listener(change);
   }
 
-  #standingNow(id: ContactId): Standing | undefined {
-    const standing = this.#standing.size === 0 ? undefined : this.#standing.get(id);
-    return standing !== undefined && this.#now() < standing.until ? standing : undefined;
+  #overrideOf(id: ContactId): Override | undefined {
+    const override = this.#overrides.size === 0 ? undefined : this.#overrides.get(id);
+    return override !== undefined && this.#now() < override.until ? override : undefined;
   }
 }

@@ -21,12 +21,12 @@ export class OwnContacts {
     const { registrations, held, cache } = this.#stores;
     const { id } = contact;
     const own = settle(this.#parts, registrations.own(id), contact);
-    const standing = known === undefined ? own : this.#parts.arbitration.decide(known, own);
-    registrations.set(own, standing.equals(own) ? own : standing, ttlMs);
+    const current = known === undefined ? own : this.#parts.arbitration.decide(known, own);
+    registrations.set(own, current.equals(own) ? own : current, ttlMs);
     held.tombstones.forget(id);
     held.delete(id);
     cache.delete(id);
-    return { standing, ...(known && !known.equals(contact) && { before: known }) };
+    return { current, ...(known && !known.equals(contact) && { before: known }) };
   }
 
   /** Buries the registration only where no other contact has displaced it: the entity may have moved, or belong to a set. */
@@ -38,58 +38,57 @@ export class OwnContacts {
     return {};
   }
 
-  /** Another node has `contact`. `standing`: the result of the arbiter for `before` and `contact`. */
-  met(contact: EncodedContact, before: EncodedContact, standing: EncodedContact, ttlMs: number): void {
-    if (standing !== before) this.#giveWay(contact, standing, ttlMs);
-    else if (!this.#confirm(contact, standing, ttlMs)) this.#parts.registrar.onClaimRefused(contact.id);
+  /** Another node has `contact`. `current`: the result of the arbiter for `before` and `contact`. */
+  met(contact: EncodedContact, before: EncodedContact, current: EncodedContact, ttlMs: number): void {
+    if (current !== before) this.#giveWay(contact, current, ttlMs);
+    else if (!this.#confirm(contact, current, ttlMs)) this.#parts.registrar.onClaimRefused(contact.id);
   }
 
   /** Each new version of a contact meets the previous one at its holders. That is a conflict only if the previous one wins or is merged. */
-  stood(contact: EncodedContact, ttlMs: number, isFormer: boolean): Observed {
+  reported(contact: EncodedContact, ttlMs: number, isFormer: boolean): Observed {
     const { arbitration } = this.#parts;
     const before = this.#stores.registrations.current(contact.id);
     if (before === undefined) return {};
-    let standing = arbitration.decide(before, contact);
+    let current = arbitration.decide(before, contact);
     // An arbiter that always takes the later contact must see the registration as the later one.
-    if (isFormer && standing.equals(contact) && arbitration.decide(contact, before).equals(before))
-      standing = before;
-    if (standing !== before) this.#giveWay(contact, standing, ttlMs);
-    else this.#confirm(contact, standing, ttlMs);
-    return { standing };
+    if (isFormer && current.equals(contact) && arbitration.decide(contact, before).equals(before))
+      current = before;
+    if (current !== before) this.#giveWay(contact, current, ttlMs);
+    else this.#confirm(contact, current, ttlMs);
+    return { current };
   }
 
   /** The contact was withdrawn. A registration that it had displaced counts again. */
-  withdrawn(contact: EncodedContact, own: EncodedContact, standing: EncodedContact): void {
-    if (this.#isEnded(standing, own, contact))
-      this.#stores.registrations.set(own, own, limits.registrationMs);
+  withdrawn(contact: EncodedContact, own: EncodedContact, current: EncodedContact): void {
+    if (this.#isEnded(current, own, contact)) this.#stores.registrations.set(own, own, limits.registrationMs);
   }
 
   /** Whether the withdrawal ends the contact that displaced our own. */
-  #isEnded(standing: EncodedContact, own: EncodedContact, withdrawn: EncodedContact): boolean {
-    if (standing.equals(withdrawn)) return true;
+  #isEnded(current: EncodedContact, own: EncodedContact, withdrawn: EncodedContact): boolean {
+    if (current.equals(withdrawn)) return true;
     // Signed groups withdraw by a new contact; the arbiter tells whether it ends this one.
-    if (this.#parts.admission === undefined || standing.equals(own)) return false;
-    return this.#parts.arbitration.decide(standing, withdrawn) === withdrawn;
+    if (this.#parts.admission === undefined || current.equals(own)) return false;
+    return this.#parts.arbitration.decide(current, withdrawn) === withdrawn;
   }
 
   /** Renews the current contact if `contact` equals it, or is a part of it that another host registered. Returns whether it did. */
-  #confirm(contact: EncodedContact, standing: EncodedContact, ttlMs: number): boolean {
+  #confirm(contact: EncodedContact, current: EncodedContact, ttlMs: number): boolean {
     const { registrations } = this.#stores;
     const own = registrations.own(contact.id) as EncodedContact;
     const together = this.#parts.arbitration.decide(own, contact);
     const isPart = !together.equals(own) && !together.equals(contact);
-    if (!isPart && !contact.equals(standing)) return false;
+    if (!isPart && !contact.equals(current)) return false;
     registrations.renew(contact.id, ttlMs);
     return true;
   }
 
   /** Another contact has won against our registration, or is merged with it. */
-  #giveWay(contact: EncodedContact, standing: EncodedContact, ttlMs: number): void {
+  #giveWay(contact: EncodedContact, current: EncodedContact, ttlMs: number): void {
     const { arbitration, registrar } = this.#parts;
     const { registrations } = this.#stores;
-    registrations.learn(contact.id, standing, ttlMs);
+    registrations.learn(contact.id, current, ttlMs);
     const own = registrations.own(contact.id);
-    const hasLost = standing.equals(contact) && own !== undefined && !own.equals(standing);
-    if (hasLost && !arbitration.isMerged(own, standing)) registrar.onDisplaced(own, standing);
+    const hasLost = current.equals(contact) && own !== undefined && !own.equals(current);
+    if (hasLost && !arbitration.isMerged(own, current)) registrar.onDisplaced(own, current);
   }
 }

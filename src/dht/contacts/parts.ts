@@ -38,7 +38,7 @@ export interface ContactsParts {
     /** Another node claimed an id that is registered here, and lost. The holders should be told our contact again. */
     onClaimRefused(id: ContactId): void;
     /** A registration has lost to the contact of another node. */
-    onDisplaced(own: EncodedContact, standing: EncodedContact): void;
+    onDisplaced(own: EncodedContact, current: EncodedContact): void;
   };
 }
 

@@ -47,11 +47,11 @@ export function foreign(contact: EncodedContact, { from }: Sender): Refusal | un
  * address, as a host that was started anew under another id. `announcer`: the node that has announced the contact, where that is known.
  */
 export function mayWithdraw(
-  standing: EncodedContact,
+  current: EncodedContact,
   announcer: ContactId | undefined,
   sender: Sender,
 ): boolean {
-  return announcer === sender.from.id || isHostOrRelay(standing, sender);
+  return announcer === sender.from.id || isHostOrRelay(current, sender);
 }
 
 /** Whether the sender is known to host the contact, or to be one of the relays that it names. */

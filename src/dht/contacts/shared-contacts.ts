@@ -5,7 +5,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
+import type { ContactRules, Found, HandedOver, Observed, Reported } from './contact-rules.js';
 import { type Known, lifetimeMsOf } from './held-contacts.js';
 import type { ContactStores, ContactsParts } from './parts.js';
 import { hostOf, mayWithdraw, type Sender } from './rights.js';
@@ -84,12 +84,12 @@ export class SharedContacts implements ContactRules {
     // Announced by this host before it was started anew.
     held.endPart(id, host);
     cache.delete(id);
-    return { standing: this.known(id) ?? own };
+    return { current: this.known(id) ?? own };
   }
 
   unregister(contact: EncodedContact, withdrawal: EncodedContact | undefined): Observed {
     const own = this.#stores.registrations.own(contact.id);
-    if (own !== undefined && this.#parts.arbitration.keeps(own, contact)) return { standing: own };
+    if (own !== undefined && this.#parts.arbitration.keeps(own, contact)) return { current: own };
     return this.release(contact, withdrawal);
   }
 
@@ -103,11 +103,11 @@ export class SharedContacts implements ContactRules {
   }
 
   found(part: EncodedContact, { ttlMs, earlier }: Found): Observed {
-    return { standing: this.#found(part, ttlMs, earlier) };
+    return { current: this.#found(part, ttlMs, earlier) };
   }
 
-  stood(part: EncodedContact, { ttlMs }: Stood): Observed {
-    return { standing: this.#found(part, ttlMs, this.#stores.cache.get(part.id)) };
+  reported(part: EncodedContact, { ttlMs }: Reported): Observed {
+    return { current: this.#found(part, ttlMs, this.#stores.cache.get(part.id)) };
   }
 
   /** A host answers with its own part only, which tells nothing of the others. */
@@ -131,7 +131,7 @@ export class SharedContacts implements ContactRules {
       this.#dropFormer(part, from.id);
     }
     held.keepPart(host, { contact: part, ttlMs: lifetimeMsOf(part), announcer: from.id });
-    return { standing: part };
+    return { current: part };
   }
 
   /** The host has confirmed that it has this part. A part that the host announced here itself keeps its own lifetime. */
@@ -143,15 +143,15 @@ export class SharedContacts implements ContactRules {
     const isHeard = held.partOf(id, host)?.contact.equals(part);
     if (isHeard || haveSameAddresses(part, self.contact) || routing.isTooFarToHold(key, undefined)) return {};
     held.keepPart(host, { contact: part, ttlMs: Math.min(ttlMs, limits.registrationMs), announcer });
-    return { standing: part };
+    return { current: part };
   }
 
   withdrawn(part: EncodedContact, sender: Sender): Observed {
     const { held, cache } = this.#stores;
     const host = hostOf(part, sender.from.id);
-    const standing = held.partOf(part.id, host);
-    if (standing !== undefined && !mayWithdraw(standing.contact, standing.announcer, sender))
-      return { standing: standing.contact };
+    const current = held.partOf(part.id, host);
+    if (current !== undefined && !mayWithdraw(current.contact, current.announcer, sender))
+      return { current: current.contact };
     held.endPart(part.id, host);
     this.#dropFormer(part, sender.from.id);
     held.tombstones.add(part, host);

@@ -5,7 +5,7 @@ import { limits } from '../../base/limits.js';
 import { haveSameAddresses, isRelocated } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { settle } from './conflict.js';
-import type { ContactRules, Found, HandedOver, Observed, Stood } from './contact-rules.js';
+import type { ContactRules, Found, HandedOver, Observed, Reported } from './contact-rules.js';
 import { type Known, lifetimeMsOf } from './held-contacts.js';
 import { OwnContacts } from './own-contacts.js';
 import type { ContactStores, ContactsParts } from './parts.js';
@@ -45,7 +45,7 @@ export class SingleContacts implements ContactRules {
   unregister(contact: EncodedContact, withdrawal = contact): Observed {
     const { registrations, cache, held } = this.#stores;
     const stored = this.known(contact.id);
-    if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { standing: stored };
+    if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { current: stored };
     registrations.delete(contact.id);
     cache.delete(contact.id);
     held.bury(withdrawal);
@@ -59,15 +59,15 @@ export class SingleContacts implements ContactRules {
   found(contact: EncodedContact, { ttlMs }: Found): Observed {
     if (this.#isWithdrawn(contact)) return {};
     const mostMs = boundedTtl(ttlMs);
-    return this.#meet(contact, mostMs, (standing) => this.#stores.cache.set(standing, mostMs));
+    return this.#meet(contact, mostMs, (current) => this.#stores.cache.set(current, mostMs));
   }
 
   pinged(contact: EncodedContact): Observed {
     return this.found(contact, { ttlMs: limits.cacheMs });
   }
 
-  stood(contact: EncodedContact, { ttlMs, isFormer = false }: Stood): Observed {
-    return this.#own.stood(contact, boundedTtl(ttlMs), isFormer);
+  reported(contact: EncodedContact, { ttlMs, isFormer = false }: Reported): Observed {
+    return this.#own.reported(contact, boundedTtl(ttlMs), isFormer);
   }
 
   /** Holders may remember different contacts of the id: the newest counts. */
@@ -87,8 +87,8 @@ export class SingleContacts implements ContactRules {
     if (buried !== undefined && this.isBuriedBy(buried, contact)) return { before: buried };
     if (!registrations.has(id) && this.#parts.routing.isTooFarToHold(key, reach))
       return this.#heardInPassing(contact);
-    const observed = this.#meet(contact, lifetimeMsOf(contact), (standing, before) => {
-      held.announce(before, contact, standing, from.id);
+    const observed = this.#meet(contact, lifetimeMsOf(contact), (current, before) => {
+      held.announce(before, contact, current, from.id);
       // Where none is held, the cache may have a newer contact, which stays.
       if (held.get(id) !== undefined) cache.delete(id);
     });
@@ -105,30 +105,30 @@ export class SingleContacts implements ContactRules {
     const isOurs = registrations.has(id) || haveSameAddresses(contact, self.contact);
     if (isOurs || this.#isWithdrawn(contact) || routing.isTooFarToHold(key, undefined)) return {};
     const before = held.get(id);
-    const standing = settle(this.#parts, before?.contact, contact);
+    const current = settle(this.#parts, before?.contact, contact);
     if (!before?.contact.equals(contact)) {
       const mostMs = Math.max(boundedTtl(ttlMs), before?.ttlMs ?? 0);
-      held.announce(before?.contact, contact, standing, announcer, mostMs);
+      held.announce(before?.contact, contact, current, announcer, mostMs);
     }
-    return { standing };
+    return { current };
   }
 
   withdrawn(contact: EncodedContact, sender: Sender, isVouched: boolean): Observed {
     const { registrations, held, cache } = this.#stores;
     const { id } = contact;
-    const mayEnd = (standing: EncodedContact, announcer?: ContactId) =>
-      isVouched || mayWithdraw(standing, announcer, sender);
+    const mayEnd = (current: EncodedContact, announcer?: ContactId) =>
+      isVouched || mayWithdraw(current, announcer, sender);
     const own = registrations.own(id);
     if (own !== undefined) {
-      const standing = registrations.current(id) as EncodedContact;
-      if (mayEnd(standing)) this.#own.withdrawn(contact, own, standing);
-      return { standing: own };
+      const current = registrations.current(id) as EncodedContact;
+      if (mayEnd(current)) this.#own.withdrawn(contact, own, current);
+      return { current: own };
     }
     this.#dropRelocated(contact, sender.from.id);
     const kept = held.get(id)?.contact;
     const stored = kept ?? cache.get(id);
-    if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { standing: stored };
-    if (kept !== undefined && !mayEnd(kept, held.announcerOf(id))) return { standing: kept };
+    if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { current: stored };
+    if (kept !== undefined && !mayEnd(kept, held.announcerOf(id))) return { current: kept };
     // Any node can cause this, since it only makes the next find ask the network.
     cache.delete(id);
     const by = sender.from.id;
@@ -169,8 +169,8 @@ export class SingleContacts implements ContactRules {
     const { id } = contact;
     if (this.known(id) === undefined) return {};
     const isHeld = held.get(id) !== undefined;
-    const observed = this.#meet(contact, lifetimeMsOf(contact), (standing) => {
-      if (!isHeld) cache.set(standing, cache.ttlMs(id));
+    const observed = this.#meet(contact, lifetimeMsOf(contact), (current) => {
+      if (!isHeld) cache.set(current, cache.ttlMs(id));
     });
     return isHeld ? observed : {};
   }
@@ -182,18 +182,18 @@ export class SingleContacts implements ContactRules {
   #meet(
     contact: EncodedContact,
     ttlMs: number,
-    write: (standing: EncodedContact, before: EncodedContact | undefined) => void,
+    write: (current: EncodedContact, before: EncodedContact | undefined) => void,
   ): Observed {
     const { registrations, held } = this.#stores;
     const { id } = contact;
     const before = this.known(id);
-    const standing = settle(this.#parts, before, contact);
-    if (registrations.has(id)) this.#own.met(contact, before as EncodedContact, standing, ttlMs);
+    const current = settle(this.#parts, before, contact);
+    if (registrations.has(id)) this.#own.met(contact, before as EncodedContact, current, ttlMs);
     else {
-      if (held.get(id) !== undefined && standing !== before) held.replace(standing);
-      write(standing, before);
+      if (held.get(id) !== undefined && current !== before) held.replace(current);
+      write(current, before);
     }
-    return { standing, ...(before && !before.equals(contact) && { before }) };
+    return { current, ...(before && !before.equals(contact) && { before }) };
   }
 }
 

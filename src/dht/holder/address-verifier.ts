@@ -17,7 +17,7 @@ export interface AddressVerifierParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
   readonly peers: Pick<Peers, 'pingAt'>;
-  readonly self: Pick<OwnNode, 'speaks'>;
+  readonly self: Pick<OwnNode, 'hasTransport'>;
   readonly routing: Pick<Routing, 'hasAnsweredAt' | 'askAtAddress'>;
 }
 
@@ -58,7 +58,8 @@ export class AddressVerifier {
     let areProved: boolean | undefined;
     // Without a list of them: this is asked with each contact that a node announces.
     for (const address of addressesOf(peer))
-      if (self.speaks(address.type) && areProved !== false) areProved = routing.hasAnsweredAt(address, peer);
+      if (self.hasTransport(address.type) && areProved !== false)
+        areProved = routing.hasAnsweredAt(address, peer);
     if (areProved === undefined) return 'unasked';
     if (areProved) return 'proved';
     const finding = this.#findings.get(session);
@@ -94,7 +95,7 @@ export class AddressVerifier {
     }
     // One address has answered. The others are as good as that one, unless nobody is there.
     const others = addressesOf(contact).filter(
-      (address) => self.speaks(address.type) && !routing.hasAnsweredAt(address, contact),
+      (address) => self.hasTransport(address.type) && !routing.hasAnsweredAt(address, contact),
     );
     const faults = await Promise.all(
       others.map((address) => this.#parts.peers.pingAt(address, contact).catch((reason) => reason)),

@@ -15,7 +15,7 @@ import { AddressVerifier, type AddressVerifierParts } from './address-verifier.j
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface HolderParts extends AddressVerifierParts {
-  readonly shifts: TickBudget;
+  readonly tickBudget: TickBudget;
   readonly contacts: Contacts;
   readonly relayService: Pick<RelayService, 'announced' | 'withdrawn'>;
   readonly reports: Pick<Reports, 'refused'>;
@@ -137,7 +137,7 @@ export class Holder {
   async #judge(session: Session): Promise<void> {
     const { waiting } = this.#asked.get(session) as Asked;
     while (waiting.length > 0) {
-      await this.#parts.shifts.next();
+      await this.#parts.tickBudget.next();
       for (const [how, contact, afterMark] of waiting.splice(0, limits.contactsInPart)) {
         this.#waitingBytes -= contact.bytes.length;
         const outcome =

@@ -126,7 +126,7 @@ export class Finder {
     if (extensions.areVetted) return listed;
     if (options.arbiterAdmission === undefined) return this.#usable(listed);
     const observed = contacts.pinged(listed);
-    return observed instanceof Refusal ? undefined : this.#usable(observed.standing);
+    return observed instanceof Refusal ? undefined : this.#usable(observed.current);
   }
 
   /** On behalf of a node that reaches less: what this node finds itself, and for how long it is vouched for. */
@@ -148,7 +148,7 @@ export class Finder {
     const isRegistered = contacts.registrations.has(id);
     if (agree === 1) {
       // Of the node itself nobody else knows better; an entity that is registered here may have moved.
-      const known = this.#sound(fresh && !isRegistered ? contacts.hosted(id) : contacts.believed(id));
+      const known = this.#sound(fresh && !isRegistered ? contacts.hosted(id) : contacts.findLocally(id));
       if (known !== undefined && !(fresh && isRegistered) && !handOver.isInDoubt(known)) return known;
       if (!fresh && contacts.cache.isMissing(id)) return undefined;
     }
@@ -298,9 +298,9 @@ export class Finder {
       reports.refused(step.peer.contact.id, observed);
       return NOTHING;
     }
-    return observed.standing === undefined
+    return observed.current === undefined
       ? { withdrawn: contact }
-      : { found: this.#usable(observed.standing) };
+      : { found: this.#usable(observed.current) };
   }
 
   /** Whether a complete list lacks the contact. It may be left from a member that has another address now. */
@@ -313,7 +313,7 @@ export class Finder {
   #mayBeOutdated(contact: EncodedContact): boolean {
     const { contacts, handOver } = this.#parts;
     return (
-      contacts.isOthersToHold(contact) || handOver.isInDoubt(contact) || this.#sound(contact) === undefined
+      contacts.isHeldElsewhere(contact) || handOver.isInDoubt(contact) || this.#sound(contact) === undefined
     );
   }
 

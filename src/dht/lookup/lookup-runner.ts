@@ -59,7 +59,7 @@ export interface LookupRunnerParts {
   readonly alarms: Alarms;
   readonly self: {
     readonly contact: Pick<EncodedContact, 'key' | 'addresses'> & { readonly id: string };
-    readonly spoken: Reach;
+    readonly transportNames: Reach;
   };
   readonly bootstrap: Pick<Bootstrap, 'start' | 'tried'>;
   readonly bridges: Pick<Bridges, 'contacts'>;
@@ -218,7 +218,7 @@ export class LookupRunner {
     const { self, bridges } = this.#parts;
     return new OnBehalf(key, {
       now: this.#driver.now,
-      isBridging: (contact) => isBridging(self.spoken, contact),
+      isBridging: (contact) => isBridging(self.transportNames, contact),
       bridges: () => bridges.contacts,
       findThrough: (contact, signal) => this.#parts.findThrough(contact, target, signal),
     });

@@ -56,5 +56,5 @@ export async function verifyWithHost(
   }
   if (!current?.equals(contact) && contacts.staleness(contact) !== undefined) contacts.drop(contact);
   const observed = current && contacts.pinged(current);
-  return observed instanceof Refusal ? unverified : observed?.standing;
+  return observed instanceof Refusal ? unverified : observed?.current;
 }

@@ -249,7 +249,7 @@ export class Registrar {
     const withdrawal = registered && self.withdrawalOf(registered);
     const observed = contacts[how](contact, withdrawal);
     if (observed instanceof Refusal) throw DisgoverError.from(observed);
-    if (observed.standing !== undefined) return false;
+    if (observed.current !== undefined) return false;
     const isHeld = this.#announcer.isHeld(id);
     this.#announcer.forget(id);
     this.#relayed.forget(id);

@@ -43,7 +43,7 @@ export class ExactVersions implements Versions {
 
   rival(id: ContactId): Contact | undefined {
     const own = this.own(id);
-    return own && this.#parts.contacts.against(own)?.contact;
+    return own && this.#parts.contacts.displacerOf(own)?.contact;
   }
 
   publish(packed: PackedContact, onDone: () => void = ignore): void {

@@ -32,7 +32,7 @@ export function askHost<Result>(
 ): Promise<Result> {
   const addresses = addressesOf(asked);
   for (const { type } of addresses) {
-    if (!parts.self.speaks(type)) continue;
+    if (!parts.self.hasTransport(type)) continue;
     return parts.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
       // The host is the node that was asked for, so it is no stranger.
       if (isVisit && peer?.id === asked.id) parts.routing.verify(peer);
@@ -80,7 +80,7 @@ function askerOf(
     };
   }
   // The relay may have other addresses here than for the host.
-  const relay = routing.get(via) ?? (self.speaks(address.type) ? relayAt(via, address) : undefined);
+  const relay = routing.get(via) ?? (self.hasTransport(address.type) ? relayAt(via, address) : undefined);
   if (relay === undefined) return undefined;
   return async () => contactIn(await client.pingThrough(relay, asked.idBytes, { signal }), asked);
 }

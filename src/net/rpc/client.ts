@@ -93,7 +93,7 @@ export class RpcClient {
    * Sends the bytes of an extension with a PING. Resolves to what the peer's has answered, which is taken out of the answer. @throws as
    * `ping`.
    */
-  tell(
+  askExtension(
     peer: EncodedContact,
     tag: number,
     bytes: Uint8Array | undefined,

@@ -31,7 +31,7 @@ const version = (vectorClock: number, at = host, fields: Record<string, unknown>
 const elsewhere: readonly Observation[] = [
   { type: 'found', ttlMs },
   { type: 'found', ttlMs, from: other },
-  { type: 'stood', ttlMs, from: other },
+  { type: 'reported', ttlMs, from: other },
   { type: 'buried', from: other },
   { type: 'announced', from: host },
   { type: 'announced', from: host, isAddressProved: true },

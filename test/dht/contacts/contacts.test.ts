@@ -100,7 +100,7 @@ describe('Contacts', () => {
   context('when a host announces what it hosts', () => {
     it('holds it for an hour', () => {
       const node = new Node();
-      expect(node.announce(version(1))).to.deep.equal({ standing: version(1) });
+      expect(node.announce(version(1))).to.deep.equal({ current: version(1) });
       expect(node.contacts.exact(id)).to.deep.equal({ contact: version(1), ttlMs: HOUR });
     });
 
@@ -200,9 +200,9 @@ describe('Contacts', () => {
     it('asks others once nodes nearer to the key have come, which hear of changes in its stead', () => {
       const node = new Node();
       node.announce(version(1));
-      expect(node.contacts.believed(id)?.equals(version(1))).to.equal(true);
+      expect(node.contacts.findLocally(id)?.equals(version(1))).to.equal(true);
       node.isTooFar = true;
-      expect(node.contacts.believed(id)).to.equal(undefined);
+      expect(node.contacts.findLocally(id)).to.equal(undefined);
     });
 
     it('keeps a copy of its own no older than that, all the same', () => {
@@ -237,7 +237,7 @@ describe('Contacts', () => {
       const node = new Node();
       node.announce(version(2));
       const observed = node.announce(version(1, encodedNodeOf('late')), encodedNodeOf('late'));
-      expect(observed.standing?.equals(version(2))).to.equal(true);
+      expect(observed.current?.equals(version(2))).to.equal(true);
       expect(node.conflicts).to.have.length(1);
       expect(node.conflicts[0]).to.deep.include({
         incumbent: version(2).contact,
@@ -277,7 +277,7 @@ describe('Contacts', () => {
       it(`is not changed by what is ${how.type} (steal-own-id)`, () => {
         const node = new Node();
         const claim = encodedNodeOf('own', { vectorClock: Number.MAX_SAFE_INTEGER, data: 'mine' });
-        expect(node.observe(claim, how).standing).to.equal(own);
+        expect(node.observe(claim, how).current).to.equal(own);
         expect(node.contacts.hosted(own.id)).to.equal(own);
         expect(node.conflicts).to.have.length(1);
         expect(node.contacts.known(own.id)).to.equal(own);
@@ -286,7 +286,7 @@ describe('Contacts', () => {
 
     it('is no conflict when it says the same', () => {
       const node = new Node();
-      expect(node.announce(encodedNodeOf('own'), own)).to.deep.equal({ standing: own });
+      expect(node.announce(encodedNodeOf('own'), own)).to.deep.equal({ current: own });
       expect(node.conflicts).to.deep.equal([]);
     });
   });
@@ -294,7 +294,7 @@ describe('Contacts', () => {
   context('when an entity is registered here', () => {
     it('hosts it', () => {
       const node = new Node();
-      expect(node.register(version(1, own)).standing).to.deep.equal(version(1, own));
+      expect(node.register(version(1, own)).current).to.deep.equal(version(1, own));
       expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
       expect(node.contacts.exact(id)?.ttlMs).to.equal(HOUR);
     });
@@ -302,7 +302,7 @@ describe('Contacts', () => {
     it('is not replaced by an older version that is registered after it', () => {
       const node = new Node();
       node.register(version(2, own));
-      expect(node.register(version(1, own)).standing?.contact).to.include({ vectorClock: 2 });
+      expect(node.register(version(1, own)).current?.contact).to.include({ vectorClock: 2 });
     });
 
     it('gives way to a newer one that is announced, and tells of it', () => {
@@ -375,7 +375,7 @@ describe('Contacts', () => {
       ] as const) {
         const node = new Node((_incumbent, candidate) => candidate);
         node.register(registered);
-        node.observe(other, { type: 'stood', ttlMs: HOUR, isFormer });
+        node.observe(other, { type: 'reported', ttlMs: HOUR, isFormer });
         expect(node.known?.equals(standing)).to.equal(true);
       }
     });
@@ -383,15 +383,15 @@ describe('Contacts', () => {
     it('vouches for the newer one no longer than was vouched for it', () => {
       const node = new Node();
       node.register(version(1, own));
-      node.observe(version(2), { type: 'stood', ttlMs: 90_000 });
+      node.observe(version(2), { type: 'reported', ttlMs: 90_000 });
       expect(node.contacts.exact(id)?.ttlMs).to.equal(90_000);
       node.now = START + 60_000;
-      node.observe(version(2), { type: 'stood', ttlMs: 30_000 });
+      node.observe(version(2), { type: 'reported', ttlMs: 30_000 });
       expect(node.contacts.exact(id)?.ttlMs).to.equal(30_000);
     });
 
     it('counts again after an hour, even if a holder vouches for the newer one for longer', () => {
-      for (const type of ['stood', 'found'] as const) {
+      for (const type of ['reported', 'found'] as const) {
         const node = new Node();
         node.register(version(1, own));
         node.observe(version(2), { type, ttlMs: (2 ** 32 - 1) * 1_000 });
@@ -421,7 +421,7 @@ describe('Contacts', () => {
       const node = new Node();
       node.register(version(2, own));
       expect(
-        node.observe(version(1), { type: 'stood', ttlMs: HOUR }).standing?.equals(version(2, own)),
+        node.observe(version(1), { type: 'reported', ttlMs: HOUR }).current?.equals(version(2, own)),
       ).to.equal(true);
       expect([node.conflicts, node.claimsRefused]).to.deep.equal([[], []]);
     });
@@ -439,7 +439,7 @@ describe('Contacts', () => {
     it('follows what was known before, held or found', () => {
       const node = new Node();
       node.announce(version(5));
-      expect(node.register(version(1, own)).standing?.equals(version(5))).to.equal(true);
+      expect(node.register(version(1, own)).current?.equals(version(5))).to.equal(true);
       expect([node.contacts.held.size, node.contacts.cache.size]).to.deep.equal([0, 0]);
     });
   });
@@ -494,7 +494,7 @@ describe('Contacts', () => {
     it('changes nothing when the arbiter keeps the known contact', () => {
       const node = new Node();
       node.register(version(5, own));
-      expect(node.observe(version(4, own), { type: 'unregistered' }).standing).not.to.equal(undefined);
+      expect(node.observe(version(4, own), { type: 'unregistered' }).current).not.to.equal(undefined);
       expect(node.contacts.registrations.has(id)).to.equal(true);
     });
 
@@ -539,7 +539,7 @@ describe('Contacts', () => {
       it(`is not brought back by a late announce of the ${what} one, which is told of it`, () => {
         const node = withdrawn();
         const observed = node.announce(version(clock));
-        expect(observed.standing).to.equal(undefined);
+        expect(observed.current).to.equal(undefined);
         expect(observed.before?.equals(version(2))).to.equal(true);
         expect(node.known).to.equal(undefined);
       });
@@ -600,16 +600,16 @@ describe('Contacts', () => {
     it('is in the way of our own that is older', () => {
       const node = new Node();
       node.register(version(1, own));
-      expect(node.contacts.against(version(1, own))).to.equal(undefined);
+      expect(node.contacts.displacerOf(version(1, own))).to.equal(undefined);
       node.observe(version(2), { type: 'buried' });
-      expect(node.contacts.against(version(1, own))?.equals(version(2))).to.equal(true);
+      expect(node.contacts.displacerOf(version(1, own))?.equals(version(2))).to.equal(true);
     });
 
     it('is not in the way of our own that is newer', () => {
       const node = new Node();
       node.register(version(3, own));
       node.observe(version(2), { type: 'buried' });
-      expect(node.contacts.against(version(3, own))).to.equal(undefined);
+      expect(node.contacts.displacerOf(version(3, own))).to.equal(undefined);
     });
 
     it('is in the way though another holder remembers an older one, or still has it', () => {
@@ -617,8 +617,8 @@ describe('Contacts', () => {
       node.register(version(1, own));
       node.observe(version(3), { type: 'buried' });
       node.observe(version(2), { type: 'buried' });
-      node.observe(version(2), { type: 'stood', ttlMs: 60_000 });
-      expect(node.contacts.against(version(1, own))?.equals(version(3))).to.equal(true);
+      node.observe(version(2), { type: 'reported', ttlMs: 60_000 });
+      expect(node.contacts.displacerOf(version(1, own))?.equals(version(3))).to.equal(true);
     });
   });
 
@@ -662,7 +662,7 @@ describe('Contacts', () => {
     const { contacts } = new Node();
     expectRefusal(observe(contacts, version(1), { type: 'announced', from: host }), 'DIAL_FAILED');
     const isTaken = { type: 'announced', from: host, isAddressTaken: true } as const;
-    expect(observe(contacts, version(1), isTaken)).to.deep.equal({ standing: version(1) });
+    expect(observe(contacts, version(1), isTaken)).to.deep.equal({ current: version(1) });
   });
 
   it('gives way to a contact from elsewhere for no longer than that lives', () => {
@@ -689,9 +689,9 @@ describe('Contacts', () => {
     it('keeps the newer one that was cached', () => {
       const node = new Node();
       node.observe(version(2), { type: 'found', ttlMs: 30_000 });
-      expect(
-        node.observe(version(1), { type: 'found', ttlMs: 30_000 }).standing?.equals(version(2)),
-      ).to.equal(true);
+      expect(node.observe(version(1), { type: 'found', ttlMs: 30_000 }).current?.equals(version(2))).to.equal(
+        true,
+      );
     });
 
     it('believes its own memory of a withdrawal before an older contact', () => {
@@ -699,7 +699,7 @@ describe('Contacts', () => {
       node.observe(version(2), { type: 'unregistered' });
       expect(node.observe(version(1), { type: 'found', ttlMs: HOUR })).to.deep.equal({});
       expect(node.known).to.equal(undefined);
-      expect(node.observe(version(3), { type: 'found', ttlMs: HOUR }).standing?.equals(version(3))).to.equal(
+      expect(node.observe(version(3), { type: 'found', ttlMs: HOUR }).current?.equals(version(3))).to.equal(
         true,
       );
     });

@@ -151,12 +151,12 @@ describe('SharedContacts', () => {
       const node = new Node();
       node.observe(part(own, 'o'), { type: 'registered' });
       node.isTooFar = true;
-      node.observe(part(ada, 'a', 'o'), { type: 'stood', ttlMs: HOUR });
+      node.observe(part(ada, 'a', 'o'), { type: 'reported', ttlMs: HOUR });
       expect(workersIn(node.contacts.registrations.own(id))).to.equal('o');
       expect([node.known, node.answer]).to.deep.equal(['a,o', undefined]);
-      expect(workersIn(node.contacts.believed(id))).to.equal('a,o');
+      expect(workersIn(node.contacts.findLocally(id))).to.equal('a,o');
       node.now += limits.setMs + 1;
-      expect([node.known, node.contacts.believed(id)]).to.deep.equal(['o', undefined]);
+      expect([node.known, node.contacts.findLocally(id)]).to.deep.equal(['o', undefined]);
     });
 
     it('replaces its own part, and ends it alone', () => {
@@ -179,7 +179,7 @@ describe('SharedContacts', () => {
     it('forgets what former lookups have brought, and merges the answers of one', () => {
       const node = new Node();
       found(node, ['a', 'dead']);
-      const { standing } = found(node, ['a']) as { standing: EncodedContact };
+      const { current: standing } = found(node, ['a']) as { current: EncodedContact };
       expect(node.known).to.equal('a');
       found(node, ['g'], standing);
       expect(node.known).to.equal('a,g');

@@ -15,7 +15,7 @@ const contacts = (name: string, count: number) =>
 
 class Scene {
   readonly runtime = new VirtualRuntime();
-  readonly shifts = new TickBudget(this.runtime, 1);
+  readonly tickBudget = new TickBudget(this.runtime, 1);
   readonly taken: string[] = [];
   pauses = 0;
   readonly session = {
@@ -34,7 +34,7 @@ class Scene {
     };
     return takeAnnounced(request, this.session, {
       ready: () => undefined,
-      turn: () => this.shifts.next(),
+      turn: () => this.tickBudget.next(),
       announced: ({ id }) => void this.taken.push(id),
       withdrawn: ({ id }) => void this.taken.push(id),
       ...deps,

@@ -24,7 +24,7 @@ const announce = (count: number): Request => ({
 
 class Scene {
   readonly runtime = new VirtualRuntime();
-  readonly shares = new RateLimiter({
+  readonly rateLimiter = new RateLimiter({
     options: { runtime: this.runtime },
     alarms: new Alarms(this.runtime),
     dialPolicy: { isStranger: (host) => host.startsWith('stranger') },
@@ -40,7 +40,7 @@ class Scene {
   /** How many of so many requests are within the share. */
   within(session: Session, request: Request, count: number): number {
     let within = 0;
-    for (let i = 0; i < count; i++) if (this.shares.excess(request, session) === undefined) within++;
+    for (let i = 0; i < count; i++) if (this.rateLimiter.excess(request, session) === undefined) within++;
     return within;
   }
 }
@@ -87,7 +87,7 @@ describe('RateLimiter', () => {
     const session = scene.session('stranger', 'a');
     scene.within(session, find, requests.atOnce);
     let refusal: unknown;
-    void scene.shares.excess(find, session)?.then((outcome) => {
+    void scene.rateLimiter.excess(find, session)?.then((outcome) => {
       refusal = outcome;
     });
     expect(scene.paused).to.equal(1);
@@ -100,12 +100,12 @@ describe('RateLimiter', () => {
 
   it('bound the connections and the claims of strangers, and of nobody else', () => {
     const scene = new Scene();
-    const { shares } = scene;
+    const { rateLimiter } = scene;
     const count = (may: () => boolean) => Array.from({ length: 500 }, may).filter((is) => is).length;
-    expect(count(() => shares.mayConnect('stranger:5'))).to.equal(links.atOnce);
-    expect(count(() => shares.mayConnect('127.0.0.1:5'))).to.equal(500);
+    expect(count(() => rateLimiter.mayConnect('stranger:5'))).to.equal(links.atOnce);
+    expect(count(() => rateLimiter.mayConnect('127.0.0.1:5'))).to.equal(500);
     const session = scene.session('stranger', 'a');
-    expect(count(() => shares.mayClaim(session))).to.equal(claims.atOnce);
+    expect(count(() => rateLimiter.mayClaim(session))).to.equal(claims.atOnce);
   });
 
   it('are enough for the busiest of honest peers', () => {

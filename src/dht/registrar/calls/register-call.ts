@@ -85,7 +85,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const { contacts, entities } = this.#parts;
     const announced = this.#announced;
     if (announced === undefined) return this.#announceFirst();
-    const against = this.#decides && this.#attempts < ATTEMPTS ? contacts.against(announced) : undefined;
+    const against = this.#decides && this.#attempts < ATTEMPTS ? contacts.displacerOf(announced) : undefined;
     const next = against && entities.nextAgainst(against, this.given);
     return next === undefined || next.equals(announced) ? this.#standing(announced) : this.#announce(next);
   }

@@ -44,14 +44,14 @@ export class Answers {
   hearExact(own: EncodedContact, { exact }: Nodes, from: EncodedContact): boolean {
     const { contact, ttlSeconds = 0 } = exact ?? {};
     if (contact?.id !== own.id || contact.equals(own)) return false;
-    this.#check(this.#parts.contacts.stood(contact, { ttlMs: ttlSeconds * 1_000, from }), from);
+    this.#check(this.#parts.contacts.reported(contact, { ttlMs: ttlSeconds * 1_000, from }), from);
     return true;
   }
 
   /** A holder had another contact before ours came. `ttlMs`: for how long it keeps what it has now. */
   stood(own: EncodedContact, before: EncodedContact, ttlMs: number, from: EncodedContact): void {
     const { contacts } = this.#parts;
-    this.#check(contacts.stood(before, { ttlMs, from, isFormer: true }), from);
+    this.#check(contacts.reported(before, { ttlMs, from, isFormer: true }), from);
     // Hosts that share an id stand beside each other.
     if (contacts.isShared(own) || contacts.known(own.id)?.equals(before)) return;
     const here = addressesOf(own).map((address) => JSON.stringify(address));

@@ -123,7 +123,7 @@ describe('SweptAnswers', () => {
       await answering.hear([newer]);
       expect(answering.standing(3)).to.equal(answering.own[3]);
       const own = answering.own[3] as EncodedContact;
-      expect(answering.contacts.against(own)?.equals(newer)).to.equal(true);
+      expect(answering.contacts.displacerOf(own)?.equals(newer)).to.equal(true);
     });
   });
 
