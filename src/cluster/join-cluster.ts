@@ -146,8 +146,7 @@ export class Cluster {
       runtime,
       isUnreachable: (instance) => this.#exchange.host.isUnreachable(instance),
     });
-    directory.load();
-    this.#admissions.start();
+    this.#admissions.start(store, directory.load());
     this.#ownRows = new OwnRows({
       origin: contact.id,
       directory,

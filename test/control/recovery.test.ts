@@ -1,6 +1,7 @@
 // The recoveries of docs/CONTROL.md, step by step, in virtual time.
 
 import { expect } from 'chai';
+import { UNCONFIRMED } from '../../src/cluster/directory/control-origin.js';
 import type { Cluster } from '../../src/cluster/index.js';
 import { type ControlBackend, copyLog } from '../../src/control/index.js';
 import { ControlStore } from '../histories/control/store.js';
@@ -266,6 +267,59 @@ describe('a restored backup', () => {
       await world.until(['b'], ({ control }) => control.epoch === 2);
       await world.expectOne('abc');
       expect(world.member('b').control.members).to.equal(3);
+    }),
+  );
+
+  for (const starts of [1, 12])
+    it(
+      `is noticed by a member that was off, and is killed right after its start: ${starts} in a row`,
+      recovering(async (world) => {
+        const store = new StoreInMemory();
+        const first = await world.begin('a');
+        await world.join('c', ['a'], { store });
+        await world.expectOne('ac');
+        const backup = world.store.backup();
+        await first.approve(world.idOf('lost'));
+        await world.until(['c'], ({ control }) => control.members === 3);
+        const lostTerm = world.member('c').control.term;
+        await world.stop('ac');
+        world.store.restore(backup);
+        const second = await world.lead('a');
+        await world.expectOne('a');
+        for (let i = 0; i < starts; i++) {
+          for (const name of 'vwxyz') await second.deny(world.idOf(`${name}${i}`));
+          await world.join('c', ['a'], { store });
+          await world.runtime.sleep(1_000);
+          await world.stop('c');
+        }
+        // The member takes a lost entry for the one that names the new leader.
+        expect(world.member('c').control).to.include({ epoch: 1, term: lostTerm });
+        expect(world.member('a').control.term).not.to.equal(lostTerm);
+        await world.join('c', ['a'], { store });
+        await world.expectOne('ac');
+        expect(world.member('c').control).to.include({
+          epoch: 2,
+          members: 2,
+          term: world.member('a').control.term,
+        });
+        expect([...store.load()].map(({ origin }) => origin)).not.to.include(UNCONFIRMED);
+      }),
+    );
+
+  it(
+    'is not suspected when a member is killed right after its start',
+    recovering(async (world) => {
+      const store = new StoreInMemory();
+      const control = await world.begin('a');
+      for (const name of 'xyz') {
+        await world.join('b', ['a'], { store });
+        await world.runtime.sleep(1_000);
+        await world.stop('b');
+        await control.deny(world.idOf(name));
+      }
+      await world.join('b', ['a'], { store });
+      await world.expectOne('ab');
+      expect(control.log?.epoch).to.equal(1);
     }),
   );
 });

@@ -7,6 +7,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { Alarms } from '../../base/runtime/alarms.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Batch } from '../directory/batch.js';
+import type { DirectoryStore, StoredRow } from '../directory/store.js';
 import { memberOf } from '../member.js';
 import type { Member } from '../members/member-list.js';
 import type { Members } from '../members/members.js';
@@ -22,6 +23,7 @@ import { JoinHandler, requestIn } from './join-handler.js';
 import { JoinRequester } from './join-requester.js';
 import { LeaderSearch } from './leader-search.js';
 import type { Guest } from './pending-joins.js';
+import { UnconfirmedPositions } from './unconfirmed-positions.js';
 
 /** The cause must leave room in the contact of a controller. */
 const MAX_CAUSE_LENGTH = 400;
@@ -105,7 +107,7 @@ export class Admissions {
   }
 
   /** Call it when the stored decisions are loaded, before the node looks for members. */
-  start(): void {
+  start(store: DirectoryStore | undefined, unconfirmed: readonly StoredRow[]): void {
     const { host, contact, decisions, authority, members, isSeed, retry, onView } = this.#parts;
     this.gate.isCurrent = decisions.system === undefined;
     const alarms = new Alarms(host().runtime);
@@ -134,6 +136,7 @@ export class Admissions {
       ...shared,
       contact,
       decisions,
+      unconfirmed: new UnconfirmedPositions(store, unconfirmed),
       gate: this.gate,
       authority,
       controllers,

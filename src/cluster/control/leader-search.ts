@@ -13,6 +13,7 @@ import type { Authority } from './authority.js';
 import { areRelated, type Decisions, type LogPosition } from './decisions.js';
 import type { Gate } from './gate.js';
 import { askPeer } from './join-handler.js';
+import type { UnconfirmedPositions } from './unconfirmed-positions.js';
 
 const ROUND_MS = 3_000;
 
@@ -22,6 +23,7 @@ export interface LeaderSearchParts {
   /** The contact of this node, with its roles and tags. */
   readonly contact: EncodedContact;
   readonly decisions: Decisions;
+  readonly unconfirmed: UnconfirmedPositions;
   readonly gate: Gate;
   readonly authority: Authority | undefined;
   /** The living controllers that can decide. */
@@ -38,8 +40,6 @@ export interface LeaderSearchParts {
 
 export class LeaderSearch {
   readonly #parts: LeaderSearchParts;
-  /** The position that no controller has confirmed yet. */
-  #unconfirmed: LogPosition | undefined;
   #isRunning = false;
   #isEnded = false;
 
@@ -49,15 +49,15 @@ export class LeaderSearch {
 
   /** Call it when the controllers or the decisions have changed. `isNew`: a controller has started, perhaps with another log. */
   look(isNew = false): void {
-    const { alarms, host, decisions, controllers } = this.#parts;
-    if (isNew || controllers().length === 0) this.#unconfirmed ??= decisions.position;
-    if (this.#unconfirmed === undefined || this.#isRunning || this.#isEnded) return;
+    const { alarms, host, decisions, unconfirmed, controllers } = this.#parts;
+    if (this.#isEnded) return;
+    const { position } = decisions;
+    if (position !== undefined && (isNew || controllers().length === 0)) unconfirmed.add(position);
+    if (unconfirmed.all.length === 0 || this.#isRunning) return;
     this.#isRunning = true;
     alarms.after(jittered(host.runtime, ROUND_MS, 0.5), async () => {
       // The host throws if the node has closed meanwhile.
-      const position = this.#unconfirmed as LogPosition;
-      const isDone = await this.#confirm(position).catch(() => false);
-      if (isDone && position === this.#unconfirmed) this.#unconfirmed = undefined;
+      await this.#confirmAll().catch(() => {});
       this.#isRunning = false;
       this.look();
     });
@@ -65,12 +65,21 @@ export class LeaderSearch {
 
   /** Has a controller check another position than this node's own. */
   show(position: LogPosition): void {
-    this.#unconfirmed = position;
+    if (!this.#isEnded) this.#parts.unconfirmed.add(position);
     this.look();
   }
 
   end(): void {
     this.#isEnded = true;
+  }
+
+  /** Stops at the first position that needs another round. */
+  async #confirmAll(): Promise<void> {
+    const { unconfirmed } = this.#parts;
+    for (const position of unconfirmed.all) {
+      if (!(await this.#confirm(position)) || this.#isEnded) return;
+      unconfirmed.delete(position);
+    }
   }
 
   /** Resolves to whether the position needs no further check. */

@@ -3,3 +3,5 @@
 import { idOf } from '../../base/id/contact-id.js';
 
 export const CONTROL = idOf('disgover control');
+/** Only in the store: the positions in the control plane's log that wait for a controller's check. */
+export const UNCONFIRMED = idOf('disgover unconfirmed');

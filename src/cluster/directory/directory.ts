@@ -6,7 +6,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Batch, type Row, split } from './batch.js';
-import { CONTROL } from './control-origin.js';
+import { CONTROL, UNCONFIRMED } from './control-origin.js';
 import type { Listing, MergeRules } from './merged-contacts.js';
 import { type Change, MergedContacts } from './merged-contacts.js';
 import { OriginRows } from './origin-rows.js';
@@ -59,15 +59,21 @@ export class Directory {
     this.#merged = new MergedContacts(parts);
   }
 
-  /** Loads the rows from the store. Call it before anything else. */
-  load(): void {
+  /** Loads the rows from the store. Call it before anything else. Returns the rows of `UNCONFIRMED`. */
+  load(): readonly StoredRow[] {
+    let unconfirmed: readonly StoredRow[] = [];
     for (const { origin: id, upTo, rows } of this.#parts.store?.load() ?? []) {
+      if (id === UNCONFIRMED) {
+        unconfirmed = rows;
+        continue;
+      }
       const origin = this.#originOf(id);
       const inOrder = rows.map(rowOf).sort((a, b) => a.number - b.number);
       this.#tell(origin, this.#write(origin, { origin: id, after: 0, upTo, rows: inOrder, part: 'last' }));
       origin.hasStates = rows.some(({ state }) => state !== undefined);
       this.#loaded.add(id);
     }
+    return unconfirmed;
   }
 
   /** Call it when all members are known. Retires stored origins that are not members. */
