@@ -1,7 +1,8 @@
 // Suggestions for empty lists.
 
-import type { Found } from './list-view.js';
+import type { ContactItem, MemberItem, ServiceItem } from './listing.js';
 import { hrefOf, listed } from './route.js';
+import type { Findings } from './search.js';
 import { counted, idOfName } from './text.js';
 
 export function Alone({
@@ -34,9 +35,16 @@ export function NothingRegistered({ isService }: { readonly isService: boolean }
   );
 }
 
+/** The search results of all lists. */
+export interface Found {
+  readonly members: Findings<MemberItem>;
+  readonly services: Findings<ServiceItem>;
+  readonly contacts: Findings<ContactItem>;
+  readonly failing: Findings<ContactItem>;
+}
+
 interface NothingFoundProps {
   readonly name: string;
-  /** The search results of all lists. */
   readonly found: Found;
 }
 

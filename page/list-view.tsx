@@ -2,20 +2,12 @@
 
 import { summedUp } from '../src/cluster/member-states.js';
 import { Admission, PendingJoins } from './control.js';
-import { Alone, NothingFound, NothingRegistered } from './empty.js';
-import type { ContactItem, MemberItem, News, ServiceItem } from './listing.js';
+import { Alone, type Found, NothingFound, NothingRegistered } from './empty.js';
+import type { News } from './listing.js';
 import { ContactList, FailingList, Label, MemberList, ServiceList, State } from './lists.js';
 import type { Live } from './live.js';
 import { hrefOf, type Listed, type Place } from './route.js';
-import type { Findings } from './search.js';
 import { clock } from './text.js';
-
-export interface Found {
-  readonly members: Findings<MemberItem>;
-  readonly services: Findings<ServiceItem>;
-  readonly contacts: Findings<ContactItem>;
-  readonly failing: Findings<ContactItem>;
-}
 
 interface ListViewProps {
   readonly view: Listed;

@@ -4,7 +4,6 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { ContactId } from '../base/id/contact-id.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
-import type { Cluster } from '../cluster/index.js';
 import { joinAs } from '../cluster/join-cluster.js';
 import {
   backendOfUrl,
@@ -13,7 +12,6 @@ import {
   controller,
   type Permissions,
 } from '../control/index.js';
-import type { DisgoverError } from '../index.js';
 import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } from '../index.js';
 import { openIdentity } from '../io/key-file.js';
 import { startBeacon } from './beacon.js';
@@ -23,6 +21,7 @@ import { type HttpOptions, type HttpServer, serveHttp } from './http/server.js';
 import { formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
 import { addNodeFigures } from './metrics/node-figures.js';
+import type { AgentParts, AgentState } from './parts.js';
 import { readiness } from './readiness.js';
 import { Instances } from './registry/instances.js';
 import type { Probe } from './registry/probe.js';
@@ -66,31 +65,6 @@ export interface AgentOptions {
   readonly http: HttpOptions;
   /** Starts a DNS server, and gives this member the role `dns`. */
   readonly dns?: DnsOptions;
-}
-
-/** While `starting` and `closing`, the agent answers reads and refuses writes. */
-export type AgentState = 'starting' | 'ready' | 'closing';
-
-/** The parts of the agent that the HTTP interface uses. */
-export interface AgentParts {
-  readonly node: Disgover;
-  readonly cluster: Cluster;
-  /** Absent if this agent is not a controller. */
-  readonly controller: Controller | undefined;
-  readonly registry: Registry;
-  /** The list of servers. */
-  readonly instances: Instances;
-  readonly store: Store;
-  readonly dataDir: string | undefined;
-  readonly log: Logger;
-  readonly metrics: AgentMetrics;
-  readonly name: string;
-  readonly state: AgentState;
-  /** Why the agent does not know the list of its cluster; `undefined` if it does. */
-  readonly whyNotReady: () => DisgoverError | undefined;
-  readonly runtime: Runtime;
-  /** In the time of `runtime.now()`. */
-  readonly startedAt: number;
 }
 
 export interface Agent extends AgentParts {

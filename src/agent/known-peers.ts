@@ -5,7 +5,7 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { sleep } from '../base/runtime/sleep.js';
 import { recalling } from '../cluster/recall.js';
-import type { AgentParts } from './agent.js';
+import type { AgentParts } from './parts.js';
 import type { Store } from './store/store.js';
 
 /** How long after the start the former members may serve as seeds. Later, only a node without contacts asks this source again. */

@@ -1,9 +1,9 @@
 // Asks the DNS server of a simulated agent, without sockets.
 
 import packet from 'dns-packet';
-import type { AgentParts } from '../../src/agent/agent.js';
 import { type DnsOptions, settingsOf } from '../../src/agent/dns/options.js';
 import { type Channel, Responder } from '../../src/agent/dns/responder.js';
+import type { AgentParts } from '../../src/agent/parts.js';
 
 export interface Seen {
   readonly name: string;

@@ -4,7 +4,7 @@ import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { type Contact, type ContactId, idOf } from '../../index.js';
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 
 /** For this time after a lookup, its result answers further queries. */
 const REUSE_MS = 1_000;

@@ -1,7 +1,7 @@
 // Answers DNS messages. It has no sockets, so simulations use it too.
 
 import { randomFraction } from '../../base/runtime/random.js';
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 import { Lookups } from './lookups.js';
 import { NameIndex } from './name-index.js';
 import type { DnsSettings } from './options.js';

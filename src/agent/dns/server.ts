@@ -8,7 +8,7 @@ import { DisgoverError, shown } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import { endpointOf } from '../../resolve/endpoint.js';
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 import { Clients } from './clients.js';
 import { serveConnection } from './connection.js';
 import { type DnsAddress, type DnsOptions, settingsOf } from './options.js';

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, RequestListener } from 'node:http';
 import type { Hono } from 'hono';
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 
 export function measured(
   front: RequestListener,

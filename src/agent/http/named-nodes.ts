@@ -2,7 +2,7 @@
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import type { Schema } from './route.js';
+import type { Schema } from './schemas.js';
 
 export interface NamedNode {
   readonly id: ContactId;

@@ -3,8 +3,8 @@
 import { version } from '../version.js';
 import { json } from './answer.js';
 import type { Parameters } from './query.js';
-import { type Answer, type Route, route, type Schema } from './route.js';
-import { contact, id, member, object, text } from './schemas.js';
+import { type Answer, type Route, route } from './route.js';
+import { contact, id, member, object, type Schema, text } from './schemas.js';
 
 const failure = object({
   code: { type: 'string', pattern: '^ERR_[A-Z0-9_]+$', description: 'Stable. `docs/ERRORS.md` has all.' },

@@ -6,7 +6,7 @@ import { type ContactId, checkContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { Contact } from '../../index.js';
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 import {
   byId,
   failingContacts,

@@ -1,6 +1,6 @@
 // The parts of the agent that the routes use.
 
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 import type { Broadcast } from './watch/broadcast.js';
 import type { Permits } from './watch/permits.js';
 

@@ -5,7 +5,7 @@ import { parseDuration } from '../../base/duration.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { parseContactId } from '../../base/id/contact-id.js';
 import { unknownName } from '../../base/option-names.js';
-import type { Schema } from './route.js';
+import type { Schema } from './schemas.js';
 import type { HealthQuery } from './shown.js';
 import { type ChangeType, changeTypes } from './watch/change-filter.js';
 

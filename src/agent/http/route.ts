@@ -5,9 +5,7 @@ import { Hono } from 'hono';
 import { Call } from './call.js';
 import type { HttpParts } from './parts.js';
 import type { Parameters } from './query.js';
-
-/** A JSON Schema, in the dialect of OpenAPI 3.1. */
-export type Schema = Readonly<Record<string, unknown>>;
+import type { Schema } from './schemas.js';
 
 export interface Answer {
   readonly description: string;

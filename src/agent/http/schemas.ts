@@ -1,6 +1,7 @@
 // JSON Schemas of the answers.
 
-import type { Schema } from './route.js';
+/** A JSON Schema, in the dialect of OpenAPI 3.1. */
+export type Schema = Readonly<Record<string, unknown>>;
 
 export const text: Schema = { type: 'string' };
 export const count: Schema = { type: 'integer', minimum: 0 };

@@ -7,7 +7,7 @@ import { DisgoverError, Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { listenError } from '../../io/sockets/listen-error.js';
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 import { whySecond } from '../readiness.js';
 import { failureText, headersOf, statusOf } from './answer.js';
 import { makeApp } from './app.js';

@@ -1,7 +1,7 @@
 // Metrics of the agent's node and its cluster.
 
 import { isFailing } from '../../cluster/directory/row-state.js';
-import type { AgentParts } from '../agent.js';
+import type { AgentParts } from '../parts.js';
 
 const STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 const HEALTH_STATES = ['warning', 'critical', 'maintenance'] as const;

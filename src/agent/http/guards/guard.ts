@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Runtime } from '../../../base/contracts/runtime.js';
 import { Refusal } from '../../../base/errors.js';
 import { TokenBuckets } from '../../../net/session/token-buckets.js';
-import type { AgentState } from '../../agent.js';
+import type { AgentState } from '../../parts.js';
 import type { HttpLimits, HttpOptions } from '../options.js';
 import { Hosts } from './hosts.js';
 import { anybody, type Caller, Callers } from './tokens.js';

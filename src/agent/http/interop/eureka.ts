@@ -1,7 +1,7 @@
 // Lists the instances of services in the XML format of a Eureka server, for readers such as Prometheus.
 
 import { Hono } from 'hono';
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 import { longText } from '../long-list.js';
 import { exportedInstances, type ServiceInstance } from './service-instances.js';
 

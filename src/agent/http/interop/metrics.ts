@@ -1,7 +1,7 @@
 // The route of the metrics for Prometheus.
 
 import { Hono } from 'hono';
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 
 export function metricsRoutes({ metrics }: AgentParts): Hono {
   const routes = new Hono();

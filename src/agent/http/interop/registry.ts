@@ -1,13 +1,13 @@
 // Routes of the list of servers, a simple registry for programs in any language.
 
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 import type { Instance } from '../../registry/instances.js';
 import { json } from '../answer.js';
 import { bytesOf } from '../body.js';
 import type { Call } from '../call.js';
 import { inTurns, longJson } from '../long-list.js';
-import { type Route, route, type Schema } from '../route.js';
-import { count, id, object, text } from '../schemas.js';
+import { type Route, route } from '../route.js';
+import { count, id, object, type Schema, text } from '../schemas.js';
 import { readInstance } from './instance-body.js';
 import { type ServerList, serverList } from './server-list.js';
 

@@ -2,7 +2,7 @@
 
 import type { Contact } from '../../../index.js';
 import { endpointOf, targetOf } from '../../../resolve/endpoint.js';
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 import { type Instance, instanceOf, isNewer } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
 

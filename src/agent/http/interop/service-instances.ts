@@ -6,7 +6,7 @@ import type { Cluster } from '../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../index.js';
 import { type Endpoint, endpointOf, tagsOf, targetOf } from '../../../resolve/endpoint.js';
 import { eachEndpoint } from '../../../resolve/endpoints.js';
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 import { instanceOf } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
 import { meetsShown } from '../shown.js';

@@ -1,6 +1,6 @@
 // Routes that look an id or a name up in the whole network.
 
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
 import { contactAnswer } from '../contact-answer.js';

@@ -2,7 +2,7 @@
 
 import { DisgoverError } from '../../../base/errors.js';
 import type { Cluster, Order } from '../../../cluster/index.js';
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
 import { type Route, route } from '../route.js';

@@ -3,7 +3,7 @@
 import { DisgoverError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { Cluster } from '../../../cluster/index.js';
-import type { AgentParts } from '../../agent.js';
+import type { AgentParts } from '../../parts.js';
 import { textOfJson } from '../answer.js';
 import { shownChange } from '../shown.js';
 import type { ChangeFilter } from './change-filter.js';

@@ -3,7 +3,7 @@
 import { type Health, isFailing } from '../../../../cluster/directory/row-state.js';
 import type { Cluster, Member } from '../../../../cluster/index.js';
 import { isOver } from '../../../../cluster/members/claim.js';
-import type { AgentParts } from '../../../agent.js';
+import type { AgentParts } from '../../../parts.js';
 import { type ServiceInstance, serviceInstanceOf, serviceInstances } from '../service-instances.js';
 
 /** The only data centre. */

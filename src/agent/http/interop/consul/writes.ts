@@ -5,7 +5,7 @@ import { type Context, Hono } from 'hono';
 import { DisgoverError, quote } from '../../../../base/errors.js';
 import { unhealthy } from '../../../../cluster/directory/row-state.js';
 import type { Contact } from '../../../../index.js';
-import type { AgentParts } from '../../../agent.js';
+import type { AgentParts } from '../../../parts.js';
 import { consulId } from '../../../registry/consul-id.js';
 import { bytesOf, readObject } from '../../body.js';
 import { callerOf } from '../../guards/guard.js';

@@ -1,0 +1,33 @@
+// The parts of a running agent, which its servers and metrics use.
+
+import type { Cluster } from '../cluster/index.js';
+import type { Controller } from '../control/index.js';
+import type { Disgover, DisgoverError, Logger, Runtime } from '../index.js';
+import type { AgentMetrics } from './metrics/agent-metrics.js';
+import type { Instances } from './registry/instances.js';
+import type { Registry } from './registry/registry.js';
+import type { Store } from './store/store.js';
+
+/** While `starting` and `closing`, the agent answers reads and refuses writes. */
+export type AgentState = 'starting' | 'ready' | 'closing';
+
+export interface AgentParts {
+  readonly node: Disgover;
+  readonly cluster: Cluster;
+  /** Absent if this agent is not a controller. */
+  readonly controller: Controller | undefined;
+  readonly registry: Registry;
+  /** The list of servers. */
+  readonly instances: Instances;
+  readonly store: Store;
+  readonly dataDir: string | undefined;
+  readonly log: Logger;
+  readonly metrics: AgentMetrics;
+  readonly name: string;
+  readonly state: AgentState;
+  /** Why the agent does not know the list of its cluster; `undefined` if it does. */
+  readonly whyNotReady: () => DisgoverError | undefined;
+  readonly runtime: Runtime;
+  /** In the time of `runtime.now()`. */
+  readonly startedAt: number;
+}
