@@ -45,7 +45,7 @@ export function ControlView({ live }: Props) {
             <Fact name="Admitted">{counted(members ?? 0, 'member')}</Fact>
           </dl>
         )}
-        <PendingJoins live={live} />
+        <Guests live={live} />
       </section>
       {cluster !== undefined && <Log live={live} />}
     </main>
@@ -69,7 +69,7 @@ export function Admission({ live: { control, health } }: Props) {
   );
 }
 
-export function PendingJoins({ live: { control } }: Props) {
+export function Guests({ live: { control } }: Props) {
   const guests = control?.guests ?? [];
   if (guests.length === 0) return null;
   return (
@@ -102,14 +102,14 @@ function Log({ live }: Props) {
       if (document.hidden) return;
       try {
         setLog(await live.client.log({ signal: stop.signal, latest: DECISIONS }));
-      } catch (fault) {
+      } catch (error) {
         // The header shows that the agent does not answer.
-        if (!(fault instanceof AgentError)) return;
-        const isElsewhere = fault.code === 'ERR_NOT_CONTROLLER';
+        if (!(error instanceof AgentError)) return;
+        const isElsewhere = error.code === 'ERR_NOT_CONTROLLER';
         setLog(
           isElsewhere
             ? 'This agent is no controller. The page of a controller shows the log.'
-            : fault.message,
+            : error.message,
         );
       }
     };

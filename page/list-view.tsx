@@ -1,7 +1,7 @@
 // One of the three lists with its search, or a suggestion if the list is empty.
 
 import { summedUp } from '../src/cluster/member-states.js';
-import { Admission, PendingJoins } from './control.js';
+import { Admission, Guests } from './control.js';
 import { Alone, type Found, NothingFound, NothingRegistered } from './empty.js';
 import type { News } from './listing.js';
 import { ContactList, FailingList, Label, MemberList, ServiceList, State } from './lists.js';
@@ -58,7 +58,7 @@ export function ListView({ view, found, live, place }: ListViewProps) {
       )}
       {rest !== undefined && <Ended rest={rest} />}
       {view === 'members' && isOutside && <Admission live={live} />}
-      {view === 'members' && <PendingJoins live={live} />}
+      {view === 'members' && <Guests live={live} />}
       {view === 'members' &&
         lists.members.length === 1 &&
         live.control?.guests.length === 0 &&

@@ -1,8 +1,8 @@
 // Follows the agent: applies its changes to the listing, and tracks whether the connection is up.
 
 import { AgentClient, AgentError, type Control, type Health } from '../src/client/index.js';
-import { inSight, whileInSight } from './attention.js';
 import { Listing } from './listing.js';
+import { visiblePage, whileVisible } from './visibility.js';
 
 export type Connection =
   | { readonly type: 'connecting' | 'live' }
@@ -67,9 +67,9 @@ export class Live {
   async #follow(): Promise<void> {
     const hasToken = sessionStorage.getItem(TOKEN) !== null;
     for (;;) {
-      await inSight();
+      await visiblePage();
       if (this.connection.type === 'live') this.#become({ type: 'connecting' });
-      const { signal, end } = whileInSight();
+      const { signal, end } = whileVisible();
       try {
         const changes = this.client.watch({
           signal,
@@ -79,7 +79,7 @@ export class Live {
             this.#become({ type: 'live' });
             this.#askHealth();
           },
-          onRetry: (fault) => this.#lose(fault),
+          onRetry: (error) => this.#lose(error),
         });
         for await (const change of changes) {
           this.listing.apply(change);
@@ -89,10 +89,10 @@ export class Live {
           this.#draw();
         }
         this.#leftAt = Date.now();
-      } catch (fault) {
-        if (fault instanceof AgentError && (fault.status === 401 || fault.status === 403))
-          return this.#become({ type: 'refused', reason: hasToken ? fault.message : undefined });
-        this.#lose(fault);
+      } catch (error) {
+        if (error instanceof AgentError && (error.status === 401 || error.status === 403))
+          return this.#become({ type: 'refused', reason: hasToken ? error.message : undefined });
+        this.#lose(error);
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       } finally {
         end();
@@ -109,12 +109,12 @@ export class Live {
     this.#draw();
   }
 
-  #lose(fault: unknown): void {
+  #lose(error: unknown): void {
     const { connection } = this;
     // If the page was hidden, its content dates from the time when it stopped following.
     const heardAt = connection.type === 'connecting' ? this.#leftAt : undefined;
     const since = connection.type === 'lost' ? connection.since : (heardAt ?? Date.now());
-    this.#become({ type: 'lost', since, reason: fault instanceof AgentError ? fault.message : undefined });
+    this.#become({ type: 'lost', since, reason: error instanceof AgentError ? error.message : undefined });
   }
 
   #become(connection: Connection): void {

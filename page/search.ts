@@ -21,11 +21,11 @@ export function search<Item extends Searchable>(items: readonly Item[], query: s
   if (words.length === 0) return { items, isAlike: false };
   const found = ranked(items, (item) => sum(words, (word) => rankOf(item, word)));
   if (found.length > 0) return { items: found, isAlike: false };
-  const patterns = words.map((word) => ({ word, most: mostIn(word), places: placesIn(word) }));
+  const patterns = words.map((word) => ({ word, max: maxErrorsIn(word), places: placesIn(word) }));
   const alike = ranked(items, ({ title }) =>
-    sum(patterns, ({ word, most, places }) => {
+    sum(patterns, ({ word, max, places }) => {
       const errors = errorsIn(word, title, places);
-      return errors <= most ? errors : Number.POSITIVE_INFINITY;
+      return errors <= max ? errors : Number.POSITIVE_INFINITY;
     }),
   );
   return { items: alike, isAlike: true };
@@ -56,7 +56,7 @@ function rankOf({ title, text }: Searchable, word: string): number {
 const LONGEST = 32;
 
 /** Number of errors that a word may have. Negative for words that are too long. */
-const mostIn = (word: string) => (word.length > LONGEST ? -1 : Math.floor(word.length / 3));
+const maxErrorsIn = (word: string) => (word.length > LONGEST ? -1 : Math.floor(word.length / 3));
 
 /**
  * The smallest edit distance between a word of at most 32 characters and any part of the text. Insertions, deletions, substitutions and

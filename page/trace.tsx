@@ -37,8 +37,8 @@ export function Trace({ live, target }: TraceProps) {
     const ask = async () => {
       try {
         setOutcome({ type: 'traced', trace: await live.client.trace(target, { signal }) });
-      } catch (fault) {
-        if (!signal.aborted) setOutcome({ type: 'failed', reason: (fault as Error).message });
+      } catch (error) {
+        if (!signal.aborted) setOutcome({ type: 'failed', reason: (error as Error).message });
       }
     };
     ask();

@@ -20,7 +20,7 @@ import type { DnsServer } from './dns/server.js';
 import { type HttpOptions, type HttpServer, serveHttp } from './http/server.js';
 import { formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
-import { addNodeFigures } from './metrics/node-figures.js';
+import { addNodeMetrics } from './metrics/node-metrics.js';
 import type { AgentParts, AgentState } from './parts.js';
 import { readiness } from './readiness.js';
 import { Instances } from './registry/instances.js';
@@ -200,7 +200,7 @@ export async function startAgentOn(
         return state;
       },
     };
-    addNodeFigures(parts);
+    addNodeMetrics(parts);
     if (dns !== undefined) dnsServer = await (await import('./dns/server.js')).serveDns(parts, dns);
     server = await serveHttp(parts, options.http);
     state = 'ready';
@@ -213,9 +213,9 @@ export async function startAgentOn(
     };
     const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
     return Object.assign(Object.create(parts) as AgentParts, own);
-  } catch (fault) {
+  } catch (error) {
     await close();
-    throw fault;
+    throw error;
   }
 }
 

@@ -3,8 +3,8 @@
 import type { LogLevel } from '../agent/config/log-levels.js';
 import type { Cluster, ControlView } from '../cluster/index.js';
 import type { Disgover, Logger } from '../index.js';
-import { Bulletin } from './bulletin.js';
 import { controlText } from './control-text.js';
+import { Notices } from './notices.js';
 import type { Output } from './output.js';
 
 /** It takes so long until a control plane that goes well has a leader. */
@@ -16,7 +16,7 @@ function logText({ cluster, epoch }: ControlView): string | undefined {
 
 export class AgentLog {
   readonly #output: Output;
-  readonly #bulletin: Bulletin;
+  readonly #notices: Notices;
   #log: Logger | undefined;
   /** Absent until the agent has started. */
   #cluster: Cluster | undefined;
@@ -28,7 +28,7 @@ export class AgentLog {
     // A second process with one key refuses all its peers, and its warning has said why.
     const isNoise = (text: string) =>
       this.#cluster?.twin?.isFirst === false && text.includes(': ID_MISMATCH: ');
-    this.#bulletin = new Bulletin({
+    this.#notices = new Notices({
       notice: (text) => this.#log === undefined && !isNoise(text) && output.notice(text),
     });
   }
@@ -58,27 +58,27 @@ export class AgentLog {
     this.#premature.length = 0;
     const isOutside = () =>
       ['guest', 'refused'].includes(cluster.control.state) || cluster.twin?.isFirst === false;
-    this.#bulletin.watch(node, expect, isOutside);
+    this.#notices.watch(node, expect, isOutside);
     void this.#watchControl(cluster, node.id);
   }
 
   async #watchControl(cluster: Cluster, id: string): Promise<void> {
     const isWell = () => cluster.control.state === 'normal' || cluster.control.state === 'none';
-    let told = isWell() ? controlText(cluster.control) : '';
+    let reported = isWell() ? controlText(cluster.control) : '';
     let log = logText(cluster.control);
-    const tell = () => {
+    const report = () => {
       const before = log;
       log = logText(cluster.control) ?? before;
       if (before !== undefined && log !== before) this.warn(`control plane changed: ${log}, after ${before}`);
       const text = controlText(cluster.control, id);
-      if (text !== told) this[isWell() ? 'info' : 'warn'](`control plane ${text}`);
-      told = text;
+      if (text !== reported) this[isWell() ? 'info' : 'warn'](`control plane ${text}`);
+      reported = text;
     };
     // A controller that has just begun a control plane leads it in a moment.
-    if (cluster.control.state === 'degraded') setTimeout(tell, DEGRADED_MS).unref();
-    else tell();
+    if (cluster.control.state === 'degraded') setTimeout(report, DEGRADED_MS).unref();
+    else report();
     for await (const { type } of cluster.watch({ after: cluster.changes.last }))
-      if (type === 'control' || type === 'all') tell();
+      if (type === 'control' || type === 'all') report();
   }
 
   info(text: string): void {
@@ -92,6 +92,6 @@ export class AgentLog {
   }
 
   get #current(): Logger {
-    return this.#log ?? this.#bulletin.logger;
+    return this.#log ?? this.#notices.logger;
   }
 }

@@ -31,9 +31,9 @@ export async function checkFile(
     })) as [CheckAnswer];
     if (answer.type === 'report') return answer.report;
     throw new DisgoverError(answer.fault, answer.message);
-  } catch (fault) {
+  } catch (error) {
     signal.throwIfAborted();
-    if (!tooLate.aborted) throw Object(fault).name === 'AbortError' ? loadFailed(file) : fault;
+    if (!tooLate.aborted) throw Object(error).name === 'AbortError' ? loadFailed(file) : error;
     const seconds = (timeMs + GRACE_MS) / 1_000;
     throw new NegativeAnswer('ARBITER_UNLAWFUL', `total: no answer for ${seconds} s, it may run for ever`);
   } finally {

@@ -27,13 +27,13 @@ export async function readCluster<Result>(
 /** Notices for a lost and a restored connection, once each. */
 export function connectionNotices({ output }: Context): Pick<WatchOptions, 'onConnect' | 'onRetry'> {
   let isLost = false;
-  const tell = (isNowLost: boolean, text: string) => {
+  const report = (isNowLost: boolean, text: string) => {
     if (isLost !== isNowLost) output.notice(text);
     isLost = isNowLost;
   };
   return {
-    onConnect: () => tell(false, 'the agent answers again'),
-    onRetry: () => tell(true, 'the agent does not answer: trying again'),
+    onConnect: () => report(false, 'the agent answers again'),
+    onRetry: () => report(true, 'the agent does not answer: trying again'),
   };
 }
 

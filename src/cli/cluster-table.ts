@@ -3,13 +3,13 @@
 import type { AgentClient, HealthFilter } from '../client/index.js';
 import type { ClusterChange } from '../cluster/index.js';
 import type { Contact } from '../index.js';
-import type { Call } from './client.js';
 import { checkEnd, readCluster } from './cluster-source.js';
 import { ClusterState } from './cluster-state.js';
 import type { Context } from './context.js';
 import { NegativeAnswer } from './failure.js';
 import { aligned, cut, jsonText, type Output, printable } from './output.js';
 import { type AskFlags, askAgent, asksNetwork } from './question.js';
+import type { Call } from './temporary-node.js';
 
 /** The items that a command lists, and their columns. */
 export interface Table<Item extends { readonly id: string }> extends HealthFilter {

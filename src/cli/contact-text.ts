@@ -35,7 +35,7 @@ export function healthCells({ health }: Entry, filter: HealthFilter['health']): 
 }
 
 /** The message for a missing contact. A short name such as `demo` is also valid base64, so the message suggests --name. */
-export function nobodyHas(id: ContactId): string {
+export function notFoundText(id: ContactId): string {
   const isShort = bytesOfContactId(id).length < MIN_RANDOM_BYTES;
   const hint = isShort && nameOf(id) === undefined ? ` (for a name give --name ${id})` : '';
   return `nobody has ${idText(id)}${hint}`;

@@ -29,7 +29,7 @@ export const exitCodes = Object.freeze({
   signal: 128,
 });
 
-const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
+const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
   negative: ['MEMBER_NOT_FOUND', 'CONTACT_NOT_FOUND', 'NO_ENDPOINT'],
   usage: [
     'UNKNOWN_COMMAND',
@@ -146,18 +146,20 @@ const faultsOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = 
 };
 
 /** Exit codes for seeds that have answered. If all seeds fail in one of these ways, the command ends with that code. */
-const ofWhoAnswers: ReadonlySet<number> = new Set([exitCodes.refused, exitCodes.protocol]);
+const ofAnsweringSeeds: ReadonlySet<number> = new Set([exitCodes.refused, exitCodes.protocol]);
 
 /** The exit code for `NO_NODES`, if all seeds have answered and failed with the same exit code. Otherwise undefined. */
-export function exitCodeOfSeeds(faults: readonly FaultCode[]): number | undefined {
-  const [exitCode, another] = new Set(faults.map(exitCodeOf));
-  return another === undefined && exitCode !== undefined && ofWhoAnswers.has(exitCode) ? exitCode : undefined;
+export function exitCodeOfSeeds(codes: readonly FaultCode[]): number | undefined {
+  const [exitCode, another] = new Set(codes.map(exitCodeOf));
+  return another === undefined && exitCode !== undefined && ofAnsweringSeeds.has(exitCode)
+    ? exitCode
+    : undefined;
 }
 
 /** Codes that are not listed are errors of peers. */
-export function exitCodeOf(fault: FaultCode): number {
-  for (const [name, faults] of Object.entries(faultsOf)) {
-    if (faults.includes(fault)) return exitCodes[name as keyof typeof exitCodes];
+export function exitCodeOf(code: FaultCode): number {
+  for (const [name, codes] of Object.entries(codesOf)) {
+    if (codes.includes(code)) return exitCodes[name as keyof typeof exitCodes];
   }
   return exitCodes.protocol;
 }

@@ -2,7 +2,7 @@
 
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
-import { ConfigurationFault, textOfProblem } from '../agent/config/problem.js';
+import { ConfigurationError, textOfProblem } from '../agent/config/problem.js';
 import { DisgoverError, type FaultCode, quote } from '../base/errors.js';
 import { AgentError } from '../client/agent-error.js';
 import { withoutPassword } from '../control/backends/store-url.js';
@@ -22,8 +22,8 @@ export class NegativeAnswer extends Error {
 }
 
 /** All seeds have answered without accepting the node, and with the same exit code. */
-export class TurnedAway extends Error {
-  override readonly name = 'TurnedAway';
+export class SeedsRefused extends Error {
+  override readonly name = 'SeedsRefused';
   override readonly cause: DisgoverError;
   readonly exitCode: number;
 
@@ -81,32 +81,32 @@ export interface Failure {
   readonly isInHelp?: true;
 }
 
-export function failureOf(fault: unknown): Failure {
-  if (fault instanceof Interrupted) return { exitCode: fault.exitCode };
-  if (fault instanceof NegativeAnswer) return failure(exitCodes.negative, fault.code, fault.message);
-  if (fault instanceof TurnedAway) return { exitCode: fault.exitCode, report: reportOf(fault.cause) };
-  if (fault instanceof ConfigurationFault) return configurationFailure(fault);
-  if (fault instanceof CommanderError) return usageFailure(fault);
-  if (isOutOfDescriptors(fault)) {
-    return failure(exitCodes.system, 'TOO_MANY_OPEN_FILES', `ulimit -n is ${mostOpenFiles()}`);
+export function failureOf(error: unknown): Failure {
+  if (error instanceof Interrupted) return { exitCode: error.exitCode };
+  if (error instanceof NegativeAnswer) return failure(exitCodes.negative, error.code, error.message);
+  if (error instanceof SeedsRefused) return { exitCode: error.exitCode, report: reportOf(error.cause) };
+  if (error instanceof ConfigurationError) return configurationFailure(error);
+  if (error instanceof CommanderError) return usageFailure(error);
+  if (isOutOfDescriptors(error)) {
+    return failure(exitCodes.system, 'TOO_MANY_OPEN_FILES', `ulimit -n is ${maxOpenFiles()}`);
   }
-  if (fault instanceof AgentError) return { exitCode: exitCodeOf(fault.fault), report: reportOf(fault) };
-  if (fault instanceof DisgoverError && fault.fault !== 'INTERNAL') {
-    return { exitCode: exitCodeOf(fault.fault), report: reportOf(fault) };
+  if (error instanceof AgentError) return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
+  if (error instanceof DisgoverError && error.fault !== 'INTERNAL') {
+    return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
   }
-  const detail = `please report: disgover ${version}, Node ${process.version}, ${quote(String(fault))}`;
+  const detail = `please report: disgover ${version}, Node ${process.version}, ${quote(String(error))}`;
   return failure(exitCodes.internal, 'INTERNAL', `${detail}; --debug shows the trace`);
 }
 
 /** If only flags are wrong, the exit code is that of other commands. The same holds for a folder given as the configuration file. */
-function configurationFailure(fault: ConfigurationFault): Failure {
-  const { problems, code, message } = fault;
+function configurationFailure(error: ConfigurationError): Failure {
+  const { problems, code, message } = error;
   const isOfFlags = problems.every(
     ({ fault: { fault }, place: { name } }) =>
       fault === 'CONFIG_IS_DIRECTORY' || (name.startsWith('--') && name !== '--config'),
   );
   return {
-    exitCode: isOfFlags ? exitCodeOf(fault.fault) : exitCodes.configuration,
+    exitCode: isOfFlags ? exitCodeOf(error.fault) : exitCodes.configuration,
     lines: problems.map(textOfProblem),
     report: {
       code,
@@ -121,9 +121,9 @@ function configurationFailure(fault: ConfigurationFault): Failure {
   };
 }
 
-function reportOf(fault: DisgoverError): Report {
-  const { code, message, cause } = fault;
-  const { requestId, status = 0 } = fault instanceof AgentError ? fault : {};
+function reportOf(error: DisgoverError): Report {
+  const { code, message, cause } = error;
+  const { requestId, status = 0 } = error instanceof AgentError ? error : {};
   // For errors within the agent, the request id leads to the details in its log.
   const text = status < 500 || requestId === undefined ? message : `${message} (request ${requestId})`;
   return {
@@ -138,7 +138,7 @@ function failure(exitCode: number, code: FaultCode, detail: string): Failure {
   return { exitCode, report: { code: `ERR_${code}`, message: `${code}: ${detail}` } };
 }
 
-const faultsOfUsage: Readonly<Record<string, FaultCode>> = {
+const usageCodes: Readonly<Record<string, FaultCode>> = {
   'commander.unknownCommand': 'UNKNOWN_COMMAND',
   'commander.unknownOption': 'UNKNOWN_FLAG',
   'commander.optionMissingArgument': 'MISSING_VALUE',
@@ -150,7 +150,7 @@ function usageFailure({ code, exitCode, message }: CommanderError): Failure {
   if (exitCode === 0) return { exitCode };
   if (code === 'commander.help')
     return { ...failure(exitCodes.usage, 'MISSING_ARGUMENT', 'a command'), isInHelp: true };
-  const fault = faultsOfUsage[code] ?? 'BAD_OPTION';
+  const fault = usageCodes[code] ?? 'BAD_OPTION';
   // Commander gives only prose: `error: unknown command 'fnd'\n(Did you mean find?)`.
   const [, given] = /'(.*)'/s.exec(message) ?? [];
   const [, listed] = /\(Did you mean (?:one of )?(.*)\?\)$/.exec(message) ?? [];
@@ -224,14 +224,14 @@ function meantBy(fault: FaultCode, given = ''): string | undefined {
   return /^-\w{2,}$/.test(given) ? `-${given}` : undefined;
 }
 
-function isOutOfDescriptors(fault: unknown): boolean {
-  for (let at = fault; at instanceof Error; at = at.cause) {
+function isOutOfDescriptors(error: unknown): boolean {
+  for (let at = error; at instanceof Error; at = at.cause) {
     if (['EMFILE', 'ENFILE'].includes((at as NodeJS.ErrnoException).code ?? '')) return true;
   }
   return false;
 }
 
-function mostOpenFiles(): unknown {
+function maxOpenFiles(): unknown {
   const report = process.report?.getReport() as
     | { userLimits?: { open_files?: { soft?: unknown } } }
     | undefined;

@@ -131,12 +131,12 @@ export function parseCount(name: string): (text: string) => number {
   return parseInteger(name, 1, limits.contactsInReply);
 }
 
-/** `most`: no limit by default. @throws DisgoverError `ERR_BAD_OPTION`. */
-export function parseInteger(name: string, least: number, most?: number): (text: string) => number {
-  const range = most === undefined ? `from ${least}` : `${least}..${most}`;
+/** `max`: no limit by default. @throws DisgoverError `ERR_BAD_OPTION`. */
+export function parseInteger(name: string, min: number, max?: number): (text: string) => number {
+  const range = max === undefined ? `from ${min}` : `${min}..${max}`;
   return (text) => {
     const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-    if (number >= least && number <= (most ?? Number.MAX_SAFE_INTEGER)) return number;
+    if (number >= min && number <= (max ?? Number.MAX_SAFE_INTEGER)) return number;
     throw new DisgoverError('BAD_OPTION', `${name} must be an integer ${range}, got ${quote(text)}`);
   };
 }

@@ -23,9 +23,9 @@ export async function readJson(given = '-', stdin: Input = process.stdin): Promi
 async function readFile(path: string): Promise<Uint8Array> {
   try {
     return await readFileBytes(path, 'FILE_UNREADABLE', MAX_BYTES, 'INPUT_TOO_LARGE');
-  } catch (fault) {
-    const { code } = Object(Object(fault).cause) as NodeJS.ErrnoException;
-    throw code === 'ENOENT' ? new DisgoverError('FILE_NOT_FOUND', quote(path), { cause: fault }) : fault;
+  } catch (error) {
+    const { code } = Object(Object(error).cause) as NodeJS.ErrnoException;
+    throw code === 'ENOENT' ? new DisgoverError('FILE_NOT_FOUND', quote(path), { cause: error }) : error;
   }
 }
 

@@ -14,11 +14,11 @@ const output = new Output({ isJson: args.includes('--json') });
 const program = makeProgram({ output, interruption: interruption() });
 
 /** Prints the error and returns the exit code. */
-function report(fault: unknown): number {
-  const { exitCode, report, lines = [report?.message ?? ''], isInHelp } = failureOf(fault);
+function report(error: unknown): number {
+  const { exitCode, report, lines = [report?.message ?? ''], isInHelp } = failureOf(error);
   if (report !== undefined && (!isInHelp || output.isJson))
     output.failure(report, [...lines, ...(exitCode === exitCodes.usage ? [usage(program)] : [])]);
-  if (args.includes('--debug') && report !== undefined) console.error(fault);
+  if (args.includes('--debug') && report !== undefined) console.error(error);
   return exitCode;
 }
 
@@ -38,21 +38,21 @@ function usage(program: Command): string {
 
 // EPIPE: the reader has closed the pipe, as `head` does. The command ends without an error.
 for (const stream of [process.stdout, process.stderr]) {
-  stream.on('error', (fault: NodeJS.ErrnoException) => {
+  stream.on('error', (error: NodeJS.ErrnoException) => {
     // The terminal was closed. SIGHUP follows and ends the command.
-    if (fault.code === 'EIO') return;
-    if (fault.code === 'EPIPE') process.exit();
+    if (error.code === 'EIO') return;
+    if (error.code === 'EPIPE') process.exit();
     // A log on a full disk must not end an agent, which still serves reads.
-    if (stream === process.stdout) throw fault;
+    if (stream === process.stdout) throw error;
   });
 }
-process.on('uncaughtException', (fault) => process.exit(report(fault)));
+process.on('uncaughtException', (error) => process.exit(report(error)));
 
 // The engine's timers do not keep the process alive. This one does, until the command has ended.
 const alive = setInterval(() => {}, 2 ** 30);
 try {
   await program.parseAsync(args, { from: 'user' });
-} catch (fault) {
-  process.exitCode = report(fault);
+} catch (error) {
+  process.exitCode = report(error);
 }
 clearInterval(alive);

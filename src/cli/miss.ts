@@ -3,9 +3,9 @@
 import { quote } from '../base/errors.js';
 import { nameMeantBy } from '../base/id/name.js';
 import { type AgentClient, AgentError, type ContactId, type EntryHealth } from '../client/index.js';
-import type { Call } from './client.js';
-import { idText, nobodyHas } from './contact-text.js';
+import { idText, notFoundText } from './contact-text.js';
 import { NegativeAnswer } from './failure.js';
+import type { Call } from './temporary-node.js';
 
 export interface Miss {
   readonly health?: EntryHealth | undefined;
@@ -20,7 +20,7 @@ export function notFound(id: ContactId, { health, isService }: Miss): NegativeAn
   const hint = isService
     ? `; a service has this name: try disgover services ${word}, or disgover resolve ${word}`
     : '';
-  return new NegativeAnswer('NOT_FOUND', `${nobodyHas(id)}${hint}`);
+  return new NegativeAnswer('NOT_FOUND', `${notFoundText(id)}${hint}`);
 }
 
 /** Empty if the agent does not say. */
@@ -48,9 +48,9 @@ export async function healthAtAgent(
 export async function unlessRefused<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
   try {
     return await answer;
-  } catch (fault) {
-    if (fault instanceof AgentError) return undefined;
-    throw fault;
+  } catch (error) {
+    if (error instanceof AgentError) return undefined;
+    throw error;
   }
 }
 

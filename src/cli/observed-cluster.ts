@@ -7,11 +7,11 @@ import { isFailing } from '../cluster/directory/row-state.js';
 import type { ClusterChange } from '../cluster/index.js';
 import { observeCluster } from '../cluster/index.js';
 import { type Contact, type ContactId, type Disgover, DisgoverError } from '../index.js';
-import { askNetwork, type Call, type ClientFlags } from './client.js';
 import type { Context } from './context.js';
 import { NegativeAnswer } from './failure.js';
 import { bounded } from './interruption.js';
 import type { Miss } from './miss.js';
+import { askNetwork, type Call, type ClientFlags } from './temporary-node.js';
 
 /** A find waits no longer for the list, which only explains its answer. */
 const EXPLAIN_MS = 1_000;
@@ -43,9 +43,9 @@ export async function missInCluster(node: Disgover, id: ContactId, call: Call): 
     const name = nameMeantBy(id);
     const isService = name !== undefined && observer?.list().some(({ service }) => service === name) === true;
     return { health: failing?.health, isService };
-  } catch (fault) {
-    if (fault instanceof DisgoverError) return {};
-    throw fault;
+  } catch (error) {
+    if (error instanceof DisgoverError) return {};
+    throw error;
   }
 }
 

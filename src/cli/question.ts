@@ -6,10 +6,10 @@ import { limits } from '../base/limits.js';
 import type { AgentClient } from '../client/index.js';
 import type { Disgover } from '../index.js';
 import { type AgentFlags, addAgentFlags, agentOf } from './agent-flags.js';
-import type { Call, ClientFlags } from './client.js';
 import type { Context } from './context.js';
 import { seedFlag, timeoutFlag } from './flags.js';
 import { addGroupFlags } from './group-flags.js';
+import type { Call, ClientFlags } from './temporary-node.js';
 
 export interface AskFlags extends AgentFlags, ClientFlags {}
 
@@ -24,7 +24,7 @@ export async function ask<Answer>(
   question: Question<Answer>,
 ): Promise<Answer> {
   if (!asksNetwork(flags)) return askAgent(flags, context, question.agent);
-  const { askNetwork } = await import('./client.js');
+  const { askNetwork } = await import('./temporary-node.js');
   return askNetwork(flags, context, question.network);
 }
 
@@ -43,11 +43,11 @@ export async function askAgent<Answer>(
   const agent = await agentOf(flags);
   try {
     return await ask(agent, { signal: interruption, timeoutMs: flags.timeout ?? limits.lookupMs });
-  } catch (fault) {
+  } catch (error) {
     const isMeant = isOnly || flags.agent || process.env.DISGOVER_AGENT;
-    if (isMeant || !(fault instanceof DisgoverError) || fault.fault !== 'AGENT_NOT_RUNNING') throw fault;
+    if (isMeant || !(error instanceof DisgoverError) || error.fault !== 'AGENT_NOT_RUNNING') throw error;
     const detail = `start with "disgover agent", or name a node: --seed tcp://HOST:PORT`;
-    throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause: fault.cause });
+    throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause: error.cause });
   }
 }
 

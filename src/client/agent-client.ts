@@ -365,9 +365,9 @@ async function unlessUnknown<Answer>(
 ): Promise<Answer | undefined> {
   try {
     return await answer;
-  } catch (fault) {
-    if (!(fault instanceof AgentError) || fault.status !== 404) throw fault;
-    onMiss?.(fault.message);
+  } catch (error) {
+    if (!(error instanceof AgentError) || error.status !== 404) throw error;
+    onMiss?.(error.message);
     return undefined;
   }
 }

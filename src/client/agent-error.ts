@@ -21,7 +21,7 @@ export class AgentError extends DisgoverError {
 }
 
 /** Whether the same request may succeed later: the agent is not running, too busy, starting or closing. */
-export function isPassing(fault: unknown): boolean {
-  if (fault instanceof AgentError) return fault.status >= 500 || fault.status === 429;
-  return fault instanceof DisgoverError && (fault.fault === 'AGENT_NOT_RUNNING' || fault.fault === 'TIMEOUT');
+export function isTransient(error: unknown): boolean {
+  if (error instanceof AgentError) return error.status >= 500 || error.status === 429;
+  return error instanceof DisgoverError && (error.fault === 'AGENT_NOT_RUNNING' || error.fault === 'TIMEOUT');
 }

@@ -106,9 +106,9 @@ export class Connection {
       if (isWhole && (answer !== undefined || response.status === NO_CONTENT))
         return { body: answer as Answer, headers: response.headers };
       throw refusal(response, answer) ?? this.refuse(response);
-    } catch (fault) {
+    } catch (error) {
       deadline.signal.throwIfAborted();
-      throw fault;
+      throw error;
     } finally {
       deadline.clear();
     }
@@ -183,8 +183,8 @@ async function jsonOf(response: FetchAnswer): Promise<unknown> {
 }
 
 /** `fetch` rejects with a TypeError whose `cause` has the reason. Browsers give no cause. */
-function reasonOf(fault: unknown): string {
-  const { code, message } = Object(Object(fault).cause) as {
+function reasonOf(error: unknown): string {
+  const { code, message } = Object(Object(error).cause) as {
     readonly code?: string;
     readonly message?: string;
   };

@@ -2,7 +2,7 @@
 
 import type { ContactInput } from '../base/contracts/contact.js';
 import { onAbort } from '../base/runtime/abort.js';
-import { AgentError, isPassing } from './agent-error.js';
+import { AgentError, isTransient } from './agent-error.js';
 import type { Connection } from './connection.js';
 import type { Entry } from './entry.js';
 import { type Check, type PutOptions, put, type Registered } from './put.js';
@@ -14,7 +14,7 @@ export interface RegisterOptions extends PutOptions {
   /** How long the agent lists the contact after this program has died. Milliseconds from 5000 to 86400000, default 30000. */
   readonly ttlMs?: number | undefined;
   /** Called with the reason after each failed renewal that will be tried again. */
-  readonly onRetry?: ((fault: unknown) => void) | undefined;
+  readonly onRetry?: ((error: unknown) => void) | undefined;
   /** Called when a renewal succeeds after an `onRetry`. */
   readonly onConnect?: (() => void) | undefined;
 }
@@ -74,8 +74,8 @@ export class Registration {
   /** Withdraws this registration, and never a successor. Idempotent. If the agent cannot be reached, the lease runs out. */
   async release(): Promise<void> {
     this.#released.abort();
-    await this.ended.catch((fault) => {
-      if (!isSuperseded(fault)) throw fault;
+    await this.ended.catch((error) => {
+      if (!isSuperseded(error)) throw error;
     });
   }
 
@@ -98,10 +98,10 @@ export class Registration {
           await this.#renew(path, signal);
           if (pauseMs !== renewalMs) onConnect?.();
           pauseMs = renewalMs;
-        } catch (fault) {
+        } catch (error) {
           if (signal.aborted) break;
-          if (!isPassing(fault)) throw fault;
-          onRetry?.(fault);
+          if (!isTransient(error)) throw error;
+          onRetry?.(error);
           pauseMs = Math.min(RETRY_MS, renewalMs);
         }
       }
@@ -115,8 +115,8 @@ export class Registration {
     const { headers } = this.#registered;
     try {
       await this.#connection.json(`${path}/renew`, { method: 'POST', headers, signal });
-    } catch (fault) {
-      if (!isGone(fault)) throw fault;
+    } catch (error) {
+      if (!isGone(error)) throw error;
       // The agent has restarted without a data folder, or the lease has run out.
       // The handle makes the agent refuse if a successor has come meanwhile.
       const { name: _, ...input } = this.#input;
@@ -128,9 +128,9 @@ export class Registration {
   async #withdraw(path: string): Promise<void> {
     try {
       await this.#connection.json(path, { method: 'DELETE', headers: this.#registered.headers });
-    } catch (fault) {
+    } catch (error) {
       // The lease has run out, or will.
-      if (!isGone(fault) && !isSuperseded(fault) && !isPassing(fault)) throw fault;
+      if (!isGone(error) && !isSuperseded(error) && !isTransient(error)) throw error;
     }
   }
 }
@@ -144,5 +144,5 @@ function register(
   return put(connection, { ...input, ttl: Math.ceil(ttlMs / 1_000) }, options, headers);
 }
 
-const isGone = (fault: unknown) => fault instanceof AgentError && fault.status === 404;
-const isSuperseded = (fault: unknown) => fault instanceof AgentError && fault.fault === 'SUPERSEDED';
+const isGone = (error: unknown) => error instanceof AgentError && error.status === 404;
+const isSuperseded = (error: unknown) => error instanceof AgentError && error.fault === 'SUPERSEDED';

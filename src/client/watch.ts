@@ -2,7 +2,7 @@
 
 import { DisgoverError } from '../base/errors.js';
 import { onAbort } from '../base/runtime/abort.js';
-import { AgentError, isPassing } from './agent-error.js';
+import { AgentError, isTransient } from './agent-error.js';
 import type { CallOptions, Connection, Query } from './connection.js';
 import type { AgentChange } from './entry.js';
 import { EventStream } from './event-stream.js';
@@ -16,7 +16,7 @@ export interface WatchOptions extends Pick<CallOptions, 'timeoutMs'> {
   /** Called at each connection: the first one, and each one after a loss. */
   readonly onConnect?: (() => void) | undefined;
   /** Called with the reason each time the connection is lost or an attempt to reconnect fails. */
-  readonly onRetry?: ((fault: unknown) => void) | undefined;
+  readonly onRetry?: ((error: unknown) => void) | undefined;
 }
 
 /** Silence after which the connection counts as lost. An agent sends a comment every 15 seconds. */
@@ -68,7 +68,7 @@ async function* changesOf(
   while (!signal.aborted) {
     const deadline = new Deadline(signal);
     deadline.set(timeoutMs ?? connection.timeoutMs, `no answer from ${connection.address}`);
-    let fault: unknown;
+    let error: unknown;
     try {
       const headers = {
         accept: TYPE,
@@ -93,16 +93,16 @@ async function* changesOf(
         }
       }
     } catch (thrown) {
-      fault = thrown;
+      error = thrown;
     } finally {
       // Closes a response that is still open.
       deadline.abort(undefined);
       deadline.clear();
     }
     if (signal.aborted) break;
-    if (fault instanceof AgentError && fault.status === GONE) last = undefined;
-    else if (!isKnown || (fault instanceof DisgoverError && !isPassing(fault))) throw fault;
-    onRetry?.(fault);
+    if (error instanceof AgentError && error.status === GONE) last = undefined;
+    else if (!isKnown || (error instanceof DisgoverError && !isTransient(error))) throw error;
+    onRetry?.(error);
     await sleep(pauseMs, signal);
     pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
   }

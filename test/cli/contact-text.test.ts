@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { contactLines, idText, nobodyHas } from '../../src/cli/contact-text.js';
+import { contactLines, idText, notFoundText } from '../../src/cli/contact-text.js';
 import { contactIdOfBytes, idOf, parseContactId } from '../../src/index.js';
 
 describe('idText', () => {
@@ -17,10 +17,10 @@ describe('idText', () => {
 
 describe('nobodyHas', () => {
   it('suggests --name for a word that is the id of other bytes', () => {
-    expect(nobodyHas(parseContactId('demo'))).to.equal('nobody has demo (for a name give --name demo)');
-    expect(nobodyHas(idOf('demo'))).to.equal('nobody has ZGVtbw== ("demo")');
+    expect(notFoundText(parseContactId('demo'))).to.equal('nobody has demo (for a name give --name demo)');
+    expect(notFoundText(idOf('demo'))).to.equal('nobody has ZGVtbw== ("demo")');
     const random = contactIdOfBytes(new Uint8Array(20).fill(0xff));
-    expect(nobodyHas(random)).to.equal(`nobody has ${random}`);
+    expect(notFoundText(random)).to.equal(`nobody has ${random}`);
   });
 });
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { CommanderError } from 'commander';
 import { DisgoverError, type FaultCode } from '../../src/base/errors.js';
 import { exitCodeOf, exitCodeOfSeeds } from '../../src/cli/exit-codes.js';
-import { failureOf, Interrupted, NegativeAnswer, TurnedAway } from '../../src/cli/failure.js';
+import { failureOf, Interrupted, NegativeAnswer, SeedsRefused } from '../../src/cli/failure.js';
 
 describe('exitCodeOf', () => {
   const cases: [number, FaultCode[]][] = [
@@ -53,7 +53,7 @@ describe('failureOf', () => {
       cause: 'ERR_TLS_FAILED',
     };
     expect(failureOf(fault)).to.deep.equal({ exitCode: 69, report });
-    expect(failureOf(new TurnedAway(fault, 76))).to.deep.equal({ exitCode: 76, report });
+    expect(failureOf(new SeedsRefused(fault, 76))).to.deep.equal({ exitCode: 76, report });
   });
 
   it('says nothing of an interruption', () => {

@@ -43,8 +43,8 @@ export async function checkAddresses(
       async () => {
         try {
           await checkAvailable(one);
-        } catch (fault) {
-          if (isRunning === false || (fault as DisgoverError).fault !== 'ADDRESS_IN_USE') throw fault;
+        } catch (error) {
+          if (isRunning === false || (error as DisgoverError).fault !== 'ADDRESS_IN_USE') throw error;
           findings.notes.push(`${urlOf(one)} is in use: by this agent, if it runs`);
         }
       },

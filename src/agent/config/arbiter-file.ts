@@ -55,25 +55,25 @@ function arbiterIn(exported: unknown): ArbiterModule | undefined {
   return Object.fromEntries(given) as ArbiterModule;
 }
 
-async function whyNot(file: string, fault: unknown): Promise<string> {
-  const { code = '' } = Object(fault) as NodeJS.ErrnoException;
+async function whyNot(file: string, error: unknown): Promise<string> {
+  const { code = '' } = Object(error) as NodeJS.ErrnoException;
   if (code === 'ERR_UNKNOWN_FILE_EXTENSION')
     return `is nothing that Node ${process.version} runs: compile it to .mjs, .cjs or .js`;
   if (/^ERR_IMPORT_(?:ASSERTION|ATTRIBUTE)/.test(code))
     return 'is data: an arbiter is a function in a module';
-  const said = fault instanceof Error ? `${fault.name}: ${fault.message.split('\n')[0]}` : quoteThrown(fault);
-  const place = fault instanceof SyntaxError ? await syntaxFaultIn(file) : undefined;
+  const said = error instanceof Error ? `${error.name}: ${error.message.split('\n')[0]}` : quoteThrown(error);
+  const place = error instanceof SyntaxError ? await syntaxErrorIn(file) : undefined;
   return place === undefined ? `does not load: ${said}` : `does not parse: ${place}: ${said}`;
 }
 
 /** The line of a syntax error. `import()` does not report it, `node --check` does. Undefined if the file itself parses. */
-async function syntaxFaultIn(file: string): Promise<string | undefined> {
+async function syntaxErrorIn(file: string): Promise<string | undefined> {
   if (!isUtf8(await readFile(file))) return 'it is not saved as UTF-8';
   try {
     await promisify(execFile)(process.execPath, ['--check', file]);
     return undefined;
-  } catch (fault) {
-    const [, line] = /:(\d+)\n/.exec(String(Object(fault).stderr)) ?? [];
+  } catch (error) {
+    const [, line] = /:(\d+)\n/.exec(String(Object(error).stderr)) ?? [];
     return line && `line ${line}`;
   }
 }

@@ -12,7 +12,7 @@ import { httpOptions } from './http-options.js';
 import { flagOf, keyNames, type Settings } from './keys.js';
 import { nodeOptions } from './node-options.js';
 import { checkNodeVersion } from './node-version.js';
-import { ConfigurationFault } from './problem.js';
+import { ConfigurationError } from './problem.js';
 import { checkSeeds } from './seeds.js';
 import {
   type ConfigFile,
@@ -39,7 +39,7 @@ export interface Configuration {
 
 /**
  * `isRunning`: whether an agent with this configuration is running and holds the addresses.
- * @throws ConfigurationFault with all problems; DisgoverError `ERR_NODE_TOO_OLD`.
+ * @throws ConfigurationError with all problems; DisgoverError `ERR_NODE_TOO_OLD`.
  */
 export async function configure(
   sources: Sources,
@@ -58,7 +58,7 @@ export async function configure(
     await checkAddresses(settings, options.http, findings, { isRunning: isOver || isRunning });
   }
   const [first, ...others] = [...read.problems, ...findings.problems];
-  if (first !== undefined) throw new ConfigurationFault([first, ...others]);
+  if (first !== undefined) throw new ConfigurationError([first, ...others]);
   return { options: options as AgentOptions, settings, written, notes: [...read.notes, ...findings.notes] };
 }
 
@@ -66,7 +66,7 @@ async function readFile({ path, name }: NonNullable<Sources['file']>): Promise<C
   try {
     return await readConfigFile(path);
   } catch (fault) {
-    throw new ConfigurationFault([{ fault: asDisgoverError(fault), place: { name } }]);
+    throw new ConfigurationError([{ fault: asDisgoverError(fault), place: { name } }]);
   }
 }
 

@@ -32,9 +32,9 @@ export async function checkDataFolder(folder: string): Promise<void> {
     try {
       if (!(await stat(at)).isDirectory()) throw refuse(`${quote(at)} is no folder`);
       return await access(at, constants.W_OK);
-    } catch (fault) {
-      if (fault instanceof DisgoverError) throw fault;
-      if ((fault as NodeJS.ErrnoException).code !== 'ENOENT') throw refuse(reasonOf(fault), fault);
+    } catch (error) {
+      if (error instanceof DisgoverError) throw error;
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw refuse(reasonOf(error), error);
     }
   }
 }

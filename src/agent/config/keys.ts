@@ -64,8 +64,8 @@ export function nameOfLimit<Name extends keyof HttpLimits>(name: Name): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
-const ofHttp = (name: keyof HttpLimits, least: number, about: string): Key<number> =>
-  one(limit(least), {
+const ofHttp = (name: keyof HttpLimits, min: number, about: string): Key<number> =>
+  one(limit(min), {
     flag: `--limit-${nameOfLimit(name).replaceAll('_', '-')} <number>`,
     about,
     default: `\`${limits.http[name]}\``,

@@ -67,23 +67,23 @@ export const choice = <Value extends string>(choices: readonly Value[]): Kind<Va
   choices,
 });
 
-export const integer = (least: number, most: number): Kind<number> => ({
-  name: `integer from ${least} to ${most}`,
+export const integer = (min: number, max: number): Kind<number> => ({
+  name: `integer from ${min} to ${max}`,
   ofText: (value) => (/^\d{1,15}$/.test(value) ? BigInt(value) : value),
   read: (value, where) => {
-    if (typeof value === 'bigint' && value >= least && value <= most) return Number(value);
-    throw mismatch(where, `an integer ${least}..${most}`, value);
+    if (typeof value === 'bigint' && value >= min && value <= max) return Number(value);
+    throw mismatch(where, `an integer ${min}..${max}`, value);
   },
 });
 
 /** A limit of the HTTP interface. */
-export const limit = (least: number): Kind<number> => ({
-  ...integer(least, Number.MAX_SAFE_INTEGER),
-  name: `integer from ${least}`,
+export const limit = (min: number): Kind<number> => ({
+  ...integer(min, Number.MAX_SAFE_INTEGER),
+  name: `integer from ${min}`,
   read: (value, where) => {
-    if (typeof value === 'bigint' && value < least)
-      throw new DisgoverError('LIMIT_TOO_LOW', `${where.name} >= ${least}, got ${value}`);
-    return integer(least, 2 ** 31 - 1).read(value, where);
+    if (typeof value === 'bigint' && value < min)
+      throw new DisgoverError('LIMIT_TOO_LOW', `${where.name} >= ${min}, got ${value}`);
+    return integer(min, 2 ** 31 - 1).read(value, where);
   },
 });
 
@@ -97,8 +97,8 @@ export const boolean: Kind<boolean> = {
 };
 
 /** Read as milliseconds. */
-export const duration = (least: string, most: string): Kind<number> => ({
-  name: `duration from ${least} to ${most}`,
+export const duration = (min: string, max: string): Kind<number> => ({
+  name: `duration from ${min} to ${max}`,
   ofText: (value) => value,
   read: (value, { name }) => {
     const isWritten = typeof value === 'string' || typeof value === 'bigint';
@@ -107,11 +107,11 @@ export const duration = (least: string, most: string): Kind<number> => ({
     let ms: number;
     try {
       ms = parseDuration(String(value));
-    } catch (fault) {
-      throw refuse(detailOf(fault as DisgoverError));
+    } catch (error) {
+      throw refuse(detailOf(error as DisgoverError));
     }
-    if (ms >= parseDuration(least) && ms <= parseDuration(most)) return ms;
-    throw refuse(`${least} to ${most}, got ${shownOf(value)}`);
+    if (ms >= parseDuration(min) && ms <= parseDuration(max)) return ms;
+    throw refuse(`${min} to ${max}, got ${shownOf(value)}`);
   },
 });
 
@@ -151,9 +151,9 @@ export const seed: Kind<Seed | BootstrapSource> = ofTexts('address or URL of a s
   try {
     if (!isSourceUrl(value)) resolveSeed(value, ['tcp', 'ws']);
     return seedOfUrl(value);
-  } catch (fault) {
-    const { fault: code } = fault as DisgoverError;
-    throw new DisgoverError(code, `${name}: ${detailOf(fault as DisgoverError)}`);
+  } catch (error) {
+    const { fault: code } = error as DisgoverError;
+    throw new DisgoverError(code, `${name}: ${detailOf(error as DisgoverError)}`);
   }
 });
 
@@ -167,9 +167,9 @@ export const controlStore: Kind<string> = ofTexts(
       // Checks the URL and its files. The store is opened when the agent starts.
       backendOfUrl(url);
       return url;
-    } catch (fault) {
-      const { fault: code } = fault as DisgoverError;
-      throw new DisgoverError(code, `${name}: ${detailOf(fault as DisgoverError)}`);
+    } catch (error) {
+      const { fault: code } = error as DisgoverError;
+      throw new DisgoverError(code, `${name}: ${detailOf(error as DisgoverError)}`);
     }
   },
 );

@@ -6,7 +6,7 @@ import type { Findings } from './findings.js';
 import { groupOptions } from './group-options.js';
 import type { KeyName, Settings } from './keys.js';
 import type { Environment } from './settings.js';
-import { transportFaultOf } from './transport-fault.js';
+import { transportErrorOf } from './transport-error.js';
 import { makeTransports } from './transports.js';
 
 export async function nodeOptions(
@@ -19,7 +19,7 @@ export async function nodeOptions(
   const nameOf = (name: KeyName) => findings.placeOf(name).name;
   const names = { listen: nameOf('listen'), advertise: nameOf('advertise'), origins: nameOf('origins') };
   const transport = await makeTransports({ listen, advertise, origins, tls }, names).catch((thrown) => {
-    const { key, code, detail } = transportFaultOf(asDisgoverError(thrown), nameOf);
+    const { key, code, detail } = transportErrorOf(asDisgoverError(thrown), nameOf);
     findings.refuse(key, code, detail);
     return [];
   });

@@ -17,7 +17,7 @@ export interface Problem {
 }
 
 /** The agent cannot start with this configuration. The code is that of the first problem. */
-export class ConfigurationFault extends DisgoverError {
+export class ConfigurationError extends DisgoverError {
   readonly problems: readonly Problem[];
 
   constructor(problems: readonly [Problem, ...Problem[]]) {

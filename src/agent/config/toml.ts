@@ -4,9 +4,9 @@ import { parse, TomlError } from 'smol-toml';
 import { DisgoverError } from '../../base/errors.js';
 
 /** With more errors, the file is probably not TOML at all. */
-const MAX_FAULTS = 20;
+const MAX_ERRORS = 20;
 
-export interface SyntaxFault {
+export interface TomlProblem {
   readonly fault: DisgoverError;
   readonly line: number;
 }
@@ -16,27 +16,27 @@ export interface ParsedToml {
   readonly values: Readonly<Record<string, unknown>>;
   /** The text of `values`: lines with syntax errors are empty. */
   readonly text: string;
-  readonly faults: readonly SyntaxFault[];
+  readonly faults: readonly TomlProblem[];
 }
 
 /** `text` must have `\n` as line ends. */
 export function parseToml(text: string): ParsedToml {
   const lines = text.split('\n');
-  const faults: SyntaxFault[] = [];
+  const faults: TomlProblem[] = [];
   for (;;) {
-    const found = faultIn(lines.join('\n'));
+    const found = errorIn(lines.join('\n'));
     if (!(found instanceof TomlError)) return { values: found, text: lines.join('\n'), faults };
     const { line, column } = found;
     const written = lines[line - 1] ?? '';
     const why = found.message.replace(/^Invalid TOML document: |\n[\s\S]*/g, '');
     const detail = `line ${line} column ${column}: ${why}${adviceFor(written)}`;
     faults.push({ fault: new DisgoverError('CONFIG_SYNTAX', detail, { cause: found }), line });
-    if (faults.length === MAX_FAULTS || !isWhole(written, found)) return { values: {}, text: '', faults };
+    if (faults.length === MAX_ERRORS || !isWhole(written, found)) return { values: {}, text: '', faults };
     lines[line - 1] = '';
   }
 }
 
-function faultIn(text: string): TomlError | Record<string, unknown> {
+function errorIn(text: string): TomlError | Record<string, unknown> {
   try {
     return parse(text, { integersAsBigInt: true });
   } catch (fault) {
@@ -50,7 +50,7 @@ function isWhole(line: string, { message }: TomlError): boolean {
   if (!/^\s*[\w."'-]+\s*[=:]/.test(line) || /"""|'''|[[{,]\s*$/.test(line)) return false;
   const isTwice = message.includes('redefine');
   // A duplicate key is valid on its own. If another line is valid on its own, the error lies in an earlier line.
-  return isTwice !== faultIn(line) instanceof TomlError;
+  return isTwice !== errorIn(line) instanceof TomlError;
 }
 
 /** Common mistakes: syntax of other formats, and characters from word processors. */

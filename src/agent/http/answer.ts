@@ -37,12 +37,12 @@ export function failureText(code: FaultCode, detail: string, requestId: string =
   return textOfJson(body);
 }
 
-/** The answer to a request whose route has thrown `fault`. */
+/** The answer to a request whose route has thrown `error`. */
 export function failure(
-  fault: unknown,
+  error: unknown,
   { headers = {}, log }: { readonly headers?: Readonly<Record<string, string>>; readonly log?: Logger } = {},
 ): Response {
-  const known = asDisgoverError(fault);
+  const known = asDisgoverError(error);
   const { fault: code } = known;
   const requestId = randomUUID();
   const isOurs = statusOf(code) === 500;

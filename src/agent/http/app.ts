@@ -64,9 +64,9 @@ export function makeApp(parts: HttpParts): Hono {
       headers: { Allow: allowed.join(', ') },
     });
   });
-  app.onError((fault) => {
-    const cause = fault instanceof DisgoverError && fault.fault === 'NO_NODES' && whySecond(parts.cluster);
-    return failure(cause ? new DisgoverError('NOT_READY', cause) : fault, parts);
+  app.onError((error) => {
+    const cause = error instanceof DisgoverError && error.fault === 'NO_NODES' && whySecond(parts.cluster);
+    return failure(cause ? new DisgoverError('NOT_READY', cause) : error, parts);
   });
   return app;
 }

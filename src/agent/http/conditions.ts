@@ -8,10 +8,10 @@ import type { Call } from './call.js';
 type Headers = Pick<Call, 'header'>;
 
 /** Call it in the same turn of the event loop as the change, so that no other change comes between. @throws DisgoverError `ERR_REVISION_CONFLICT`. */
-export function checkConditions(call: Headers, standing: Contact | undefined): void {
+export function checkConditions(call: Headers, current: Contact | undefined): void {
   const [match, noneMatch] = [call.header('if-match'), call.header('if-none-match')];
   if (match === undefined && noneMatch === undefined) return;
-  const have = standing && etagOf(standing);
+  const have = current && etagOf(current);
   const isMet =
     (match === undefined || names(match, have)) && (noneMatch === undefined || !names(noneMatch, have));
   if (!isMet)

@@ -23,7 +23,7 @@ export function makeFront({ app, guard, bodyBytes, setTimer }: FrontOptions): Re
   // The body has been read before the route runs.
   const route = getRequestListener(app.fetch, {
     autoCleanupIncoming: false,
-    errorHandler: (fault) => failure(fault),
+    errorHandler: (error) => failure(error),
   });
 
   return (incoming, outgoing) => {
@@ -35,8 +35,8 @@ export function makeFront({ app, guard, bodyBytes, setTimer }: FrontOptions): Re
     if (incoming.method === 'OPTIONS' && incoming.headers['access-control-request-method'] !== undefined)
       return answerPreflight(outgoing);
     if (!hasBody(incoming.headers)) return void route(incoming, outgoing);
-    const fault = refusalOfBody(incoming, bodyBytes());
-    if (fault !== undefined) return refuse(incoming, outgoing, fault);
+    const error = refusalOfBody(incoming, bodyBytes());
+    if (error !== undefined) return refuse(incoming, outgoing, error);
     if (isAwaited(incoming)) outgoing.writeContinue();
     readBody(incoming, bodyBytes(), (body) => {
       if (body instanceof Refusal) return refuse(incoming, outgoing, body);

@@ -43,11 +43,11 @@ export function readQuery<Query extends Parameters>(url: string, known: Query): 
     const all = given.getAll(name);
     try {
       values[name] = parameter.read(all);
-    } catch (fault) {
-      if (!(fault instanceof Wrong)) throw fault;
+    } catch (error) {
+      if (!(error instanceof Wrong)) throw error;
       throw new DisgoverError(
         'BAD_QUERY',
-        `${name} must be ${fault.right}, got ${all.map((one) => quote(one)).join(' and ')}`,
+        `${name} must be ${error.right}, got ${all.map((one) => quote(one)).join(' and ')}`,
       );
     }
   }
@@ -64,21 +64,21 @@ function once<Value>(read: (text: string) => Value | undefined, right: string): 
 
 export function integer(
   description: string,
-  least: number,
-  most: number,
+  min: number,
+  max: number,
   otherwise?: number,
 ): Parameter<number> {
   const read = (text: string) => {
     const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
-    return number >= least && number <= most ? number : undefined;
+    return number >= min && number <= max ? number : undefined;
   };
   const schema = {
     type: 'integer',
-    minimum: least,
-    maximum: most,
+    minimum: min,
+    maximum: max,
     ...(otherwise !== undefined && { default: otherwise }),
   };
-  return { description, schema, read: once(read, `an integer ${least}..${most}`) };
+  return { description, schema, read: once(read, `an integer ${min}..${max}`) };
 }
 
 export function text(description: string): Parameter<string> {

@@ -23,9 +23,9 @@ export type { HttpLimits, HttpOptions } from './options.js';
 
 /** How often Node.js checks for requests that take too long. */
 const CHECK_MS = 1_000;
-/** During close, idle connections are ended every `LOOK_MS`. After `LAST_LOOKS` times, all connections are ended. */
-const LOOK_MS = 20;
-const LAST_LOOKS = 50;
+/** During close, idle connections are ended every `SWEEP_MS`. After `MAX_SWEEPS` times, all connections are ended. */
+const SWEEP_MS = 20;
+const MAX_SWEEPS = 50;
 
 export interface HttpServer {
   readonly url: string;
@@ -39,9 +39,9 @@ export interface HttpServer {
 export async function serveHttp(parts: AgentParts, options: HttpOptions): Promise<HttpServer> {
   const { runtime } = parts;
   const { host, port } = options;
-  let most = limitsOf(options);
-  let guard = guardOf(options, most);
-  const permits = new Permits(() => most);
+  let current = limitsOf(options);
+  let guard = guardOf(options, current);
+  const permits = new Permits(() => current);
   parts.metrics.gauge('watchers', 'Requests that stay open to hear of changes.', () => permits.taken);
   const broadcast = new Broadcast(parts.cluster, runtime);
   // Inherits from `parts` instead of copying it, because `state` is a getter.
@@ -49,26 +49,26 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   const routes = makeFront({
     app,
     guard: () => guard,
-    bodyBytes: () => most.bodyBytes,
+    bodyBytes: () => current.bodyBytes,
     setTimer: runtime.setTimer.bind(runtime),
   });
   const front = measured(routes, app, parts);
   const server = createServer(
     {
-      maxHeaderSize: most.headerBytes,
-      connectionsCheckingInterval: Math.min(CHECK_MS, most.headersMs),
+      maxHeaderSize: current.headerBytes,
+      connectionsCheckingInterval: Math.min(CHECK_MS, current.headersMs),
       // The guard refuses a missing Host header, with the usual error body.
       requireHostHeader: false,
     },
     front,
   );
-  limit(server, most);
+  limit(server, current);
   server.on('checkContinue', front);
   server.on(
     'connection',
-    connectionCounter(() => most.connectionsPerClient),
+    connectionCounter(() => current.connectionsPerClient),
   );
-  server.on('clientError', (fault, socket) => refuse(socket as Socket, refusalOf(fault)));
+  server.on('clientError', (error, socket) => refuse(socket as Socket, refusalOf(error)));
   // Node.js reports CONNECT requests only through this event.
   server.on('connect', (_incoming, socket) =>
     refuse(socket as Socket, new Refusal('METHOD_NOT_ALLOWED', 'CONNECT: this is no proxy')),
@@ -80,8 +80,8 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
     reload: (changed) => {
       const next = limitsOf(changed);
       guard = guardOf({ ...changed, host, port }, next);
-      most = next;
-      limit(server, most);
+      current = next;
+      limit(server, current);
       // A watcher's token may have been removed. The others reconnect by themselves.
       broadcast.end();
     },
@@ -102,25 +102,25 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   }
 }
 
-function limit(server: Server, most: HttpLimits): void {
-  server.headersTimeout = most.headersMs;
-  server.requestTimeout = most.requestMs;
-  server.keepAliveTimeout = most.keepAliveMs;
-  server.maxRequestsPerSocket = most.requestsPerConnection;
+function limit(server: Server, current: HttpLimits): void {
+  server.headersTimeout = current.headersMs;
+  server.requestTimeout = current.requestMs;
+  server.keepAliveTimeout = current.keepAliveMs;
+  server.maxRequestsPerSocket = current.requestsPerConnection;
   server.maxHeadersCount = 0; // no limit: Node.js would silently drop further headers, while the guard refuses the request
-  server.maxConnections = most.connections + most.watchers;
+  server.maxConnections = current.connections + current.watchers;
 }
 
 /** Ends idle connections repeatedly: after its last answer a connection stays open for the next request, and `server.close` would wait for it. */
 function closeServer(server: Server, runtime: AgentParts['runtime']): Promise<void> {
   return new Promise((resolve) => {
-    let looks = 0;
-    const look = () => {
-      if (++looks > LAST_LOOKS) server.closeAllConnections();
+    let sweeps = 0;
+    const sweep = () => {
+      if (++sweeps > MAX_SWEEPS) server.closeAllConnections();
       else server.closeIdleConnections();
-      timer = runtime.setTimer(LOOK_MS, look);
+      timer = runtime.setTimer(SWEEP_MS, sweep);
     };
-    let timer = runtime.setTimer(LOOK_MS, look);
+    let timer = runtime.setTimer(SWEEP_MS, sweep);
     server.close(() => {
       timer.cancel();
       resolve();

@@ -3,7 +3,7 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Metrics } from '../../index.js';
 import { version } from '../version.js';
-import { addProcessFigures } from './process-figures.js';
+import { addProcessMetrics } from './process-metrics.js';
 
 /** Seconds. The short ones are for answers from memory, the long ones for answers that wait for the network. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
@@ -56,7 +56,7 @@ export class AgentMetrics implements Metrics {
       labelNames: ['version'],
       registers,
     }).set({ version }, 1);
-    addProcessFigures(this.#registry);
+    addProcessMetrics(this.#registry);
   }
 
   /** As the node calls it. */

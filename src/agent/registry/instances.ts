@@ -26,7 +26,7 @@ export interface InstancesParts {
 export class Instances {
   readonly #parts: InstancesParts;
   // Address → contact id → entry. Bounded by the list of the cluster.
-  readonly #words = new Map<string, Map<ContactId, Instance>>();
+  readonly #entries = new Map<string, Map<ContactId, Instance>>();
   // Contact id → address. Bounded likewise.
   readonly #addresses = new Map<ContactId, string>();
   // Address → ids of entries that fail, or whose agent may return. A newer entry has to end these, too.
@@ -43,7 +43,7 @@ export class Instances {
   /** The newest entry of each address, without those of ended agents. Changes during the iteration may be included. */
   *all(): Generator<Instance, undefined> {
     this.#catchUp();
-    for (const address of [...this.#words.keys()]) {
+    for (const address of [...this.#entries.keys()]) {
       const newest = this.#newest(address);
       if (newest !== undefined) yield newest;
     }
@@ -57,8 +57,8 @@ export class Instances {
 
   #newest(address: string): Instance | undefined {
     let newest: Instance | undefined;
-    for (const word of this.#words.get(address)?.values() ?? [])
-      if (newest === undefined || isNewer(word, newest)) newest = word;
+    for (const entry of this.#entries.get(address)?.values() ?? [])
+      if (newest === undefined || isNewer(entry, newest)) newest = entry;
     return newest;
   }
 
@@ -69,12 +69,11 @@ export class Instances {
   async register(instance: Instance, authorize = (_service: string) => {}): Promise<Instance> {
     const { registry, node } = this.#parts;
     const { address, app_name: service, last_update } = instance;
-    const standing = this.get(address);
+    const current = this.get(address);
     const unlisted = (this.#unlisted.get(address) ?? []).flatMap((id) => registry.unlisted(id));
     const entryOf = ({ contact }: Listing) => instanceOf(contact.contact) ?? instance;
-    for (const { app_name } of [instance, standing ?? instance, ...unlisted.map(entryOf)])
-      authorize(app_name);
-    if (standing !== undefined && standing.last_update >= last_update) return standing;
+    for (const { app_name } of [instance, current ?? instance, ...unlisted.map(entryOf)]) authorize(app_name);
+    if (current !== undefined && current.last_update >= last_update) return current;
     // A late message must not put an address back that is in maintenance at another agent.
     const newer = unlisted.find((row) => row.status === 'failing' && entryOf(row).last_update > last_update);
     if (newer !== undefined) return entryOf(newer);
@@ -122,7 +121,7 @@ export class Instances {
     const { cluster, registry } = this.#parts;
     const { changes, services } = cluster;
     this.#read = changes.last;
-    this.#words.clear();
+    this.#entries.clear();
     this.#addresses.clear();
     for (const name of services.names) for (const contact of services.find(name)) this.#add(contact);
     for (const { contact } of cluster.unhealthy()) this.#addUnlisted(contact);
@@ -148,27 +147,27 @@ export class Instances {
     const instance = instanceOf(contact);
     if (instance === undefined) return;
     const { address } = instance;
-    const words = this.#words.get(address) ?? new Map<ContactId, Instance>();
-    this.#words.set(address, words.set(id, instance));
+    const entries = this.#entries.get(address) ?? new Map<ContactId, Instance>();
+    this.#entries.set(address, entries.set(id, instance));
     this.#addresses.set(id, address);
-    if (words.size > 1) this.#withdrawOlder(address, words);
+    if (entries.size > 1) this.#withdrawOlder(address, entries);
   }
 
   #remove(id: ContactId): void {
     const address = this.#addresses.get(id);
     if (address === undefined) return;
     this.#addresses.delete(id);
-    const words = this.#words.get(address);
-    words?.delete(id);
-    if (words?.size === 0) this.#words.delete(address);
+    const entries = this.#entries.get(address);
+    entries?.delete(id);
+    if (entries?.size === 0) this.#entries.delete(address);
   }
 
   /** Withdraws this agent's entries for an address that has a newer entry. */
-  #withdrawOlder(address: string, words: ReadonlyMap<ContactId, Instance>): void {
+  #withdrawOlder(address: string, entries: ReadonlyMap<ContactId, Instance>): void {
     const newest = this.#newest(address) as Instance;
-    for (const [id, word] of words) {
-      const isOwn = id === this.#idOf(word);
-      if (isOwn && isNewer(newest, word)) this.#parts.registry.supersede(id);
+    for (const [id, entry] of entries) {
+      const isOwn = id === this.#idOf(entry);
+      if (isOwn && isNewer(newest, entry)) this.#parts.registry.supersede(id);
     }
   }
 }

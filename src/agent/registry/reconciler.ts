@@ -47,14 +47,15 @@ export class Reconciler {
     const { versions, refusalOf } = rows.host;
     const record = records.get(id);
     if (this.#stopped.signal.aborted) return;
-    if (record === undefined || !this.#counts(record)) return this.#alone(() => versions.withdraw(id));
+    if (record === undefined || !this.#isListable(record))
+      return this.#asOwnChange(() => versions.withdraw(id));
     const { contact } = record;
     if (versions.own(id) === contact) return;
     // A signed contact counts as a replay after its withdrawal.
     if (refusalOf !== undefined && !['put', 'revised', 'restored'].includes(cause))
       return this.#revise(contact, versions.latest(id));
     if (cause === 'put') this.#announcing.add(contact);
-    this.#alone(() =>
+    this.#asOwnChange(() =>
       versions.publish(contact, () => {
         const isEarlier = this.#announcing.delete(contact);
         const rival = versions.rival(id);
@@ -79,7 +80,7 @@ export class Reconciler {
       const isEarlier = winner.state
         ? isRecent && winner.state.stamp < record.stamp
         : this.#announcing.has(record.contact);
-      await this.#meet(record, winner.contact, isEarlier);
+      await this.#resolveConflict(record, winner.contact, isEarlier);
     });
   }
 
@@ -87,7 +88,7 @@ export class Reconciler {
     this.#stopped.abort();
   }
 
-  #counts(record: RegistrationRecord): boolean {
+  #isListable(record: RegistrationRecord): boolean {
     if (isFailing(healthOf(record))) return false;
     const { rows, rivals } = this.#parts;
     const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
@@ -99,7 +100,11 @@ export class Reconciler {
   }
 
   /** A living host has a contact that the arbiter prefers. `isEarlier`: the record's put came after it. */
-  async #meet(record: RegistrationRecord, rival: EncodedContact, isEarlier: boolean): Promise<void> {
+  async #resolveConflict(
+    record: RegistrationRecord,
+    rival: EncodedContact,
+    isEarlier: boolean,
+  ): Promise<void> {
     const { records, rivals, rows } = this.#parts;
     const { id } = rival;
     const drop = () => records.drop(record, `has lost to the registration at ${addressOf(rival.contact)}`);
@@ -127,7 +132,7 @@ export class Reconciler {
       const record = records.get(id);
       const isAgents = rivals.all(id).some(({ contact, state }) => state && contact.equals(rival));
       if (record?.contact === own && !record.isStandby && !isAgents && rows.vet(rival) === undefined)
-        await this.#meet(record, rival, isEarlier);
+        await this.#resolveConflict(record, rival, isEarlier);
     });
   }
 
@@ -136,7 +141,7 @@ export class Reconciler {
     const { versions } = this.#parts.rows.host;
     // Answers that still name the rival must not start the next round.
     this.#contested.add(own);
-    this.#alone(() =>
+    this.#asOwnChange(() =>
       versions.publish(own, () => {
         this.#contested.delete(own);
         const rival = versions.rival(own.id);
@@ -165,7 +170,7 @@ export class Reconciler {
         contact.equals(own) ||
         (known && !rivals.decide(EncodedContact.from(known), contact).equals(contact))
       ) {
-        this.#alone(() => rows.host.versions.reinstate(id));
+        this.#asOwnChange(() => rows.host.versions.reinstate(id));
         return this.onPublished(id, 'revised');
       }
       await records.apply(id, { type: 'revised', contact }).catch(() => {
@@ -188,7 +193,7 @@ export class Reconciler {
   }
 
   /** Changes the node's registrations without `#onRegistration` taking it for the program's call. */
-  #alone(change: () => void): void {
+  #asOwnChange(change: () => void): void {
     this.#isPublishing = true;
     try {
       change();

@@ -13,7 +13,7 @@ import { syncFolder } from '../../io/files/sync-folder.js';
 interface Write {
   run(): void;
   resolve(): void;
-  reject(fault: DisgoverError): void;
+  reject(error: DisgoverError): void;
 }
 
 const reasons: Readonly<Record<string, string>> = {
@@ -25,7 +25,7 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /** Least time between two warnings in the log. */
-const TELL_MS = 60_000;
+const WARN_MS = 60_000;
 /** Time between two tries of a disk that has failed. */
 const RETRY_MS = 1_000;
 
@@ -36,7 +36,7 @@ export class GroupCommit {
   readonly #runtime: Runtime;
   readonly #logger: Logger;
   readonly #log: LogFile | undefined;
-  #toldAt = Number.NEGATIVE_INFINITY;
+  #reportedAt = Number.NEGATIVE_INFINITY;
   // Writes of this turn. Bounded by the requests of one turn.
   #writes: Write[] = [];
   #flushing: Promise<void> = Promise.resolve();
@@ -121,7 +121,7 @@ export class GroupCommit {
       const unknown = `the data folder: ${reason}, and the write may take effect at a restart: repeat it`;
       const error = code === 'OUTCOME_UNKNOWN' ? new DisgoverError(code, unknown, { cause }) : this.#error;
       for (const { reject } of writes) reject(error);
-      this.#tell(this.#error);
+      this.#warn(this.#error);
       if (!this.#isClosed) this.#retry ??= this.#runtime.setTimer(RETRY_MS, () => this.#tryDisk());
       return;
     }
@@ -156,10 +156,10 @@ export class GroupCommit {
     }
   }
 
-  #tell({ code, message }: DisgoverError): void {
+  #warn({ code, message }: DisgoverError): void {
     const now = this.#runtime.now();
-    if (now - this.#toldAt < TELL_MS) return;
-    this.#toldAt = now;
+    if (now - this.#reportedAt < WARN_MS) return;
+    this.#reportedAt = now;
     this.#logger.warn({ code }, `${message}: nothing can be registered`);
   }
 
@@ -168,10 +168,10 @@ export class GroupCommit {
     try {
       for (const { run } of writes) run();
       this.#database.exec('COMMIT');
-    } catch (fault) {
+    } catch (error) {
       // After some errors, SQLite has already rolled back.
       if (this.#database.inTransaction) this.#database.exec('ROLLBACK');
-      throw fault;
+      throw error;
     }
   }
 

@@ -36,9 +36,9 @@ export function migrate(database: Database, all: readonly string[] = steps): voi
     for (const step of all.slice(version)) database.exec(step);
     database.exec(`PRAGMA user_version = ${all.length}`);
     database.exec('COMMIT');
-  } catch (fault) {
+  } catch (error) {
     // On a full disk SQLite has rolled back already.
     if (database.inTransaction) database.exec('ROLLBACK');
-    throw fault;
+    throw error;
   }
 }

@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander';
 import { type Configuration, configure, type Sources } from '../../agent/config/configure.js';
 import { exampleOfConfiguration, plain } from '../../agent/config/example.js';
 import { type Key, keyNames, keys } from '../../agent/config/keys.js';
-import { ConfigurationFault, textOfProblem } from '../../agent/config/problem.js';
+import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
 import { changesForLater } from '../../agent/config/reload.js';
 import type { Flags } from '../../agent/config/settings.js';
 import { type Agent, startAgent } from '../../agent/index.js';
@@ -130,17 +130,17 @@ async function run(
         : []),
     ]);
     await aborted(interruption);
-  } catch (fault) {
+  } catch (error) {
     // For an agent, an interruption is the normal end.
-    if (!(fault instanceof Interrupted)) throw fault;
+    if (!(error instanceof Interrupted)) throw error;
   } finally {
     await agent?.close();
   }
 }
 
-async function waitToStart(mostMs: number, log: AgentLog, interruption: AbortSignal): Promise<void> {
+async function waitToStart(maxMs: number, log: AgentLog, interruption: AbortSignal): Promise<void> {
   const runtime = new SystemRuntime();
-  const ms = Math.round(randomFraction(runtime) * mostMs);
+  const ms = Math.round(randomFraction(runtime) * maxMs);
   if (ms > 0) log.info(`starts in ${ms} ms`);
   await sleep(runtime, ms, interruption);
 }
@@ -165,11 +165,11 @@ function reloader(
       for (const note of after.notes) log.warn(note);
       log.info('the configuration was reloaded');
       if (others.length > 0) log.warn(`these changes need a restart: ${others.join(', ')}`);
-    } catch (fault) {
+    } catch (error) {
       const why =
-        fault instanceof ConfigurationFault
-          ? fault.problems.map(textOfProblem).join('; ')
-          : asDisgoverError(fault).message;
+        error instanceof ConfigurationError
+          ? error.problems.map(textOfProblem).join('; ')
+          : asDisgoverError(error).message;
       log.warn(`the configuration was not reloaded: ${why}`);
     }
   };

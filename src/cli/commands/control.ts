@@ -6,13 +6,13 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentClient, Control, Member } from '../../client/index.js';
 import { withoutPassword } from '../../control/backends/store-url.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import type { Call } from '../client.js';
 import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { controlText } from '../control-text.js';
 import { timeoutFlag } from '../flags.js';
 import { aligned, printable } from '../output.js';
 import { askAgent } from '../question.js';
+import type { Call } from '../temporary-node.js';
 
 const NOTES = `
 approve, deny, remove and epoch need an agent that is a controller: name it with

@@ -7,7 +7,7 @@ import type { Command } from 'commander';
 import type { Context } from '../context.js';
 import { DemoProcess } from '../demo/demo-process.js';
 import { Stage } from '../demo/stage.js';
-import { type Cast, names, tell } from '../demo/story.js';
+import { type Cast, names, runStory } from '../demo/story.js';
 import { NegativeAnswer } from '../failure.js';
 import { aborted, bounded, throwIfInterrupted } from '../interruption.js';
 
@@ -27,7 +27,7 @@ export function define(command: Command, { output, interruption }: Context): voi
       const stage = new Stage(output, bounded(interruption, STORY_MS, 'the walk-through has not ended'));
       try {
         stage.say(output.colors.bold('disgover: five agents, and no server between them'));
-        await tell(cast, stage);
+        await runStory(cast, stage);
         stage.say(
           '',
           stage.failures === 0 ? 'Every step went right.' : `${stage.failures} steps went wrong.`,

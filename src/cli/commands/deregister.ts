@@ -3,12 +3,12 @@
 import type { Command } from 'commander';
 import type { AgentClient, ContactId } from '../../client/index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import type { Call } from '../client.js';
 import { idText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { missAtAgent, notFound } from '../miss.js';
 import { askAgent } from '../question.js';
+import type { Call } from '../temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;

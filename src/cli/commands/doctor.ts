@@ -15,17 +15,17 @@ import type {
   Warning,
 } from '../../index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import type { Call } from '../client.js';
 import { idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { controlText } from '../control-text.js';
 import { exitCodeOfSeeds, exitCodes } from '../exit-codes.js';
-import { TurnedAway } from '../failure.js';
+import { SeedsRefused } from '../failure.js';
 import { inFlags } from '../flag-names.js';
 import { timeoutFlag } from '../flags.js';
 import { bounded } from '../interruption.js';
 import { addNodeFlags, type NodeFlags } from '../node-flags.js';
 import { askAgent, asksNetwork } from '../question.js';
+import type { Call } from '../temporary-node.js';
 
 type Flags = NodeFlags & AgentFlags;
 
@@ -50,7 +50,7 @@ export function define(command: Command, context: Context): void {
     .addHelpText('after', NOTES)
     .action(async ({ cluster: _, ...flags }: Flags) => {
       const report = asksNetwork(flags)
-        ? await (await import('../client.js')).withClient(flags, context, examine)
+        ? await (await import('../temporary-node.js')).withTemporaryNode(flags, context, examine)
         : await askAgent(flags, context, reportOfAgent);
       output.result(report, linesOf);
       if (report.health?.twin?.isFirst === false)
@@ -58,7 +58,7 @@ export function define(command: Command, context: Context): void {
       const { state } = report.control;
       if (state === 'guest' || state === 'refused')
         throw new DisgoverError('GUEST', 'the control plane has not admitted this node');
-      if (report.state !== 'joined') throw turnedAway(report);
+      if (report.state !== 'joined') throw seedsRefused(report);
       if (report.health?.status === 'read-only')
         throw new DisgoverError('STORAGE_UNAVAILABLE', 'the agent refuses writes');
     });
@@ -92,9 +92,9 @@ async function examine(node: Disgover, { signal, timeoutMs }: Call): Promise<Exa
   const passes = readPasses(node);
   try {
     await node.bootstrap.retry({ signal: bounded(signal, timeoutMs, 'not all seeds have answered') });
-  } catch (fault) {
+  } catch (error) {
     // At a time-out, the report shows the remaining seeds as `asked`.
-    if (!(fault instanceof DisgoverError) || fault.code !== 'ERR_TIMEOUT') throw fault;
+    if (!(error instanceof DisgoverError) || error.code !== 'ERR_TIMEOUT') throw error;
   }
   const report = node.bootstrap.explain();
   const control: ControlState = { state: passes.size === 0 ? 'none' : 'guest' };
@@ -127,11 +127,11 @@ function examination(
 }
 
 /** Gives the exit code. The printed report has the reasons. */
-function turnedAway({ state, seeds }: BootstrapReport): TurnedAway {
+function seedsRefused({ state, seeds }: BootstrapReport): SeedsRefused {
   const failed = seeds.flatMap(({ fault }) => fault ?? []);
   const codes = failed.map(({ code }) => code.slice('ERR_'.length) as DisgoverError['fault']);
   const cause = new DisgoverError('NO_NODES', `the node has not joined: it is ${state}`);
-  return new TurnedAway(cause, exitCodeOfSeeds(codes) ?? exitCodes.unavailable);
+  return new SeedsRefused(cause, exitCodeOfSeeds(codes) ?? exitCodes.unavailable);
 }
 
 /** Replaces the names of options in messages and hints by flags. */
@@ -182,10 +182,10 @@ function sourceLines({ name, seeds, hint, fault, faults = [] }: SourceReport): s
   const said =
     seeds === undefined ? 'has named no seeds yet' : `names ${seeds === 1 ? '1 seed' : `${seeds} seeds`}`;
   const lines = [`source ${name} ${said}`, ...(hint === undefined ? [] : [`  ${hint}`])];
-  return [...lines, ...[...(fault ? [fault] : []), ...faults].flatMap(faultLines)];
+  return [...lines, ...[...(fault ? [fault] : []), ...faults].flatMap(errorLines)];
 }
 
-const told: Readonly<Record<SeedReport['state'], string>> = {
+const stateTexts: Readonly<Record<SeedReport['state'], string>> = {
   known: 'answers',
   waiting: 'has not been asked yet',
   asked: 'has not answered yet',
@@ -198,9 +198,9 @@ function seedLines({ transport, sources, state, id, fault }: SeedReport): string
   const node = state === 'known' && id !== undefined ? `, ${idText(id)}` : '';
   const by = sources.filter((name) => name !== 'option seeds').join(', ');
   const from = by === '' ? '' : ` (${by})`;
-  return [`seed ${at}${from} ${told[state]}${node}`, ...(fault ? faultLines(fault) : [])];
+  return [`seed ${at}${from} ${stateTexts[state]}${node}`, ...(fault ? errorLines(fault) : [])];
 }
 
-function faultLines({ message, hint }: BootstrapFault): string[] {
+function errorLines({ message, hint }: BootstrapFault): string[] {
   return [`  ${message}`, ...(hint === undefined ? [] : [`  ${hint}`])];
 }

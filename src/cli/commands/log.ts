@@ -5,13 +5,13 @@ import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { AgentClient, Decision } from '../../client/index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import type { Call } from '../client.js';
 import { checkEnd } from '../cluster-source.js';
 import type { Context } from '../context.js';
 import { decisionLine } from '../decision-text.js';
 import { timeoutFlag } from '../flags.js';
 import { jsonText } from '../output.js';
 import { askAgent } from '../question.js';
+import type { Call } from '../temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly follow?: boolean;

@@ -6,12 +6,12 @@ import type { AgentClient } from '../../client/index.js';
 import type { Guest, Member } from '../../cluster/index.js';
 import { memberStates, summedUp } from '../../cluster/member-states.js';
 import { addAgentFlags } from '../agent-flags.js';
-import type { Call } from '../client.js';
 import { type Listing, printChanges, printList } from '../cluster-table.js';
 import { rolesText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { listFlag, timeoutFlag, watchFlag } from '../flags.js';
 import { type AskFlags, addAskFlags, askAgent } from '../question.js';
+import type { Call } from '../temporary-node.js';
 
 const members: Listing<Member | Guest> = {
   head: ['state', 'address', 'roles', 'tags', 'id'],

@@ -7,7 +7,6 @@ import { quote } from '../../base/errors.js';
 import { parseAddress } from '../../dht/bootstrap/seed.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
-import { ALONE, Bulletin } from '../bulletin.js';
 import { idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { choiceFlag } from '../flags.js';
@@ -15,6 +14,7 @@ import { optionsOfFlags } from '../group-options.js';
 import { aborted, throwIfInterrupted } from '../interruption.js';
 import { isLoopback } from '../loopback.js';
 import { addNodeFlags, type NodeFlags } from '../node-flags.js';
+import { ALONE, Notices } from '../notices.js';
 import { seedsOption, seedTexts } from '../seeds.js';
 
 const NOTES = `
@@ -45,9 +45,9 @@ export function define(command: Command, context: Context): void {
       if (isOnlyHere(flags)) {
         notice('others cannot dial 127.0.0.1: give --listen tcp://OWN-ADDRESS:PORT');
       }
-      const bulletin = new Bulletin(output);
-      const node = await start(flags, context, log ?? bulletin.logger);
-      if (log === undefined) bulletin.watch(node, flags.expect);
+      const notices = new Notices(output);
+      const node = await start(flags, context, log ?? notices.logger);
+      if (log === undefined) notices.watch(node, flags.expect);
       try {
         const [registered] = await Promise.all([
           registerAll(node, flags, interruption),

@@ -19,7 +19,7 @@ export function define(command: Command, context: Context): void {
   });
 }
 
-const told: Readonly<Record<Orders['state'], string>> = {
+const stateTexts: Readonly<Record<Orders['state'], string>> = {
   none: 'no orders: they need a control plane',
   forming: 'forming: an order waits for a herald',
   established: 'established',
@@ -27,7 +27,7 @@ const told: Readonly<Record<Orders['state'], string>> = {
 };
 
 function linesOf({ state, orders }: Orders): string[] {
-  if (orders.length === 0) return [told[state]];
+  if (orders.length === 0) return [stateTexts[state]];
   const rows = orders.map(({ name, members, herald, term, shards }) => [
     name,
     String(members.length),
@@ -35,7 +35,7 @@ function linesOf({ state, orders }: Orders): string[] {
     String(term),
     rangesOf(shards),
   ]);
-  return [told[state], ...aligned([['order', 'members', 'herald', 'term', 'shards'], ...rows], [1, 3])];
+  return [stateTexts[state], ...aligned([['order', 'members', 'herald', 'term', 'shards'], ...rows], [1, 3])];
 }
 
 /** `1-3, 7`. */

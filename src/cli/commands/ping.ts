@@ -3,7 +3,6 @@
 import type { Command } from 'commander';
 import { parseAddress } from '../../dht/bootstrap/seed.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
-import { type ClientFlags, withClient } from '../client.js';
 import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { NegativeAnswer } from '../failure.js';
@@ -11,6 +10,7 @@ import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { addGroupFlags } from '../group-flags.js';
 import { bounded } from '../interruption.js';
 import { milliseconds } from '../output.js';
+import { type ClientFlags, withTemporaryNode } from '../temporary-node.js';
 
 interface Flags extends Omit<ClientFlags, 'seed'> {
   readonly name?: ContactId;
@@ -38,7 +38,7 @@ export function define(command: Command, context: Context): void {
   addGroupFlags(command).action(
     async (address: string, id: string | undefined, { name, ...flags }: Flags) => {
       const asked = id === undefined && name === undefined ? undefined : targetOf(id, name);
-      const answer = await withClient(flags, context, (node, { signal, timeoutMs }) =>
+      const answer = await withTemporaryNode(flags, context, (node, { signal, timeoutMs }) =>
         ask(node, address, asked, bounded(signal, timeoutMs, `no answer from ${address}`)),
       );
       output.result(answer, ({ node, ms, hosted }) => [

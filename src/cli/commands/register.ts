@@ -5,7 +5,6 @@ import { parseDuration } from '../../base/duration.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { AgentClient, Check, ContactId, ContactInput } from '../../client/index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
-import type { Call } from '../client.js';
 import { connectionNotices } from '../cluster-source.js';
 import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
@@ -15,6 +14,7 @@ import { readJson } from '../json-input.js';
 import { failingText, healthAtAgent } from '../miss.js';
 import { askAgent } from '../question.js';
 import { writtenContact, writtenInstance } from '../registration.js';
+import type { Call } from '../temporary-node.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
@@ -86,9 +86,9 @@ export function define(command: Command, context: Context): void {
           // The registration goes on even if this question fails.
           const health = check && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
           if (health) output.notice(failingText(entry.id, health));
-          await registration?.ended.catch((fault) => {
-            if (!(fault instanceof DisgoverError) || fault.fault !== 'SUPERSEDED') throw fault;
-            const reason = fault.message.slice('SUPERSEDED: '.length);
+          await registration?.ended.catch((error) => {
+            if (!(error instanceof DisgoverError) || error.fault !== 'SUPERSEDED') throw error;
+            const reason = error.message.slice('SUPERSEDED: '.length);
             throw new DisgoverError('SUPERSEDED', `the registration of ${what} has ended: ${reason}`);
           });
         };

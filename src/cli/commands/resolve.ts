@@ -9,7 +9,6 @@ import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
 import { type Endpoint, targetOf } from '../../resolve/endpoint.js';
 import { resolveName } from '../../resolve/endpoints.js';
-import type { Call } from '../client.js';
 import { linesOf, listed, printChanges, type Table } from '../cluster-table.js';
 import { idText } from '../contact-text.js';
 import type { Context } from '../context.js';
@@ -17,6 +16,7 @@ import { NegativeAnswer } from '../failure.js';
 import { watchFlag } from '../flags.js';
 import { failingText, healthAtAgent, unlessRefused } from '../miss.js';
 import { type AskFlags, addAskFlags, ask } from '../question.js';
+import type { Call } from '../temporary-node.js';
 
 interface Flags extends AskFlags {
   readonly watch?: boolean;

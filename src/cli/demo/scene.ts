@@ -191,8 +191,8 @@ async function soon<Value>(run: () => Promise<Value>, maxMs = SOON_MS): Promise<
   for (;;) {
     try {
       return await run();
-    } catch (fault) {
-      if (performance.now() > endsAt) throw fault;
+    } catch (error) {
+      if (performance.now() > endsAt) throw error;
     }
     await setTimeout(PAUSE_MS);
   }

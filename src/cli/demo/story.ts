@@ -15,7 +15,7 @@ const SHOP = { primary: '10.0.7.13:443', standby: '10.0.7.14:443' };
 const RECEPTIONIST = { path: '/user/receptionist' };
 
 /** Runs the eight chapters. Each one builds on the state that the previous ones have left. */
-export async function tell(cast: Cast, stage: Stage): Promise<void> {
+export async function runStory(cast: Cast, stage: Stage): Promise<void> {
   const scene = new Scene(
     names.map((name) => cast[name]),
     stage,

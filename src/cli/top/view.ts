@@ -176,8 +176,8 @@ function countBy(contacts: Iterable<Contact>, keyOf: (contact: Contact) => unkno
 
 function bars(counts: readonly number[]): string {
   const shown = counts.slice(-BARS_SHOWN);
-  const most = Math.max(1, ...shown);
-  return shown.map((count) => BARS[Math.ceil((count / most) * (BARS.length - 1))]).join('');
+  const max = Math.max(1, ...shown);
+  return shown.map((count) => BARS[Math.ceil((count / max) * (BARS.length - 1))]).join('');
 }
 
 const counted = (count: number, what: string) => `${count} ${what}${count === 1 ? '' : 's'}`;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { configure } from '../../../src/agent/config/configure.js';
-import { ConfigurationFault } from '../../../src/agent/config/problem.js';
+import { ConfigurationError } from '../../../src/agent/config/problem.js';
 import type { Environment, Flags } from '../../../src/agent/config/settings.js';
 import type { ErrorCode } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
@@ -243,7 +243,7 @@ describe('configure', () => {
       () => expect.fail('it is good'),
       (fault: unknown) => fault,
     );
-    if (!(fault instanceof ConfigurationFault)) throw fault;
+    if (!(fault instanceof ConfigurationError)) throw fault;
     return fault.problems.map(
       ({ fault: { message }, place: { line } }) => `${line === undefined ? '' : `${line} `}${message}`,
     );

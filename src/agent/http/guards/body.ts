@@ -14,9 +14,9 @@ export function hasBody({
 const ANY_TYPE = /^\/(?:regist(?:ry|er)|v1\/agent)\//;
 
 /** Why the body is refused by its headers; `undefined` if it can be read. */
-export function refusalOfBody({ headers, url = '' }: IncomingMessage, most: number): Refusal | undefined {
+export function refusalOfBody({ headers, url = '' }: IncomingMessage, max: number): Refusal | undefined {
   const { 'content-type': type, 'content-encoding': encoding, 'content-length': length } = headers;
-  if (Number(length) > most) return tooLarge(most);
+  if (Number(length) > max) return tooLarge(max);
   if (encoding !== undefined && encoding.toLowerCase() !== 'identity')
     return new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', `${quote(encoding)}: send the body as it is`);
   if (headers['content-range'] !== undefined)
@@ -33,20 +33,20 @@ export function refusalOfBody({ headers, url = '' }: IncomingMessage, most: numb
 /** Calls back once, with the body or a refusal. Never calls back if the client disconnects first. */
 export function readBody(
   incoming: IncomingMessage,
-  most: number,
+  max: number,
   onRead: (body: Buffer | Refusal) => void,
 ): void {
-  const chunks: Buffer[] = []; // bounded by `most`
+  const chunks: Buffer[] = []; // bounded by `max`
   let length = 0;
   const take = (chunk: Buffer) => {
     length += chunk.length;
     chunks.push(chunk);
-    if (length <= most) return;
+    if (length <= max) return;
     incoming.off('data', take).off('end', end);
-    onRead(tooLarge(most));
+    onRead(tooLarge(max));
   };
   const end = () => onRead(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
   incoming.on('data', take).on('end', end);
 }
 
-const tooLarge = (most: number) => new Refusal('BODY_TOO_LARGE', `limit ${most}`);
+const tooLarge = (max: number) => new Refusal('BODY_TOO_LARGE', `limit ${max}`);

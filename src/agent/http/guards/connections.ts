@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { isLoopback } from '../../../base/address/host.js';
 
 /** Closes connections above the limit. Loopback is exempt, because all programs of the host share that address. */
-export function connectionCounter(most: () => number): (socket: Socket) => void {
+export function connectionCounter(max: () => number): (socket: Socket) => void {
   // Bounded by the number of connections.
   const counts = new Map<string, number>();
   return (socket) => {
@@ -17,6 +17,6 @@ export function connectionCounter(most: () => number): (socket: Socket) => void 
       if (left === 0) counts.delete(client);
       else counts.set(client, left);
     });
-    if (count > most()) socket.destroy();
+    if (count > max()) socket.destroy();
   };
 }

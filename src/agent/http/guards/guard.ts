@@ -7,7 +7,7 @@ import { TokenBuckets } from '../../../net/session/token-buckets.js';
 import type { AgentState } from '../../parts.js';
 import type { HttpLimits, HttpOptions } from '../options.js';
 import { Hosts } from './hosts.js';
-import { anybody, type Caller, Callers } from './tokens.js';
+import { anonymous, type Caller, Callers } from './tokens.js';
 
 /** Paths of the web page's files, and that for liveness. They need no token, because they contain no data. */
 const PUBLIC = /^\/(?:assets\/[^?]*|favicon\.[a-z]+|v1\/live)?(?:\?|$)/;
@@ -32,7 +32,7 @@ const callers = new WeakMap<IncomingMessage, Caller>();
 
 /** The caller of an accepted request. */
 export function callerOf(incoming: IncomingMessage): Caller {
-  return callers.get(incoming) ?? anybody;
+  return callers.get(incoming) ?? anonymous;
 }
 
 export class Guard {
@@ -100,7 +100,7 @@ export class Guard {
     if (method === 'OPTIONS') return undefined;
     const caller = this.#callerOf(incoming);
     if (caller instanceof Refusal) return !isWrite && PUBLIC.test(url) ? undefined : caller;
-    if (caller !== anybody) callers.set(incoming, caller);
+    if (caller !== anonymous) callers.set(incoming, caller);
     if (!isWrite)
       return caller.mayRead || PUBLIC.test(url) ? undefined : new Refusal('FORBIDDEN', 'needs read');
     if (!(REGISTERS.test(url) ? caller.mayRegister : caller.mayWrite))
@@ -121,7 +121,7 @@ export class Guard {
     const isFromHere = this.#options.insecure === true || headers['x-forwarded-for'] === undefined;
     if (this.#callers.isEmpty) {
       return isFromHere
-        ? anybody
+        ? anonymous
         : new Refusal('UNAUTHENTICATED', 'requests through a proxy need a token: set http.token_file');
     }
     const [, bearer] = /^Bearer +([!-~]+) *$/i.exec(headers.authorization ?? '') ?? [];

@@ -111,7 +111,7 @@ export class Caller {
 }
 
 /** The caller of every request when no tokens are configured. It has all rights. */
-export const anybody = new Caller('', ['admin']);
+export const anonymous = new Caller('', ['admin']);
 
 /** Finds callers by a digest of the token, so that the response time reveals nothing about valid tokens. */
 export class Callers {

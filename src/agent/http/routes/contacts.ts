@@ -18,7 +18,7 @@ import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, text as textSchema } from '../schemas.js';
 import { shownContact } from '../shown.js';
 
-const [leastTtl, mostTtl] = limits.leaseSeconds;
+const [minTtl, maxTtl] = limits.leaseSeconds;
 const body = object(
   {
     id: { type: 'string' },
@@ -27,8 +27,8 @@ const body = object(
     data: { description: 'Any JSON value.' },
     ttl: {
       type: 'integer',
-      minimum: leastTtl,
-      maximum: mostTtl,
+      minimum: minTtl,
+      maximum: maxTtl,
       description:
         'Seconds after which the contact expires, unless it is renewed. Default: it stays until it is deleted.',
     },
@@ -43,15 +43,15 @@ const body = object(
   },
   { optional: ['id', 'name', 'service', 'data', 'ttl', 'check', 'standby'], isOpen: true },
 );
-const stands = {
+const currentContact = {
   description: 'The current version of the contact.',
   schema: contact,
   headers: { ETag: 'Its version.' },
 };
 const registered = {
-  ...stands,
+  ...currentContact,
   headers: {
-    ...stands.headers,
+    ...currentContact.headers,
     'X-Disgover-Handle': 'Send it with later writes, so that they act only on this registration.',
     'X-Disgover-Health': '`passing`, `warning`, `critical` or `maintenance`.',
   },
@@ -198,7 +198,10 @@ export const contactRoutes: readonly Route[] = [
     path: '/v1/contacts/:id',
     summary: 'A contact from the list of the cluster.',
     query: { health },
-    answers: { 200: stands, 304: { description: 'The contact still has the version in `If-None-Match`.' } },
+    answers: {
+      200: currentContact,
+      304: { description: 'The contact still has the version in `If-None-Match`.' },
+    },
     run: (call, { cluster }) => contactAnswer(call, cluster, cluster.get(call.id), call.query.health),
   }),
   ...changes,

@@ -62,9 +62,9 @@ export const serviceRoutes: readonly Route[] = [
       const { name, query } = call;
       const { after, wait } = query;
       if (after !== undefined && wait !== undefined && services.number(name) === after) {
-        const leave = permits.take(call.caller);
+        const release = permits.acquire(call.caller);
         await waited(call, runtime, wait, (signal) => services.changed(after, { name, signal })).finally(
-          leave,
+          release,
         );
       }
       return longJson(

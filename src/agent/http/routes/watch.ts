@@ -77,9 +77,9 @@ export const watchRoutes: readonly Route[] = [
       const { query, outgoing } = call;
       const filter = new ChangeFilter(query);
       const after = lastEventId(call.header('last-event-id')) ?? query.after;
-      const leave = permits.take(call.caller);
+      const release = permits.acquire(call.caller);
       if (query.wait === undefined && call.method === 'GET') {
-        await stream(outgoing, broadcast, filter, after, leave);
+        await stream(outgoing, broadcast, filter, after, release);
         return RESPONSE_ALREADY_SENT;
       }
       try {
@@ -89,7 +89,7 @@ export const watchRoutes: readonly Route[] = [
         });
         return jsonText(polled);
       } finally {
-        leave();
+        release();
       }
     },
   }),

@@ -20,7 +20,7 @@ export interface Watcher {
 
 interface Progress {
   /** Number of the last change that was sent to the watcher. `undefined` while its whole list is being serialized. */
-  told: number | undefined;
+  sent: number | undefined;
   /** Set while the client is behind: heartbeats without progress, and `taken` at the last heartbeat. */
   slow: { beats: number; taken: number } | undefined;
 }
@@ -39,7 +39,7 @@ type Written = Map<string, Buffer | undefined>;
 const PAUSE = 9;
 const MAX_PAUSE_MS = 250;
 /** Heartbeats without progress after which a client is disconnected. */
-const GIVEN_UP_AFTER = 2;
+const MAX_STALLED_HEARTBEATS = 2;
 
 export class Broadcast {
   readonly #cluster: Cluster;
@@ -74,12 +74,12 @@ export class Broadcast {
     const isKept = after !== undefined && changes.after(after) !== undefined;
     if (after !== undefined && !isKept && !hasAll)
       throw new DisgoverError('REVISION_GONE', `changes after ${after} are not kept any more: list again`);
-    const progress: Progress = { told: isKept ? after : changes.last, slow: undefined };
+    const progress: Progress = { sent: isKept ? after : changes.last, slow: undefined };
     this.#watchers.set(watcher, progress);
     if (this.#watchers.size === 1) this.#awaitHeartbeat();
     this.#awaitChange();
-    if (!isKept && hasAll) await this.#tellAll(watcher, progress);
-    else this.#tell(watcher, progress, new Map());
+    if (!isKept && hasAll) await this.#sendAll(watcher, progress);
+    else this.#send(watcher, progress, new Map());
     if (changes.isEnded) this.end();
   }
 
@@ -95,13 +95,13 @@ export class Broadcast {
     const progress = this.#watchers.get(watcher);
     if (progress === undefined) return;
     progress.slow = undefined;
-    if (progress.told !== this.#cluster.changes.last) this.#planRound();
+    if (progress.sent !== this.#cluster.changes.last) this.#planRound();
   }
 
   #checkReading(watcher: Watcher, slow: NonNullable<Progress['slow']>): void {
     slow.beats = watcher.taken > slow.taken ? 0 : slow.beats + 1;
     slow.taken = watcher.taken;
-    if (slow.beats > GIVEN_UP_AFTER) this.#end(watcher);
+    if (slow.beats > MAX_STALLED_HEARTBEATS) this.#end(watcher);
   }
 
   /** Ends all streams. Clients reconnect and continue where they were. */
@@ -134,7 +134,7 @@ export class Broadcast {
     const startedAt = this.#runtime.now();
     const written: Written = new Map();
     for (const [watcher, progress] of this.#watchers)
-      if (progress.slow === undefined) this.#tell(watcher, progress, written);
+      if (progress.slow === undefined) this.#send(watcher, progress, written);
     // Node.js writes to the sockets after this function has returned, and that takes most of the time.
     queueMicrotask(() => {
       const endedAt = this.#runtime.now();
@@ -145,32 +145,32 @@ export class Broadcast {
   }
 
   /** Sends the changes since the last one that the watcher knows. */
-  #tell(watcher: Watcher, progress: Progress, written: Written): void {
+  #send(watcher: Watcher, progress: Progress, written: Written): void {
     const { changes } = this.#cluster;
-    const { told } = progress;
+    const { sent } = progress;
     const { filter } = watcher;
-    if (told === undefined || told === changes.last) return;
-    const missed = changes.after(told);
+    if (sent === undefined || sent === changes.last) return;
+    const missed = changes.after(sent);
     if (missed === undefined) {
       // The changes are gone. A client that does not want the list reconnects with the number of its last event and gets the error.
       if (!filter.hasAll) return this.#end(watcher);
-      this.#tellAll(watcher, progress).catch(() => this.#end(watcher));
+      this.#sendAll(watcher, progress).catch(() => this.#end(watcher));
       return;
     }
-    const key = `${told} ${filter.key}`;
+    const key = `${sent} ${filter.key}`;
     if (!written.has(key)) written.set(key, eventsOf(missed, filter));
     const events = written.get(key);
-    progress.told = changes.last;
+    progress.sent = changes.last;
     if (events !== undefined) this.#write(watcher, progress, events);
   }
 
   /** Sends the whole list. The next round sends what has changed while it was serialized. */
-  async #tellAll(watcher: Watcher, progress: Progress): Promise<void> {
-    progress.told = undefined;
+  async #sendAll(watcher: Watcher, progress: Progress): Promise<void> {
+    progress.sent = undefined;
     const { number, events } = this.#all(watcher.filter);
     const written = await events;
     if (!this.#watchers.has(watcher)) return;
-    progress.told = number;
+    progress.sent = number;
     this.#write(watcher, progress, written);
     if (number !== this.#cluster.changes.last) this.#planRound();
   }
@@ -196,10 +196,10 @@ export class Broadcast {
     this.#heartbeat = this.#runtime.setTimer(limits.heartbeatMs, () => {
       this.#list = undefined;
       for (const [watcher, progress] of this.#watchers) {
-        const { slow, told } = progress;
+        const { slow, sent } = progress;
         if (slow !== undefined) this.#checkReading(watcher, slow);
-        else if (told !== undefined)
-          this.#write(watcher, progress, Buffer.from(`: still here\nid: ${told}\n\n`));
+        else if (sent !== undefined)
+          this.#write(watcher, progress, Buffer.from(`: still here\nid: ${sent}\n\n`));
       }
       this.#awaitHeartbeat();
     });

@@ -1,7 +1,7 @@
 // Limits the requests that wait for changes: in total, and per token.
 
 import { DisgoverError } from '../../../base/errors.js';
-import { anybody, type Caller } from '../guards/tokens.js';
+import { anonymous, type Caller } from '../guards/tokens.js';
 import type { HttpLimits } from '../options.js';
 
 export class Permits {
@@ -19,12 +19,12 @@ export class Permits {
   }
 
   /** Takes a place and returns the function that frees it. Without tokens the limit per token does not apply, as all callers are the same. @throws DisgoverError `ERR_TOO_MANY_WATCHERS`. */
-  take(caller: Caller): () => void {
+  acquire(caller: Caller): () => void {
     const { key } = caller;
     const { watchers, watchersPerToken } = this.#limits();
     const count = this.#counts.get(key) ?? 0;
     if (this.#taken >= watchers) throw new DisgoverError('TOO_MANY_WATCHERS', `${watchers} watch already`);
-    if (caller !== anybody && count >= watchersPerToken)
+    if (caller !== anonymous && count >= watchersPerToken)
       throw new DisgoverError('TOO_MANY_WATCHERS', `${watchersPerToken} watch with this token already`);
     this.#taken++;
     this.#counts.set(key, count + 1);

@@ -31,7 +31,7 @@ export async function stream(
     onEnd();
   });
   outgoing.on('drain', () => {
-    if (watcher.goOn()) broadcast.catchUp(watcher);
+    if (watcher.resume()) broadcast.catchUp(watcher);
   });
   await broadcast.add(watcher, after);
   if (outgoing.headersSent) return;
@@ -57,11 +57,11 @@ class Stream implements Watcher {
   write(events: Buffer): boolean {
     if (!this.#outgoing.headersSent) this.#outgoing.writeHead(200, HEADERS);
     this.#rest = events;
-    return this.goOn();
+    return this.resume();
   }
 
   /** Writes as much as the client takes. Returns whether nothing is left. */
-  goOn(): boolean {
+  resume(): boolean {
     while (this.#rest !== undefined) {
       const part = this.#rest.subarray(0, PART_BYTES);
       this.#rest = part.length < this.#rest.length ? this.#rest.subarray(PART_BYTES) : undefined;

@@ -95,12 +95,12 @@ async function nextChange(
   const ms = wait === undefined ? WAIT_MS : parseGoDuration(wait);
   if (ms === undefined)
     throw new DisgoverError('BAD_QUERY', `wait must be a duration such as 30s, got ${quote(wait as string)}`);
-  const leave = permits.take(callerOf(env.incoming));
+  const release = permits.acquire(callerOf(env.incoming));
   const gone = new AbortController();
   (env.outgoing as ServerResponse).once('close', () => gone.abort());
   const after = services.number(name);
-  const most = ms * (1 + WAIT_JITTER * randomFraction(runtime));
-  await waited({ signal: gone.signal }, runtime, most || WAIT_MS, (signal) =>
+  const max = ms * (1 + WAIT_JITTER * randomFraction(runtime));
+  await waited({ signal: gone.signal }, runtime, max || WAIT_MS, (signal) =>
     services.changed(after, { signal, ...(name !== undefined && { name }) }),
-  ).finally(leave);
+  ).finally(release);
 }

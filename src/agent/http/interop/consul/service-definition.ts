@@ -63,11 +63,11 @@ function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> 
   const fields = fieldsOf(given[0], 'Check.', CHECK, IGNORED_IN_CHECK);
   const ttl = secondsIn(fields, 'ttl');
   if (ttl !== undefined) {
-    const [least, most] = limits.leaseSeconds;
+    const [min, max] = limits.leaseSeconds;
     const status = fields.get('status');
     const isUnwell = status === 'critical' || status === 'warning';
     const initial = isUnwell ? { initial: unhealthy(status, 'the service has not reported yet') } : {};
-    return { check: { ttl: Math.min(Math.max(ttl, least), most) }, ...initial };
+    return { check: { ttl: Math.min(Math.max(ttl, min), max) }, ...initial };
   }
   const check = {
     http: textIn(fields, 'http'),

@@ -3,7 +3,7 @@
 import { type FaultCode, quote } from '../base/errors.js';
 import type { Logger, TransportInfo } from '../index.js';
 
-export interface SeedFault {
+export interface SeedError {
   /** The addresses of the seed. */
   readonly seed: readonly TransportInfo[];
   readonly code: FaultCode;
@@ -23,12 +23,12 @@ interface Fields {
 }
 
 /**
- * A logger that passes on the errors of seeds to `onFault`, those of sources, such as `file /etc/seeds`, to `onSourceFault`, and all other
+ * A logger that passes on the errors of seeds to `onSeedError`, those of sources, such as `file /etc/seeds`, to `onSourceError`, and all other
  * warnings and errors to `onWarning`. So it does with news of an agent's entities, such as a recovery.
  */
-export function seedFaultLogger(
-  onFault: (fault: SeedFault) => void,
-  onSourceFault: (source: string, message: string) => void = () => {},
+export function seedErrorLogger(
+  onSeedError: (error: SeedError) => void,
+  onSourceError: (source: string, message: string) => void = () => {},
   onWarning: (message: string) => void = () => {},
 ): Logger {
   return {
@@ -39,8 +39,8 @@ export function seedFaultLogger(
     warn: (fields, message) => {
       const { seed, source, code = '', detail, state } = fields as Fields;
       if (seed !== undefined)
-        onFault({ seed, code: code.slice('ERR_'.length) as FaultCode, message: detail ?? '' });
-      else if (source !== undefined) onSourceFault(source, detail ?? '');
+        onSeedError({ seed, code: code.slice('ERR_'.length) as FaultCode, message: detail ?? '' });
+      else if (source !== undefined) onSourceError(source, detail ?? '');
       // Changes of state are also reported by events.
       else if (state === undefined) onWarning(detail === undefined ? message : `${code}: ${detail}`);
     },

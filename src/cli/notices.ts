@@ -6,7 +6,7 @@ import type { Disgover, Logger } from '../index.js';
 import { transportText } from './contact-text.js';
 import { inFlags } from './flag-names.js';
 import type { Output } from './output.js';
-import { type SeedFault, seedFaultLogger } from './seed-faults.js';
+import { type SeedError, seedErrorLogger } from './seed-errors.js';
 
 /** How long refusals with the same host and code (a kind) are not repeated. */
 const KIND_MS = 10_000;
@@ -18,23 +18,23 @@ type Refused = Parameters<Parameters<typeof Disgover.prototype.on<'refused'>>[1]
 export const ALONE =
   'alone: no other node is known, so this node forms a group of its own (--expect 1 confirms that)';
 
-export class Bulletin {
+export class Notices {
   /** The logger for the options of the node. It reports why seeds fail, from the start on. */
-  readonly logger: Logger = seedFaultLogger(
-    (fault) => this.#onSeedFailed(fault),
+  readonly logger: Logger = seedErrorLogger(
+    (error) => this.#onSeedFailed(error),
     (source, message) => this.#onSourceFailed(source, message),
     (message) => this.#output.notice(inFlags(message)),
   );
   readonly #output: Pick<Output, 'notice'>;
   readonly #now: () => number;
   // Seeds and codes already reported. Bounded by the seeds and codes; cleared when the node joins.
-  readonly #toldOfSeeds = new Set<string>();
+  readonly #reportedSeeds = new Set<string>();
   // Sources and messages already reported. Bounded by MAX_KINDS.
-  readonly #toldOfSources = new Set<string>();
-  // Kinds of the failed seeds. Bounded and cleared like #toldOfSeeds.
+  readonly #reportedSources = new Set<string>();
+  // Kinds of the failed seeds. Bounded and cleared like #reportedSeeds.
   readonly #kindsOfSeeds = new Set<string>();
   // Kind → time of its last notice, the oldest first. Bounded by MAX_KINDS.
-  readonly #toldAt = new Map<string, number>();
+  readonly #reportedAt = new Map<string, number>();
 
   constructor(output: Pick<Output, 'notice'>, now: () => number = () => performance.now()) {
     this.#output = output;
@@ -55,27 +55,27 @@ export class Bulletin {
     node.on('refused', (refused) => this.#onRefused(refused));
   }
 
-  #onSeedFailed({ seed, code, message }: SeedFault): void {
+  #onSeedFailed({ seed, code, message }: SeedError): void {
     // A list of seeds that all nodes share contains the node's own address.
     if (code === 'SELF_CONNECT') return;
     const address = transportText(seed);
     for (const { host = '' } of seed) this.#kindsOfSeeds.add(kindOf(host, code));
-    const told = `${address} ${code}`;
-    if (this.#toldOfSeeds.has(told)) return;
-    this.#toldOfSeeds.add(told);
+    const reported = `${address} ${code}`;
+    if (this.#reportedSeeds.has(reported)) return;
+    this.#reportedSeeds.add(reported);
     this.#output.notice(`seed ${address}: ${inFlags(message)}`);
   }
 
   #onSourceFailed(source: string, message: string): void {
-    const told = `${source} ${message}`;
-    if (this.#toldOfSources.has(told)) return;
-    if (this.#toldOfSources.size >= MAX_KINDS) this.#toldOfSources.clear();
-    this.#toldOfSources.add(told);
+    const reported = `${source} ${message}`;
+    if (this.#reportedSources.has(reported)) return;
+    if (this.#reportedSources.size >= MAX_KINDS) this.#reportedSources.clear();
+    this.#reportedSources.add(reported);
     this.#output.notice(`source ${source}: ${inFlags(message)}`);
   }
 
   #onJoined(): void {
-    this.#toldOfSeeds.clear();
+    this.#reportedSeeds.clear();
     this.#kindsOfSeeds.clear();
     this.#output.notice('joined');
   }
@@ -88,12 +88,12 @@ export class Bulletin {
     // Already reported as the failure of a seed.
     if (this.#kindsOfSeeds.has(kind)) return;
     const now = this.#now();
-    for (const [oldest, toldAt] of this.#toldAt) {
-      if (now - toldAt < KIND_MS) break;
-      this.#toldAt.delete(oldest);
+    for (const [oldest, reportedAt] of this.#reportedAt) {
+      if (now - reportedAt < KIND_MS) break;
+      this.#reportedAt.delete(oldest);
     }
-    if (this.#toldAt.has(kind) || this.#toldAt.size >= MAX_KINDS) return;
-    this.#toldAt.set(kind, now);
+    if (this.#reportedAt.has(kind) || this.#reportedAt.size >= MAX_KINDS) return;
+    this.#reportedAt.set(kind, now);
     const by = detail.startsWith(SAID_BY_PEER) ? 'refused by' : 'refused';
     this.#output.notice(`${by} ${host}: ${code}: ${inFlags(detail)}`);
   }

@@ -14,15 +14,15 @@ const keyOfOption: readonly (readonly [option: RegExp, key: KeyName])[] = [
   [/\borigins\b/g, 'origins'],
 ];
 
-export interface TransportFault {
+export interface TransportError {
   readonly key: KeyName;
   readonly code: FaultCode;
   readonly detail: string;
 }
 
 /** `nameOf`: the name under which the user gave the key. */
-export function transportFaultOf(fault: DisgoverError, nameOf: (key: KeyName) => string): TransportFault {
-  const text = detailOf(fault).replace(/^(?:tcp|ws): /, '');
+export function transportErrorOf(error: DisgoverError, nameOf: (key: KeyName) => string): TransportError {
+  const text = detailOf(error).replace(/^(?:tcp|ws): /, '');
   const [found] = keyOfOption
     .map(([option, key]) => ({ at: text.search(option), key }))
     .filter(({ at }) => at !== -1)
@@ -34,9 +34,9 @@ export function transportFaultOf(fault: DisgoverError, nameOf: (key: KeyName) =>
     code:
       named === undefined && key === 'advertise'
         ? 'BAD_ADVERTISE'
-        : fault.fault === 'DUPLICATE_FLAG'
+        : error.fault === 'DUPLICATE_FLAG'
           ? 'BAD_OPTION'
-          : fault.fault,
+          : error.fault,
     detail: keyOfOption.reduce((detail, [option, key]) => detail.replace(option, nameOf(key)), text),
   };
 }

@@ -9,7 +9,7 @@ const CONTROL_STATES = ['none', 'guest', 'refused', 'normal', 'degraded'] as con
 /** Clients choose the names of services. Only those with the most failing instances become labels. */
 const MAX_SERVICES = 100;
 
-export function addNodeFigures({ metrics, node, cluster, registry, store, whyNotReady }: AgentParts): void {
+export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNotReady }: AgentParts): void {
   metrics.gauges('members', 'state', 'Members of the cluster by state, this one included.', () => {
     const members = cluster.members();
     return STATES.map((state) => [state, members.filter((member) => member.state === state).length]);

@@ -4,7 +4,7 @@
 const AWAY_MS = 10_000;
 
 /** Resolves when the page is visible. */
-export function inSight(): Promise<void> {
+export function visiblePage(): Promise<void> {
   return new Promise((resolve) => {
     const look = () => {
       if (document.hidden) return;
@@ -17,7 +17,7 @@ export function inSight(): Promise<void> {
 }
 
 /** The signal aborts when the page has been hidden for `AWAY_MS`. */
-export function whileInSight(): { readonly signal: AbortSignal; readonly end: () => void } {
+export function whileVisible(): { readonly signal: AbortSignal; readonly end: () => void } {
   const away = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
   const look = () => {

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import { DisgoverError, faultOfPeer } from '../../src/base/errors.js';
-import { Bulletin } from '../../src/cli/bulletin.js';
+import { Notices } from '../../src/cli/notices.js';
 import { Events } from '../../src/dht/events.js';
 
 const SEED = { type: 'tcp', host: '10.0.0.7', port: 6742 };
 const peerSays = 'said by the peer';
 
-/** A bulletin of a node that has started, what it says, and a clock to turn. */
-function bulletin(isOutside = () => false) {
+/** The notices of a started node, their lines, and a clock. */
+function notices(isOutside = () => false) {
   const lines: string[] = [];
   const clock = { ms: 0 };
   const events = new Events();
-  const told = new Bulletin({ notice: (line) => lines.push(line) }, () => clock.ms);
+  const told = new Notices({ notice: (line) => lines.push(line) }, () => clock.ms);
   told.watch({ state: 'isolated', on: events.on.bind(events) }, undefined, isOutside);
   const seedFails = (code: string, message: string, seed = SEED) =>
     told.logger.warn({ seed: [seed], code: `ERR_${code}`, detail: message }, 'seed failed');
@@ -20,9 +20,9 @@ function bulletin(isOutside = () => false) {
   return { lines, clock, events, told, seedFails, refused };
 }
 
-describe('Bulletin', () => {
+describe('Notices', () => {
   it('says why a seed fails, once for each reason, in the words of the command line', () => {
-    const { lines, seedFails } = bulletin();
+    const { lines, seedFails } = notices();
     const wrongSecret = DisgoverError.from(faultOfPeer('BAD_SECRET', 'close')).message;
     for (const message of [wrongSecret, wrongSecret]) seedFails('BAD_SECRET', message);
     seedFails('DIAL_FAILED', 'DIAL_FAILED: 10.0.0.7:6742: ECONNREFUSED');
@@ -35,7 +35,7 @@ describe('Bulletin', () => {
   });
 
   it('tells faults that lose contacts, and those of the agent itself', () => {
-    const { lines, told } = bulletin();
+    const { lines, told } = notices();
     told.logger.warn({ code: 'ARBITER_THREW', detail: '"Error: no"' }, 'arbiter fault');
     told.logger.warn({ id: 'AAAA' }, 'a key is used twice');
     told.logger.warn({ state: 'alone' }, 'alone: told by its event');
@@ -48,13 +48,13 @@ describe('Bulletin', () => {
   });
 
   it('says nothing of a seed that is the node itself', () => {
-    const { lines, seedFails } = bulletin();
+    const { lines, seedFails } = notices();
     seedFails('SELF_CONNECT', 'SELF_CONNECT: the address is our own');
     expect(lines).to.deep.equal([]);
   });
 
   it('says when the node joins, and when it loses all others; then seeds are told of anew', () => {
-    const { lines, seedFails, events } = bulletin();
+    const { lines, seedFails, events } = notices();
     seedFails('DIAL_FAILED', 'DIAL_FAILED: x');
     events.emit('state', { state: 'joined' });
     events.emit('state', { state: 'isolated' });
@@ -68,13 +68,13 @@ describe('Bulletin', () => {
   });
 
   it('does not say that a node has joined that the others do not let in', () => {
-    const { lines, events } = bulletin(() => true);
+    const { lines, events } = notices(() => true);
     for (const state of ['joined', 'isolated'] as const) events.emit('state', { state });
     expect(lines).to.deep.equal([]);
   });
 
   it('reports which peers the node refuses, once in ten seconds for each host and code', () => {
-    const { lines, clock, refused } = bulletin();
+    const { lines, clock, refused } = notices();
     refused('10.0.0.1:50000', 'one');
     clock.ms = 9_999;
     refused('10.0.0.1:50001', 'two');
@@ -89,7 +89,7 @@ describe('Bulletin', () => {
   });
 
   it('reports which nodes refuse this one, but for seeds that were reported', () => {
-    const { lines, seedFails, refused } = bulletin();
+    const { lines, seedFails, refused } = notices();
     seedFails('BAD_SECRET', 'BAD_SECRET: y');
     refused('10.0.0.7:6742', peerSays);
     refused('10.0.0.8:6742', peerSays);
@@ -97,7 +97,7 @@ describe('Bulletin', () => {
   });
 
   it('is not filled by strangers with many addresses', () => {
-    const { lines, clock, refused } = bulletin();
+    const { lines, clock, refused } = notices();
     for (let i = 0; i < 1_000; i++) refused(`10.0.${i >> 8}.${i & 255}:1`);
     expect(lines).to.have.length(64);
     clock.ms = 10_000;

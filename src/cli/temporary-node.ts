@@ -7,11 +7,11 @@ import { limits } from '../base/limits.js';
 import { Disgover, DisgoverError } from '../index.js';
 import type { Context } from './context.js';
 import { exitCodeOfSeeds } from './exit-codes.js';
-import { TurnedAway } from './failure.js';
+import { SeedsRefused } from './failure.js';
 import type { GroupFlags } from './group-flags.js';
 import { optionsOfFlags } from './group-options.js';
 import { bounded } from './interruption.js';
-import { seedFaultLogger } from './seed-faults.js';
+import { seedErrorLogger } from './seed-errors.js';
 import { seedsOption, seedTexts } from './seeds.js';
 
 export interface ClientFlags extends GroupFlags {
@@ -26,7 +26,7 @@ export interface Call {
 }
 
 /**
- * Asks through the seeds. @throws DisgoverError `ERR_MISSING_ARGUMENT` when there are none; otherwise as `withClient`.
+ * Asks through the seeds. @throws DisgoverError `ERR_MISSING_ARGUMENT` when there are none; otherwise as `withTemporaryNode`.
  */
 export function askNetwork<Answer>(
   flags: ClientFlags,
@@ -35,14 +35,14 @@ export function askNetwork<Answer>(
 ): Promise<Answer> {
   if (seedTexts(flags.seed).length === 0)
     throw new DisgoverError('MISSING_ARGUMENT', '--seed tcp://HOST:PORT, or the variable DISGOVER_SEEDS');
-  return withClient(flags, { output, interruption }, ask);
+  return withTemporaryNode(flags, { output, interruption }, ask);
 }
 
 /**
- * @throws TurnedAway where no seed lets the command in; what `Disgover.start` and `ask` throw; DisgoverError `ERR_TIMEOUT`; the
+ * @throws SeedsRefused where no seed lets the command in; what `Disgover.start` and `ask` throw; DisgoverError `ERR_TIMEOUT`; the
  * reason of the interruption.
  */
-export async function withClient<Answer>(
+export async function withTemporaryNode<Answer>(
   { seed, timeout = limits.lookupMs, ...flags }: ClientFlags,
   { output, interruption }: Context,
   ask: (node: Disgover, call: Call) => Promise<Answer>,
@@ -51,12 +51,12 @@ export async function withClient<Answer>(
   const { tls, ...options } = await optionsOfFlags(flags, output);
   const dialOnly = { listen: false, ...(tls && { tls }) };
   // Addresses of a seed → its last error. Bounded by the seeds.
-  const seedFaults = new Map<string, FaultCode>();
-  let sourceFault: string | undefined;
-  const logger = seedFaultLogger(
-    ({ seed, code }) => seedFaults.set(JSON.stringify(seed), code),
+  const seedErrors = new Map<string, FaultCode>();
+  let sourceError: string | undefined;
+  const logger = seedErrorLogger(
+    ({ seed, code }) => seedErrors.set(JSON.stringify(seed), code),
     (source, message) => {
-      sourceFault = `source ${source}: ${message}`;
+      sourceError = `source ${source}: ${message}`;
     },
   );
   const node = await Disgover.start(
@@ -71,13 +71,13 @@ export async function withClient<Answer>(
   try {
     const left = timeout - (performance.now() - startedAt);
     return await ask(node, { signal: interruption, timeoutMs: Math.max(1, Math.ceil(left)) });
-  } catch (fault) {
-    if (!(fault instanceof DisgoverError) || fault.code !== 'ERR_NO_NODES') throw fault;
+  } catch (error) {
+    if (!(error instanceof DisgoverError) || error.code !== 'ERR_NO_NODES') throw error;
     // Without seeds, only the error of the source explains the failure.
-    if (seedFaults.size === 0 && sourceFault !== undefined)
-      throw new DisgoverError('NO_NODES', sourceFault, { cause: fault });
-    const exitCode = exitCodeOfSeeds([...seedFaults.values()]);
-    throw exitCode === undefined ? fault : new TurnedAway(fault, exitCode);
+    if (seedErrors.size === 0 && sourceError !== undefined)
+      throw new DisgoverError('NO_NODES', sourceError, { cause: error });
+    const exitCode = exitCodeOfSeeds([...seedErrors.values()]);
+    throw exitCode === undefined ? error : new SeedsRefused(error, exitCode);
   } finally {
     await node.close();
   }
