@@ -299,7 +299,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         'src/dht/lookup/lookup.ts',
         'src/dht/lookup/lookup-peer.ts',
         'src/dht/lookup/holders.ts',
-        'src/dht/lookup/places.ts',
+        'src/dht/lookup/closest-quota.ts',
       ],
       'src/base/contracts/',
       'src/base/limits.ts',

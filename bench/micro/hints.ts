@@ -9,7 +9,7 @@ const BUDGET = 4 * 1_024 * 1_024;
 const COUNT = 6;
 
 const hints = new Hints(BUDGET);
-const contacts = Array.from({ length: hints.most }, () => anyContact());
+const contacts = Array.from({ length: hints.maxSize }, () => anyContact());
 for (const contact of contacts) hints.heard(contact, anyKey(), 1_000);
 
 const targets = Array.from({ length: 64 }, anyKey);
@@ -32,7 +32,7 @@ export const cases: readonly MicroCase[] = [
   },
   {
     name: `hints / heard of again / ${size}`,
-    prove: () => holds('no more than there were', hints.size <= hints.most),
+    prove: () => holds('no more than there were', hints.size <= hints.maxSize),
     run: () => {
       const contact = contacts[turn++ % contacts.length] as (typeof contacts)[number];
       hints.heard(contact, contact.key, 3_000);

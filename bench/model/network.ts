@@ -156,7 +156,7 @@ export class Network {
     const { k, alpha, paths, target, nodes, plain, denials } = this.#options;
     const holders =
       target === 'entity' && !plain
-        ? { isLikely: likelyHolders(key, k, nodes), isAtHand: () => false, denials }
+        ? { isLikely: likelyHolders(key, k, nodes), isConnected: () => false, denials }
         : undefined;
     return paths === 1
       ? new Lookup(key, { k, alpha, holders, burst: holders !== undefined, maxRequests, maxCandidates })

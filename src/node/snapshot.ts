@@ -56,7 +56,7 @@ export function snapshotOf({
     collections: [
       { name: 'table', size: table, cap: BUCKETS * options.k },
       { name: 'replacements', size: replacements, cap: BUCKETS * limits.replacementsPerBucket },
-      { name: 'hints', size: hints, cap: routing.mostHints },
+      { name: 'hints', size: hints, cap: routing.maxHints },
       { name: 'residents', size: residents, cap: limits.residents },
       { name: 'quarantine', size: quarantine, cap: limits.quarantined },
       { name: 'bridges', size: bridges.size, cap: limits.bridges },

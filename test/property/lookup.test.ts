@@ -128,7 +128,7 @@ describe('Lookup, whatever the network', () => {
         const outcome = drive(lookup, network, given, alpha);
         const closest = checkOutcome(outcome, lookup, network, k);
         expect(outcome.asked.length).to.be.at.most(maxRequests);
-        expect(outcome.reason === 'nobody').to.equal(outcome.reason !== 'requests' && closest.length === 0);
+        expect(outcome.reason === 'no-nodes').to.equal(outcome.reason !== 'requests' && closest.length === 0);
         // With room for all candidates the end is exact: each known node among the k closest has answered, or failed.
         if (outcome.reason === 'closest' && maxCandidates === 256) {
           const heard = new Set(start.concat(outcome.answered.flatMap((node) => given.knows[node] ?? [])));

@@ -23,7 +23,7 @@ import { explain } from './explain.js';
 import { Join } from './join.js';
 import type { BootstrapReport, BootstrapView, JoinState } from './report.js';
 import { resolveSeed } from './seed.js';
-import type { Namer } from './seed-list.js';
+import type { SeedOrigin } from './seed-list.js';
 import { Sources } from './sources.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
@@ -38,7 +38,7 @@ export interface BootstrapParts {
 }
 
 /** What the application names itself. */
-const OPTION: Namer = { name: 'option seeds' };
+const OPTION: SeedOrigin = { name: 'option seeds' };
 /** Before what sources seal, so that it is never a proof in a HELLO. */
 const SEALED = utf8('disgover seeds\0');
 /** For a program that has started its node to ask for admission. */
@@ -74,12 +74,12 @@ export class Bootstrap implements BootstrapView {
       hasNodes: () => routing.size > 0,
       isKnown: (seed, id) => this.#isKnown(seed, id),
       idAt: (seed) => peers.idAt(seed),
-      isNews: (named) => this.#isNews(named),
+      hasNewNeighbour: (named) => this.#hasNewNeighbour(named),
       sources: () => this.#sources,
       onState: (state) => {
         // A group of one that was not asked for is most likely a mistake.
         if (state === 'alone' && expected !== 1) logger.warn({ state }, 'alone: a group of its own');
-        if (!this.#hasJoined) this.#warnOfNobody(state);
+        if (!this.#hasJoined) this.#warnIfIsolated(state);
         reports.state(state);
         if (state !== 'joined') return;
         this.#hasJoined = true;
@@ -161,7 +161,7 @@ export class Bootstrap implements BootstrapView {
   }
 
   /** Seeds that fail later are told by the log and by the state: the other nodes may just have been stopped. */
-  #warnOfNobody(state: JoinState): void {
+  #warnIfIsolated(state: JoinState): void {
     const { seeds, lastFault } = this.#join;
     const hasFailed = seeds.others.some(({ fault }) => fault !== undefined);
     if (state !== 'isolated' && !(state === 'alone' && hasFailed)) return;
@@ -194,7 +194,7 @@ export class Bootstrap implements BootstrapView {
     return false;
   }
 
-  #isNews(named: readonly EncodedContact[]): boolean {
+  #hasNewNeighbour(named: readonly EncodedContact[]): boolean {
     const { routing, options, self, lookupRunner } = this.#parts;
     const { key } = self.contact;
     const furthest = routing.closest(key, options.k)[options.k - 1];

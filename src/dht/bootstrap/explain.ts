@@ -7,7 +7,7 @@ import type { BootstrapFault, BootstrapReport, SeedReport, SourceReport } from '
 import type { KnownSeed } from './seed-list.js';
 import type { SourceWatch } from './source-watch.js';
 
-export interface Explained {
+export interface ExplainInput {
   readonly join: Join;
   readonly sources: readonly SourceWatch[];
   readonly expected: number | undefined;
@@ -48,7 +48,7 @@ const systemHints: Readonly<Record<string, string>> = {
   ENETUNREACH: 'this machine has no route to that address: check the address and the network',
 };
 
-export function explain({ join, sources, expected, isKnown, clockShiftMs }: Explained): BootstrapReport {
+export function explain({ join, sources, expected, isKnown, clockShiftMs }: ExplainInput): BootstrapReport {
   const all = join.seeds.all;
   const hint = hintOf(join, sources.length > 0, expected);
   return {

@@ -12,9 +12,9 @@ import { randomFraction } from '../../base/runtime/random.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
+import { backoffMs, MIN_BACKOFF_MS } from './backoff.js';
 import type { JoinState } from './report.js';
-import { FIRST_RETRY_MS, retryMs } from './retry.js';
-import { fallbackOf, type KnownSeed, type Namer, SeedList } from './seed-list.js';
+import { fallbackOf, type KnownSeed, SeedList, type SeedOrigin } from './seed-list.js';
 
 /** The answer of a seed: its id, and the nodes closest to us. */
 export interface SeedAnswer {
@@ -37,9 +37,9 @@ export interface JoinParts {
   /** The node that has a session at the seed's address, even if it has refused the question. */
   readonly idAt?: (seed: DialTarget) => ContactId | undefined;
   /** Whether one of them is a neighbour of ours that we have not met. */
-  readonly isNews: (named: readonly EncodedContact[]) => boolean;
+  readonly hasNewNeighbour: (named: readonly EncodedContact[]) => boolean;
   /** Sources of seeds that have said nothing yet, and whether all is well with those that have. */
-  readonly sources: () => { readonly waitedFor: number; readonly areWell: boolean };
+  readonly sources: () => { readonly waitedFor: number; readonly areHealthy: boolean };
   readonly onState: (state: JoinState) => void;
   /** Another part of the network has been met. */
   readonly onMerged: () => void;
@@ -51,7 +51,7 @@ export interface JoinParts {
  * `expect` of the time that a seed needs for all of them.
  */
 const START_MS = 300;
-const START_MS_A_NODE = 120;
+const START_MS_PER_NODE = 120;
 const MAX_START_MS = 12_000;
 /** Once joined there is no hurry: the other seeds are met within this, so that a crowd does not meet them together. */
 const SPREAD_MS = 10_000;
@@ -59,7 +59,7 @@ const SPREAD_MS = 10_000;
 const REVISIT_MS = 900_000;
 
 /** Codes of seeds that are there, and leave it to a control plane to let this node in. */
-const TURNED_AWAY: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
+const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
 
 export class Join {
   readonly #parts: JoinParts;
@@ -74,8 +74,8 @@ export class Join {
   #changedAt: number;
   /** The seed that was asked last goes alone until then. */
   #headStartUntil = 0;
-  #turnAlarm: Alarm | undefined;
-  #settleAlarm: Alarm | undefined;
+  #askAlarm: Alarm | undefined;
+  #stateAlarm: Alarm | undefined;
   #lastFault: DisgoverError | undefined;
   #isStarted = false;
   #isClosed = false;
@@ -99,11 +99,11 @@ export class Join {
   }
 
   /** The seeds as `by` names them now. A node that has not joined asks new ones at once. */
-  offer(by: Namer, targets: readonly DialTarget[]): void {
+  offer(by: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
-    const nextAt = this.#parts.hasNodes() ? this.#soon(SPREAD_MS) : this.#now;
+    const nextAt = this.#parts.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
     if (this.#seeds.offer(by, targets, nextAt)) this.#changedAt = this.#now;
-    this.#turn();
+    this.#askDue();
   }
 
   /** Asks the seeds now, unless that is under way. Resolves when one has answered and home was walked to, or when none did. */
@@ -112,9 +112,9 @@ export class Join {
     if (this.#round === undefined) {
       this.#round = newRound(this.#now + limits.handshakeMs);
       for (const seed of this.#seeds.others) seed.nextAt = Math.min(seed.nextAt, this.#now);
-      if (!this.#isStarted) this.#headStartUntil = this.#soon(this.#startMs);
+      if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#startMs);
       this.#isStarted = true;
-      this.#turn();
+      this.#askDue();
     }
     await abortable(this.#round?.over ?? Promise.resolve(), signal);
   }
@@ -126,12 +126,12 @@ export class Join {
 
   /** What is known of sources has changed. */
   onSource(): void {
-    this.#turn();
+    this.#askDue();
   }
 
   /** A node has entered the routing table. */
   onNode(): void {
-    this.#settle();
+    this.#updateState();
   }
 
   /** A node has left the table. */
@@ -140,16 +140,16 @@ export class Join {
     const isAlone = !this.#parts.hasNodes();
     if (isAlone) this.#hasRunSelfLookup = false;
     // Full jitter, so that a thousand nodes that lost one seed do not come back together.
-    const retryAt = FIRST_RETRY_MS / 2 + this.#soon(FIRST_RETRY_MS);
+    const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
     for (const seed of this.#seeds.others)
       if (isAlone || seed.id === id) seed.nextAt = Math.min(seed.nextAt, retryAt);
-    this.#turn();
+    this.#askDue();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#turnAlarm?.cancel();
-    this.#settleAlarm?.cancel();
+    this.#askAlarm?.cancel();
+    this.#stateAlarm?.cancel();
     this.#endRound();
   }
 
@@ -164,35 +164,35 @@ export class Join {
 
   get #startMs(): number {
     const { expected } = this.#parts;
-    if (expected !== undefined) return Math.min(expected * START_MS_A_NODE, MAX_START_MS);
+    if (expected !== undefined) return Math.min(expected * START_MS_PER_NODE, MAX_START_MS);
     return this.#seeds.others.length > 1 ? START_MS : 0;
   }
 
-  #soon(ms: number): number {
+  #randomTimeWithin(ms: number): number {
     return this.#now + randomFraction(this.#parts.runtime) * ms;
   }
 
   /** Asks the seeds that are due, each with a head start over the next. */
-  #turn(): void {
-    this.#turnAlarm?.cancel();
+  #askDue(): void {
+    this.#askAlarm?.cancel();
     for (;;) {
       const seed = this.#isClosed || !this.#isStarted ? undefined : this.#seeds.next(this.#now);
       if (seed === undefined) break;
       const at = Math.max(seed.nextAt, this.#headStartUntil);
       if (at > this.#now) {
-        this.#turnAlarm = this.#parts.alarms.at(at, () => this.#turn());
+        this.#askAlarm = this.#parts.alarms.at(at, () => this.#askDue());
         break;
       }
       // One that no source names any more is for a node without peers.
       const isFormer = seed.namedBy.size === 0 && this.#parts.hasNodes();
       if (isFormer || this.#parts.isKnown(seed.target, seed.id)) {
-        seed.nextAt = this.#soon(REVISIT_MS) + REVISIT_MS;
+        seed.nextAt = this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS;
         continue;
       }
       this.#headStartUntil = this.#now + limits.dialHeadStartMs;
       void this.#ask(seed);
     }
-    this.#settle();
+    this.#updateState();
   }
 
   async #ask(seed: KnownSeed): Promise<void> {
@@ -206,14 +206,16 @@ export class Join {
       seed.fault = undefined;
       seed.failures = 0;
       await this.#selfLookup(named);
-      seed.nextAt = this.#parts.hasNodes() ? this.#soon(REVISIT_MS) + REVISIT_MS : this.#retryAt(seed);
+      seed.nextAt = this.#parts.hasNodes()
+        ? this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS
+        : this.#retryAt(seed);
     } catch (fault) {
       this.#failed(seed, asDisgoverError(fault));
     }
     seed.isAsked = false;
     this.#round?.tried.add(seed);
     this.#headStartUntil = 0;
-    this.#turn();
+    this.#askDue();
   }
 
   /** A seed may have restarted with another key. It may also be a stranger, so its address alone is the last resort. */
@@ -228,7 +230,7 @@ export class Join {
   async #selfLookup(named: readonly EncodedContact[]): Promise<void> {
     while (this.#pendingSelfLookup !== undefined) await this.#pendingSelfLookup;
     const isFirst = !this.#hasRunSelfLookup;
-    if (this.#isClosed || !this.#parts.hasNodes() || !(isFirst || this.#parts.isNews(named))) return;
+    if (this.#isClosed || !this.#parts.hasNodes() || !(isFirst || this.#parts.hasNewNeighbour(named))) return;
     this.#hasRunSelfLookup = true;
     if (isFirst) this.#spread();
     this.#pendingSelfLookup = this.#parts.selfLookup(named);
@@ -242,7 +244,7 @@ export class Join {
     const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
     this.#lastFault = fault;
     seed.id = this.#parts.idAt?.(seed.target) ?? seed.id;
-    this.#isAnswered ||= TURNED_AWAY.has(fault.fault) && fallbackOf(seed) === undefined;
+    this.#isAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
     seed.nextAt = this.#retryAt(seed);
@@ -250,19 +252,19 @@ export class Join {
   }
 
   #retryAt(seed: KnownSeed): number {
-    return this.#now + retryMs(this.#parts.runtime, ++seed.failures);
+    return this.#now + backoffMs(this.#parts.runtime, ++seed.failures);
   }
 
   /** Sets the state, and ends the round once it is decided. */
-  #settle(): void {
+  #updateState(): void {
     if (this.#isClosed || !this.#isStarted) return;
-    this.#settleAlarm?.cancel();
+    this.#stateAlarm?.cancel();
     if (this.#parts.hasNodes()) {
       // Our own seed has come into the table as it answered: home is walked to first.
       if (this.#pendingSelfLookup !== undefined && !this.#wasJoined) return;
       const asked = this.#seeds.others.filter(({ isAsked }) => isAsked);
-      const patientUntil = Math.max(0, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
-      if (!this.#hasRunSelfLookup && patientUntil > this.#now) return this.#settleAt(patientUntil);
+      const waitUntil = Math.max(0, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
+      if (!this.#hasRunSelfLookup && waitUntil > this.#now) return this.#updateStateAt(waitUntil);
       return this.#joined();
     }
     if (this.#round !== undefined) {
@@ -277,7 +279,7 @@ export class Join {
     const untried = this.#seeds.others.filter((seed) => !tried.has(seed));
     if (untried.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
     if (this.#parts.sources().waitedFor === 0 || until <= this.#now) return false;
-    this.#settleAt(until);
+    this.#updateStateAt(until);
     return true;
   }
 
@@ -291,27 +293,27 @@ export class Join {
   /** There is no hurry any more with those that were not asked yet. */
   #spread(): void {
     for (const seed of this.#seeds.others)
-      if (seed.triedAt === undefined) seed.nextAt = this.#soon(SPREAD_MS);
+      if (seed.triedAt === undefined) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
   }
 
   /** `alone` without `expect` when no other node is named; with it, once as many nodes are named, and none of them answers. */
   #stateWithoutNodes(): JoinState {
     const { expected, sources } = this.#parts;
     const { others, otherNodes } = this.#seeds;
-    const { waitedFor, areWell } = sources();
+    const { waitedFor, areHealthy } = sources();
     if (expected === undefined || this.#wasJoined)
-      return otherNodes === 0 && waitedFor === 0 && areWell ? 'alone' : 'isolated';
+      return otherNodes === 0 && waitedFor === 0 && areHealthy ? 'alone' : 'isolated';
     // A group of one that is asked for, without seeds, is there at once.
     const isOne = expected === 1 && otherNodes === 0;
     const stableAt = isOne ? this.#now : this.#changedAt + limits.seedsStableMs;
     if (otherNodes + 1 < expected) return 'joining';
     if (stableAt <= this.#now) return others.every(({ failures }) => failures > 0) ? 'alone' : 'joining';
-    this.#settleAt(stableAt);
+    this.#updateStateAt(stableAt);
     return 'joining';
   }
 
-  #settleAt(at: number): void {
-    this.#settleAlarm = this.#parts.alarms.at(at, () => this.#turn());
+  #updateStateAt(at: number): void {
+    this.#stateAlarm = this.#parts.alarms.at(at, () => this.#askDue());
   }
 
   #endRound(): void {

@@ -11,7 +11,7 @@ import type { DialTarget } from '../../net/session/dial-policy.js';
 import { overSockets } from './dialable.js';
 
 /** A source of seeds, or the options of the node. */
-export interface Namer {
+export interface SeedOrigin {
   readonly name: string;
   readonly fallback?: Fallback | undefined;
 }
@@ -19,7 +19,7 @@ export interface Namer {
 export interface KnownSeed {
   target: DialTarget;
   /** The sources that name it, each with its place in their list. Empty for a former seed: it has answered before, and no other node is named. */
-  readonly namedBy: Map<Namer, number>;
+  readonly namedBy: Map<SeedOrigin, number>;
   isAsked: boolean;
   /** It turned out to be this node. */
   isSelf: boolean;
@@ -80,7 +80,7 @@ export class SeedList {
    * What `by` names now, in the place of what it named before. `nextAt`: of those that are new. Returns whether any came or went. Seeds that
    * have answered stay as long as no other node is named: a node that loses its last peer asks them.
    */
-  offer(by: Namer, targets: readonly DialTarget[], nextAt: number): boolean {
+  offer(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
     const before = new Set(this.#byKey.values());
     const named = new Set<KnownSeed>();
     for (const [rank, target] of targets.entries()) {
@@ -105,7 +105,7 @@ export class SeedList {
     return next;
   }
 
-  #seedOf(by: Namer, target: DialTarget, nextAt: number): KnownSeed {
+  #seedOf(by: SeedOrigin, target: DialTarget, nextAt: number): KnownSeed {
     const key = addressesOf(target).map(seedKey).sort().join();
     let seed = this.#byKey.get(key);
     if (seed === undefined) {

@@ -11,7 +11,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import { checkDialable, overSockets } from './dialable.js';
 
-const LAST_PORT = 65_535;
+const MAX_PORT = 65_535;
 /** What a URL may say, or not, for the path that is meant when an address has none: docs/PROTOCOL.md 2.4. */
 const assumedPaths = ['', '/', '/disgover', '/disgover/'];
 
@@ -71,8 +71,8 @@ function withReadHost(address: TransportInfo): TransportInfo {
 function parseDialled(text: string, type: string): TransportInfo {
   const address = parseAddress(text, type);
   const { port = 0 } = address;
-  if (port >= 1 && port <= LAST_PORT) return address;
-  throw badSeed(text, `a port is 1..${LAST_PORT}`);
+  if (port >= 1 && port <= MAX_PORT) return address;
+  throw badSeed(text, `a port is 1..${MAX_PORT}`);
 }
 
 /**

@@ -5,7 +5,7 @@ import { asDisgoverError, DisgoverError, typeName } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
-import { LAST_RETRY_MS, retryMs } from './retry.js';
+import { backoffMs, MAX_BACKOFF_MS } from './backoff.js';
 import { resolveSeed } from './seed.js';
 
 /** Least time between two updates. Of several within it, the last counts. */
@@ -62,7 +62,7 @@ export class SourceWatch {
   }
 
   /** Whether an empty list can be believed. A source that fails does not know whether there are other nodes. */
-  get isWell(): boolean {
+  get isHealthy(): boolean {
     return this.#fault === undefined && (this.#faults.length === 0 || this.#seeds !== 0);
   }
 
@@ -110,7 +110,7 @@ export class SourceWatch {
       } catch (fault) {
         if (signal.aborted) return;
         // One that went well for a while is not one that fails again and again.
-        if (context.runtime.now() - startedAt > LAST_RETRY_MS) this.#failures = 0;
+        if (context.runtime.now() - startedAt > MAX_BACKOFF_MS) this.#failures = 0;
         await this.#failed(asDisgoverError(fault));
       }
     }
@@ -148,7 +148,7 @@ export class SourceWatch {
 
   async #failed(fault: DisgoverError): Promise<void> {
     const { context, onFault } = this.#parts;
-    const ms = retryMs(context.runtime, ++this.#failures);
+    const ms = backoffMs(context.runtime, ++this.#failures);
     this.#fault = fault;
     this.#nextTryAt = context.runtime.now() + ms;
     onFault(this, fault);

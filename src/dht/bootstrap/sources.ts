@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.js';
 import { SourceWatch, type SourceWatchParts } from './source-watch.js';
 
 /** A source that is closed may have a last word. One that does not end is not waited for any longer. */
-const LAST_WORD_MS = 500;
+const CLOSE_MS = 500;
 
 export class Sources {
   readonly #watches: readonly SourceWatch[];
@@ -33,8 +33,8 @@ export class Sources {
   }
 
   /** Whether none of them has failed. */
-  get areWell(): boolean {
-    return this.#watches.every(({ isWell }) => isWell);
+  get areHealthy(): boolean {
+    return this.#watches.every(({ isHealthy }) => isHealthy);
   }
 
   start(): void {
@@ -46,7 +46,7 @@ export class Sources {
     if (this.#watches.length === 0) return;
     const ended = Promise.all(this.#watches.map((watch) => watch.close()));
     await new Promise<void>((resolve) => {
-      const timer = this.#runtime.setTimer(LAST_WORD_MS, resolve);
+      const timer = this.#runtime.setTimer(CLOSE_MS, resolve);
       void ended.then(() => {
         timer.cancel();
         resolve();

@@ -70,7 +70,7 @@ export class DisjointLookup implements LookupMachine {
       }
     }
     if (waiting) return { type: 'wait', until };
-    if (this.answers === 0) return { type: 'end', reason: 'nobody' };
+    if (this.answers === 0) return { type: 'end', reason: 'no-nodes' };
     return { type: 'end', reason: this.requests < this.#options.maxRequests ? 'closest' : 'requests' };
   }
 

@@ -35,7 +35,7 @@ const DENIALS = 8;
 /** How long a find waits for the host of a contact that holders vouch for. */
 const HOST_MS = 1_000;
 
-const ENDS_SHORT: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
+const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
 
 export interface FindOptions {
   readonly signal?: AbortSignal;
@@ -67,7 +67,7 @@ export interface FinderParts extends VerifyParts {
   readonly reports: Pick<Reports, 'refused'>;
 }
 
-interface Finding extends Omit<FindOptions, 'signal'> {
+interface SearchOptions extends Omit<FindOptions, 'signal'> {
   readonly signal?: Abortable | undefined;
   /** Whether nodes with a wider reach may be asked to search on our behalf. */
   readonly onBehalf: boolean;
@@ -97,12 +97,12 @@ export class Finder {
   }
 
   find(id: ContactId, options: FindOptions = {}): Promise<EncodedContact | undefined> {
-    const finding = { ...options, onBehalf: true };
-    return this.#parts.extensions.isEmpty ? this.#find(id, finding) : this.#findListed(id, finding);
+    const search = { ...options, onBehalf: true };
+    return this.#parts.extensions.isEmpty ? this.#find(id, search) : this.#findListed(id, search);
   }
 
   /** Where extensions know contacts, too: theirs come before the cache, and meet what a thorough search brings. */
-  async #findListed(id: ContactId, options: Finding): Promise<EncodedContact | undefined> {
+  async #findListed(id: ContactId, options: SearchOptions): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
     const { fresh = false, agree = 1 } = options;
     const { contacts, arbitration, extensions } = this.#parts;
@@ -112,7 +112,7 @@ export class Finder {
     const known = fresh || agree > 1 ? undefined : this.#listed(id);
     // The host of a contact may know of nodes outside the list that have displaced it or added to it.
     const current = known && contacts.registrations.current(id);
-    const rival = current !== contacts.registrations.own(id) ? this.#sound(current) : undefined;
+    const rival = current !== contacts.registrations.own(id) ? this.#ifFresh(current) : undefined;
     const found = known === undefined ? await this.#find(id, options) : rival;
     const listed = known ?? this.#listed(id);
     return listed && found ? arbitration.decide(listed, found) : (found ?? listed);
@@ -124,9 +124,9 @@ export class Finder {
     const listed = extensions.find(id);
     if (listed === undefined || unreachable.holdsContact(listed, options.runtime.now())) return undefined;
     if (extensions.areVetted) return listed;
-    if (options.arbiterAdmission === undefined) return this.#usable(listed);
+    if (options.arbiterAdmission === undefined) return this.#ifUsable(listed);
     const observed = contacts.pinged(listed);
-    return observed instanceof Refusal ? undefined : this.#usable(observed.current);
+    return observed instanceof Refusal ? undefined : this.#ifUsable(observed.current);
   }
 
   /** On behalf of a node that reaches less: what this node finds itself, and for how long it is vouched for. */
@@ -141,14 +141,14 @@ export class Finder {
     return (ttlMs === 0 && contacts.exact(id)) || { contact, ttlMs };
   }
 
-  async #find(id: ContactId, options: Finding): Promise<EncodedContact | undefined> {
+  async #find(id: ContactId, options: SearchOptions): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
     const { contacts, handOver } = this.#parts;
     const { fresh = false, agree = 1, paths = 1, timeoutMs, onBehalf } = options;
     const isRegistered = contacts.registrations.has(id);
     if (agree === 1) {
       // Of the node itself nobody else knows better; an entity that is registered here may have moved.
-      const known = this.#sound(fresh && !isRegistered ? contacts.hosted(id) : contacts.findLocally(id));
+      const known = this.#ifFresh(fresh && !isRegistered ? contacts.hosted(id) : contacts.findLocally(id));
       if (known !== undefined && !(fresh && isRegistered) && !handOver.isInDoubt(known)) return known;
       if (!fresh && contacts.cache.isMissing(id)) return undefined;
     }
@@ -215,7 +215,7 @@ export class Finder {
   ): Promise<EncodedContact | undefined> {
     const { arbitration, contacts, lookupRunner } = this.#parts;
     const own = contacts.registrations.own(id);
-    const exact = this.#usable(contacts.exact(id)?.contact);
+    const exact = this.#ifUsable(contacts.exact(id)?.contact);
     const vouched = exact === undefined || this.#mayBeOutdated(exact) ? undefined : exact;
     const stored = vouched ?? own;
     let isSet = stored !== undefined && contacts.isShared(stored);
@@ -236,7 +236,7 @@ export class Finder {
       votes.add(step, (found ?? withdrawn) !== undefined);
       revived ??= withdrawn;
       if (found === undefined) {
-        doubtful ??= this.#usable(heardOfFormerHolder(step, id, contacts));
+        doubtful ??= this.#ifUsable(heardOfFormerHolder(step, id, contacts));
         return false;
       }
       standing = found;
@@ -246,7 +246,7 @@ export class Finder {
     };
     try {
       const end = await lookupRunner.run({ target: { id: bytesOfContactId(id) } }, options, visit);
-      if (standing !== undefined && this.#sound(standing) === undefined)
+      if (standing !== undefined && this.#ifFresh(standing) === undefined)
         [doubtful, standing] = [standing, undefined];
       // No single host speaks for a set.
       if (standing && own === undefined && !isSet) {
@@ -264,10 +264,10 @@ export class Finder {
         standing = await this.#verify(doubtful, { deadline, signal, ifSilent: 'drop' });
       if (standing === undefined && isSure && end === 'closest') contacts.cache.missed(id);
       return standing;
-    } catch (fault) {
+    } catch (error) {
       // Fewer than were wanted have answered, or only we ourselves: what is known is better than nothing.
-      const isShort = fault instanceof DisgoverError && ENDS_SHORT.has(fault.code);
-      if (standing === undefined || !isShort) throw fault;
+      const isShort = error instanceof DisgoverError && INCOMPLETE.has(error.code);
+      if (standing === undefined || !isShort) throw error;
       return standing;
     }
   }
@@ -277,7 +277,7 @@ export class Finder {
   }
 
   async #verify(contact: EncodedContact, options: VerifyOptions): Promise<EncodedContact | undefined> {
-    return this.#usable(await verifyWithHost(contact, this.#parts, options));
+    return this.#ifUsable(await verifyWithHost(contact, this.#parts, options));
   }
 
   /** `earlier`: the contact after the answers before this one. */
@@ -285,7 +285,7 @@ export class Finder {
     if (step.type === 'failed' || step.nodes.exact === undefined) return NOTHING;
     const { contact, ttlSeconds } = step.nodes.exact;
     const { contacts, reports } = this.#parts;
-    if (this.#usable(contact) === undefined || heardOfFormerHolder(step, id, contacts)) return NOTHING;
+    if (this.#ifUsable(contact) === undefined || heardOfFormerHolder(step, id, contacts)) return NOTHING;
     const observed =
       contact.id === id
         ? contacts.found(contact, {
@@ -300,7 +300,7 @@ export class Finder {
     }
     return observed.current === undefined
       ? { withdrawn: contact }
-      : { found: this.#usable(observed.current) };
+      : { found: this.#ifUsable(observed.current) };
   }
 
   /** Whether a complete list lacks the contact. It may be left from a member that has another address now. */
@@ -313,18 +313,18 @@ export class Finder {
   #mayBeOutdated(contact: EncodedContact): boolean {
     const { contacts, handOver } = this.#parts;
     return (
-      contacts.isHeldElsewhere(contact) || handOver.isInDoubt(contact) || this.#sound(contact) === undefined
+      contacts.isHeldElsewhere(contact) || handOver.isInDoubt(contact) || this.#ifFresh(contact) === undefined
     );
   }
 
   /** The contact, if it is usable without a word from its host. */
-  #sound(contact: EncodedContact | undefined): EncodedContact | undefined {
+  #ifFresh(contact: EncodedContact | undefined): EncodedContact | undefined {
     return contact && this.#parts.contacts.staleness(contact) === undefined
-      ? this.#usable(contact)
+      ? this.#ifUsable(contact)
       : undefined;
   }
 
-  #usable(contact: EncodedContact | undefined): EncodedContact | undefined {
+  #ifUsable(contact: EncodedContact | undefined): EncodedContact | undefined {
     const { contacts, unreachable, options } = this.#parts;
     if (contact === undefined || contacts.staleness(contact) === 'ended') return undefined;
     return unreachable.holdsContact(contact, options.runtime.now()) ? undefined : contact;

@@ -9,7 +9,7 @@ export interface Holders {
   /** Whether the node most likely is one. If true for a node, also true for every closer node. */
   readonly isLikely: (contact: EncodedContact) => boolean;
   /** Whether the node can be asked without a dial. Likely holders of this kind are asked first. */
-  readonly isAtHand: (contact: EncodedContact) => boolean;
+  readonly isConnected: (contact: EncodedContact) => boolean;
   /** How many of the k closest have to deny the target, the alpha closest among them. Absent: all. */
   readonly denials?: number | undefined;
 }

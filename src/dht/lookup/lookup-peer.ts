@@ -9,7 +9,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 const MAX_OTHERS = 3;
 
 /** A contact, and the node that named it. */
-export interface Told {
+export interface Referral {
   readonly contact: EncodedContact;
   readonly by: LookupPeer | undefined;
 }
@@ -41,7 +41,7 @@ export class LookupPeer {
   /** The same node at an address that was tried before this one. */
   #before: LookupPeer | undefined;
   // What others said of the same node. Bounded by MAX_OTHERS.
-  #others: Told[] | undefined;
+  #others: Referral[] | undefined;
 
   constructor(contact: EncodedContact, toldBy?: LookupPeer, isLikely = false) {
     this.contact = contact;

@@ -170,13 +170,13 @@ export class LookupRunner {
       lookup.hear(options.start ?? (await this.#start(target, stop)));
       this.#parts.routing.lookedUp(target);
       let end = await this.#follow(lookup, query, target, options, stop, visit);
-      if (end === 'nobody' && options.start === undefined) {
+      if (end === 'no-nodes' && options.start === undefined) {
         // Dials from before the network came back fail after it has: each node is dialled once more.
         lookup = this.#lookup(target, options);
         lookup.hear(await this.#start(target, stop));
         end = await this.#follow(lookup, query, target, options, stop, visit);
       }
-      if (end === 'nobody') throw this.#noNodes(`${lookup.requests} asked, none answered`);
+      if (end === 'no-nodes') throw this.#noNodes(`${lookup.requests} asked, none answered`);
       return end;
     } finally {
       release();
@@ -210,7 +210,7 @@ export class LookupRunner {
       others.note(step);
       return visit(step);
     });
-    if (end === undefined || end === 'nobody') return end;
+    if (end === undefined || end === 'no-nodes') return end;
     return (await others.ask(stop, visit)) ? undefined : end;
   }
 
@@ -248,7 +248,7 @@ export class LookupRunner {
     const { pool, routing } = this.#parts;
     return {
       isLikely: likelyHolders(target, this.k, routing.networkSize),
-      isAtHand: (contact) => pool.get(contact)?.isOpen === true,
+      isConnected: (contact) => pool.get(contact)?.isOpen === true,
       denials: routing.isCalm ? denials : undefined,
     };
   }

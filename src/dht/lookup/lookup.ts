@@ -14,9 +14,9 @@ import { compareDistance } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { ClosestQuota, type KindsOf } from './closest-quota.js';
 import type { Holders } from './holders.js';
 import { LookupPeer } from './lookup-peer.js';
-import { type KindsOf, Places } from './places.js';
 
 export interface LookupOptions {
   /** How many of the closest must have answered. */
@@ -44,7 +44,7 @@ export type LookupMove =
   | { readonly type: 'end'; readonly reason: LookupEnd };
 
 /** `closest`: the k closest have answered. `requests`: the budget is spent. `nobody`: there is, or was, nobody to ask. */
-export type LookupEnd = 'closest' | 'requests' | 'nobody';
+export type LookupEnd = 'closest' | 'requests' | 'no-nodes';
 
 export class Lookup {
   readonly target: Key;
@@ -60,7 +60,7 @@ export class Lookup {
   readonly #inFlight = new Set<LookupPeer>();
   #requests = 0;
   /** Nodes that may not be dialled. They cost no request, up to maxRequests of them. */
-  #spared = 0;
+  #freeFailures = 0;
   #answers = 0;
   /** A node that was most likely a holder is none: from then on alpha nodes are asked at once. */
   #hasDenied: boolean;
@@ -120,7 +120,7 @@ export class Lookup {
       return this.#hasRoom() ? { type: 'ask', peer: candidate } : { type: 'wait', until: this.#nextLate() };
     }
     if (this.#isDenied() || this.#isSettled())
-      return { type: 'end', reason: this.#answers === 0 ? 'nobody' : 'closest' };
+      return { type: 'end', reason: this.#answers === 0 ? 'no-nodes' : 'closest' };
     if (this.#inFlight.size > 0) return { type: 'wait', until: this.#nextLate() };
     return { type: 'end', reason: 'requests' };
   }
@@ -150,7 +150,7 @@ export class Lookup {
     if (!this.#inFlight.delete(peer)) return false;
     this.#isHeld ||= hasTarget;
     peer.state = 'answered';
-    if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#stand(peer);
+    if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#setCurrent(peer);
     if (peer.isLikely) this.#hasDenied = true;
     this.#answers++;
     this.hear(contacts, peer);
@@ -167,8 +167,8 @@ export class Lookup {
   /** The peer did not answer, or could not be reached. `wasAsked`: false when it may not be dialled, which costs no request. */
   failed(peer: LookupPeer, wasAsked = true): boolean {
     if (!this.#inFlight.delete(peer)) return false;
-    if (!wasAsked && this.#spared < this.#options.maxRequests) {
-      this.#spared++;
+    if (!wasAsked && this.#freeFailures < this.#options.maxRequests) {
+      this.#freeFailures++;
       this.#requests--;
     }
     peer.state = 'failed';
@@ -176,7 +176,7 @@ export class Lookup {
     this.#failed.set(contact.id, [...(this.#failed.get(contact.id) ?? []), contact]);
     if (this.#seen.get(contact.id) !== peer || this.#tryElsewhere(peer)) return true;
     const { lateBefore } = peer;
-    if (lateBefore !== undefined) this.#stand(lateBefore);
+    if (lateBefore !== undefined) this.#setCurrent(lateBefore);
     else {
       this.#peers.remove(peer.key);
       this.#seen.delete(contact.id);
@@ -191,12 +191,12 @@ export class Lookup {
   /** Has the node asked at another address that was named, if there is one. */
   #tryElsewhere(peer: LookupPeer): boolean {
     const next = peer.elsewhere();
-    if (next !== undefined) this.#stand(next);
+    if (next !== undefined) this.#setCurrent(next);
     return next !== undefined;
   }
 
   /** Of several requests to one node, this is the one that counts. */
-  #stand(peer: LookupPeer): void {
+  #setCurrent(peer: LookupPeer): void {
     this.#seen.set(peer.contact.id, peer);
     // A node that was pushed out by closer ones does not come back.
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
@@ -210,11 +210,11 @@ export class Lookup {
     const isBurst = this.#isBurst();
     const denials = this.#denials;
     if (isBurst && denials !== undefined) return this.#nextToDeny(denials);
-    const places = this.#places();
+    const quota = this.#quota();
     for (const peer of this.#peers.items) {
       if (peer.state === 'late' && !isBurst) continue;
-      if (places.areTaken) break;
-      if (places.take(peer) && peer.state === 'heard') return this.#atHandFrom(peer);
+      if (quota.isFull) break;
+      if (quota.take(peer) && peer.state === 'heard') return this.#preferConnected(peer);
     }
     return undefined;
   }
@@ -233,10 +233,10 @@ export class Lookup {
     const asked = closest.filter(({ state }) => state === 'answered' || state === 'asked');
     if (asked.length >= denials) return undefined;
     const heard = closest.filter(({ state }) => state === 'heard');
-    const tellers = new Set(asked.map(({ toldBy }) => toldBy));
+    const referrers = new Set(asked.map(({ toldBy }) => toldBy));
     return (
-      heard.find(({ contact }) => this.#options.holders?.isAtHand(contact)) ??
-      heard.find(({ toldBy }) => !tellers.has(toldBy)) ??
+      heard.find(({ contact }) => this.#options.holders?.isConnected(contact)) ??
+      heard.find(({ toldBy }) => !referrers.has(toldBy)) ??
       heard[0]
     );
   }
@@ -251,12 +251,12 @@ export class Lookup {
   }
 
   /** The closest likely holder that can be asked without a dial; `first` where there is none. */
-  #atHandFrom(first: LookupPeer): LookupPeer {
+  #preferConnected(first: LookupPeer): LookupPeer {
     const { holders } = this.#options;
     if (this.#hasDenied || holders === undefined) return first;
     for (const peer of this.#peers.items) {
       if (!peer.isLikely) break;
-      if (peer.state === 'heard' && holders.isAtHand(peer.contact)) return peer;
+      if (peer.state === 'heard' && holders.isConnected(peer.contact)) return peer;
     }
     return first;
   }
@@ -276,10 +276,10 @@ export class Lookup {
 
   /** Whether the `count` closest have all answered. */
   #isSettled(count = this.#options.k): boolean {
-    const places = this.#places(count);
+    const quota = this.#quota(count);
     for (const peer of this.#peers.items) {
-      if (places.areTaken) break;
-      if (places.take(peer) && peer.state !== 'answered') return false;
+      if (quota.isFull) break;
+      if (quota.take(peer) && peer.state !== 'answered') return false;
     }
     return true;
   }
@@ -298,17 +298,17 @@ export class Lookup {
 
   /** Whether it is among the `count` closest. */
   #isPlaced(peer: LookupPeer, count: number): boolean {
-    const places = this.#places(count);
+    const quota = this.#quota(count);
     for (const other of this.#peers.items) {
-      if (places.areTaken) return false;
-      const isPlaced = places.take(other);
+      if (quota.isFull) return false;
+      const isPlaced = quota.take(other);
       if (other === peer) return isPlaced;
     }
     return false;
   }
 
-  #places(count = this.#options.k): Places {
-    return new Places(count, this.#options.kindsOf);
+  #quota(count = this.#options.k): ClosestQuota {
+    return new ClosestQuota(count, this.#options.kindsOf);
   }
 
   /** Most requests in flight now. */

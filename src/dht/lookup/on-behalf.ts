@@ -60,9 +60,9 @@ export class OnBehalf {
     try {
       const nodes = await findThrough(peer.contact, signal);
       return { type: 'answered', peer, nodes, ms: now() - sentAt, isOnBehalf: true };
-    } catch (fault) {
+    } catch (error) {
       signal.throwIfAborted();
-      return { type: 'failed', peer, fault: asDisgoverError(fault), ms: now() - sentAt, isOnBehalf: true };
+      return { type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt, isOnBehalf: true };
     }
   }
 }

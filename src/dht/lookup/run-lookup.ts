@@ -44,7 +44,7 @@ export interface DriverParts {
 
 export type QueryStep = (
   | { readonly type: 'answered'; readonly nodes: Nodes }
-  | { readonly type: 'failed'; readonly fault: DisgoverError }
+  | { readonly type: 'failed'; readonly error: DisgoverError }
 ) & {
   readonly peer: LookupPeer;
   readonly ms: number;
@@ -70,11 +70,11 @@ export function runLookup(
 ): Promise<LookupEnd | undefined> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) reject(signal.reason);
-    else new Drive(lookup, parts, signal, visit, resolve, reject).go();
+    else new Driver(lookup, parts, signal, visit, resolve, reject).run();
   });
 }
 
-class Drive implements Waiter {
+class Driver implements Waiter {
   readonly #lookup: LookupMachine;
   readonly #parts: DriverParts;
   readonly #signal: Abortable;
@@ -87,7 +87,7 @@ class Drive implements Waiter {
   // Rings when the first request in flight is late. An alarm that would ring sooner stays.
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
-  #isGoing = false;
+  #isRunning = false;
   #isOver = false;
 
   constructor(
@@ -113,16 +113,16 @@ class Drive implements Waiter {
   }
 
   /** As far as it goes without another answer. Called again by what happens meanwhile, it leaves that to the call under way. */
-  go(): void {
-    if (this.#isGoing) return;
-    this.#isGoing = true;
+  run(): void {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
     try {
       while (!this.#isOver && this.#step());
-    } catch (fault) {
+    } catch (error) {
       this.#finish(ended);
-      this.#reject(fault);
+      this.#reject(error);
     } finally {
-      this.#isGoing = false;
+      this.#isRunning = false;
     }
   }
 
@@ -141,14 +141,14 @@ class Drive implements Waiter {
   }
 
   #take(step: QueryStep): void {
-    if (step.type === 'failed') this.#lookup.failed(step.peer, !wasNotDialled(step.fault));
+    if (step.type === 'failed') this.#lookup.failed(step.peer, !wasNotDialled(step.error));
     else {
       const { contacts, exact } = step.nodes;
       const eligible = contacts.filter(this.#parts.isEligible);
       this.#lookup.answered(step.peer, eligible, exact !== undefined, contacts);
     }
     // A node without a transport of ours was not asked: there is no step to show.
-    if (step.type === 'failed' && step.fault.code === 'ERR_NO_TRANSPORT_FOR') return;
+    if (step.type === 'failed' && step.error.code === 'ERR_NO_TRANSPORT_FOR') return;
     if (this.#visit(step)) return this.#end(undefined);
     // Its contact is not enough, and it has not named its neighbours.
     const isAlone = step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
@@ -161,14 +161,14 @@ class Drive implements Waiter {
     this.#lookup.asked(peer, sentAt, sentAt + lateMs(peer.contact.id));
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
-      (fault) => this.#arrive({ type: 'failed', peer, fault: asDisgoverError(fault), ms: now() - sentAt }),
+      (error) => this.#arrive({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),
     );
   }
 
   #arrive(step: QueryStep): void {
     if (this.#isOver) return;
     this.#arrived.push(step);
-    this.go();
+    this.run();
   }
 
   #watch(until: number): void {
@@ -177,7 +177,7 @@ class Drive implements Waiter {
     this.#alarmAt = until;
     this.#alarm = this.#parts.alarms.at(until, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
-      this.go();
+      this.run();
     });
   }
 

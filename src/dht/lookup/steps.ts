@@ -22,7 +22,7 @@ export async function* stepsOf(
   const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
   const arrived: QueryStep[] = []; // bounded by the requests of a walk
   let wake = () => {};
-  let end: { readonly reason: LookupEnd | undefined } | { readonly fault: unknown } | undefined;
+  let end: { readonly reason: LookupEnd | undefined } | { readonly error: unknown } | undefined;
   const settle = (outcome: NonNullable<typeof end>) => {
     end = outcome;
     wake();
@@ -34,7 +34,7 @@ export async function* stepsOf(
   };
   run(stop, visit).then(
     (reason) => settle({ reason }),
-    (fault) => settle({ fault }),
+    (error) => settle({ error }),
   );
   try {
     for (;;) {
@@ -45,7 +45,7 @@ export async function* stepsOf(
         await new Promise<void>((resolve) => {
           wake = resolve;
         });
-      else if ('fault' in end) throw end.fault;
+      else if ('error' in end) throw end.error;
       else return end.reason;
     }
   } finally {

@@ -32,7 +32,7 @@ export interface LookupStep {
 }
 
 /** `found`; `closest`: the k closest nodes have answered that they do not know it; `requests`: the budget was spent. */
-export type LookupOutcome = 'found' | Exclude<LookupEnd, 'nobody'>;
+export type LookupOutcome = 'found' | Exclude<LookupEnd, 'no-nodes'>;
 
 /** A whole lookup. */
 export interface LookupTrace {
@@ -56,7 +56,7 @@ export function stepOf(step: QueryStep, target: Key, found: Contact | undefined)
     ...(peer.toldBy && { toldBy: peer.toldBy.contact.id }),
     distanceBits: (bucketIndex(target, peer.key) ?? -1) + 1,
     ms,
-    ...(step.type === 'failed' ? { code: step.fault.code } : { named: step.nodes.contacts.length }),
+    ...(step.type === 'failed' ? { code: step.error.code } : { named: step.nodes.contacts.length }),
     ...(step.isOnBehalf && { onBehalf: true }),
     ...(found && { found }),
   };

@@ -45,10 +45,10 @@ export async function verifyWithHost(
   try {
     current = await parts.askHost(contact, asking);
     if (current !== undefined && !(current.parse() instanceof Refusal)) tombstones.lift(current, mark);
-  } catch (fault) {
+  } catch (error) {
     signal?.throwIfAborted();
-    if (ifRefused === 'drop' && isRefused(fault)) return undefined;
-    if (!(fault instanceof DisgoverError && wasNotDialled(fault))) return unverified;
+    if (ifRefused === 'drop' && isRefused(error)) return undefined;
+    if (!(error instanceof DisgoverError && wasNotDialled(error))) return unverified;
     if (isUndisputed) tombstones.lift(contact, mark);
   } finally {
     alarm.cancel();

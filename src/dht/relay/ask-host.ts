@@ -56,9 +56,9 @@ async function askRelays(
       const contact = await ask();
       if (contact !== undefined) return contact;
       isAnswered = true;
-    } catch (fault) {
-      if (signal?.aborted || (fault instanceof DisgoverError && fault.code === 'ERR_CLOSED')) throw fault;
-      last = fault;
+    } catch (error) {
+      if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED')) throw error;
+      last = error;
     }
   }
   if (!isAnswered) throw last;

@@ -18,7 +18,7 @@ const left = new DisgoverError('LINK_LOST', 'the asker has left');
 export class FindsForOthers<Found> {
   readonly #find: (id: ContactId, signal: Abortable) => Promise<Found | undefined>;
   // By the session of the asking node. Bounded by limits.findsForOthers, each by limits.findsForOthersPerSession.
-  readonly #underWay = new LazyMap<Session, Finds>();
+  readonly #inFlight = new LazyMap<Session, Finds>();
   #count = 0;
 
   /** `find` must not ask others in turn, or two nodes would send each other round. */
@@ -32,10 +32,10 @@ export class FindsForOthers<Found> {
 
   /** Resolves to what was found; to a Refusal, as it returns one, where there is no place for it. Rejects for faults of our own. */
   run(id: ContactId, asker: Session): Promise<Found | undefined | Refusal> | Refusal {
-    const finds = this.#underWay.get(asker) ?? { count: 0, stop: new AbortScope() };
+    const finds = this.#inFlight.get(asker) ?? { count: 0, stop: new AbortScope() };
     if (this.#count >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
       return tooMany();
-    this.#underWay.set(asker, finds);
+    this.#inFlight.set(asker, finds);
     finds.count++;
     this.#count++;
     return this.#run(id, asker, finds);
@@ -43,20 +43,20 @@ export class FindsForOthers<Found> {
 
   /** The session has ended. */
   forget(asker: Session): void {
-    this.#underWay.get(asker)?.stop.abort(left);
+    this.#inFlight.get(asker)?.stop.abort(left);
   }
 
   async #run(id: ContactId, asker: Session, finds: Finds): Promise<Found | undefined | Refusal> {
     try {
       return await this.#find(id, finds.stop);
-    } catch (fault) {
-      if (!(fault instanceof DisgoverError)) throw fault;
+    } catch (error) {
+      if (!(error instanceof DisgoverError)) throw error;
       // To the asking node, a lookup that reached no node or took too long has found nothing. Only BUSY is told.
-      return fault.code === 'ERR_BUSY' ? tooMany() : undefined;
+      return error.code === 'ERR_BUSY' ? tooMany() : undefined;
     } finally {
       this.#count--;
       finds.count--;
-      if (finds.count === 0) this.#underWay.delete(asker);
+      if (finds.count === 0) this.#inFlight.delete(asker);
     }
   }
 }

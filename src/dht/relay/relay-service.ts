@@ -17,7 +17,7 @@ import { announceFor, withdraw } from '../registrar/publish/announce.js';
 import { reachOf } from '../routing/reach.js';
 import type { Routing } from '../routing/routing.js';
 import { FindsForOthers } from './finds-for-others.js';
-import { Onward } from './onward.js';
+import { Forwarder } from './forwarder.js';
 import { RelayedHosts } from './relayed-hosts.js';
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
@@ -34,7 +34,7 @@ export interface RelayServiceParts {
 
 export class RelayService {
   readonly #hosts: RelayedHosts;
-  readonly #onward: Onward;
+  readonly #forwarder: Forwarder;
   readonly #finds: FindsForOthers<Exact>;
   readonly #arbitration: Pick<Arbitration, 'decide'>;
 
@@ -44,7 +44,7 @@ export class RelayService {
     this.#arbitration = arbitration;
     this.#hosts = new RelayedHosts(self.contact.id);
     this.#finds = new FindsForOthers((id, signal) => parts.finder.findFor(id, signal));
-    this.#onward = new Onward({
+    this.#forwarder = new Forwarder({
       now: () => runtime.now(),
       alarms,
       randomBytes: (count) => runtime.randomBytes(count),
@@ -79,26 +79,26 @@ export class RelayService {
   }
 
   withdrawn(contact: EncodedContact, session: Session): void {
-    if (this.#hosts.remove(contact.id, session)) this.#onward.add('withdrawn', contact, session);
+    if (this.#hosts.remove(contact.id, session)) this.#forwarder.add('withdrawn', contact, session);
   }
 
   /** The session has ended. */
   forget(session: Session): void {
-    for (const part of [this.#hosts, this.#onward, this.#finds]) part.forget(session);
+    for (const part of [this.#hosts, this.#forwarder, this.#finds]) part.forget(session);
   }
 
   /** How much is kept of each kind. */
   sizes() {
-    const { size: waiting, hosts, shares } = this.#onward;
+    const { size: waiting, hosts, shares } = this.#forwarder;
     return { finds: this.#finds.size, relayed: this.#hosts.size, onward: { waiting, hosts, shares } };
   }
 
   close(): void {
-    this.#onward.close();
+    this.#forwarder.close();
   }
 
   #take(contact: EncodedContact, session: Session): void {
-    if (this.#hosts.add(contact, session)) this.#onward.add('announced', contact, session);
+    if (this.#hosts.add(contact, session)) this.#forwarder.add('announced', contact, session);
   }
 
   /** Two hosts say the same of an entity: the first one stays as long as it answers for it. */

@@ -22,7 +22,7 @@ export class RelayedHosts {
   // The ids of each session, in the order in which they came. Bounded by limits.sessions and limits.relayedIdsPerSession.
   readonly #ids = new LazyMap<Session, Set<ContactId>>();
   // How many PINGs of each asker are being passed on. Bounded by limits.sessions, each by limits.requestsInFlightPerPeer.
-  readonly #underWay = new LazyMap<Session, number>();
+  readonly #inFlight = new LazyMap<Session, number>();
 
   constructor(own: ContactId) {
     this.#own = own;
@@ -76,14 +76,14 @@ export class RelayedHosts {
   ping(id: ContactId, asker?: Session): Promise<EncodedContact | undefined> | Refusal | undefined {
     const host = this.#hosts.get(id)?.session;
     if (host === undefined || host === asker) return undefined;
-    const isTooMuch = asker !== undefined && this.#underWayOf(asker) >= limits.requestsInFlightPerPeer;
+    const isTooMuch = asker !== undefined && this.#inFlightOf(asker) >= limits.requestsInFlightPerPeer;
     if (isTooMuch || host.pending.size >= limits.requestsInFlightPerPeer)
       return new Refusal('RATE_LIMITED', 'PINGs to be passed on');
     return this.#ask(host, id, asker);
   }
 
   async #ask(host: Session, id: ContactId, asker: Session | undefined): Promise<EncodedContact | undefined> {
-    if (asker !== undefined) this.#underWay.set(asker, this.#underWayOf(asker) + 1);
+    if (asker !== undefined) this.#inFlight.set(asker, this.#inFlightOf(asker) + 1);
     try {
       const make = (requestId: number) => ({ type: 'ping', requestId, id: bytesOfContactId(id) }) as const;
       const { contact } = await host.pending.request(make, 'pong', {});
@@ -95,14 +95,14 @@ export class RelayedHosts {
     }
   }
 
-  #underWayOf(asker: Session): number {
-    return this.#underWay.get(asker) ?? 0;
+  #inFlightOf(asker: Session): number {
+    return this.#inFlight.get(asker) ?? 0;
   }
 
   #answered(asker: Session): void {
-    const left = this.#underWayOf(asker) - 1;
-    if (left > 0) this.#underWay.set(asker, left);
-    else this.#underWay.delete(asker);
+    const left = this.#inFlightOf(asker) - 1;
+    if (left > 0) this.#inFlight.set(asker, left);
+    else this.#inFlight.delete(asker);
   }
 
   #drop(id: ContactId): void {
@@ -116,9 +116,9 @@ export class RelayedHosts {
 
   /** Takes the oldest id of the host that has most: a host with many ids does not push out those of others. */
   #dropOne(): void {
-    let most = new Set<ContactId>();
-    for (const ids of this.#ids.values()) if (ids.size > most.size) most = ids;
-    const [oldest] = most;
+    let largest = new Set<ContactId>();
+    for (const ids of this.#ids.values()) if (ids.size > largest.size) largest = ids;
+    const [oldest] = largest;
     if (oldest !== undefined) this.#drop(oldest);
   }
 }

@@ -35,7 +35,7 @@ interface Relay {
 }
 
 /** The least time between two checks of the relays. */
-const LOOK_MS = 1_000;
+const CHECK_MS = 1_000;
 /** The least time between two rounds of announces: relays that come and go must not cause announces all the time. */
 const CHANGE_MS = limits.relayKeepAliveMs / 2;
 
@@ -46,8 +46,8 @@ export class Relays {
   // Relays that have failed, with the time until which they are passed over. Bounded by limits.relaysFailed, oldest first.
   readonly #failed = new LazyMap<ContactId, number>();
   #addresses: readonly TransportInfo[] = [];
-  #look: Promise<void> | undefined;
-  #lookedAt = Number.NEGATIVE_INFINITY;
+  #check: Promise<void> | undefined;
+  #checkedAt = Number.NEGATIVE_INFINITY;
   #isChanged = false;
   #changedAt = Number.NEGATIVE_INFINITY;
   #alarm: Alarm | undefined;
@@ -79,17 +79,17 @@ export class Relays {
   /** Something is about to be registered. Resolves when there are relays, or when nobody can be one now. Does not reject. */
   async ready(): Promise<void> {
     if (this.#isClosed || this.#addresses.length > 0) return;
-    await this.#lookNow();
+    await this.#checkNow();
   }
 
   /** A node has come into the table: it may be the first that can be a relay, or be one again. */
   onNode({ id }: EncodedContact): void {
     this.#failed.delete(id);
-    if (this.#relays.size < limits.relays && this.#parts.isNeeded()) this.#lookSoon();
+    if (this.#relays.size < limits.relays && this.#parts.isNeeded()) this.#checkSoon();
   }
 
   onSessionClosed(session: Session): void {
-    for (const relay of this.#relays.values()) if (relay.session === session) this.#lookSoon();
+    for (const relay of this.#relays.values()) if (relay.session === session) this.#checkSoon();
   }
 
   /** Nothing is registered any more. The sessions end by themselves when they are idle. */
@@ -106,25 +106,25 @@ export class Relays {
     this.rest();
   }
 
-  #lookNow(): Promise<void> {
-    this.#look ??= this.#lookAtAll().finally(() => {
-      this.#look = undefined;
-      this.#lookAt(this.#lookedAt + limits.relayKeepAliveMs);
-      for (const { session } of this.#relays.values()) if (session.endedBy !== undefined) this.#lookSoon();
+  #checkNow(): Promise<void> {
+    this.#check ??= this.#checkAll().finally(() => {
+      this.#check = undefined;
+      this.#checkAt(this.#checkedAt + limits.relayKeepAliveMs);
+      for (const { session } of this.#relays.values()) if (session.endedBy !== undefined) this.#checkSoon();
     });
-    return this.#look;
+    return this.#check;
   }
 
   /** Replaces relays that no longer answer. */
-  async #lookAtAll(): Promise<void> {
-    this.#lookedAt = this.#parts.now();
+  async #checkAll(): Promise<void> {
+    this.#checkedAt = this.#parts.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#keep(relay)));
     while (!this.#isClosed && this.#relays.size < limits.relays) {
       const next = this.#candidates().slice(0, limits.relays - this.#relays.size);
       if (next.length === 0) break;
       await Promise.all(next.map((candidate) => this.#take(candidate)));
     }
-    if (!this.#isClosed) this.#settle();
+    if (!this.#isClosed) this.#updateAddresses();
   }
 
   #candidates(): readonly EncodedContact[] {
@@ -177,7 +177,7 @@ export class Relays {
   }
 
   /** While there are none at all, the last ones stand: they may come back. */
-  #settle(): void {
+  #updateAddresses(): void {
     const addresses = relayAddresses(this.contacts);
     if (addresses.length > 0 && textOf(addresses) !== textOf(this.#addresses)) {
       this.#addresses = addresses;
@@ -186,23 +186,23 @@ export class Relays {
     if (!this.#parts.isNeeded()) this.#isChanged = false; // nothing has been said yet
     if (!this.#isChanged) return;
     const now = this.#parts.now();
-    if (now - this.#changedAt < CHANGE_MS) return this.#lookAt(this.#changedAt + CHANGE_MS);
+    if (now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);
     this.#isChanged = false;
     this.#changedAt = now;
     this.#parts.onChanged();
   }
 
-  #lookSoon(): void {
-    if (this.#look === undefined) this.#lookAt(Math.max(this.#parts.now(), this.#lookedAt + LOOK_MS));
+  #checkSoon(): void {
+    if (this.#check === undefined) this.#checkAt(Math.max(this.#parts.now(), this.#checkedAt + CHECK_MS));
   }
 
-  #lookAt(moment: number): void {
+  #checkAt(moment: number): void {
     if (this.#isClosed || moment >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = moment;
     this.#alarm = this.#parts.alarms.at(moment, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
-      if (this.#parts.isNeeded()) void this.#lookNow();
+      if (this.#parts.isNeeded()) void this.#checkNow();
       else this.rest();
     });
   }

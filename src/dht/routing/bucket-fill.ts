@@ -28,21 +28,21 @@ export interface FillRequest {
 }
 
 interface SubRange {
-  readonly place: number;
+  readonly index: number;
   /** Entries of the table, and those in flight that are to become one. */
   taken: number;
   /** Named by others, and not asked. At most HEARD of them. */
-  heard: EncodedContact[];
+  candidates: EncodedContact[];
   /** How often a node was asked for this place, or would have named nodes there: at SOUGHT it is left alone. */
-  sought: number;
+  searches: number;
 }
 
 /** Candidates kept for one sub-range: one is asked, another is for when that one does not answer. */
-const HEARD = 2;
+const MAX_CANDIDATES = 2;
 /** A node that was asked for another place names nodes here in passing, and may be new itself: it takes two of them. */
-const SOUGHT = 2;
+const FULL_SEARCH = 2;
 /** Requests for each entry that is missing, and beyond: what is dead or silent must not be asked without end. */
-const REQUESTS_AN_ENTRY = 2;
+const REQUESTS_PER_ENTRY = 2;
 const SPARE_REQUESTS = 4;
 
 export class BucketFill {
@@ -69,15 +69,15 @@ export class BucketFill {
     this.#isEligible = isEligible;
     this.#randomBytes = randomBytes;
     this.#bits = Math.min(bucket, Math.ceil(Math.log2(k)));
-    this.#ranges = Array.from({ length: 2 ** this.#bits }, (_, place) => ({
-      place,
+    this.#ranges = Array.from({ length: 2 ** this.#bits }, (_, index) => ({
+      index,
       taken: 0,
-      heard: [],
-      sought: 0,
+      candidates: [],
+      searches: 0,
     }));
     for (const { key } of entries) this.#rangeOf(key).taken++;
     this.#taken = entries.length;
-    this.#requestsLeft = REQUESTS_AN_ENTRY * (k - entries.length) + SPARE_REQUESTS;
+    this.#requestsLeft = REQUESTS_PER_ENTRY * (k - entries.length) + SPARE_REQUESTS;
   }
 
   /** Whether there is nothing left to ask, and nothing to wait for. */
@@ -89,18 +89,18 @@ export class BucketFill {
   next(): FillRequest | undefined {
     if (!this.#hasMore) return undefined;
     // A candidate for an empty place is best: it becomes an entry. Then somebody for an empty place is looked for.
-    const isNeeded = this.#emptiest(isNamedAlone) ?? this.#emptiest(isUnknown);
-    const range = (isNeeded ?? this.#emptiest(isNamed) ?? this.#emptiest(isUnsought)) as SubRange;
-    const peer = range.heard.shift();
-    let sought = range;
+    const needed = this.#emptiest(isEmptyWithCandidate) ?? this.#emptiest(isEmptyAndUnsearched);
+    const range = (needed ?? this.#emptiest(hasCandidate) ?? this.#emptiest(isUnsearched)) as SubRange;
+    const peer = range.candidates.shift();
+    let searched = range;
     if (peer !== undefined) {
       this.#asked.add(peer.id);
       range.taken++;
       this.#taken++;
-      sought = this.#emptiest(isUnknown) ?? this.#emptiest(isUnsought) ?? range;
+      searched = this.#emptiest(isEmptyAndUnsearched) ?? this.#emptiest(isUnsearched) ?? range;
     }
-    sought.sought += SOUGHT;
-    const request = { peer, target: this.#targetIn(sought.place) };
+    searched.searches += FULL_SEARCH;
+    const request = { peer, target: this.#targetIn(searched.index) };
     this.#requestsLeft--;
     this.#inFlight.set(request, peer === undefined ? undefined : range);
     return request;
@@ -114,8 +114,8 @@ export class BucketFill {
     // A node of this range knows its neighbours: no other is closer to the target than the last that it named.
     const furthest = contacts.at(-1);
     if (furthest === undefined || bucketIndex(this.#own, furthest.key) !== this.#bucket)
-      for (const range of this.#ranges) range.sought++;
-    else this.#soughtWithin(this.#placeOf(request.target), this.#placeOf(furthest.key));
+      for (const range of this.#ranges) range.searches++;
+    else this.#markSearched(this.#indexOf(request.target), this.#indexOf(furthest.key));
   }
 
   /** It was not answered. */
@@ -126,23 +126,23 @@ export class BucketFill {
       range.taken--;
       this.#taken--;
     }
-    this.#rangeOf(request.target).sought -= SOUGHT;
+    this.#rangeOf(request.target).searches -= FULL_SEARCH;
   }
 
   /** Somebody has named the contact. */
   hear(contact: EncodedContact): void {
     if (bucketIndex(this.#own, contact.key) !== this.#bucket) return;
-    const { heard } = this.#rangeOf(contact.key);
-    if (heard.length >= HEARD) return;
-    for (const { key } of heard) if (equalBytes(key, contact.key)) return;
-    if (!this.#asked.has(contact.id) && this.#isEligible(contact)) heard.push(contact);
+    const { candidates } = this.#rangeOf(contact.key);
+    if (candidates.length >= MAX_CANDIDATES) return;
+    for (const { key } of candidates) if (equalBytes(key, contact.key)) return;
+    if (!this.#asked.has(contact.id) && this.#isEligible(contact)) candidates.push(contact);
   }
 
   /** The node has left: it is not asked, though it was named. */
   forget({ id, key }: EncodedContact): void {
     if (bucketIndex(this.#own, key) !== this.#bucket) return;
     const range = this.#rangeOf(key);
-    range.heard = range.heard.filter((contact) => contact.id !== id);
+    range.candidates = range.candidates.filter((contact) => contact.id !== id);
   }
 
   get #hasMore(): boolean {
@@ -169,62 +169,62 @@ export class BucketFill {
 
   #takenIn(begin: number, length: number): number {
     let taken = 0;
-    for (let place = begin; place < begin + length; place++) taken += (this.#ranges[place] as SubRange).taken;
+    for (let index = begin; index < begin + length; index++) taken += (this.#ranges[index] as SubRange).taken;
     return taken;
   }
 
   #hasFit(isFit: (range: SubRange) => boolean, begin: number, length: number): boolean {
-    for (let place = begin; place < begin + length; place++)
-      if (isFit(this.#ranges[place] as SubRange)) return true;
+    for (let index = begin; index < begin + length; index++)
+      if (isFit(this.#ranges[index] as SubRange)) return true;
     return false;
   }
 
   #rangeOf(key: Key): SubRange {
-    return this.#ranges[this.#placeOf(key)] as SubRange;
+    return this.#ranges[this.#indexOf(key)] as SubRange;
   }
 
-  #placeOf(key: Key): number {
-    let place = 0;
-    for (let bit = 1; bit <= this.#bits; bit++) place = 2 * place + bitAt(key, this.#bucket - bit);
-    return place;
+  #indexOf(key: Key): number {
+    let index = 0;
+    for (let bit = 1; bit <= this.#bits; bit++) index = 2 * index + bitAt(key, this.#bucket - bit);
+    return index;
   }
 
-  #targetIn(place: number): Key {
+  #targetIn(index: number): Key {
     const target = keyInBucket(this.#own, this.#bucket, this.#randomBytes(keyBytes));
     for (let bit = 1; bit <= this.#bits; bit++) {
-      const index = this.#bucket - bit;
-      const byte = keyBytes - 1 - (index >> 3);
-      if (bitAt(target, index) !== ((place >> (this.#bits - bit)) & 1))
-        target[byte] = (target[byte] as number) ^ (1 << (index & 7));
+      const position = this.#bucket - bit;
+      const byte = keyBytes - 1 - (position >> 3);
+      if (bitAt(target, position) !== ((index >> (this.#bits - bit)) & 1))
+        target[byte] = (target[byte] as number) ^ (1 << (position & 7));
     }
     return target;
   }
 
   /** Of the sub-ranges all of which is closer to the one at `from` than the one at `to` is. */
-  #soughtWithin(from: number, to: number): void {
-    for (const range of this.#ranges) if ((range.place ^ from) < (to ^ from)) range.sought++;
+  #markSearched(from: number, to: number): void {
+    for (const range of this.#ranges) if ((range.index ^ from) < (to ^ from)) range.searches++;
   }
 }
 
 /** Somebody is named for it. */
-function isNamed({ heard }: SubRange): boolean {
-  return heard.length > 0;
+function hasCandidate({ candidates }: SubRange): boolean {
+  return candidates.length > 0;
 }
 
 /** Nobody has been asked enough whether anybody is there. */
-function isUnsought({ heard, sought }: SubRange): boolean {
-  return heard.length === 0 && sought < SOUGHT;
+function isUnsearched({ candidates, searches }: SubRange): boolean {
+  return candidates.length === 0 && searches < FULL_SEARCH;
 }
 
 /** The same two, of those without an entry. */
-function isNamedAlone(range: SubRange): boolean {
-  return range.taken === 0 && isNamed(range);
+function isEmptyWithCandidate(range: SubRange): boolean {
+  return range.taken === 0 && hasCandidate(range);
 }
 
-function isUnknown(range: SubRange): boolean {
-  return range.taken === 0 && isUnsought(range);
+function isEmptyAndUnsearched(range: SubRange): boolean {
+  return range.taken === 0 && isUnsearched(range);
 }
 
 function isOpen(range: SubRange): boolean {
-  return isNamed(range) || isUnsought(range);
+  return hasCandidate(range) || isUnsearched(range);
 }

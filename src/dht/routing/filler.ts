@@ -27,7 +27,7 @@ export interface FillerParts {
   /** Whether a contact that somebody has named may be asked: no entry yet, and nothing against it. */
   readonly isEligible: (contact: EncodedContact) => boolean;
   /** Whether a contact has failed a short while ago, and may be asked again soon. */
-  readonly isHeldBack: (contact: EncodedContact) => boolean;
+  readonly isQuarantined: (contact: EncodedContact) => boolean;
   /** Asks a node for those closest to a key. Rejects when it does not answer. */
   readonly findNode: (contact: EncodedContact, target: Key) => Promise<readonly EncodedContact[]>;
 }
@@ -76,8 +76,8 @@ export class Filler {
 
   #stepLater(): Alarm {
     const { alarms, runtime, due, wasFilled } = this.#parts;
-    const leastMs = due().every(wasFilled) ? LATER_STEP_MS : STEP_MS;
-    const ms = jittered(runtime, Math.max(this.#stepMs, leastMs), 0.5);
+    const minMs = due().every(wasFilled) ? LATER_STEP_MS : STEP_MS;
+    const ms = jittered(runtime, Math.max(this.#stepMs, minMs), 0.5);
     const dueAt = runtime.now() + ms;
     return alarms.after(ms, () => {
       this.#alarm = undefined;
@@ -99,8 +99,8 @@ export class Filler {
   /** False when there is nobody to ask. */
   #askNext(): boolean {
     const { table, k, due } = this.#parts;
-    const poorestFirst = [...due()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));
-    for (const bucket of poorestFirst) {
+    const emptiestFirst = [...due()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));
+    for (const bucket of emptiestFirst) {
       const fill = table.sizeOf(bucket) < k ? this.#fillOf(bucket) : undefined;
       const request = fill?.next();
       const peer = request && (request.peer ?? table.closest(request.target, 1)[0]?.contact);
@@ -126,7 +126,7 @@ export class Filler {
       const named = await this.#parts.findNode(peer, request.target);
       fill.answered(request, peer.key, named);
       for (const other of this.#fills.values()) for (const contact of named) other.hear(contact);
-      for (const contact of named) if (this.#parts.isHeldBack(contact)) this.#holdBack(contact.key);
+      for (const contact of named) if (this.#parts.isQuarantined(contact)) this.#holdBack(contact.key);
     } catch {
       fill.failed(request);
     } finally {

@@ -2,7 +2,7 @@
 
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
-import type { Refresh } from './refresh.js';
+import type { RefreshState } from './refresh-state.js';
 import type { RoutingTable } from './routing-table.js';
 
 export interface BucketHealth {
@@ -26,7 +26,12 @@ export interface RoutingHealth {
   readonly gaps: readonly number[];
 }
 
-export function healthReport(table: RoutingTable, own: Key, refresh: Refresh, now: number): RoutingHealth {
+export function healthReport(
+  table: RoutingTable,
+  own: Key,
+  refresh: RefreshState,
+  now: number,
+): RoutingHealth {
   const buckets = new Map<number, { size: number; doubtful: number; verifiedAt: number }>();
   let doubtful = 0;
   for (const entry of table.entries()) {

@@ -31,10 +31,10 @@ const NO_UINT32 = new Uint32Array(0);
 const NO_UINT8 = new Uint8Array(0);
 
 /** Which share a hint counts for, when nobody told it: it has answered. */
-type Publisher = Key | undefined;
+type Referrer = Key | undefined;
 
 export class Hints {
-  readonly #most: number;
+  readonly #maxSize: number;
   // Bounded by the budget: all arrays together have at most so many bytes.
   #capacity = 0;
   #bits = 1;
@@ -49,7 +49,7 @@ export class Hints {
   #length = NO_UINT8;
   #contacts = NO_UINT8;
   /** By teller's share. */
-  #told = NO_UINT32;
+  #shareCounts = NO_UINT32;
   /** The first of the places that nobody has, chained by `#next`. */
   #free = NONE;
   #size = 0;
@@ -58,7 +58,7 @@ export class Hints {
   /** `bytes`: for all of them. Fewer than a hint costs: none is kept. */
   constructor(bytes: number) {
     const forHints = bytes - 4 * SHARES - 2 * CELL_BYTES;
-    this.#most = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
+    this.#maxSize = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
   }
 
   get size(): number {
@@ -66,18 +66,18 @@ export class Hints {
   }
 
   /** How many fit into the budget. */
-  get most(): number {
-    return this.#most;
+  get maxSize(): number {
+    return this.#maxSize;
   }
 
   /** What the arrays take, of the budget. */
   get bytes(): number {
-    return this.#capacity * HINT_BYTES + this.#cells.byteLength + this.#told.byteLength;
+    return this.#capacity * HINT_BYTES + this.#cells.byteLength + this.#shareCounts.byteLength;
   }
 
-  /** `publisher` has named the contact. What is known already of the node stands until it fails. */
-  heard(contact: EncodedContact, publisher: Key, now: number): void {
-    this.#put(contact, publisher, now);
+  /** `referrer` has named the contact. What is known already of the node stands until it fails. */
+  heard(contact: EncodedContact, referrer: Key, now: number): void {
+    this.#put(contact, referrer, now);
   }
 
   /** The contact has answered, and the table has no place for it. */
@@ -128,37 +128,37 @@ export class Hints {
     return places.map((at) => this.#contactAt(at));
   }
 
-  #put(contact: EncodedContact, publisher: Publisher, now: number): void {
+  #put(contact: EncodedContact, referrer: Referrer, now: number): void {
     const { bytes, key } = contact;
-    if (bytes.length > CONTACT_BYTES || this.#most === 0) return;
+    if (bytes.length > CONTACT_BYTES || this.#maxSize === 0) return;
     const high = highOf(key);
     const low = lowOf(key);
     const seconds = Math.floor(now / 1_000);
     const known = this.#size === 0 ? NONE : this.#find(high, low);
     if (known !== NONE) {
-      const isNews = publisher === undefined || this.#isStale(known, seconds);
-      if (!isNews) return this.#hearAgain(known, seconds);
+      const isNewer = referrer === undefined || this.#isStale(known, seconds);
+      if (!isNewer) return this.#hearAgain(known, seconds);
       this.#remove(known);
     }
-    const share = publisher === undefined ? 0 : (publisher[keyBytes - 1] as number);
-    if (publisher !== undefined && (this.#told[share] as number) >= this.#sharedMost) return;
-    if (!this.#makeRoomFor(high, publisher !== undefined, seconds)) return;
+    const share = referrer === undefined ? 0 : (referrer[keyBytes - 1] as number);
+    if (referrer !== undefined && (this.#shareCounts[share] as number) >= this.#maxPerShare) return;
+    if (!this.#makeRoomFor(high, referrer !== undefined, seconds)) return;
     const at = this.#free;
     this.#free = this.#next[at] as number;
     this.#size++;
     this.#high[at] = high;
     this.#low[at] = low;
     this.#seenAt[at] = seconds;
-    this.#isVerified[at] = publisher === undefined ? 1 : 0;
+    this.#isVerified[at] = referrer === undefined ? 1 : 0;
     this.#share[at] = share;
-    if (publisher !== undefined) this.#told[share] = (this.#told[share] as number) + 1;
+    if (referrer !== undefined) this.#shareCounts[share] = (this.#shareCounts[share] as number) + 1;
     this.#length[at] = bytes.length;
     this.#contacts.set(bytes, at * CONTACT_BYTES);
     this.#link(at);
   }
 
-  get #sharedMost(): number {
-    return Math.max(MIN_SHARE, this.#most / SHARE_OF_ALL);
+  get #maxPerShare(): number {
+    return Math.max(MIN_SHARE, this.#maxSize / SHARE_OF_ALL);
   }
 
   /** That others name it again keeps it from ageing; that it has answered is not renewed by that. */
@@ -167,12 +167,12 @@ export class Hints {
   }
 
   /** Whether there is a place now: a new one, that of a stale or crowded hint, or none. */
-  #makeRoomFor(high: number, isHearsay: boolean, seconds: number): boolean {
-    if (this.#free === NONE && this.#capacity < this.#most) this.#grow();
+  #makeRoomFor(high: number, isUnverified: boolean, seconds: number): boolean {
+    if (this.#free === NONE && this.#capacity < this.#maxSize) this.#grow();
     const cell = this.#cellOf(high);
-    if (this.#countIn(cell) >= MAX_CELL && !this.#evictFrom(cell, isHearsay, seconds)) return false;
+    if (this.#countIn(cell) >= MAX_CELL && !this.#evictFrom(cell, isUnverified, seconds)) return false;
     if (this.#free !== NONE) return true;
-    return this.#evictFrom(this.#crowded(), isHearsay, seconds);
+    return this.#evictFrom(this.#crowded(), isUnverified, seconds);
   }
 
   /** So that those that stay are spread over the key space: the fullest of the next few cells. */
@@ -187,10 +187,10 @@ export class Hints {
   }
 
   /** The oldest goes, hearsay first; hearsay does not take the place of one that has answered. */
-  #evictFrom(cell: number, isHearsay: boolean, seconds: number): boolean {
+  #evictFrom(cell: number, isUnverified: boolean, seconds: number): boolean {
     let victim = NONE;
     for (let at = this.#cells[cell] as number; at !== NONE; at = this.#next[at] as number) {
-      const isSpared = isHearsay && this.#isVerified[at] === 1 && !this.#isStale(at, seconds);
+      const isSpared = isUnverified && this.#isVerified[at] === 1 && !this.#isStale(at, seconds);
       if (!isSpared && (victim === NONE || this.#goesBefore(at, victim))) victim = at;
     }
     if (victim !== NONE) this.#remove(victim);
@@ -236,7 +236,7 @@ export class Hints {
       this.#next[before] = next;
     }
     const share = this.#share[at] as number;
-    if (this.#isVerified[at] === 0) this.#told[share] = (this.#told[share] as number) - 1;
+    if (this.#isVerified[at] === 0) this.#shareCounts[share] = (this.#shareCounts[share] as number) - 1;
     this.#next[at] = this.#free;
     this.#free = at;
     this.#size--;
@@ -250,7 +250,7 @@ export class Hints {
   /** Twice as many places; every hint finds its cell anew. */
   #grow(): void {
     const before = this.#capacity;
-    this.#capacity = Math.min(this.#most, Math.max(FIRST_CAPACITY, 2 * before));
+    this.#capacity = Math.min(this.#maxSize, Math.max(FIRST_CAPACITY, 2 * before));
     this.#high = grown(this.#high, new Uint32Array(this.#capacity));
     this.#low = grown(this.#low, new Uint32Array(this.#capacity));
     this.#seenAt = grown(this.#seenAt, new Uint32Array(this.#capacity));
@@ -258,7 +258,7 @@ export class Hints {
     this.#share = grown(this.#share, new Uint8Array(this.#capacity));
     this.#length = grown(this.#length, new Uint8Array(this.#capacity));
     this.#contacts = grown(this.#contacts, new Uint8Array(this.#capacity * CONTACT_BYTES));
-    if (before === 0) this.#told = new Uint32Array(SHARES);
+    if (before === 0) this.#shareCounts = new Uint32Array(SHARES);
     this.#next = new Int32Array(this.#capacity);
     this.#bits = Math.max(1, Math.floor(Math.log2(this.#capacity / CELL_MEAN)));
     this.#cells = new Int32Array(2 ** this.#bits).fill(NONE);

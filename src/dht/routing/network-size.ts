@@ -12,7 +12,7 @@ export interface NetworkSizeParts {
 }
 
 /** An estimate is good for so long. */
-const LASTS_MS = 1_000;
+const CACHE_MS = 1_000;
 
 export class NetworkSize {
   readonly #parts: NetworkSizeParts;
@@ -26,7 +26,7 @@ export class NetworkSize {
   /** An estimate: within a quarter of it, mostly, where there are more than k. */
   get size(): number {
     const now = this.#parts.now();
-    if (now - this.#madeAt < LASTS_MS) return this.#size;
+    if (now - this.#madeAt < CACHE_MS) return this.#size;
     this.#madeAt = now;
     this.#size = this.#estimate();
     return this.#size;

@@ -17,14 +17,14 @@ export interface CheckedTable {
   known(contact: EncodedContact): EncodedContact | undefined;
   closest(target: Key, count: number): readonly EncodedContact[];
   /** Whether a contact that another node has named may be asked: it is no entry, and did not fail lately. */
-  isNews(contact: EncodedContact): boolean;
+  isCandidate(contact: EncodedContact): boolean;
   /** The node has answered at an address of the contact. */
   add(contact: EncodedContact): void;
   remove(id: ContactId): void;
   /** Asks at the contact's address, unless that was done a moment ago. */
   verify(contact: EncodedContact): void;
-  /** The node does not answer at the address that was named for it. `isAtFault`: false where this node did not get to ask. */
-  claimFailed(contact: EncodedContact, isAtFault: boolean): void;
+  /** The node does not answer at the address that was named for it. `wasAsked`: false where this node did not get to ask. */
+  claimFailed(contact: EncodedContact, wasAsked: boolean): void;
 }
 
 export interface NodeChecksParts {
@@ -108,8 +108,8 @@ export class NodeChecks {
     this.#contested.add(id);
     try {
       await peers.pingAddress(incumbent);
-    } catch (fault) {
-      if (this.#isClosed || wasNotAsked(fault)) return;
+    } catch (error) {
+      if (this.#isClosed || wasNotAsked(error)) return;
       table.remove(id);
       table.add(newcomer);
     } finally {
@@ -143,7 +143,7 @@ export class NodeChecks {
     const furthest = neighbours[k - 1];
     for (const contact of await peers.findNode(neighbour, own)) {
       const isNear = furthest === undefined || compareDistance(own, contact.key, furthest.key) < 0;
-      if (isNear && table.isNews(contact)) table.verify(contact);
+      if (isNear && table.isCandidate(contact)) table.verify(contact);
     }
   }
 
@@ -153,14 +153,14 @@ export class NodeChecks {
     try {
       table.add(await peers.pingAddress(contact));
       return undefined;
-    } catch (fault) {
-      table.claimFailed(contact, !wasNotAsked(fault));
-      return fault;
+    } catch (error) {
+      table.claimFailed(contact, !wasNotAsked(error));
+      return error;
     }
   }
 }
 
 /** Whether this node did not get to ask, which says nothing of the other one. */
-function wasNotAsked(fault: unknown): boolean {
-  return fault instanceof DisgoverError && (wasNotDialled(fault) || NOT_ASKED.has(fault.code));
+function wasNotAsked(error: unknown): boolean {
+  return error instanceof DisgoverError && (wasNotDialled(error) || NOT_ASKED.has(error.code));
 }

@@ -64,12 +64,12 @@ export class KindCounts {
   }
 
   areAllWithin(reach: Reach): boolean {
-    for (const { types } of this.#kinds.values()) if (!areMeeting(types, reach)) return false;
+    for (const { types } of this.#kinds.values()) if (!intersect(types, reach)) return false;
     return true;
   }
 }
 
-function areMeeting(types: ReadonlySet<string>, reach: Reach): boolean {
+function intersect(types: ReadonlySet<string>, reach: Reach): boolean {
   for (const type of types) if (reach.has(type)) return true;
   return false;
 }

@@ -62,7 +62,7 @@ interface Buckets {
 }
 
 /** An entry that answers again within this time keeps its place in the order of its bucket: to move it costs more than all else. */
-const SAME_PLACE_MS = 1_000;
+const REORDER_MS = 1_000;
 
 export class RoutingTable {
   readonly #own: Key;
@@ -121,7 +121,7 @@ export class RoutingTable {
   touch(contact: EncodedContact, now: number): void {
     const entry = this.at(contact.key);
     if (!entry?.contact.equals(contact)) return;
-    const isMoved = now - entry.verifiedAt >= SAME_PLACE_MS;
+    const isMoved = now - entry.verifiedAt >= REORDER_MS;
     entry.verifiedAt = now;
     entry.failures = 0;
     if (isMoved) this.#buckets.add(entry);
@@ -148,11 +148,11 @@ export class RoutingTable {
     count: number,
     { doubtful = false, reach }: ClosestOptions = {},
   ): readonly TableEntry[] {
-    const chosen = this.#chosen(reach);
+    const filter = this.#filterOf(reach);
     const closest = new Closest(target, count);
     for (const entry of this.#entries) {
       if (entry.failures > 0 && !doubtful) continue;
-      if (chosen === undefined || isWithin(chosen, entry.contact)) closest.add(entry);
+      if (filter === undefined || isWithin(filter, entry.contact)) closest.add(entry);
     }
     return closest.entries;
   }
@@ -160,7 +160,7 @@ export class RoutingTable {
   /** Whether so many entries are closer to a key than another one is. */
   areCloser(count: number, target: Key, than: Key, reach?: Reach): boolean {
     if (this.size < count) return false;
-    const chosen = this.#chosen(reach);
+    const filter = this.#filterOf(reach);
     const prefix = prefixOf(target);
     const distance = (prefixOf(than) ^ prefix) >>> 0;
     let closer = 0;
@@ -168,14 +168,14 @@ export class RoutingTable {
       const toEntry = (entry.prefix ^ prefix) >>> 0;
       if (toEntry > distance || entry.failures > 0) continue;
       if (toEntry === distance && compareDistance(target, entry.key, than) >= 0) continue;
-      if (chosen !== undefined && !isWithin(chosen, entry.contact)) continue;
+      if (filter !== undefined && !isWithin(filter, entry.contact)) continue;
       if (++closer === count) return true;
     }
     return false;
   }
 
   /** `undefined` where all entries are within the reach. */
-  #chosen(reach: Reach | undefined): Reach | undefined {
+  #filterOf(reach: Reach | undefined): Reach | undefined {
     return reach === undefined || this.#kinds.areAllWithin(reach) ? undefined : reach;
   }
 

@@ -1,5 +1,5 @@
 // The nodes that this one knows: the table, the nodes that wait for a place in it, hints beyond it, and nodes that have failed. `node-checks.ts`
-// asks whether they are there, `bucket-upkeep.ts` looks for more.
+// asks whether they are there, `bucket-bucketRefresh.ts` looks for more.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
@@ -13,26 +13,26 @@ import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { BucketUpkeep } from './bucket-upkeep.js';
+import { AddressOwners } from './address-owners.js';
+import { BucketRefresh } from './bucket-refresh.js';
 import type { RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
 import { NetworkSize } from './network-size.js';
 import { type CheckedTable, NodeChecks } from './node-checks.js';
 import { Quarantine } from './quarantine.js';
 import { isWithin, type Reach } from './reach.js';
-import { Replacements } from './replacements.js';
-import { Residents } from './residents.js';
+import { ReplacementCache } from './replacement-cache.js';
 import { RoutingTable, type RoutingTableOptions, type TableEntry } from './routing-table.js';
-import { nextTurn, nextTurnMs, TICK_MS } from './upkeep.js';
+import { checkIntervalMs, nextToCheck, TICK_MS } from './schedule.js';
 
 /** How many nodes a walk asks first. A hint must be closer than the last of them. */
 const FIRST_ASKED = 3;
 /** Failures in a row that cost an entry its place. */
-const FAILURES_ALLOWED = 2;
+const MAX_FAILURES = 2;
 /** How many newcomers should wait at a full bucket. */
 const REPLACEMENTS_WANTED = 2;
 /** A bucket with fewer entries gets new ones at once. Others can wait. */
-const FEW = 4;
+const FEW_ENTRIES = 4;
 /** A node that answered within this time is not asked again. */
 const FRESH_MS = 60_000;
 
@@ -74,22 +74,22 @@ export interface RoutingEvents {
 export class Routing implements CheckedTable {
   readonly #parts: RoutingParts;
   readonly #table: RoutingTable;
-  readonly #replacements: Replacements;
+  readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
   readonly #quarantine = new Quarantine();
-  readonly #residents = new Residents();
+  readonly #owners = new AddressOwners();
   readonly #checks: NodeChecks;
-  readonly #upkeep: BucketUpkeep;
+  readonly #bucketRefresh: BucketRefresh;
   readonly #networkSize: NetworkSize;
   #tick: Alarm | undefined;
-  #turn: Alarm | undefined;
+  #nextCheck: Alarm | undefined;
   #failedAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   constructor(parts: RoutingParts) {
     this.#parts = parts;
     this.#table = new RoutingTable(parts);
-    this.#replacements = new Replacements(parts.own);
+    this.#replacements = new ReplacementCache(parts.own);
     this.#hints = new Hints(parts.hintBytes);
     this.#networkSize = new NetworkSize({
       ...parts,
@@ -97,11 +97,11 @@ export class Routing implements CheckedTable {
       closest: () => this.closest(parts.own, parts.k).map(({ key }) => key),
     });
     this.#checks = new NodeChecks({ ...parts, now: () => parts.runtime.now(), table: this });
-    this.#upkeep = new BucketUpkeep({
+    this.#bucketRefresh = new BucketRefresh({
       ...parts,
       table: this.#table,
-      isEligible: (contact) => this.isNews(contact),
-      isHeldBack: (contact) => this.isQuarantined(contact.id, contact),
+      isEligible: (contact) => this.isCandidate(contact),
+      isQuarantined: (contact) => this.isQuarantined(contact.id, contact),
     });
   }
 
@@ -122,7 +122,7 @@ export class Routing implements CheckedTable {
   /** A node has answered at these addresses of its contact. Other nodes that were known there are forgotten. */
   addAt(contact: EncodedContact, addresses: readonly TransportInfo[]): void {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
-    for (const address of addresses) this.#moveIn(contact, address);
+    for (const address of addresses) this.#claimAddress(contact, address);
     this.add(contact);
   }
 
@@ -141,8 +141,8 @@ export class Routing implements CheckedTable {
       this.#hints.forget(contact.key);
     }
     if (outcome.type === 'kept') void this.#checks.contest(outcome.incumbent, contact);
-    this.#tick ??= this.#setTick();
-    this.#turn ??= this.#setTurn();
+    this.#tick ??= this.#scheduleTick();
+    this.#nextCheck ??= this.#scheduleCheck();
   }
 
   /**
@@ -170,7 +170,7 @@ export class Routing implements CheckedTable {
     const entry = this.#table.at(contact.key);
     const size = this.#table.sizeOf(bucket);
     const isFull = size >= this.#parts.k;
-    if (entry === undefined && !isFull && (size >= FEW || isBeingAsked))
+    if (entry === undefined && !isFull && (size >= FEW_ENTRIES || isBeingAsked))
       return this.#replacements.add(contact);
     const isWanted =
       entry === undefined
@@ -208,13 +208,13 @@ export class Routing implements CheckedTable {
   }
 
   /** An asked node has named these contacts. They become hints, from which later walks may start. */
-  heard(contacts: readonly EncodedContact[], { key: publisher }: EncodedContact): void {
+  heard(contacts: readonly EncodedContact[], { key: referrer }: EncodedContact): void {
     const { own, runtime, hintBytes } = this.#parts;
     if (hintBytes === 0 || this.#isClosed) return;
     const now = runtime.now();
     for (const contact of contacts)
       if (!equalBytes(contact.key, own) && !this.#quarantine.holdsContact(contact, now))
-        this.#hints.heard(contact, publisher, now);
+        this.#hints.heard(contact, referrer, now);
   }
 
   /** A node has answered a request. */
@@ -241,7 +241,7 @@ export class Routing implements CheckedTable {
     if (entry.failures > 0 && askedAt < entry.failedAt) return;
     entry.failedAt = now;
     entry.failures++;
-    if (entry.failures < FAILURES_ALLOWED) this.#checks.add(entry.contact);
+    if (entry.failures < MAX_FAILURES) this.#checks.add(entry.contact);
     else {
       this.remove(id);
       this.#checkOldest(entry);
@@ -262,7 +262,7 @@ export class Routing implements CheckedTable {
 
   /** Whether the node was the last to answer at the address, an hour ago or less. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
-    return this.#residents.isAt(addressKey(address), contact, this.#parts.runtime.now());
+    return this.#owners.isAt(addressKey(address), contact, this.#parts.runtime.now());
   }
 
   /** Removes the node from the table. A node that waits for the place is asked next. */
@@ -284,11 +284,12 @@ export class Routing implements CheckedTable {
     this.#quarantine.clear(id);
     this.#quarantine.strike(id, this.#parts.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
-    this.#upkeep.forget(contact);
+    this.#bucketRefresh.forget(contact);
     this.#replacements.remove(contact);
     this.remove(id);
     // With so few left, the next to go could be the last. Checks of neighbours bring others.
-    if (this.size < FEW) for (const entry of this.closest(this.#parts.own, FEW)) this.#checks.add(entry);
+    if (this.size < FEW_ENTRIES)
+      for (const entry of this.closest(this.#parts.own, FEW_ENTRIES)) this.#checks.add(entry);
     this.#parts.events.onReplaced(contact);
   }
 
@@ -334,21 +335,21 @@ export class Routing implements CheckedTable {
 
   /** The nodes from which a walk starts: `closest` and a few hints. Entries that have failed, if there are no others. */
   start(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
-    const sure = this.closest(target, count, reach);
-    if (sure.length === 0)
+    const verified = this.closest(target, count, reach);
+    if (verified.length === 0)
       return this.#table.closest(target, count, { doubtful: true, reach }).map(({ contact }) => contact);
-    const hints = this.#hintsFor(target, sure, reach);
-    return hints.length === 0 ? sure : closestOf(target, [...hints, ...sure], count + hints.length);
+    const hints = this.#hintsFor(target, verified, reach);
+    return hints.length === 0 ? verified : closestOf(target, [...hints, ...verified], count + hints.length);
   }
 
   /** Only hints closer than the nodes that a walk asks first anyway: those nodes have answered, and a hint may be wrong. */
   #hintsFor(
     target: Key,
-    sure: readonly EncodedContact[],
+    verified: readonly EncodedContact[],
     reach: Reach | undefined,
   ): readonly EncodedContact[] {
     const now = this.#parts.runtime.now();
-    const bar = sure[FIRST_ASKED - 1]?.key;
+    const bar = verified[FIRST_ASKED - 1]?.key;
     return this.#hints
       .closest(target, limits.hintsAWalk, now, bar)
       .filter((contact) => !this.#quarantine.holdsContact(contact, now))
@@ -357,25 +358,25 @@ export class Routing implements CheckedTable {
 
   /** A lookup has walked towards `target`: its bucket is fresh. */
   lookedUp(target: Key): void {
-    this.#upkeep.lookedUp(target);
+    this.#bucketRefresh.lookedUp(target);
   }
 
   /** This node reaches the network again: walks home and fills its buckets anew. */
   joined(): Promise<void> {
-    return this.#upkeep.joined(this.#quarantine.lastUntil(this.#parts.runtime.now()));
+    return this.#bucketRefresh.joined(this.#quarantine.lastUntil(this.#parts.runtime.now()));
   }
 
   /** Walks home and fills buckets, as far as that is due. */
   refresh(): Promise<void> {
-    return this.#upkeep.refresh();
+    return this.#bucketRefresh.refresh();
   }
 
   health(): RoutingHealth {
-    return this.#upkeep.health();
+    return this.#bucketRefresh.health();
   }
 
   /** Whether a contact that another node has named may be asked: it is no entry, and did not fail lately. */
-  isNews(contact: EncodedContact): boolean {
+  isCandidate(contact: EncodedContact): boolean {
     return (
       this.#table.at(contact.key) === undefined &&
       !this.isQuarantined(contact.id, contact) &&
@@ -383,9 +384,9 @@ export class Routing implements CheckedTable {
     );
   }
 
-  /** A node did not answer at the address that was named for it. `isAtFault`: false where this node did not get to ask. */
-  claimFailed(contact: EncodedContact, isAtFault: boolean): void {
-    if (isAtFault) this.#quarantine.strike(contact.id, this.#parts.runtime.now(), contact);
+  /** A node did not answer at the address that was named for it. `wasAsked`: false where this node did not get to ask. */
+  claimFailed(contact: EncodedContact, wasAsked: boolean): void {
+    if (wasAsked) this.#quarantine.strike(contact.id, this.#parts.runtime.now(), contact);
     this.#promote(contact.key);
   }
 
@@ -404,13 +405,13 @@ export class Routing implements CheckedTable {
       quarantine: this.#quarantine.size,
       verifications: this.#checks.size,
       hints: this.#hints.size,
-      residents: this.#residents.size,
+      residents: this.#owners.size,
     };
   }
 
   /** The most hints that `hintBytes` has room for. */
-  get mostHints(): number {
-    return this.#hints.most;
+  get maxHints(): number {
+    return this.#hints.maxSize;
   }
 
   *contacts(): Iterable<EncodedContact> {
@@ -420,14 +421,14 @@ export class Routing implements CheckedTable {
   close(): void {
     this.#isClosed = true;
     this.#tick?.cancel();
-    this.#turn?.cancel();
-    this.#upkeep.close();
+    this.#nextCheck?.cancel();
+    this.#bucketRefresh.close();
     this.#checks.close();
   }
 
-  #moveIn(contact: EncodedContact, address: TransportInfo): void {
+  #claimAddress(contact: EncodedContact, address: TransportInfo): void {
     const key = addressKey(address);
-    const former = this.#residents.answered(key, contact, this.#parts.runtime.now());
+    const former = this.#owners.answered(key, contact, this.#parts.runtime.now());
     if (former === undefined) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
     // The former node has moved, and the table has its new address.
@@ -449,7 +450,7 @@ export class Routing implements CheckedTable {
     const bucket = bucketIndex(this.#parts.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
     const replacement = this.#replacements.take(key);
-    if (replacement === undefined) this.#upkeep.lost(bucket);
+    if (replacement === undefined) this.#bucketRefresh.lost(bucket);
     else this.#checks.add(replacement);
   }
 
@@ -459,9 +460,9 @@ export class Routing implements CheckedTable {
   }
 
   /** Once a minute: refreshes the buckets, and checks waiting nodes for which there is room. */
-  #setTick(): Alarm {
+  #scheduleTick(): Alarm {
     return this.#parts.alarms.after(jittered(this.#parts.runtime, TICK_MS, 0.2), () => {
-      this.#tick = this.#isClosed ? undefined : this.#setTick();
+      this.#tick = this.#isClosed ? undefined : this.#scheduleTick();
       this.#parts.events.onTick();
       void this.refresh();
       for (const key of this.#replacements.keys()) this.#promote(key);
@@ -469,11 +470,11 @@ export class Routing implements CheckedTable {
   }
 
   /** Checks the entries one after the other, spread evenly over time. */
-  #setTurn(): Alarm {
+  #scheduleCheck(): Alarm {
     const { alarms, runtime } = this.#parts;
-    return alarms.after(jittered(runtime, nextTurnMs(this.size), 0.2), () => {
-      this.#turn = this.#isClosed ? undefined : this.#setTurn();
-      const entry = nextTurn(this.#table.entries(), runtime.now());
+    return alarms.after(jittered(runtime, checkIntervalMs(this.size), 0.2), () => {
+      this.#nextCheck = this.#isClosed ? undefined : this.#scheduleCheck();
+      const entry = nextToCheck(this.#table.entries(), runtime.now());
       if (entry !== undefined) this.#checks.add(entry.contact);
     });
   }

@@ -30,7 +30,7 @@ export class Verifier {
   // Bounded by limits.verifications: what comes later is not checked.
   readonly #queue = new LazyMap<string, Check>();
   // Bounded by `atOnce`.
-  readonly #underWay = new Set<Check>();
+  readonly #inFlight = new Set<Check>();
   #tokens: number = limits.verificationsPerSecond;
   #filledAt: number;
   #alarm: Alarm | undefined;
@@ -48,7 +48,7 @@ export class Verifier {
   /** The check of the contact that waits or is under way; see `add`. */
   pending(contact: EncodedContact): Promise<unknown> | undefined {
     const key = keyOf(contact);
-    const check = this.#queue.get(key) ?? [...this.#underWay].find((other) => other.key === key);
+    const check = this.#queue.get(key) ?? [...this.#inFlight].find((other) => other.key === key);
     return check?.done;
   }
 
@@ -79,7 +79,7 @@ export class Verifier {
 
   /** Resolves when nothing waits or is under way that is there now. */
   async settled(): Promise<void> {
-    await Promise.all([...this.#queue.values(), ...this.#underWay].map(({ done }) => done));
+    await Promise.all([...this.#queue.values(), ...this.#inFlight].map(({ done }) => done));
   }
 
   close(): void {
@@ -89,9 +89,9 @@ export class Verifier {
   }
 
   async #check(check: Check): Promise<void> {
-    this.#underWay.add(check);
+    this.#inFlight.add(check);
     const outcome = await this.#parts.check(check.contact);
-    this.#underWay.delete(check);
+    this.#inFlight.delete(check);
     check.end(outcome);
     this.#run();
   }
@@ -102,7 +102,7 @@ export class Verifier {
     this.#tokens = Math.min(rate, this.#tokens + ((now - this.#filledAt) * rate) / 1_000);
     this.#filledAt = now;
     for (const [key, check] of this.#queue) {
-      if (this.#underWay.size >= this.#parts.atOnce) break;
+      if (this.#inFlight.size >= this.#parts.atOnce) break;
       if (!check.isAtAsker && this.#tokens < 1) continue;
       if (!check.isAtAsker) this.#tokens--;
       this.#queue.delete(key);

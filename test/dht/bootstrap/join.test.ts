@@ -21,8 +21,8 @@ class Joining {
   readonly faults = new Map<string, DisgoverError>();
   readonly silent = new Set<string>();
   readonly known = new Set<string>();
-  isNews = false;
-  sources = { waitedFor: 0, areWell: true };
+  hasNewNeighbour = false;
+  sources = { waitedFor: 0, areHealthy: true };
   merged = 0;
   hasNodes = false;
   readonly named: string[] = [];
@@ -54,7 +54,7 @@ class Joining {
       },
       hasNodes: () => this.hasNodes,
       isKnown: (target) => this.known.has((target as { host?: string }).host ?? ''),
-      isNews: () => this.isNews,
+      hasNewNeighbour: () => this.hasNewNeighbour,
       sources: () => this.sources,
       onMerged: () => this.merged++,
       onState: (state) => this.states.push(state),
@@ -199,7 +199,7 @@ describe('Join', () => {
     it('walks home again from a seed that names neighbours which it has not met', async () => {
       const joining = new Joining(['a', 'b']);
       await joining.run();
-      joining.isNews = true;
+      joining.hasNewNeighbour = true;
       await joining.runtime.advance(11 * SECOND);
       expect([joining.selfLookups, joining.merged]).to.deep.equal([2, 1]);
       joining.join.close();
@@ -341,7 +341,7 @@ describe('Join', () => {
   context('while a source has said nothing yet', () => {
     it('waits for it five seconds, and is isolated then', async () => {
       const joining = new Joining([]);
-      joining.sources = { waitedFor: 1, areWell: true };
+      joining.sources = { waitedFor: 1, areHealthy: true };
       const joined = joining.join.join();
       await joining.runtime.advance(4_900);
       expect(joining.join.state).to.equal('joining');
@@ -352,9 +352,9 @@ describe('Join', () => {
 
     it('is isolated at once when it fails', async () => {
       const joining = new Joining([]);
-      joining.sources = { waitedFor: 1, areWell: true };
+      joining.sources = { waitedFor: 1, areHealthy: true };
       const joined = joining.join.join();
-      joining.sources = { waitedFor: 0, areWell: false };
+      joining.sources = { waitedFor: 0, areHealthy: false };
       joining.join.onSource();
       await joining.runtime.run(joined);
       expect(joining.join.state).to.equal('isolated');

@@ -32,7 +32,7 @@ describe('Sources', () => {
     );
     read.sources.start();
     await read.runtime.advance(10);
-    expect([read.sources.waitedFor, read.sources.areWell]).to.deep.equal([1, false]);
+    expect([read.sources.waitedFor, read.sources.areHealthy]).to.deep.equal([1, false]);
     expect([read.named, read.faults]).to.deep.equal([[1], ['ERR_DNS_TIMEOUT']]);
     void read.sources.close();
   });
@@ -44,7 +44,7 @@ describe('Sources', () => {
     await read.runtime.advance(10);
     source.say('a:1');
     await read.runtime.advance(3_000);
-    expect([read.sources.areWell, read.named]).to.deep.equal([true, [1]]);
+    expect([read.sources.areHealthy, read.named]).to.deep.equal([true, [1]]);
     expect(read.sources.all[0]?.nextTryAt).to.equal(undefined);
     void read.sources.close();
   });
@@ -53,7 +53,7 @@ describe('Sources', () => {
     const read = new Read(new ScriptedSource(['what']));
     read.sources.start();
     await read.runtime.advance(10);
-    expect([read.sources.areWell, read.faults]).to.deep.equal([false, ['ERR_BAD_SEED']]);
+    expect([read.sources.areHealthy, read.faults]).to.deep.equal([false, ['ERR_BAD_SEED']]);
     void read.sources.close();
   });
 
@@ -84,7 +84,7 @@ describe('Sources', () => {
     });
     read.sources.start();
     await read.runtime.advance(600_000);
-    expect([reads, read.named, read.sources.areWell]).to.deep.equal([1, [1], true]);
+    expect([reads, read.named, read.sources.areHealthy]).to.deep.equal([1, [1], true]);
     void read.sources.close();
   });
 

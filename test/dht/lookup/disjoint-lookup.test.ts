@@ -75,7 +75,7 @@ describe('DisjointLookup', () => {
     });
 
     it('ends with nobody when nobody is known', () => {
-      expect(new ManualLookup(2, [], {}).lookup.next(0)).to.deep.equal({ type: 'end', reason: 'nobody' });
+      expect(new ManualLookup(2, [], {}).lookup.next(0)).to.deep.equal({ type: 'end', reason: 'no-nodes' });
     });
   });
 

@@ -13,7 +13,7 @@ interface ManualOptions extends Omit<LookupOptions, 'kindsOf' | 'holders'> {
   /** One holder is enough. A node at this distance or nearer is likely to be one. */
   readonly likelyUntil: number;
   /** Nodes with an open session. */
-  readonly atHand: readonly number[];
+  readonly connected: readonly number[];
   /** So many of the k closest have to deny the target. */
   readonly denials: number;
 }
@@ -28,7 +28,7 @@ class ManualLookup {
   constructor(
     start: readonly number[],
     knows: Topology = {},
-    { kindsOf, likelyUntil, atHand = [], denials, ...options }: Partial<ManualOptions> = {},
+    { kindsOf, likelyUntil, connected = [], denials, ...options }: Partial<ManualOptions> = {},
   ) {
     this.network = topology(target, knows);
     this.lookup = new Lookup(target, {
@@ -42,7 +42,7 @@ class ManualLookup {
           ? undefined
           : {
               isLikely: (contact) => this.network.distanceOf(contact) <= likelyUntil,
-              isAtHand: (contact) => atHand.includes(this.network.distanceOf(contact)),
+              isConnected: (contact) => connected.includes(this.network.distanceOf(contact)),
               denials,
             },
       ...options,
@@ -92,7 +92,7 @@ const ended = (reason: string) => ({ type: 'end', reason });
 describe('Lookup', () => {
   context('when it knows nobody', () => {
     it('ends with nobody', () => {
-      expect(new ManualLookup([]).move).to.deep.equal(ended('nobody'));
+      expect(new ManualLookup([]).move).to.deep.equal(ended('no-nodes'));
     });
   });
 
@@ -145,7 +145,7 @@ describe('Lookup', () => {
     });
 
     it('asks a node with an open session before a closer one', () => {
-      const manual = new ManualLookup([7, 3, 9, 5], {}, { likelyUntil: 5, atHand: [5, 7] });
+      const manual = new ManualLookup([7, 3, 9, 5], {}, { likelyUntil: 5, connected: [5, 7] });
       expect(manual.ask()).to.deep.equal([5]);
     });
 
@@ -159,7 +159,7 @@ describe('Lookup', () => {
     });
 
     it('asks alpha at once when one that was likely has denied it', () => {
-      const manual = new ManualLookup([3, 4, 5], {}, { likelyUntil: 5, atHand: [4] });
+      const manual = new ManualLookup([3, 4, 5], {}, { likelyUntil: 5, connected: [4] });
       expect(manual.ask()).to.deep.equal([4]);
       manual.answer(4);
       expect(manual.ask()).to.deep.equal([3, 5]);
@@ -201,7 +201,7 @@ describe('Lookup', () => {
     });
 
     it('ends with the k closest all the same', () => {
-      const manual = new ManualLookup([3, 4, 5, 6], { 3: [1] }, { likelyUntil: 4, atHand: [4] });
+      const manual = new ManualLookup([3, 4, 5, 6], { 3: [1] }, { likelyUntil: 4, connected: [4] });
       for (let asked = manual.ask(); asked.length > 0; asked = manual.ask()) manual.answer(...asked);
       expect([manual.move, manual.closest]).to.deep.equal([ended('closest'), [1, 3, 4]]);
     });
@@ -220,7 +220,7 @@ describe('Lookup', () => {
     });
 
     it('asks those with an open session first, as long as they are among the k closest', () => {
-      const manual = new ManualLookup([1, 2, 3, 4, 5, 6, 7], {}, { ...options, atHand: [5, 6, 7] });
+      const manual = new ManualLookup([1, 2, 3, 4, 5, 6, 7], {}, { ...options, connected: [5, 6, 7] });
       manual.ask();
       manual.answer(1, 2);
       expect(manual.ask()).to.deep.equal([5, 6]);
@@ -377,7 +377,7 @@ describe('Lookup', () => {
       const manual = new ManualLookup([1, 2]);
       manual.ask();
       manual.fail(1, 2);
-      expect(manual.move).to.deep.equal(ended('nobody'));
+      expect(manual.move).to.deep.equal(ended('no-nodes'));
       expect(manual.closest).to.deep.equal([]);
     });
   });
@@ -560,7 +560,7 @@ describe('Lookup', () => {
       const manual = new ManualLookup([1]);
       manual.ask();
       manual.deny(1);
-      expect(manual.move).to.deep.equal(ended('nobody'));
+      expect(manual.move).to.deep.equal(ended('no-nodes'));
     });
   });
 
@@ -651,7 +651,7 @@ describe('Lookup', () => {
     it('asks no node without one of our transports', () => {
       const manual = manualOf([201, 202]);
       expect(manual.ask()).to.deep.equal([]);
-      expect(manual.move).to.deep.equal({ type: 'end', reason: 'nobody' });
+      expect(manual.move).to.deep.equal({ type: 'end', reason: 'no-nodes' });
     });
   });
 });

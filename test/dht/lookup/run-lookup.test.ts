@@ -121,31 +121,31 @@ describe('runLookup', () => {
 
     it('rejects with what its visitor throws, with nothing left in flight', async () => {
       const driven = new Driven([7, 8, 9]);
-      const fault = new RangeError('a bug');
+      const error = new RangeError('a bug');
       const running = runLookup(driven.lookup, driven.deps, new AbortScope(), () => {
-        throw fault;
+        throw error;
       });
       const outcome = await driven.runtime.run(running.catch((reason) => reason));
-      expect([outcome, driven.signals.every(({ aborted }) => aborted)]).to.deep.equal([fault, true]);
+      expect([outcome, driven.signals.every(({ aborted }) => aborted)]).to.deep.equal([error, true]);
     });
   });
 
   context('when nobody is known', () => {
     it('returns nobody', async () => {
       const driven = new Driven([]);
-      expect(await driven.runtime.run(driven.collect())).to.deep.equal({ steps: [], end: 'nobody' });
+      expect(await driven.runtime.run(driven.collect())).to.deep.equal({ steps: [], end: 'no-nodes' });
     });
   });
 
   context('when a node fails', () => {
     it('yields the failure with its error', async () => {
       const driven = new Driven([1]);
-      const fault = new DisgoverError('TIMEOUT', 'dead');
-      driven.dead.set(1, fault);
+      const error = new DisgoverError('TIMEOUT', 'dead');
+      driven.dead.set(1, error);
       const { steps, end } = await driven.runtime.run(driven.collect());
       expect(steps).to.have.length(1);
-      expect(steps[0]).to.include({ type: 'failed', fault });
-      expect(end).to.equal('nobody');
+      expect(steps[0]).to.include({ type: 'failed', error });
+      expect(end).to.equal('no-nodes');
     });
 
     for (const [code, spent] of [
@@ -180,7 +180,7 @@ describe('runLookup', () => {
       driven.dead.set(1, new TypeError('a bug'));
       const { steps } = await driven.runtime.run(driven.collect());
       const [step] = steps;
-      expect(step?.type === 'failed' && step.fault.code).to.equal('ERR_INTERNAL');
+      expect(step?.type === 'failed' && step.error.code).to.equal('ERR_INTERNAL');
     });
   });
 

@@ -32,8 +32,8 @@ describe('stepOf', () => {
   });
 
   it('shows why it failed', () => {
-    const fault = new DisgoverError('TIMEOUT', 'no answer');
-    const step = stepOf({ type: 'failed', peer: peerAt(1n << 255n), fault, ms: 2_000 }, target, undefined);
+    const error = new DisgoverError('TIMEOUT', 'no answer');
+    const step = stepOf({ type: 'failed', peer: peerAt(1n << 255n), error, ms: 2_000 }, target, undefined);
     expect(step).to.include({ type: 'failed', code: 'ERR_TIMEOUT', distanceBits: 256 });
     expect(step).not.to.have.property('named');
   });

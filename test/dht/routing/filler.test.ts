@@ -30,7 +30,7 @@ async function requestsIn(seconds: number, lateMs: number, lateForMs = 60_000): 
     due: () => [255],
     onFilled: () => {},
     isEligible: () => true,
-    isHeldBack: () => false,
+    isQuarantined: () => false,
     wasFilled: () => false,
     findNode: async () => [farthest(++requests)],
   });

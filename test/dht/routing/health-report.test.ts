@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { healthReport } from '../../../src/dht/routing/health-report.js';
-import { Refresh } from '../../../src/dht/routing/refresh.js';
+import { RefreshState } from '../../../src/dht/routing/refresh-state.js';
 import { RoutingTable } from '../../../src/dht/routing/routing-table.js';
 import { contactAtDistance } from '../../support/contacts.js';
 import { keyAtDistance, keyOfName } from '../../support/ids.js';
@@ -18,7 +18,7 @@ describe('healthReport', () => {
     for (const [at, distance] of [1n, 2n, 3n, 1n << 5n, 1n << 255n].entries()) {
       table.add(contactAtDistance(own, distance), at);
     }
-    const refresh = new Refresh(own);
+    const refresh = new RefreshState(own);
     refresh.lookedUp(keyAtDistance(own, 1n << 5n), 40);
     const report = healthReport(table, own, refresh, 100);
     expect(report.buckets).to.deep.equal([

@@ -7,7 +7,7 @@ import { encodedNodeOf } from '../../support/contacts.js';
 import { distanceOf, keyAtDistance, keyOfName } from '../../support/ids.js';
 
 const target = keyOfName('target');
-const publisher = keyOfName('teller');
+const referrer = keyOfName('teller');
 const budget = 1_048_576;
 const idsOf = (contacts: readonly EncodedContact[]) => contacts.map(({ id }) => id);
 const nodes = (count: number, name = 'node') =>
@@ -33,7 +33,7 @@ describe('Hints', () => {
   it('gives the bytes that were heard', () => {
     const hints = new Hints(budget);
     const [contact] = nodes(1) as [EncodedContact];
-    hints.heard(contact, publisher, 0);
+    hints.heard(contact, referrer, 0);
     expect(hints.closest(target, 1, 0)[0]?.bytes).to.deep.equal(contact.bytes);
   });
 
@@ -63,8 +63,8 @@ describe('Hints', () => {
 
     it('keeps what was said first, and for longer', () => {
       const hints = new Hints(budget);
-      hints.heard(contact, publisher, 0);
-      hints.heard(moved, publisher, limits.hintHeardMs);
+      hints.heard(contact, referrer, 0);
+      hints.heard(moved, referrer, limits.hintHeardMs);
       expect(hints.closest(target, 1, 2 * limits.hintHeardMs)[0]?.bytes).to.deep.equal(contact.bytes);
       expect(hints.closest(target, 1, 2 * limits.hintHeardMs + 1_000)).to.deep.equal([]);
       expect(hints.size).to.equal(0);
@@ -72,7 +72,7 @@ describe('Hints', () => {
 
     it('takes what has answered in place of hearsay', () => {
       const hints = new Hints(budget);
-      hints.heard(contact, publisher, 0);
+      hints.heard(contact, referrer, 0);
       hints.answered(moved, 0);
       expect(hints.closest(target, 1, limits.hintAnsweredMs)[0]?.bytes).to.deep.equal(moved.bytes);
     });
@@ -80,9 +80,9 @@ describe('Hints', () => {
     it('does not take hearsay in place of what has answered, until that is old', () => {
       const hints = new Hints(budget);
       hints.answered(contact, 0);
-      hints.heard(moved, publisher, limits.hintAnsweredMs);
+      hints.heard(moved, referrer, limits.hintAnsweredMs);
       expect(hints.closest(target, 1, limits.hintAnsweredMs)[0]?.bytes).to.deep.equal(contact.bytes);
-      hints.heard(moved, publisher, limits.hintAnsweredMs + 1_000);
+      hints.heard(moved, referrer, limits.hintAnsweredMs + 1_000);
       expect(hints.closest(target, 1, limits.hintAnsweredMs + 1_000)[0]?.bytes).to.deep.equal(moved.bytes);
     });
   });
@@ -91,12 +91,12 @@ describe('Hints', () => {
     it('takes no more memory, and keeps hints all over the key space', () => {
       const hints = new Hints(50_000);
       hearAll(hints, nodes(2_000));
-      expect(hints.size).to.equal(hints.most);
+      expect(hints.size).to.equal(hints.maxSize);
       expect(hints.bytes).to.be.within(40_000, 50_000);
       const corners = Array.from({ length: 16 }, (_, i) => keyAtDistance(target, BigInt(i) << 252n));
       const inCorner = (corner: Key) =>
-        hints.closest(corner, hints.most, 0, keyAtDistance(corner, 1n << 252n)).length;
-      for (const corner of corners) expect(inCorner(corner)).to.be.at.least(hints.most / 64);
+        hints.closest(corner, hints.maxSize, 0, keyAtDistance(corner, 1n << 252n)).length;
+      for (const corner of corners) expect(inCorner(corner)).to.be.at.least(hints.maxSize / 64);
     });
 
     it('keeps those that have answered, and lets hearsay go', () => {
@@ -111,7 +111,7 @@ describe('Hints', () => {
       const hints = new Hints(10_000);
       for (const [i, contact] of nodes(1_000).entries()) hints.answered(contact, 1_000 * i);
       const last = nodes(1_000).at(-1) as EncodedContact;
-      expect(hints.size).to.equal(hints.most);
+      expect(hints.size).to.equal(hints.maxSize);
       expect(hints.closest(last.key, 1, 1_000_000)[0]?.id).to.equal(last.id);
     });
   });
@@ -119,19 +119,19 @@ describe('Hints', () => {
   it('keeps none without a budget, or of those that are long', () => {
     const none = new Hints(0);
     hearAll(none, nodes(1));
-    expect([none.size, none.bytes, none.most]).to.deep.equal([0, 0, 0]);
+    expect([none.size, none.bytes, none.maxSize]).to.deep.equal([0, 0, 0]);
     const hints = new Hints(budget);
-    hints.heard(encodedNodeOf('long', { data: 'x'.repeat(limits.hintContactBytes) }), publisher, 0);
+    hints.heard(encodedNodeOf('long', { data: 'x'.repeat(limits.hintContactBytes) }), referrer, 0);
     expect(hints.size).to.equal(0);
   });
 
   context('when one teller names thousands', () => {
     it('keeps a sixteenth of all for it, and what others say has its place', () => {
       const hints = new Hints(budget);
-      for (const contact of nodes(3_000, 'fake')) hints.heard(contact, publisher, 0);
-      expect(hints.size).to.equal(Math.ceil(hints.most / 16));
+      for (const contact of nodes(3_000, 'fake')) hints.heard(contact, referrer, 0);
+      expect(hints.size).to.equal(Math.ceil(hints.maxSize / 16));
       hearAll(hints, nodes(100));
-      expect(hints.size).to.be.at.least(Math.ceil(hints.most / 16) + 98);
+      expect(hints.size).to.be.at.least(Math.ceil(hints.maxSize / 16) + 98);
     });
   });
 

@@ -80,9 +80,9 @@ class Table {
   readonly #ping = async (contact: EncodedContact): Promise<EncodedContact> => {
     try {
       return await this.pings.ping(contact);
-    } catch (fault) {
+    } catch (error) {
       this.routing.failed(contact.id);
-      throw fault;
+      throw error;
     }
   };
 }
@@ -608,30 +608,30 @@ describe('Routing', () => {
 
   context('when a walk begins', () => {
     const target = keyOfName('target');
-    const [publisher, ...named] = Array.from({ length: 12 }, (_, i) => encodedNodeOf(`n-${i}`)) as [
+    const [referrer, ...named] = Array.from({ length: 12 }, (_, i) => encodedNodeOf(`n-${i}`)) as [
       EncodedContact,
       ...EncodedContact[],
     ];
     const closestNamed = closestOf(target, named, 12);
     const setUp = (options: Partial<RoutingParts> = {}) => {
       const table = new Table(options);
-      table.add(publisher);
-      table.routing.heard(named, publisher);
+      table.add(referrer);
+      table.routing.heard(named, referrer);
       return table;
     };
 
     it('starts from six of those that were named as well, closest first', () => {
       const { routing } = setUp();
       const start = routing.start(target, 3);
-      expect(start).to.have.members([publisher, ...start.filter(({ id }) => id !== publisher.id)]);
-      expect(start.filter(({ id }) => id !== publisher.id).map(({ id }) => id)).to.deep.equal(
+      expect(start).to.have.members([referrer, ...start.filter(({ id }) => id !== referrer.id)]);
+      expect(start.filter(({ id }) => id !== referrer.id).map(({ id }) => id)).to.deep.equal(
         closestNamed.slice(0, 6).map(({ id }) => id),
       );
       expect(start.map(({ id }) => id)).to.deep.equal(closestOf(target, start, 9).map(({ id }) => id));
     });
 
     it('tells nobody else of them', () => {
-      expect(setUp().routing.closest(target, 20)).to.deep.equal([publisher]);
+      expect(setUp().routing.closest(target, 20)).to.deep.equal([referrer]);
     });
 
     it('leaves out nodes no closer than those that it asks first anyway', () => {
@@ -645,7 +645,7 @@ describe('Routing', () => {
       const [first] = closestNamed as [EncodedContact];
       routing.failed(first.id, first);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
-      routing.heard([first], publisher);
+      routing.heard([first], referrer);
       expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(first.id);
     });
 
@@ -665,7 +665,7 @@ describe('Routing', () => {
         if (when !== '') routing.failed(gone.id, gone);
         routing.left(gone);
         await table.settle(limits.goodbyeMs - 1);
-        routing.heard([gone], publisher);
+        routing.heard([gone], referrer);
         await table.settle(1);
         expect(routing.start(target, 3).map(({ id }) => id)).not.to.include(gone.id);
       });
@@ -679,7 +679,7 @@ describe('Routing', () => {
 
     it('starts with no node that was only named, when none is known', () => {
       const table = new Table();
-      table.routing.heard(named, publisher);
+      table.routing.heard(named, referrer);
       expect(table.routing.start(target, 3)).to.deep.equal([]);
     });
 

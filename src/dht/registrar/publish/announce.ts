@@ -130,7 +130,7 @@ async function tellHolders(
         onNodes(step.nodes, contact);
         audience.add([contact, ...step.nodes.contacts]);
       } else {
-        const { fault } = step;
+        const { error: fault } = step;
         if (fault instanceof RequestRefused) onRefused(contact, fault);
         else if (wasNotDialled(fault)) audience.bar(contact);
         if (!isContactRefused(fault)) continue;

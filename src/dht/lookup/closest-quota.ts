@@ -8,7 +8,7 @@ import type { LookupPeer } from './lookup-peer.js';
 export type KindsOf = (contact: EncodedContact) => readonly string[];
 
 /** Places, handed out closest first. */
-export class Places {
+export class ClosestQuota {
   readonly #k: number;
   readonly #kindsOf: KindsOf | undefined;
   #taken: Map<string, number> | undefined; // as many as there are kinds
@@ -20,7 +20,7 @@ export class Places {
   }
 
   /** Whether all k places are taken. Always false when places are counted per transport. */
-  get areTaken(): boolean {
+  get isFull(): boolean {
     return this.#kindsOf === undefined && this.#count >= this.#k;
   }
 

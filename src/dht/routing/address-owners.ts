@@ -4,14 +4,14 @@
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-interface Resident {
+interface Owner {
   readonly contact: EncodedContact;
   readonly answeredAt: number;
 }
 
-export class Residents {
+export class AddressOwners {
   // By the key of the address. Bounded by limits.residents: the address that was heard from longest ago goes.
-  readonly #byAddress = new Map<string, Resident>();
+  readonly #byAddress = new Map<string, Owner>();
 
   get size(): number {
     return this.#byAddress.size;
@@ -29,7 +29,7 @@ export class Residents {
 
   /** Whether the node was the last to answer at the address, within the life of an announced contact. */
   isAt(address: string, { id }: EncodedContact, now: number): boolean {
-    const resident = this.#byAddress.get(address);
-    return resident?.contact.id === id && now < resident.answeredAt + limits.registrationMs;
+    const owner = this.#byAddress.get(address);
+    return owner?.contact.id === id && now < owner.answeredAt + limits.registrationMs;
   }
 }

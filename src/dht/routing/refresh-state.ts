@@ -3,7 +3,7 @@
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 
-export class Refresh {
+export class RefreshState {
   readonly #own: Key;
   // One moment a bucket, at most 256.
   readonly #lookedUpAt = new Map<number, number>();

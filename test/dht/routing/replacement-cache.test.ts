@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
-import { Replacements } from '../../../src/dht/routing/replacements.js';
+import { ReplacementCache } from '../../../src/dht/routing/replacement-cache.js';
 import { contactAtDistance } from '../../support/contacts.js';
 import { keyOfName } from '../../support/ids.js';
 
@@ -9,7 +9,7 @@ const at = (distance: number | bigint) => contactAtDistance(own, distance);
 
 describe('Replacements', () => {
   it('gives the newest that waits at the bucket that an entry left', () => {
-    const replacements = new Replacements(own);
+    const replacements = new ReplacementCache(own);
     const [first, second, elsewhere] = [at(8), at(9), at(16)];
     for (const contact of [first, second, elsewhere]) replacements.add(contact);
     expect(replacements.take(at(12).key)).to.equal(second);
@@ -19,7 +19,7 @@ describe('Replacements', () => {
   });
 
   it('has a node once, as it was seen last', () => {
-    const replacements = new Replacements(own);
+    const replacements = new ReplacementCache(own);
     const [old, other] = [at(8), at(9)];
     const renewed = contactAtDistance(own, 8, { data: 'new' });
     for (const contact of [old, other, renewed]) replacements.add(contact);
@@ -28,7 +28,7 @@ describe('Replacements', () => {
   });
 
   it('keeps the ten newest of a bucket', () => {
-    const replacements = new Replacements(own);
+    const replacements = new ReplacementCache(own);
     const contacts = Array.from({ length: limits.replacementsPerBucket + 2 }, (_, i) => at(16 + i));
     for (const contact of contacts) replacements.add(contact);
     expect(replacements.size).to.equal(limits.replacementsPerBucket);
@@ -37,7 +37,7 @@ describe('Replacements', () => {
   });
 
   it('has no place for ourselves', () => {
-    const replacements = new Replacements(own);
+    const replacements = new ReplacementCache(own);
     replacements.add(at(0));
     expect([replacements.size, replacements.take(own)]).to.deep.equal([0, undefined]);
   });

@@ -8,7 +8,7 @@ export const TICK_MS = 60_000;
 /** How long an entry or a bucket is left alone, on average. */
 const ROUND_MS = 900_000;
 /** An entry that has answered within this is not asked, however few others there are. */
-const RESTED_MS = (ROUND_MS * 2) / 3;
+const RECENT_MS = (ROUND_MS * 2) / 3;
 
 /**
  * After how long a node fills a bucket again: 10 to 20 minutes. Each node has its own times, by the bytes of its key, which are as good
@@ -20,14 +20,14 @@ export function refreshIntervalMs(own: Key, bucket: number): number {
 }
 
 /** Until an entry is asked again: so long that all of the table have their turn in one round. */
-export function nextTurnMs(size: number): number {
+export function checkIntervalMs(size: number): number {
   return Math.min(TICK_MS, ROUND_MS / size);
 }
 
 /** The entry that answered longest ago, unless even that one has rested too little. */
-export function nextTurn(entries: Iterable<TableEntry>, now: number): TableEntry | undefined {
+export function nextToCheck(entries: Iterable<TableEntry>, now: number): TableEntry | undefined {
   let oldest: TableEntry | undefined;
   for (const entry of entries)
-    if (entry.verifiedAt <= (oldest?.verifiedAt ?? now - RESTED_MS)) oldest = entry;
+    if (entry.verifiedAt <= (oldest?.verifiedAt ?? now - RECENT_MS)) oldest = entry;
   return oldest;
 }

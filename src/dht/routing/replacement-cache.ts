@@ -5,7 +5,7 @@ import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-export class Replacements {
+export class ReplacementCache {
   readonly #own: Key;
   // At most limits.replacementsPerBucket in each of at most 256 buckets; the oldest goes.
   readonly #byBucket = new Map<number, EncodedContact[]>();

@@ -9,7 +9,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
 import { OnwardShares } from './onward-shares.js';
 
-export interface OnwardParts {
+export interface ForwarderParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly randomBytes: (count: number) => Uint8Array;
@@ -20,7 +20,7 @@ export interface OnwardParts {
   readonly withdraw: (contact: EncodedContact) => Promise<unknown>;
 }
 
-interface Said {
+interface Update {
   readonly how: 'announced' | 'withdrawn';
   readonly contact: EncodedContact;
   /** The id of the host's node. */
@@ -29,25 +29,25 @@ interface Said {
 
 interface Host {
   /** The latest of each id, oldest first. Never empty. */
-  readonly waiting: Map<ContactId, Said>;
+  readonly waiting: Map<ContactId, Update>;
   /** The slot of its share. */
   readonly slot: number;
 }
 
-export class Onward {
-  readonly #parts: OnwardParts;
+export class Forwarder {
+  readonly #parts: ForwarderParts;
   // Hosts of which something waits, also after their sessions have ended; the one served last is last. Bounded by limits.onwardWaiting.
   readonly #hosts = new LazyMap<Session, Host>();
   readonly #shares: OnwardShares;
   // What the holders are being told: the latest of each id. Bounded by limits.onwardAtOnce.
-  readonly #underWay = new LazyMap<ContactId, Said>();
+  readonly #inFlight = new LazyMap<ContactId, Update>();
   // What waits at all of them. Bounded by limits.onwardWaiting: the host with most gives up its oldest.
   #size = 0;
   #running = 0;
   #alarm: Alarm | undefined;
   #isClosed = false;
 
-  constructor(parts: OnwardParts) {
+  constructor(parts: ForwarderParts) {
     this.#parts = parts;
     this.#shares = new OnwardShares(parts.randomBytes);
   }
@@ -67,15 +67,15 @@ export class Onward {
   }
 
   /** The host at the other end of the session has said so of what it hosts. What the holders are being told already is not told again. */
-  add(how: Said['how'], contact: EncodedContact, session: Session): void {
+  add(how: Update['how'], contact: EncodedContact, session: Session): void {
     if (this.#isClosed || !this.#parts.isBeyond(session)) return;
-    const said = { how, contact, by: (session.peer as EncodedContact).id };
-    if (this.#isBeingTold(said, session)) return;
+    const update = { how, contact, by: (session.peer as EncodedContact).id };
+    if (this.#isBeingSent(update, session)) return;
     this.#drop(session, contact.id);
     contact.forgetParsed();
     const host = this.#hosts.get(session) ?? this.#newHost(session);
     this.#hosts.set(session, host);
-    host.waiting.set(contact.id, said);
+    host.waiting.set(contact.id, update);
     if (++this.#size > limits.onwardWaiting) this.#dropOne();
     this.#run();
   }
@@ -100,40 +100,40 @@ export class Onward {
     let soonest = Number.POSITIVE_INFINITY;
     for (const [session, host] of this.#hosts) {
       if (this.#running >= limits.onwardAtOnce) return;
-      const [said] = host.waiting.values();
-      if (said === undefined) continue;
+      const [update] = host.waiting.values();
+      if (update === undefined) continue;
       const readyAt = this.#shares.readyAt(host.slot);
       if (readyAt > now) {
         soonest = Math.min(soonest, readyAt);
         continue;
       }
       this.#shares.use(host.slot, now);
-      this.#drop(session, said.contact.id);
+      this.#drop(session, update.contact.id);
       if (this.#hosts.delete(session)) this.#hosts.set(session, host);
-      void this.#tell(said);
+      void this.#send(update);
     }
     this.#alarm?.cancel();
     if (soonest < Number.POSITIVE_INFINITY) this.#alarm = this.#parts.alarms.at(soonest, () => this.#run());
   }
 
-  #isBeingTold({ how, contact, by }: Said, session: Session): boolean {
-    const told = this.#underWay.get(contact.id);
+  #isBeingSent({ how, contact, by }: Update, session: Session): boolean {
+    const sending = this.#inFlight.get(contact.id);
     const isChanged = this.#hosts.get(session)?.waiting.has(contact.id) ?? false;
-    return !isChanged && told?.how === how && told.by === by && told.contact.equals(contact);
+    return !isChanged && sending?.how === how && sending.by === by && sending.contact.equals(contact);
   }
 
-  async #tell(said: Said): Promise<void> {
-    const { how, contact } = said;
+  async #send(update: Update): Promise<void> {
+    const { how, contact } = update;
     const { announce, withdraw } = this.#parts;
     this.#running++;
-    this.#underWay.set(contact.id, said);
+    this.#inFlight.set(contact.id, update);
     try {
       await (how === 'announced' ? announce(contact) : withdraw(contact));
     } catch {
       // Nobody heard it: the host announces again, and what was withdrawn expires.
     } finally {
       this.#running--;
-      if (this.#underWay.get(contact.id) === said) this.#underWay.delete(contact.id);
+      if (this.#inFlight.get(contact.id) === update) this.#inFlight.delete(contact.id);
       this.#run();
     }
   }
@@ -150,11 +150,11 @@ export class Onward {
   }
 
   #dropOne(): void {
-    let most: readonly [Session, Host] | undefined;
+    let largest: readonly [Session, Host] | undefined;
     for (const one of this.#hosts)
-      if (most === undefined || one[1].waiting.size > most[1].waiting.size) most = one;
-    if (most === undefined) return;
-    const [oldest] = most[1].waiting.keys();
-    if (oldest !== undefined) this.#drop(most[0], oldest);
+      if (largest === undefined || one[1].waiting.size > largest[1].waiting.size) largest = one;
+    if (largest === undefined) return;
+    const [oldest] = largest[1].waiting.keys();
+    if (oldest !== undefined) this.#drop(largest[0], oldest);
   }
 }

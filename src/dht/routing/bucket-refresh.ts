@@ -6,12 +6,12 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
-import { Refresh } from './refresh.js';
+import { RefreshState } from './refresh-state.js';
 import type { RoutingPeers } from './routing.js';
 import type { RoutingTable } from './routing-table.js';
-import { refreshIntervalMs } from './upkeep.js';
+import { refreshIntervalMs } from './schedule.js';
 
-export interface BucketUpkeepParts {
+export interface BucketRefreshParts {
   readonly own: Key;
   readonly k: number;
   readonly runtime: Runtime;
@@ -23,38 +23,38 @@ export interface BucketUpkeepParts {
   /** Whether a contact that another node has named may be asked. */
   readonly isEligible: (contact: EncodedContact) => boolean;
   /** Whether a contact has failed a short while ago, and may be asked again soon. */
-  readonly isHeldBack: (contact: EncodedContact) => boolean;
+  readonly isQuarantined: (contact: EncodedContact) => boolean;
 }
 
-export class BucketUpkeep {
-  readonly #parts: BucketUpkeepParts;
-  readonly #refresh: Refresh;
+export class BucketRefresh {
+  readonly #parts: BucketRefreshParts;
+  readonly #state: RefreshState;
   readonly #filler: Filler;
   /** When nodes that the walk home has passed over may be asked again. */
   #selfLookupAt: number | undefined;
   #isRefreshing = false;
   #isClosed = false;
 
-  constructor(parts: BucketUpkeepParts) {
+  constructor(parts: BucketRefreshParts) {
     this.#parts = parts;
-    this.#refresh = new Refresh(parts.own);
+    this.#state = new RefreshState(parts.own);
     this.#filler = new Filler({
       ...parts,
       findNode: (contact, target) => parts.peers.findNode(contact, target),
       due: () => this.#due(),
-      wasFilled: (bucket) => this.#refresh.wasFilled(bucket),
-      onFilled: (bucket) => this.#refresh.filled(bucket, parts.runtime.now()),
+      wasFilled: (bucket) => this.#state.wasFilled(bucket),
+      onFilled: (bucket) => this.#state.filled(bucket, parts.runtime.now()),
     });
   }
 
   /** A lookup has walked towards `target`: its bucket is fresh. */
   lookedUp(target: Key): void {
-    this.#refresh.lookedUp(target, this.#parts.runtime.now());
+    this.#state.lookedUp(target, this.#parts.runtime.now());
   }
 
   /** The bucket has lost an entry, and no node waits for the place. */
   lost(bucket: number): void {
-    this.#refresh.lost(bucket);
+    this.#state.lost(bucket);
   }
 
   /** The node has left. */
@@ -67,7 +67,7 @@ export class BucketUpkeep {
    * when the last node that has failed may be asked again; another walk home follows then.
    */
   joined(passedOverUntil: number | undefined): Promise<void> {
-    this.#refresh.forgetFilled();
+    this.#state.forgetFilled();
     this.#selfLookupAt = passedOverUntil;
     return this.refresh();
   }
@@ -81,7 +81,7 @@ export class BucketUpkeep {
       const isDue = runtime.now() >= (this.#selfLookupAt ?? Number.POSITIVE_INFINITY);
       if (isDue) this.#selfLookupAt = undefined;
       // A restarted node may be dialled before it has asked a seed. It holds nothing all the same.
-      const isJoining = !this.#refresh.hasRunSelfLookup;
+      const isJoining = !this.#state.hasRunSelfLookup;
       if (isDue || isJoining) await peers.selfLookup([], isJoining);
     } finally {
       this.#isRefreshing = false;
@@ -91,7 +91,7 @@ export class BucketUpkeep {
 
   health(): RoutingHealth {
     const { table, own, runtime } = this.#parts;
-    return healthReport(table, own, this.#refresh, runtime.now());
+    return healthReport(table, own, this.#state, runtime.now());
   }
 
   close(): void {
@@ -104,6 +104,6 @@ export class BucketUpkeep {
     const { table, own, k, runtime } = this.#parts;
     const nearest = table.bucketOfNearest(k);
     if (nearest === undefined) return [];
-    return this.#refresh.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
+    return this.#state.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
   }
 }

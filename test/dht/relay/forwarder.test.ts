@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import { Onward } from '../../../src/dht/relay/onward.js';
+import { Forwarder } from '../../../src/dht/relay/forwarder.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedOf } from '../../support/contacts.js';
@@ -13,7 +13,7 @@ let sessions = 0;
 const session = (peer = encodedOf(`host-${sessions++}`)) =>
   ({ peer, endedBy: undefined }) as unknown as Session;
 /** What the pool does when a session ends. */
-function end(onward: Onward, host: Session): void {
+function end(onward: Forwarder, host: Session): void {
   Object.assign(host, { endedBy: new DisgoverError('LINK_LOST', 'gone') });
   onward.forget(host);
 }
@@ -28,7 +28,7 @@ class World {
   tellMs = 0;
   atOnce = 0;
   most = 0;
-  readonly onward = new Onward({
+  readonly onward = new Forwarder({
     now: () => this.runtime.now(),
     alarms: new Alarms(this.runtime),
     randomBytes: (count) => this.runtime.randomBytes(count),

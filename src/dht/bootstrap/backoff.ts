@@ -3,11 +3,11 @@
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { randomFraction } from '../../base/runtime/random.js';
 
-export const FIRST_RETRY_MS = 1_000;
-export const LAST_RETRY_MS = 60_000;
+export const MIN_BACKOFF_MS = 1_000;
+export const MAX_BACKOFF_MS = 60_000;
 
 /** Milliseconds after so many failures in a row: a second at least, and by chance up to twice as much as the time before, a minute at most. */
-export function retryMs(runtime: Runtime, failures: number): number {
-  const mostMs = Math.min(FIRST_RETRY_MS * 2 ** failures, LAST_RETRY_MS);
-  return FIRST_RETRY_MS + randomFraction(runtime) * (mostMs - FIRST_RETRY_MS);
+export function backoffMs(runtime: Runtime, failures: number): number {
+  const maxMs = Math.min(MIN_BACKOFF_MS * 2 ** failures, MAX_BACKOFF_MS);
+  return MIN_BACKOFF_MS + randomFraction(runtime) * (maxMs - MIN_BACKOFF_MS);
 }

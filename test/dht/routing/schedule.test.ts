@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { TableEntry } from '../../../src/dht/routing/routing-table.js';
-import { nextTurn, nextTurnMs, refreshIntervalMs } from '../../../src/dht/routing/upkeep.js';
+import { checkIntervalMs, nextToCheck, refreshIntervalMs } from '../../../src/dht/routing/schedule.js';
 import { keyOfName } from '../../support/ids.js';
 
 const MINUTE = 60_000;
@@ -9,8 +9,8 @@ const MINUTE = 60_000;
 function asked(size: number, minutes: number): number[] {
   const entries = Array.from({ length: size }, () => ({ verifiedAt: 0 }) as TableEntry);
   const counts = Array<number>(minutes).fill(0);
-  for (let now = nextTurnMs(size); now < minutes * MINUTE; now += nextTurnMs(size)) {
-    const next = nextTurn(entries, now);
+  for (let now = checkIntervalMs(size); now < minutes * MINUTE; now += checkIntervalMs(size)) {
+    const next = nextToCheck(entries, now);
     if (next === undefined) continue;
     next.verifiedAt = now;
     const minute = Math.floor(now / MINUTE);
