@@ -1,6 +1,12 @@
 // What an application imports.
 
-export type { CallOptions, CloseOptions, LookupOptions, RegisterOptions } from './base/call-options.js';
+export type {
+  CallOptions,
+  CloseOptions,
+  FindOptions,
+  LookupOptions,
+  RegisterOptions,
+} from './base/call-options.js';
 export type {
   AdmissionContext,
   Arbiter,
@@ -54,7 +60,6 @@ export type {
 export type { ArbiterFault } from './dht/contacts/arbitrate.js';
 export type { Conflict, Displacement, Equivocation } from './dht/contacts/conflict.js';
 export type { DisgoverEvents } from './dht/events.js';
-export type { FindOptions } from './dht/lookup/find.js';
 export type { LookupOutcome, LookupStep, LookupTrace } from './dht/lookup/trace.js';
 export type { DialOption, DisgoverOptions } from './dht/options.js';
 export type { BucketHealth, RoutingHealth } from './dht/routing/health-report.js';

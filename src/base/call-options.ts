@@ -1,6 +1,5 @@
 // What is passed to a call beside its subject: signals, deadlines, counts. A slip there would be an option that does nothing.
 
-import type { FindOptions } from '../dht/lookup/find.js';
 import { DisgoverError, shown, typeName } from './errors.js';
 import { limits } from './limits.js';
 import { checkOptionNames } from './option-names.js';
@@ -29,6 +28,17 @@ export interface LookupOptions extends CallOptions {
   readonly timeoutMs?: number;
   /** Disjoint paths, default 1. */
   readonly paths?: number;
+}
+
+export interface FindOptions extends LookupOptions {
+  /** Asks the network even if the id is registered here, cached or was just missing. Default false. */
+  readonly fresh?: boolean;
+  /**
+   * Asks until this many holders have answered, and merges their contacts with the arbiter. Use it for a set
+   * that several hosts share. If fewer holders have the id, their contacts count. Default 1; at least 3 for a
+   * set with leases.
+   */
+  readonly agree?: number;
 }
 
 /** For calls without any: nothing is left to check. */

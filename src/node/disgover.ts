@@ -7,6 +7,7 @@ import {
   checkFind,
   checkLookup,
   checkRegister,
+  type FindOptions,
   type LookupOptions,
   NO_OPTIONS,
   type RegisterOptions,
@@ -26,7 +27,6 @@ import type { BootstrapView, JoinState } from '../dht/bootstrap/report.js';
 import { parseAddress } from '../dht/bootstrap/seed.js';
 import { withId } from '../dht/contact-input.js';
 import { type DisgoverEvents, eventNames } from '../dht/events.js';
-import type { FindOptions } from '../dht/lookup/find.js';
 import { collectTrace, type LookupOutcome, type LookupStep, type LookupTrace } from '../dht/lookup/trace.js';
 import { type DisgoverOptions, resolveOptions } from '../dht/options.js';
 import type { RoutingHealth } from '../dht/routing/health-report.js';

@@ -9,7 +9,7 @@ import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';
-import type { RoutingEvents } from '../dht/routing/routing.js';
+import type { RoutingEvents } from '../dht/routing/parts.js';
 import type { ClientEvents } from '../net/rpc/question.js';
 import type { DialTarget } from '../net/session/dial-policy.js';
 import { wasNotDialled } from '../net/session/dial-policy.js';

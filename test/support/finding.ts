@@ -1,6 +1,7 @@
 // A finder in front of the network of `lookup-network.ts`.
 
 import { partsOfHolder } from '../../bench/lib/played-node.js';
+import type { FindOptions } from '../../src/base/call-options.js';
 import type { ArbiterFunction, ArbiterParts } from '../../src/base/contracts/arbiter.js';
 import type { Contact } from '../../src/base/contracts/contact.js';
 import { DisgoverError, type Refusal } from '../../src/base/errors.js';
@@ -8,7 +9,7 @@ import { abortable } from '../../src/base/runtime/abort.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { Arbitration } from '../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../src/dht/contacts/contacts.js';
-import { Finder, type FindOptions } from '../../src/dht/lookup/find.js';
+import { Finder } from '../../src/dht/lookup/find.js';
 import { Quarantine } from '../../src/dht/routing/quarantine.js';
 import { Extensions } from '../../src/net/extensions.js';
 import { encodedNodeOf } from './contacts.js';

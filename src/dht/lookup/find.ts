@@ -1,5 +1,6 @@
 // An id → its contact: registrations and held contacts, then the cache, then a walk that stops at the first exact match.
 
+import type { FindOptions } from '../../base/call-options.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
@@ -36,21 +37,6 @@ const DENIALS = 8;
 const HOST_MS = 1_000;
 
 const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
-
-export interface FindOptions {
-  readonly signal?: AbortSignal;
-  /** Ask the network even if the id is registered here or cached, or was missing a moment ago. Default false. */
-  readonly fresh?: boolean;
-  /**
-   * Ask until so many holders have answered, and let the arbiter merge what they say: what a set shared by several hosts wants.
-   * Default 1; 3 at the least for a set with leases. When fewer have it, what they say is returned.
-   */
-  readonly agree?: number;
-  /** Walk over so many paths that share no node, against nodes that lie. Default 1; each costs some requests more. */
-  readonly paths?: number;
-  /** Milliseconds, default 10000. */
-  readonly timeoutMs?: number;
-}
 
 /** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface FinderParts extends VerifyParts {

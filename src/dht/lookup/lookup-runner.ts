@@ -13,9 +13,7 @@ import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes, Target } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
-import type { Bootstrap } from '../bootstrap/bootstrap.js';
 import type { ResolvedOptions } from '../options.js';
-import type { Peers } from '../peers.js';
 import type { Bridges } from '../relay/bridges.js';
 import { isBridging, type Reach } from '../routing/reach.js';
 import type { Routing } from '../routing/routing.js';
@@ -61,9 +59,12 @@ export interface LookupRunnerParts {
     readonly contact: Pick<EncodedContact, 'key' | 'addresses'> & { readonly id: string };
     readonly transportNames: Reach;
   };
-  readonly bootstrap: Pick<Bootstrap, 'start' | 'tried'>;
+  readonly bootstrap: {
+    start(signal: Abortable): Promise<void>;
+    readonly tried: { readonly count: number; readonly fault: DisgoverError | undefined };
+  };
   readonly bridges: Pick<Bridges, 'contacts'>;
-  readonly peers: Pick<Peers, 'start'>;
+  readonly peers: { start(target: Key, count: number): readonly EncodedContact[] };
   readonly pool: {
     get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
     roundTripOf(id: ContactId): { readonly lateMs: number };

@@ -1,30 +1,14 @@
 // Keeps the buckets of the table filled: walks home, and fills buckets that have room and were not walked to for long.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import type { Key } from '../../base/id/key.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { Filler } from './filler.js';
+import { Filler, type FillerParts } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
+import type { RoutingParts } from './parts.js';
 import { RefreshState } from './refresh-state.js';
-import type { RoutingPeers } from './routing.js';
-import type { RoutingTable } from './routing-table.js';
 import { refreshIntervalMs } from './schedule.js';
 
-export interface BucketRefreshParts {
-  readonly own: Key;
-  readonly k: number;
-  readonly runtime: Runtime;
-  readonly alarms: Alarms;
-  readonly peers: RoutingPeers;
-  readonly table: RoutingTable;
-  /** Whether buckets with room are filled beyond what walks bring. */
-  readonly fillsBuckets: boolean;
-  /** Whether a contact that another node has named may be asked. */
-  readonly isEligible: (contact: EncodedContact) => boolean;
-  /** Whether a contact has failed a short while ago, and may be asked again soon. */
-  readonly isQuarantined: (contact: EncodedContact) => boolean;
-}
+type BucketRefreshParts = RoutingParts & Pick<FillerParts, 'table' | 'isEligible' | 'isQuarantined'>;
 
 export class BucketRefresh {
   readonly #parts: BucketRefreshParts;

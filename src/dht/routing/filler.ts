@@ -1,22 +1,18 @@
 // Fills the buckets that have room, at a modest pace, the poorest first: a node that has joined is known to its neighbours and finds
 // everything; what this brings is fewer hops, and a crowd that joins must not flood the network for it. Later it goes slower still.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { BucketFill, type FillRequest } from './bucket-fill.js';
+import type { RoutingParts } from './parts.js';
 import type { RoutingTable } from './routing-table.js';
 
-export interface FillerParts {
-  readonly own: Key;
-  readonly k: number;
-  readonly runtime: Runtime;
-  readonly alarms: Alarms;
+export interface FillerParts extends Pick<RoutingParts, 'own' | 'k' | 'runtime' | 'alarms'> {
   readonly table: RoutingTable;
   /** The buckets that are to be filled now, furthest first. */
   readonly due: () => readonly number[];

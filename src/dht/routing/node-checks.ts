@@ -5,10 +5,9 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
-import type { RoutingPeers } from './routing.js';
+import type { RoutingParts } from './parts.js';
 import { Verifier } from './verifier.js';
 
 /** The routing table, as far as checks read and change it. */
@@ -27,20 +26,12 @@ export interface CheckedTable {
   claimFailed(contact: EncodedContact, wasAsked: boolean): void;
 }
 
-export interface NodeChecksParts {
-  readonly own: Key;
-  readonly k: number;
-  readonly now: () => number;
-  readonly alarms: Alarms;
-  readonly peers: RoutingPeers;
-  readonly table: CheckedTable;
-}
-
 /** Faults that, beside those of a dial which was not made, say that the node was not asked. */
 const NOT_ASKED: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 
 export class NodeChecks {
-  readonly #parts: NodeChecksParts;
+  readonly #parts: RoutingParts;
+  readonly #table: CheckedTable;
   /** Checks of entries, and of nodes that may take their place. */
   readonly #entries: Verifier;
   /** Checks of contacts that peers have named. Apart, so that they cannot hold up those of entries. */
@@ -49,20 +40,15 @@ export class NodeChecks {
   readonly #contested = new Set<ContactId>();
   #isClosed = false;
 
-  constructor(parts: NodeChecksParts) {
+  constructor(parts: RoutingParts, table: CheckedTable) {
     this.#parts = parts;
-    const { now, alarms } = parts;
-    this.#entries = new Verifier({
-      now,
-      alarms,
-      atOnce: limits.checksAtOnce,
-      check: (contact) => this.#check(contact),
-    });
+    this.#table = table;
+    const time = { now: () => parts.runtime.now(), alarms: parts.alarms };
+    this.#entries = new Verifier({ ...time, atOnce: limits.checksAtOnce, check: (it) => this.#check(it) });
     this.#claims = new Verifier({
-      now,
-      alarms,
+      ...time,
       atOnce: limits.claimsAtOnce,
-      check: (contact) => this.#checkClaim(contact),
+      check: (it) => this.#checkClaim(it),
     });
   }
 
@@ -103,15 +89,14 @@ export class NodeChecks {
   /** The arbiter prefers the known contact of a node to the one that it has now. The newcomer wins once the node no longer answers there. */
   async contest(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
     const { id } = incumbent;
-    const { peers, table } = this.#parts;
     if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;
     this.#contested.add(id);
     try {
-      await peers.pingAddress(incumbent);
+      await this.#parts.peers.pingAddress(incumbent);
     } catch (error) {
       if (this.#isClosed || wasNotAsked(error)) return;
-      table.remove(id);
-      table.add(newcomer);
+      this.#table.remove(id);
+      this.#table.add(newcomer);
     } finally {
       this.#contested.delete(id);
     }
@@ -125,12 +110,12 @@ export class NodeChecks {
 
   /** An entry may answer over any session. */
   async #check(contact: EncodedContact): Promise<unknown> {
-    const { own, k, peers, table } = this.#parts;
-    if (!table.known(contact)?.equals(contact)) return this.#checkClaim(contact);
-    const neighbours = table.closest(own, k);
+    const { own, k, peers } = this.#parts;
+    if (!this.#table.known(contact)?.equals(contact)) return this.#checkClaim(contact);
+    const neighbours = this.#table.closest(own, k);
     try {
       if (neighbours.includes(contact)) await this.#askNeighbour(contact, neighbours);
-      else table.add(await peers.ping(contact));
+      else this.#table.add(await peers.ping(contact));
     } catch {
       // The client has counted the failure.
     }
@@ -139,22 +124,21 @@ export class NodeChecks {
 
   /** Neighbours are also asked which nodes they know near this one: a walk home would ask all of them in one minute. */
   async #askNeighbour(neighbour: EncodedContact, neighbours: readonly EncodedContact[]): Promise<void> {
-    const { own, k, peers, table } = this.#parts;
+    const { own, k, peers } = this.#parts;
     const furthest = neighbours[k - 1];
     for (const contact of await peers.findNode(neighbour, own)) {
       const isNear = furthest === undefined || compareDistance(own, contact.key, furthest.key) < 0;
-      if (isNear && table.isCandidate(contact)) table.verify(contact);
+      if (isNear && this.#table.isCandidate(contact)) this.#table.verify(contact);
     }
   }
 
   /** The node must answer at the address in the contact, though its id is known. Resolves to the fault where it does not. */
   async #checkClaim(contact: EncodedContact): Promise<unknown> {
-    const { peers, table } = this.#parts;
     try {
-      table.add(await peers.pingAddress(contact));
+      this.#table.add(await this.#parts.peers.pingAddress(contact));
       return undefined;
     } catch (error) {
-      table.claimFailed(contact, !wasNotAsked(error));
+      this.#table.claimFailed(contact, !wasNotAsked(error));
       return error;
     }
   }

@@ -1,7 +1,6 @@
 // The nodes that this one knows: the table, the nodes that wait for a place in it, hints beyond it, and nodes that have failed. `node-checks.ts`
 // asks whether they are there, `bucket-bucketRefresh.ts` looks for more.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import { closestOf } from '../../base/id/closest-list.js';
@@ -9,7 +8,7 @@ import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { bucketIndex } from '../../base/id/distance.js';
 import { type Key, keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
 import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -19,10 +18,11 @@ import type { RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
 import { NetworkSize } from './network-size.js';
 import { type CheckedTable, NodeChecks } from './node-checks.js';
+import type { RoutingParts } from './parts.js';
 import { Quarantine } from './quarantine.js';
 import { isWithin, type Reach } from './reach.js';
 import { ReplacementCache } from './replacement-cache.js';
-import { RoutingTable, type RoutingTableOptions, type TableEntry } from './routing-table.js';
+import { RoutingTable, type TableEntry } from './routing-table.js';
 import { checkIntervalMs, nextToCheck, TICK_MS } from './schedule.js';
 
 /** How many nodes a walk asks first. A hint must be closer than the last of them. */
@@ -38,38 +38,6 @@ const FRESH_MS = 60_000;
 
 /** How long after the failure of a node holders may be cut off from each other, and have different contacts. */
 const CALM_MS = 300_000;
-
-export interface RoutingParts extends RoutingTableOptions {
-  readonly runtime: Runtime;
-  readonly alarms: Alarms;
-  /** Memory for hints: nodes that have no place in the table. */
-  readonly hintBytes: number;
-  /** Whether buckets with room are filled beyond what walks bring. */
-  readonly fillsBuckets: boolean;
-  readonly peers: RoutingPeers;
-  readonly events: RoutingEvents;
-}
-
-/** The requests that keep the table up to date. */
-export interface RoutingPeers {
-  /** Asks a node whether it is there, over any session. Resolves to the contact that the node gives for itself; rejects when it does not answer. */
-  ping(contact: EncodedContact): Promise<EncodedContact>;
-  /** The same at the contact's address, over a link of its own. Rejects also when another node answers there. */
-  pingAddress(contact: EncodedContact): Promise<EncodedContact>;
-  /** Asks a node for those closest to a key. Rejects when it does not answer. */
-  findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]>;
-  /** Walks to our own key, from the nodes of the table and those `named`, to meet the nodes there. Does not reject. */
-  selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<unknown>;
-}
-
-export interface RoutingEvents {
-  /** Once a minute, before the upkeep. */
-  onTick(): void;
-  onAdded(contact: EncodedContact): void;
-  onRemoved(contact: EncodedContact): void;
-  /** The node is gone from the address in its contact: it has closed, or the node `by` answers there. */
-  onReplaced(contact: EncodedContact, by?: EncodedContact): void;
-}
 
 export class Routing implements CheckedTable {
   readonly #parts: RoutingParts;
@@ -96,7 +64,7 @@ export class Routing implements CheckedTable {
       now: () => parts.runtime.now(),
       closest: () => this.closest(parts.own, parts.k).map(({ key }) => key),
     });
-    this.#checks = new NodeChecks({ ...parts, now: () => parts.runtime.now(), table: this });
+    this.#checks = new NodeChecks(parts, this);
     this.#bucketRefresh = new BucketRefresh({
       ...parts,
       table: this.#table,

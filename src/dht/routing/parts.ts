@@ -1,0 +1,38 @@
+// The options and callbacks that the classes of this folder share.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { Key } from '../../base/id/key.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { RoutingTableOptions } from './routing-table.js';
+
+export interface RoutingParts extends RoutingTableOptions {
+  readonly runtime: Runtime;
+  readonly alarms: Alarms;
+  /** The memory budget for hints. */
+  readonly hintBytes: number;
+  /** Whether the node sends extra requests to fill buckets that have room. */
+  readonly fillsBuckets: boolean;
+  readonly peers: RoutingPeers;
+  readonly events: RoutingEvents;
+}
+
+/** The requests that maintain the table. All but `selfLookup` reject when the node does not answer. */
+export interface RoutingPeers {
+  /** Pings a node over any session. Resolves to the contact that the node gives for itself. */
+  ping(contact: EncodedContact): Promise<EncodedContact>;
+  /** Like `ping`, over a new link to the contact's address. Also rejects if another node answers there. */
+  pingAddress(contact: EncodedContact): Promise<EncodedContact>;
+  findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]>;
+  /** Looks up our own key to meet our neighbours. Starts from the table and the `named` nodes. */
+  selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<unknown>;
+}
+
+export interface RoutingEvents {
+  /** Called once a minute, before the bucket refresh. */
+  onTick(): void;
+  onAdded(contact: EncodedContact): void;
+  onRemoved(contact: EncodedContact): void;
+  /** The node has left the address in its contact: it has closed, or the node `by` answers there now. */
+  onReplaced(contact: EncodedContact, by?: EncodedContact): void;
+}
