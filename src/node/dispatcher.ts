@@ -37,21 +37,21 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     const { peers, registrar, contacts } = this.#parts;
     if (target instanceof EncodedContact) contacts.deadHosts.delete(target);
     peers.onAnswered(target, session);
-    registrar.onAnswered();
+    registrar.triggers.onAnswered();
   }
 
   onFailed(target: DialTarget, fault: DisgoverError, askedAt: number): void {
     const { reports, peers, registrar } = this.#parts;
     reports.count('requestFailed', fault.fault);
     peers.onFailed(target, fault, askedAt);
-    if (target instanceof EncodedContact && !wasNotDialled(fault)) registrar.onSilent(target.id);
+    if (target instanceof EncodedContact && !wasNotDialled(fault)) registrar.triggers.onSilent(target.id);
   }
 
   onTick(): void {
     const { contacts, registrar, handOver } = this.#parts;
     contacts.held.dropExpired();
     handOver.onNodesChanged();
-    registrar.onTick();
+    registrar.triggers.onTick();
   }
 
   onAdded(node: EncodedContact): void {
@@ -66,7 +66,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     const { reports, contacts, registrar, handOver, bootstrap } = this.#parts;
     reports.table('nodeRemoved', node);
     contacts.cache.forgetHost(node);
-    registrar.onNodeGone();
+    registrar.triggers.onTableChanged('removed');
     handOver.left(node);
     bootstrap.onNodeGone(node.id);
   }

@@ -83,7 +83,7 @@ export class Engine {
     this.options = options;
     this.reports = new Reports(options.logger, options.metrics, options.hasLogger);
     this.self = new OwnNode(options);
-    this.alarms = new Alarms(runtime, () => this.registrar.onAway());
+    this.alarms = new Alarms(runtime, () => this.registrar.triggers.onStalled());
     this.tickBudget = new TickBudget(runtime, limits.partsInTurn);
     const { reports, self, alarms } = this;
     this.extensions = new Extensions((fault) => reports.fault(fault));

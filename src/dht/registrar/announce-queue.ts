@@ -1,5 +1,5 @@
-// Decides which ids are told next: a few at a time, or all that wait in one sweep where there are many. Nothing is told while no other
-// node is known.
+// The queue of ids to announce or withdraw. It sends a few at a time, or all in one sweep if many are
+// waiting. It sends nothing while the routing table is empty.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -8,56 +8,53 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, type Waiter } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import type { AckLevel } from './ack-level.js';
+import type { AckLevel, OnSwept } from './publish/acks.js';
+import type { Publisher } from './publish/publisher.js';
 import { KeyOrder } from './sweep/key-order.js';
 
 export interface AnnounceQueueParts {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
-  /** Tells the holders of one id; rejects when none has heard, or with the signal's reason. */
-  readonly tell: (id: ContactId, signal: Abortable) => Promise<AckLevel>;
-  /** Tells those of many, and says of each part of them how many have heard. May reject when what is left was given up. */
+  readonly publisher: Pick<Publisher, 'isWorthSweeping' | 'hasNodes'>;
+  /** Sends one id to its holders. A rejection counts as `none`. */
+  readonly send: (id: ContactId, signal: Abortable) => Promise<AckLevel>;
+  /** Sends many ids. Those that it does not report to `onSwept` count as `none`. May reject. */
   readonly sweep: (ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable) => Promise<void>;
-  /** Whether so many are told with fewer requests in a sweep. */
-  readonly isWorthSweeping: (count: number) => boolean;
-  /** Whether there is a node to tell. */
-  readonly hasNodes: () => boolean;
-  /** The id has had its turn. */
   readonly onDone: (id: ContactId, ackLevel: AckLevel) => void;
-  /** The last node has left. What waits is told when there is another. */
-  readonly onDeserted?: () => void;
+  /** The routing table has become empty. Queued ids wait for the next node. */
+  readonly onNoNodes?: () => void;
 }
 
-export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;
-
-/** Waits until the holders of an id were told. It is aborted with `ERR_CLOSED`. Its methods only take note, and call nothing back. */
+/** Waits until an id was sent. It is aborted with `ERR_CLOSED`. Its methods must not call into the queue. */
 export interface Caller extends Waiter {
   onDone(): void;
 }
 
-/** Most ids have none: a million may be due without a list each. */
+/** `undefined` for the many ids without a caller, which saves up to a million arrays. */
 type Callers = Caller[] | undefined;
 
 type Waiting = LazyMap<ContactId, Callers>;
 
-/** An id whose holders are being told. */
-interface Telling {
+interface Sending {
   readonly callers: Callers;
   readonly stop: AbortScope;
 }
 
-/** What is to be told within this time of the first is swept with it; and what comes later, as long as so many do within that time. */
+/**
+ * A sweep first waits GATHER_MS for more ids. It waits again as long as GATHER_GROWTH ids arrive in that
+ * time.
+ */
 const GATHER_MS = 50;
-const MANY = 1_000;
+const GATHER_GROWTH = 1_000;
 
 export class AnnounceQueue {
   readonly #parts: AnnounceQueueParts;
   readonly #closed = new AbortScope();
-  // To be told as soon as there is a place. Bounded by what is registered, or was.
+  // Bounded by the registrations and withdrawals.
   #waiting: Waiting = new LazyMap();
-  // Being told one by one. Bounded by limits.announcesAtOnce.
-  readonly #running = new LazyMap<ContactId, Telling>();
-  // Being swept. Bounded by KeyOrder.mostItems.
+  // Ids that are being sent one by one. Bounded by limits.announcesAtOnce.
+  readonly #running = new LazyMap<ContactId, Sending>();
+  // Ids of the running sweep. Bounded by KeyOrder.maxItems.
   #swept: Waiting = new LazyMap();
   #gathering: Alarm | undefined;
   #isJoining = false;
@@ -66,7 +63,7 @@ export class AnnounceQueue {
     this.#parts = parts;
   }
 
-  /** The caller is done when the holders were told, or when the last other node has left. */
+  /** Enqueues the id. The caller is done when it was sent, or when the routing table becomes empty. */
   join(id: ContactId, caller: Caller): void {
     if (this.#closed.aborted) return caller.onAbort(this.#closed.reason);
     const callers = this.#waiting.get(id);
@@ -75,7 +72,7 @@ export class AnnounceQueue {
     if (!this.#isJoining) void this.#joinSoon();
   }
 
-  /** As `join`, without a caller that waits. */
+  /** Enqueues ids for which no caller waits. */
   add(ids: Iterable<ContactId>): void {
     for (const id of ids) if (!this.#waiting.has(id)) this.#waiting.set(id, undefined);
     void this.#runSoon();
@@ -85,12 +82,11 @@ export class AnnounceQueue {
     return this.#waiting.has(id);
   }
 
-  /** Whether its holders are being told. */
-  isTelling(id: ContactId): boolean {
+  isSending(id: ContactId): boolean {
     return this.#running.has(id) || this.#swept.has(id);
   }
 
-  /** What was to be told of the id is outdated. Ends what is under way for it, and settles the callers that wait. */
+  /** Dequeues the id, aborts its requests, and settles its callers. */
   forget(id: ContactId): void {
     settle(this.#waiting.get(id));
     this.#waiting.delete(id);
@@ -100,31 +96,31 @@ export class AnnounceQueue {
     this.#swept.set(id, undefined);
   }
 
-  /** Begins what can begin now. */
+  /** Starts as many queued ids as the limits allow. */
   run(): void {
-    if (this.#closed.aborted || !this.#parts.hasNodes()) return;
-    if (this.#parts.isWorthSweeping(this.#waiting.size)) return this.#gather();
+    if (this.#closed.aborted || !this.#parts.publisher.hasNodes()) return;
+    if (this.#parts.publisher.isWorthSweeping(this.#waiting.size)) return this.#gather();
     for (const [id, callers] of this.#waiting) {
       if (this.#running.size >= limits.announcesAtOnce) return;
       if (this.#running.has(id) || this.#swept.has(id)) continue;
       this.#waiting.delete(id);
-      void this.#tell(id, callers);
+      void this.#send(id, callers);
     }
   }
 
-  /** Ids that come one after the other in one go are seen together: many of them are swept. */
+  /** Waits for a microtask, so that ids which are enqueued in one loop can share a sweep. */
   async #runSoon(): Promise<void> {
     await undefined;
     this.run();
   }
 
-  /** Where there is nobody to tell, callers do not wait. */
+  /** Like `#runSoon`, but also releases the callers if the routing table is empty. */
   async #joinSoon(): Promise<void> {
     this.#isJoining = true;
     await undefined;
     this.#isJoining = false;
     this.run();
-    if (!this.#closed.aborted && !this.#parts.hasNodes()) this.#release();
+    if (!this.#closed.aborted && !this.#parts.publisher.hasNodes()) this.#releaseCallers();
   }
 
   close(): void {
@@ -144,15 +140,15 @@ export class AnnounceQueue {
     this.#swept = new LazyMap();
   }
 
-  /** One sweep at a time; what comes meanwhile is for the next. */
+  /** Only one sweep runs at a time. Ids that arrive meanwhile wait for the next one. */
   #gather(): void {
     if (this.#swept.size > 0) return;
     const { size } = this.#waiting;
     this.#gathering ??= this.#parts.alarms.after(GATHER_MS, () => {
       this.#gathering = undefined;
       const { size: sizeNow } = this.#waiting;
-      if (!this.#parts.hasNodes()) this.#release();
-      else if (sizeNow >= size + MANY && sizeNow < KeyOrder.mostItems) this.#gather();
+      if (!this.#parts.publisher.hasNodes()) this.#releaseCallers();
+      else if (sizeNow >= size + GATHER_GROWTH && sizeNow < KeyOrder.maxItems) this.#gather();
       else void this.#sweep();
     });
   }
@@ -165,10 +161,10 @@ export class AnnounceQueue {
     try {
       await this.#parts.sweep([...this.#swept.keys()], onSwept, this.#closed);
     } catch {
-      // The sweep has given up the rest.
+      // The ids that the sweep has given up are settled below.
     }
     await forEachInSlices(this.#swept.keys(), this.#parts.runtime, (id) => this.#sweptOne(id, 'none'));
-    this.#goOn();
+    this.#continue();
   }
 
   #sweptOne(id: ContactId, ackLevel: AckLevel): void {
@@ -178,13 +174,14 @@ export class AnnounceQueue {
     this.#parts.onDone(id, ackLevel);
   }
 
-  /** All that waits, as far as a sweep takes it, but what is being told just now. */
+  /** Takes as many waiting ids as fit into a sweep, except those that are being sent one by one. */
   #takeWaiting(): Waiting {
     const taken = this.#waiting;
     this.#waiting = new LazyMap();
     for (const id of this.#running.keys()) this.#moveBack(id, taken);
-    let spare = taken.size - KeyOrder.mostItems;
-    for (const id of spare > 0 ? [...taken.keys()].reverse() : []) if (spare-- > 0) this.#moveBack(id, taken);
+    let excess = taken.size - KeyOrder.maxItems;
+    for (const id of excess > 0 ? [...taken.keys()].reverse() : [])
+      if (excess-- > 0) this.#moveBack(id, taken);
     return taken;
   }
 
@@ -193,33 +190,33 @@ export class AnnounceQueue {
     taken.delete(id);
   }
 
-  async #tell(id: ContactId, callers: Callers): Promise<void> {
+  async #send(id: ContactId, callers: Callers): Promise<void> {
     const stop = new AbortScope();
     this.#running.set(id, { callers, stop });
-    const ackLevel = await this.#parts.tell(id, stop).catch((): AckLevel => 'none');
+    const ackLevel = await this.#parts.send(id, stop).catch((): AckLevel => 'none');
     if (this.#closed.aborted) return;
     this.#running.delete(id);
     settle(callers);
     this.#parts.onDone(id, ackLevel);
-    this.#goOn();
+    this.#continue();
   }
 
-  #goOn(): void {
+  #continue(): void {
     if (this.#closed.aborted) return;
-    if (this.#parts.hasNodes()) this.run();
-    else this.#release();
+    if (this.#parts.publisher.hasNodes()) this.run();
+    else this.#releaseCallers();
   }
 
-  /** The last node has left: callers are not kept until there is another. The ids are told then. */
-  #release(): void {
+  /** With an empty routing table, callers stop waiting. Their ids stay queued. */
+  #releaseCallers(): void {
     void forEachInSlices(callersIn(this.#waiting), this.#parts.runtime, (callers) => {
-      if (!this.#parts.hasNodes()) settle(callers.splice(0));
+      if (!this.#parts.publisher.hasNodes()) settle(callers.splice(0));
     });
-    this.#parts.onDeserted?.();
+    this.#parts.onNoNodes?.();
   }
 }
 
-/** As many at a time as a sweep settles after a region: hundreds of thousands would hold up the event loop. */
+/** Yields to the event loop between slices, since there may be hundreds of thousands of items. */
 async function forEachInSlices<Item>(
   items: Iterable<Item>,
   runtime: Runtime,
@@ -233,8 +230,8 @@ async function forEachInSlices<Item>(
   }
 }
 
-/** Never shown, so that one object serves all. */
-const OUTDATED = new DisgoverError('CLOSED', 'what was to be told is outdated');
+/** This error never reaches the application, so one instance is enough. */
+const OUTDATED = new DisgoverError('CLOSED', 'the announce is outdated');
 
 function settle(callers: Callers): void {
   for (const caller of callers ?? []) caller.onDone();

@@ -1,118 +1,125 @@
-// Announces registrations: at once, again before they expire, and again when a holder was told something else.
+// Announces each registration at once, and republishes it when the schedule or a trigger asks for that.
 
+import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import type { Alarm } from '../../base/runtime/alarms.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
-import type { AckLevel } from './ack-level.js';
-import { AnnounceQueue, type AnnounceQueueParts, type Caller } from './announce-queue.js';
-import { AT_ONCE, RepublishSchedule } from './republish-schedule.js';
+import type { LocalRegistrations } from '../contacts/local-registrations.js';
+import { AnnounceQueue, type Caller } from './announce-queue.js';
+import type { AckLevel } from './publish/acks.js';
+import type { Publisher } from './publish/publisher.js';
+import { BATCH_SIZE, RepublishSchedule } from './republish-schedule.js';
 
-export interface AnnouncerParts extends Omit<AnnounceQueueParts, 'onDone'> {
-  readonly isRegistered: (id: ContactId) => boolean;
-  /** For how long holders keep the registration after each announce. */
-  readonly lifetimeMs: (id: ContactId) => number;
+export interface AnnouncerParts {
+  readonly runtime: Runtime;
+  readonly alarms: Alarms;
+  readonly publisher: Pick<Publisher, 'announce' | 'announceMany' | 'isWorthSweeping' | 'hasNodes'>;
+  readonly registrations: Pick<LocalRegistrations, 'has' | 'lifetimeMs'>;
 }
 
-/** After an absence all is announced again within this time: where a whole network is back, not all of its nodes at once. */
+/**
+ * `republishAll` waits a random time up to this, so that the nodes of a healed network do not all start at
+ * once.
+ */
 const SPREAD_MS = 10_000;
 
-/** Claims of other nodes are answered at most so often. */
-const REPEAT_MS = 10_000;
+/** The minimum interval of `republishThrottled` for one id. */
+const THROTTLE_MS = 10_000;
 
 export class Announcer {
   readonly #parts: AnnouncerParts;
-  readonly #announceQueue: AnnounceQueue;
-  readonly #renewals: RepublishSchedule;
-  // Registered while no other node was known: no holder has heard of them. Bounded by the registrations.
-  readonly #untold = new Set<ContactId>();
-  // When a claim was last answered. Bounded by the registrations: entries go with them.
-  readonly #repeatedAt = new LazyMap<ContactId, number>();
-  #again: Alarm | undefined;
+  readonly #queue: AnnounceQueue;
+  readonly #schedule: RepublishSchedule;
+  // Ids that were registered while the routing table was empty. Bounded by the registrations.
+  readonly #unannounced = new Set<ContactId>();
+  // When `republishThrottled` last republished each id. Bounded by the registrations.
+  readonly #throttledAt = new LazyMap<ContactId, number>();
+  #republishAllAlarm: Alarm | undefined;
   #isClosed = false;
 
   constructor(parts: AnnouncerParts) {
     this.#parts = parts;
-    this.#announceQueue = new AnnounceQueue({
+    this.#queue = new AnnounceQueue({
       ...parts,
+      send: (id, signal) => parts.publisher.announce(id, signal),
+      sweep: (ids, onSwept, signal) => parts.publisher.announceMany(ids, onSwept, signal),
       onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
     });
-    this.#renewals = new RepublishSchedule({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
+    this.#schedule = new RepublishSchedule({ ...parts, onDue: (ids) => this.#queue.add(ids) });
   }
 
   get size(): number {
-    return this.#renewals.size;
+    return this.#schedule.size;
   }
 
   /**
-   * Announces the registration. The caller is done when its holders were told, or at once while no other node is known: then it is
-   * announced as soon as one is. `wasHeld`: holders may have the id from a registration that has ended.
+   * The caller is done when the announce was sent. With an empty routing table it is done at once, and the
+   * announce waits for the first node. `wasHeld`: holders may still have an earlier registration of the id.
    */
   announce(id: ContactId, caller: Caller, wasHeld = false): void {
     if (this.#isClosed) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
-    this.#renewals.startAnew(id);
-    if (this.#parts.hasNodes()) return this.#announceQueue.join(id, caller);
-    if (wasHeld || this.isHeld(id)) this.#announceQueue.add([id]);
-    else this.#untold.add(id);
+    this.#schedule.resetBackoff(id);
+    if (this.#parts.publisher.hasNodes()) return this.#queue.join(id, caller);
+    if (wasHeld || this.isHeld(id)) this.#queue.add([id]);
+    else this.#unannounced.add(id);
     caller.onDone();
   }
 
   /** Whether holders may have the contact. */
   isHeld(id: ContactId): boolean {
-    // What waits may have been announced before.
-    return this.#renewals.has(id) || this.#announceQueue.isTelling(id) || this.#announceQueue.isWaiting(id);
+    // A queued id may have been announced before.
+    return this.#schedule.has(id) || this.#queue.isSending(id) || this.#queue.isWaiting(id);
   }
 
-  /** The registration has changed: its holders are told in its turn, without a caller that waits. */
-  again(id: ContactId): void {
-    if (!this.#isClosed && !this.#untold.has(id)) this.#announceQueue.add([id]);
+  republish(id: ContactId): void {
+    if (!this.#isClosed && !this.#unannounced.has(id)) this.#queue.add([id]);
   }
 
-  /** Others claim the id: its holders hear ours again, at most once in 10 seconds. */
-  repeat(id: ContactId): void {
+  republishThrottled(id: ContactId): void {
     const now = this.#parts.runtime.now();
-    if (this.#isClosed || now - (this.#repeatedAt.get(id) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return;
-    this.#repeatedAt.set(id, now);
-    this.again(id);
+    if (this.#isClosed || now - (this.#throttledAt.get(id) ?? Number.NEGATIVE_INFINITY) < THROTTLE_MS) return;
+    this.#throttledAt.set(id, now);
+    this.republish(id);
   }
 
   /** The id is no longer registered. */
   forget(id: ContactId): void {
-    this.#untold.delete(id);
-    this.#announceQueue.forget(id);
-    this.#renewals.delete(id);
-    this.#repeatedAt.delete(id);
+    this.#unannounced.delete(id);
+    this.#queue.forget(id);
+    this.#schedule.delete(id);
+    this.#throttledAt.delete(id);
   }
 
-  /**
-   * This node was away: holders may have forgotten its registrations, or know of others in their place. They hear them again, and what
-   * they answer tells what has changed.
-   */
-  allAgain(): void {
-    if (this.#isClosed || this.#renewals.size === 0) return;
-    this.#again ??= this.#parts.alarms.after(jittered(this.#parts.runtime, SPREAD_MS / 2, 1), () => {
-      this.#again = undefined;
-      // Those that have been told meanwhile are due last.
-      let left = this.size;
-      this.#tellAll(() => {
-        const ids = this.#renewals.takeAny(Math.min(left, AT_ONCE));
-        left -= ids.length;
-        return ids;
-      });
-    });
+  /** Republishes every registration. The holders' answers also reveal rivals that this node has missed. */
+  republishAll(): void {
+    if (this.#isClosed || this.#schedule.size === 0) return;
+    this.#republishAllAlarm ??= this.#parts.alarms.after(
+      jittered(this.#parts.runtime, SPREAD_MS / 2, 1),
+      () => {
+        this.#republishAllAlarm = undefined;
+        // Ids that are republished meanwhile rejoin the schedule at its end. The count keeps them out.
+        let left = this.size;
+        this.#enqueueInBatches(() => {
+          const ids = this.#schedule.takeAny(Math.min(left, BATCH_SIZE));
+          left -= ids.length;
+          return ids;
+        });
+      },
+    );
   }
 
-  /** Another node has become known. */
+  /** A node has entered the routing table. */
   onNodes(): void {
-    this.#announceQueue.run();
-    if (this.#untold.size === 0) return;
-    this.#tellAll(() => {
+    this.#queue.run();
+    if (this.#unannounced.size === 0) return;
+    this.#enqueueInBatches(() => {
       const ids: ContactId[] = [];
-      for (const id of this.#untold) {
-        if (ids.length === AT_ONCE) break;
+      for (const id of this.#unannounced) {
+        if (ids.length === BATCH_SIZE) break;
         ids.push(id);
-        this.#untold.delete(id);
+        this.#unannounced.delete(id);
       }
       return ids;
     });
@@ -120,22 +127,22 @@ export class Announcer {
 
   close(): void {
     this.#isClosed = true;
-    this.#renewals.close();
-    this.#again?.cancel();
-    this.#announceQueue.close();
+    this.#schedule.close();
+    this.#republishAllAlarm?.cancel();
+    this.#queue.close();
   }
 
-  /** `take`: takes out the next ones, AT_ONCE where there are more. */
-  #tellAll(take: () => readonly ContactId[]): void {
+  /** Enqueues one batch per turn of the event loop, until `take` returns fewer than BATCH_SIZE ids. */
+  #enqueueInBatches(take: () => readonly ContactId[]): void {
     if (this.#isClosed) return;
     const ids = take();
-    this.#announceQueue.add(ids);
-    if (ids.length === AT_ONCE) this.#parts.alarms.after(0, () => this.#tellAll(take));
+    this.#queue.add(ids);
+    if (ids.length === BATCH_SIZE) this.#parts.alarms.after(0, () => this.#enqueueInBatches(take));
   }
 
   #onDone(id: ContactId, ackLevel: AckLevel): void {
-    const { isRegistered, lifetimeMs } = this.#parts;
-    if (isRegistered(id)) this.#renewals.set(id, ackLevel, lifetimeMs(id));
-    else this.#renewals.delete(id);
+    const { registrations } = this.#parts;
+    if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
+    else this.#schedule.delete(id);
   }
 }

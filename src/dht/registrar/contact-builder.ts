@@ -1,4 +1,5 @@
-// Contacts as they are registered: what the application wrote, with the address of this node and the arbiter's fields.
+// Builds the contact that is registered: the application's fields, this node's address, and the arbiter's
+// version fields.
 
 import type { Contact, GivenContact } from '../../base/contracts/contact.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
@@ -9,14 +10,14 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
 import { checkObject, descriptorsOf, givenId, withId } from '../contact-input.js';
 import type { Relays } from '../relay/relays.js';
-import type { RegistrarParts } from './registrar.js';
+import type { RegistrarParts } from './parts.js';
 
-const FILLED_ID_BYTES = 20;
-/** Where contacts are admitted by their signatures, an id of 20 bytes is that of a key. */
+const RANDOM_ID_BYTES = 20;
+/** With signed contacts, an id of 20 bytes must belong to a public key. So random ids get another length. */
 const ADMITTED_ID_BYTES = 24;
 
-/** Options that have no effect inside a contact, and where they have one. */
-const OPTIONS = [
+/** Options that users put into a contact by mistake, each with the advice for its warning. */
+const MISPLACED_OPTIONS = [
   ['ttl', 'pass it as an option, in milliseconds: register(contact, { ttlMs })'],
   ['ttlMs', 'pass it as an option: register(contact, { ttlMs })'],
   ['check', 'only an agent runs checks: register(contact, { check }) of AgentClient'],
@@ -33,8 +34,9 @@ export class ContactBuilder {
   }
 
   /**
-   * What the application registers, as it wrote it: with an id, and without an address. A found contact may be passed in to take over its
-   * entity. @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, and the other codes of contacts.
+   * Validates and encodes the argument of `register`. It adds a missing id and drops the address, so a found
+   * contact can be passed in to take over its entity.
+   * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, and the other codes of invalid contacts.
    */
   read(contact: unknown): EncodedContact {
     const { self, reports } = this.#parts;
@@ -43,7 +45,7 @@ export class ContactBuilder {
     if (id === self.contact.id)
       throw new DisgoverError('BAD_CONTACT', "the id is the node's own: see the option data");
     const given = this.#encodeEntity(id, input);
-    for (const [field, advice] of OPTIONS) {
+    for (const [field, advice] of MISPLACED_OPTIONS) {
       if (!Object.hasOwn(input, field) || input[field] === undefined) continue;
       const detail = `the field ${field} of a contact is only stored; ${advice}`;
       reports.warn(new DisgoverError('OPTION_IN_CONTACT', detail));
@@ -51,16 +53,16 @@ export class ContactBuilder {
     return given;
   }
 
-  /** What the application unregisters. @throws as `read`. */
-  readEnded(contact: unknown): EncodedContact {
+  /** Validates and encodes the argument of `unregister`. @throws as `read`. */
+  readWithdrawal(contact: unknown): EncodedContact {
     const given = checkObject(withId(contact));
     if (!Object.hasOwn(given, 'id')) throw new DisgoverError('BAD_CONTACT', 'id is missing');
     return this.fill(this.#encode(descriptorsOf(given)).draft(), undefined);
   }
 
   /**
-   * The contact with the arbiter's fields, so that it follows `known`, and with the address where it can be asked for: that of this node, or
-   * those of its relays. `given` may be changed. @throws what the arbiter's defaults throw.
+   * Adds the address of this node or of its relays, and the arbiter's fields for a version after `known`. May
+   * modify `given`. @throws if the arbiter's defaults throw.
    */
   fill(given: Contact, known: EncodedContact | undefined): EncodedContact {
     const { self } = this.#parts;
@@ -70,8 +72,8 @@ export class ContactBuilder {
   }
 
   /**
-   * As `fill`. A contact that was found or registered before, `{ ...found, data }`, carries the arbiter's fields of its version. Registered
-   * again it is the next version: then without the fields that the arbiter's defaults fill in.
+   * Like `fill`, but also handles `{ ...found, data }`. Such a copy still carries the version fields of
+   * `known`. They are dropped and filled in again, so that the copy becomes the next version.
    */
   nextOf(known: EncodedContact | undefined, given: EncodedContact): EncodedContact {
     const filled = this.fill(given.draft(), known);
@@ -90,26 +92,26 @@ export class ContactBuilder {
   }
 
   /**
-   * What is registered after `against` was found to stand in its way. Other data at the same version is a concurrent change, between which
-   * the arbiter decides. @throws as `fill`.
+   * The version to register after `rival` has won. Different data with the same version is a concurrent
+   * change: the version stays, and the arbiter decides. @throws as `fill`.
    */
-  nextAgainst(against: EncodedContact, given: EncodedContact): EncodedContact {
-    return haveSame(['data'], given, against)
-      ? this.nextOf(against, given)
-      : this.fill(given.draft(), against);
+  nextAgainst(rival: EncodedContact, given: EncodedContact): EncodedContact {
+    return haveSame(['data'], given, rival) ? this.nextOf(rival, given) : this.fill(given.draft(), rival);
   }
 
-  /** What holders are told when the registration ends. Undefined where the arbiter's defaults fail: then the contact expires by itself. */
+  /** The contact to send as withdrawal. `undefined` if the arbiter's defaults throw; replicas then expire. */
   withdrawalOf(own: EncodedContact): EncodedContact | undefined {
     try {
       return this.#parts.self.withdrawalOf(own);
-    } catch (fault) {
-      this.#parts.reports.fault(fault);
+    } catch (error) {
+      this.#parts.reports.fault(error);
       return undefined;
     }
   }
 
-  /** The id of the name, or a random one. A text that cannot be a name may be plain data, so it is not refused. */
+  /**
+   * The id of the name, or a random id. An invalid name only causes a warning, since it may be plain data.
+   */
   #idFor(name: string | undefined): ContactId {
     const { options, reports } = this.#parts;
     const id = name === undefined ? undefined : idOfName(name);
@@ -119,7 +121,7 @@ export class ContactBuilder {
         new DisgoverError('NAME_WITHOUT_ID', 'a name must be 1 to 255 bytes of UTF-8: the id is random'),
       );
     const { runtime, arbiterAdmission } = options;
-    const length = arbiterAdmission === undefined ? FILLED_ID_BYTES : ADMITTED_ID_BYTES;
+    const length = arbiterAdmission === undefined ? RANDOM_ID_BYTES : ADMITTED_ID_BYTES;
     return contactIdOfBytes(runtime.randomBytes(length));
   }
 
@@ -133,7 +135,7 @@ export class ContactBuilder {
     const { runtime, arbiterDefaults, identity } = this.#parts.options;
     const encoded = EncodedContact.encode(Object.create(Object.prototype, properties));
     if (!(encoded instanceof Refusal)) return encoded;
-    // NaN is no number for JSON and no clock for an arbiter, which has the better message.
+    // The number may be a clock of NaN. Then the arbiter throws an error with a better message.
     if (encoded.code === 'BAD_NUMBER')
       arbiterDefaults(Object.create(Object.prototype, properties), {
         now: wallClock(runtime),
@@ -144,7 +146,6 @@ export class ContactBuilder {
   }
 }
 
-/** Whether both have the same in these fields. */
 function haveSame(
   fields: readonly string[],
   { contact: a }: EncodedContact,
@@ -154,7 +155,7 @@ function haveSame(
   return fields.every((name) => textOf(a, name) === textOf(b, name));
 }
 
-/** Plain objects are read as they are; others by their descriptors. */
+/** Plain objects are encoded directly; other objects are read through their property descriptors. */
 function isPlain(input: object): boolean {
   return Object.getPrototypeOf(input) === Object.prototype;
 }

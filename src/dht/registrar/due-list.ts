@@ -1,19 +1,18 @@
-// What is due again after a fixed time, more or less: kept in the order in which it was put there, which is the order of its times
-// but for the jitter.
+// A FIFO queue of items that all have the same period. Insertion order is due order, apart from the jitter.
 
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 
-/** Times are kept as small integers, which take no memory of their own: there may be a million of them (bench: `memory`). */
+/** Due times are small integers, which V8 stores without an allocation (bench: `memory`). */
 const TICK_MS = 100;
 
 export class DueList<Item> {
   readonly #startMs: number;
   // Ticks since the start. Bounded by the registrations.
   readonly #dueAt = new LazyMap<Item, number>();
-  // Kept beside it: to look for the first again and again among what was taken out costs more than all the rest.
+  // Cached, because finding the first entry of a Map is slow after many deletions.
   #soonest = Number.POSITIVE_INFINITY;
 
-  /** `startMs`: now, by the clock that the times are of. */
+  /** `startMs`: the current time, on the same clock as the due times. */
   constructor(startMs: number) {
     this.#startMs = startMs;
   }
@@ -22,7 +21,7 @@ export class DueList<Item> {
     return this.#dueAt.size;
   }
 
-  /** When the first is due, or was before it was deleted; `Infinity` when there is none. */
+  /** The due time of the first item, or `Infinity`. It may be too early after a `delete`. */
   get soonest(): number {
     return this.#timeOf(this.#soonest);
   }
@@ -42,18 +41,18 @@ export class DueList<Item> {
     this.#dueAt.delete(item);
   }
 
-  /** How many `take` would take out. */
+  /** The number of items that are due. */
   count(now: number): number {
     let count = 0;
     for (const _item of this.#due(now)) count++;
     return count;
   }
 
-  /** Takes out what is due, the first `most` of it. */
-  take(now: number, most: number): Item[] {
+  /** Removes and returns up to `max` due items. */
+  take(now: number, max: number): Item[] {
     const due: Item[] = [];
     for (const item of this.#due(now)) {
-      if (due.length === most) break;
+      if (due.length === max) break;
       due.push(item);
       this.#dueAt.delete(item);
     }

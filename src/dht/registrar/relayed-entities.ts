@@ -1,5 +1,6 @@
-// The registrations of a node that no other node can dial, as the application wrote them. A contact names the relays of its entity, so a
-// change of relays needs a new version. So does another announce of a signed contact: holders take the second for a repetition.
+// The registrations of a dial-only node, kept as the application wrote them so that new versions can be
+// built. A contact names its relays, so it needs a new version when they change. A signed contact needs one
+// for each republish, since holders take a second announce of the same version for a replay.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
@@ -7,27 +8,27 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { batchesOf } from '../../base/wire/frames.js';
 import { canonicalJson, copyOfJson } from '../../base/wire/json.js';
 import { LIFETIME_BYTES } from '../../base/wire/messages.js';
 import type { Relays } from '../relay/relays.js';
 import type { ContactBuilder } from './contact-builder.js';
-import type { RegistrarParts } from './registrar.js';
+import type { RegistrarParts } from './parts.js';
 
-/** Bytes that a frame has beside each contact: its length and its lifetime. */
+/** The bytes that a frame adds to each contact: its length and its lifetime. */
 const ADDED_BYTES = 2 + LIFETIME_BYTES;
 
 export class RelayedEntities {
   readonly #parts: RegistrarParts;
-  readonly #entities: ContactBuilder;
+  readonly #builder: ContactBuilder;
   readonly #relays: Pick<Relays, 'addresses'>;
-  // Bounded by the registrations: entries go with them.
+  // Bounded by the registrations.
   readonly #given = new LazyMap<ContactId, EncodedContact>();
-  // Versions that have been announced.
-  readonly #told = new WeakSet<EncodedContact>();
+  readonly #announced = new WeakSet<EncodedContact>();
 
-  constructor(parts: RegistrarParts, entities: ContactBuilder, relays: Pick<Relays, 'addresses'>) {
+  constructor(parts: RegistrarParts, builder: ContactBuilder, relays: Pick<Relays, 'addresses'>) {
     this.#parts = parts;
-    this.#entities = entities;
+    this.#builder = builder;
     this.#relays = relays;
   }
 
@@ -39,7 +40,7 @@ export class RelayedEntities {
     return this.#given.keys();
   }
 
-  /** `given`: what the application registers, with its id and without a transport. */
+  /** `given` is the application's contact, with its id and without a transport. */
   keep(given: EncodedContact): void {
     given.forgetParsed();
     this.#given.set(given.id, given);
@@ -49,66 +50,61 @@ export class RelayedEntities {
     this.#given.delete(id);
   }
 
-  /** This version has been announced. */
-  told(own: EncodedContact): void {
-    this.#told.add(own);
+  onAnnounced(own: EncodedContact): void {
+    this.#announced.add(own);
   }
 
   /**
-   * Whether the entity needs a new version: its contact names other relays than it has, or holders would take another announce for a
-   * repetition. An entity that is known to have moved to another host needs none.
+   * Whether the contact names former relays, or holders would take its next announce for a replay. False if
+   * the entity has moved to another host.
    */
   isOutdated(id: ContactId): boolean {
     const { registrations } = this.#parts.contacts;
     const [own, current] = [registrations.own(id), registrations.current(id)];
     const transport = this.#relays.addresses;
     if (own === undefined || current === undefined || transport.length === 0) return false;
-    const isSpent = !isAt(own, transport) || (this.#told.has(own) && this.#isEcho(own));
-    const isOutdated = isSpent && isAt(current, own.contact.transport);
-    own.forgetParsed(); // kept by the thousand
+    const isStale = !isAt(own, transport) || (this.#announced.has(own) && this.#isEcho(own));
+    const isOutdated = isStale && isAt(current, own.contact.transport);
+    own.forgetParsed(); // saves memory with many registrations
     return isOutdated;
   }
 
-  /** Registers the entity anew, as a version that follows its own. @throws what the arbiter's defaults throw. */
+  /** Registers the next version of the entity. @throws if the arbiter's defaults throw. */
   renew(id: ContactId): void {
     const { contacts, arbitration } = this.#parts;
     const { registrations } = contacts;
     const [given, own, current] = [this.#given.get(id), registrations.own(id), registrations.current(id)];
     if (given === undefined || own === undefined || current === undefined) return;
-    // With a clock of the application's own it would be no newer than it was: then the arbiter's fields are filled in anew.
+    // A clock set by the application yields no newer version. The second attempt leaves it to the arbiter.
     const { data } = given.contact;
     for (const fields of [given.contact, { id, ...(data !== undefined && { data }) }]) {
-      const renewed = this.#entities.fill(copyOfJson(fields), current);
-      const standing = arbitration.decide(own, renewed);
-      if (standing.equals(own) || !isAt(standing, this.#relays.addresses)) continue;
+      const renewed = this.#builder.fill(copyOfJson(fields), current);
+      const winner = arbitration.decide(own, renewed);
+      if (winner.equals(own) || !isAt(winner, this.#relays.addresses)) continue;
       const observed = contacts.register(renewed);
       if (observed instanceof Refusal) throw DisgoverError.from(observed);
       return;
     }
   }
 
-  /** The registrations in as few announces as they fit, and no more of them than a relay remembers. */
-  *announces(): Iterable<readonly EncodedContact[]> {
-    let batch: EncodedContact[] = [];
-    let bytes = limits.envelopeBytes;
+  /** The registrations in as few batches as possible, up to the number that a relay keeps. */
+  batches(): Iterable<readonly EncodedContact[]> {
+    const bytesOf = ({ bytes }: EncodedContact) => bytes.length + ADDED_BYTES;
+    const maxBytes = limits.frameBytes - limits.envelopeBytes;
+    return batchesOf(maxBytes, this.#contacts(), bytesOf, limits.contactsInAnnounce);
+  }
+
+  *#contacts(): Iterable<EncodedContact> {
     let count = 0;
     for (const id of this.#given.keys()) {
       const own = this.#parts.contacts.registrations.own(id);
       if (own === undefined) continue;
-      if (++count > limits.relayedIdsPerSession) break;
-      const length = own.bytes.length + ADDED_BYTES;
-      if (batch.length === limits.contactsInAnnounce || bytes + length > limits.frameBytes) {
-        yield batch;
-        batch = [];
-        bytes = limits.envelopeBytes;
-      }
-      batch.push(own);
-      bytes += length;
+      if (++count > limits.relayedIdsPerSession) return;
+      yield own;
     }
-    if (batch.length > 0) yield batch;
   }
 
-  /** Whether a holder would take another announce of the same version for a repetition by a node that is not the host. */
+  /** Whether a holder would take another announce of this version for a replay by a third party. */
   #isEcho(own: EncodedContact): boolean {
     const { admission, self } = this.#parts;
     const { id } = self.contact;

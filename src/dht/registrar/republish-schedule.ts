@@ -1,4 +1,7 @@
-// When holders are to be told again: three times and more in the time for which they keep a registration, and soon where too few have heard.
+// The timers of republishing (republish-triggers.ts has the events). After each announce, the next is due:
+// - normally after limits.republishMs (20 minutes), halved until a lifetime has at least three periods;
+// - after 10 seconds, if no holder has acknowledged it;
+// - after 9 seconds and then with exponential backoff, if too few holders have acknowledged it.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -6,45 +9,41 @@ import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
-import type { AckLevel } from './ack-level.js';
 import { DueList } from './due-list.js';
+import type { AckLevel } from './publish/acks.js';
+import type { Publisher } from './publish/publisher.js';
 
-/** After an announce that no holder has heard. */
+/** The delay after an announce that no holder has acknowledged. */
 const RETRY_MS = 10_000;
 /**
- * Where too few holders have heard, the first period is the usual one halved so often, 9 seconds; each period after it is twice as long.
- * Holders that were away are told soon after they are back, at the cost of seven announces.
+ * The backoff starts at limits.republishMs / 2 ** 7, about 9 seconds, and doubles each time. It costs seven
+ * announces, and reaches holders soon after they return.
  */
 const FIRST_HALVINGS = 7;
 const JITTER = 0.1;
-/** So many ids change their place in one turn of the event loop: a million would take a second. */
-export const AT_ONCE = 8_192;
-/** Registrations that are due within this part of their period are announced with those that are due, where that makes a sweep. */
-const TOGETHER = 0.25;
+/** Ids that are moved in one turn of the event loop. A million at once would block it for a second. */
+export const BATCH_SIZE = 8_192;
+/** A registration is republished early, by up to this share of its period, if it can join a sweep. */
+const EARLY_SHARE = 0.25;
 
 export interface RepublishScheduleParts {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
-  readonly isWorthSweeping: (count: number) => boolean;
-  /** The holders of these are to be told. */
+  readonly publisher: Pick<Publisher, 'isWorthSweeping'>;
   readonly onDue: (ids: readonly ContactId[]) => void;
 }
 
 export class RepublishSchedule {
   readonly #parts: RepublishScheduleParts;
-  readonly #runtime: Runtime;
-  // Registrations of one period, which is the usual one halved as often as the index says. Their lists are in order of time but for the
-  // jitter. At most as many as there are halvings from the longest lifetime to the shortest; bounded by the registrations.
+  // One list per period. The index says how often limits.republishMs is halved. Bounded by the registrations.
   readonly #lists: (DueList<ContactId> | undefined)[];
-  // Registrations of which no holder has heard. Bounded by the registrations.
-  readonly #unheard: DueList<ContactId>;
+  // Ids that no holder has acknowledged. Bounded by the registrations.
+  readonly #retries: DueList<ContactId>;
   // All of the lists above.
   readonly #all: DueList<ContactId>[];
-
-  // Registrations that too few holders have heard of, with the halvings of their present period. Bounded by the registrations.
-  readonly #repairs = new LazyMap<ContactId, number>();
-
-  /** Whether more may be due than was taken last. */
+  // Ids in backoff, with the halvings of their current period. Bounded by the registrations.
+  readonly #backoffs = new LazyMap<ContactId, number>();
+  /** Whether the last batch was full, so that more ids may be due. */
   #isFull = false;
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
@@ -52,11 +51,10 @@ export class RepublishSchedule {
   constructor(parts: RepublishScheduleParts) {
     const { runtime } = parts;
     this.#parts = parts;
-    this.#runtime = runtime;
-    const usual = new DueList<ContactId>(runtime.now());
-    this.#lists = [usual];
-    this.#unheard = new DueList(runtime.now());
-    this.#all = [this.#unheard, usual];
+    const normal = new DueList<ContactId>(runtime.now());
+    this.#lists = [normal];
+    this.#retries = new DueList(runtime.now());
+    this.#all = [this.#retries, normal];
   }
 
   get size(): number {
@@ -67,45 +65,44 @@ export class RepublishSchedule {
     return this.#all.some((list) => list.has(id));
   }
 
-  /** Whether too few holders have heard of the id, a short while ago. */
-  isRepairing(id: ContactId): boolean {
-    return this.#repairs.has(id);
+  isBackingOff(id: ContactId): boolean {
+    return this.#backoffs.has(id);
   }
 
-  /** The holders were told. `lifetimeMs`: for how long they keep the registration. */
+  /** Schedules the next announce of an id that was just sent. `lifetimeMs`: how long holders keep it. */
   set(id: ContactId, ackLevel: AckLevel, lifetimeMs: number): void {
     this.#remove(id);
-    const usual = Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
-    const halvings = ackLevel === 'none' ? usual : this.#halvingsAfter(id, ackLevel, usual);
+    const normal = Math.ceil(Math.log2(limits.registrationMs / lifetimeMs));
+    const halvings = ackLevel === 'none' ? normal : this.#halvingsAfter(id, ackLevel, normal);
     const periodMs = limits.republishMs / 2 ** halvings;
     const isRetried = ackLevel === 'none' && RETRY_MS < periodMs;
-    const dueMs = jittered(this.#runtime, isRetried ? RETRY_MS : periodMs, JITTER);
-    const list = isRetried ? this.#unheard : this.#listOf(halvings);
-    list.set(id, this.#runtime.now() + dueMs);
-    this.#watch();
+    const dueMs = jittered(this.#parts.runtime, isRetried ? RETRY_MS : periodMs, JITTER);
+    const list = isRetried ? this.#retries : this.#listOf(halvings);
+    list.set(id, this.#parts.runtime.now() + dueMs);
+    this.#setAlarm();
   }
 
   delete(id: ContactId): void {
     this.#remove(id);
-    this.#repairs.delete(id);
+    this.#backoffs.delete(id);
   }
 
-  /** The id is registered anew: what holders have heard of it before says nothing. */
-  startAnew(id: ContactId): void {
-    this.#repairs.delete(id);
+  /** The id is registered again, so its earlier acknowledgements no longer count. */
+  resetBackoff(id: ContactId): void {
+    this.#backoffs.delete(id);
   }
 
   #remove(id: ContactId): void {
     for (const list of this.#all) list.delete(id);
   }
 
-  /** After an announce that too few holders heard, periods grow to the usual length step by step, also when the next one reaches enough. */
-  #halvingsAfter(id: ContactId, ackLevel: AckLevel, usual: number): number {
-    const before = this.#repairs.get(id);
-    if (before === undefined && ackLevel === 'enough') return usual;
-    const halvings = Math.max(usual, before === undefined ? FIRST_HALVINGS : before - 1);
-    if (halvings > usual) this.#repairs.set(id, halvings);
-    else this.#repairs.delete(id);
+  /** A backoff runs until it reaches the normal period, even if a later announce gets enough acks. */
+  #halvingsAfter(id: ContactId, ackLevel: AckLevel, normal: number): number {
+    const before = this.#backoffs.get(id);
+    if (before === undefined && ackLevel === 'enough') return normal;
+    const halvings = Math.max(normal, before === undefined ? FIRST_HALVINGS : before - 1);
+    if (halvings > normal) this.#backoffs.set(id, halvings);
+    else this.#backoffs.delete(id);
     return halvings;
   }
 
@@ -113,48 +110,52 @@ export class RepublishSchedule {
     this.#alarm?.cancel();
   }
 
-  /** One alarm for all, at the first that is due. */
-  #watch(): void {
-    const soonest = this.#isFull ? this.#runtime.now() : Math.min(...this.#all.map((list) => list.soonest));
+  /** One alarm serves all ids. It is set to the earliest due time. */
+  #setAlarm(): void {
+    const soonest = this.#isFull
+      ? this.#parts.runtime.now()
+      : Math.min(...this.#all.map((list) => list.soonest));
     if (soonest >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = soonest;
     this.#alarm = this.#parts.alarms.at(soonest, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
       this.#parts.onDue(this.#takeDue());
-      this.#watch();
+      this.#setAlarm();
     });
   }
 
-  /** Takes out what is due, and what is due soon where so many are announced together. Where it is full, the rest follows at once. */
+  /** Takes one batch of due ids. It includes ids that are due soon if that makes a sweep worthwhile. */
   #takeDue(): ContactId[] {
-    const now = this.#runtime.now();
-    const soon = (halvings: number) => now + (TOGETHER * limits.republishMs) / 2 ** halvings;
+    const now = this.#parts.runtime.now();
+    const soon = (halvings: number) => now + (EARLY_SHARE * limits.republishMs) / 2 ** halvings;
     const count = () =>
       this.#lists.reduce((sum, list, halvings) => sum + (list?.count(soon(halvings)) ?? 0), 0);
-    const isSwept = this.#isFull || this.#parts.isWorthSweeping(this.#unheard.count(now) + count());
-    const due = this.#take(AT_ONCE, (halvings) => (isSwept && halvings !== undefined ? soon(halvings) : now));
-    this.#isFull = due.length === AT_ONCE;
+    const isSwept = this.#isFull || this.#parts.publisher.isWorthSweeping(this.#retries.count(now) + count());
+    const due = this.#take(BATCH_SIZE, (halvings) =>
+      isSwept && halvings !== undefined ? soon(halvings) : now,
+    );
+    this.#isFull = due.length === BATCH_SIZE;
     return due;
   }
 
-  /** Takes out registrations, whenever they are due, `most` of them. */
-  takeAny(most: number): ContactId[] {
-    return this.#take(most, () => Number.POSITIVE_INFINITY);
+  /** Takes up to `max` ids, due or not. */
+  takeAny(max: number): ContactId[] {
+    return this.#take(max, () => Number.POSITIVE_INFINITY);
   }
 
-  /** `until`: of each list, by its halvings. */
-  #take(most: number, until: (halvings?: number) => number): ContactId[] {
-    const taken = this.#unheard.take(until(), most);
+  /** `until` returns the latest due time to take from a list. It gets no argument for the retries. */
+  #take(max: number, until: (halvings?: number) => number): ContactId[] {
+    const taken = this.#retries.take(until(), max);
     for (const [halvings, list] of this.#lists.entries())
-      if (list !== undefined) taken.push(...list.take(until(halvings), most - taken.length));
+      if (list !== undefined) taken.push(...list.take(until(halvings), max - taken.length));
     return taken;
   }
 
   #listOf(halvings: number): DueList<ContactId> {
     const known = this.#lists[halvings];
     if (known !== undefined) return known;
-    const list = new DueList<ContactId>(this.#runtime.now());
+    const list = new DueList<ContactId>(this.#parts.runtime.now());
     this.#lists[halvings] = list;
     this.#all.push(list);
     return list;

@@ -1,30 +1,22 @@
-// Registers exact versions of contacts for extensions. Unlike `register`, it makes no version by itself.
+// Lets extensions register exact versions of contacts. Unlike `register`, it never creates a newer version.
 
 import type { Contact, ContactInput } from '../../base/contracts/contact.js';
 import type { PackedContact, Versions } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Contacts } from '../contacts/contacts.js';
 import type { Caller } from './announce-queue.js';
-import type { Registering } from './calls/register-call.js';
+import type { CallParts } from './calls/call.js';
+import { type Registering, registerVersion } from './calls/register-call.js';
+import { endRegistration } from './calls/unregister-call.js';
 import type { ContactBuilder } from './contact-builder.js';
-import type { Withdrawals } from './withdrawals.js';
-
-export interface ExactVersionsParts {
-  readonly contacts: Contacts;
-  readonly entities: ContactBuilder;
-  readonly announce: (contact: EncodedContact, call: Registering) => void;
-  readonly release: (contact: EncodedContact, caller: Caller) => void;
-  readonly withdrawals: Pick<Withdrawals, 'withdraw'>;
-}
 
 const ignore = () => {};
 const NO_CALLER: Caller = { onDone: ignore, onAbort: ignore };
 
 export class ExactVersions implements Versions {
-  readonly #parts: ExactVersionsParts;
+  readonly #parts: CallParts;
 
-  constructor(parts: ExactVersionsParts) {
+  constructor(parts: CallParts) {
     this.#parts = parts;
   }
 
@@ -33,8 +25,8 @@ export class ExactVersions implements Versions {
   }
 
   next(contact: ContactInput, known: Contact | undefined): PackedContact {
-    const { entities } = this.#parts;
-    return entities.nextOf(known && EncodedContact.from(known), entities.read(contact));
+    const { builder } = this.#parts;
+    return builder.nextOf(known && EncodedContact.from(known), builder.read(contact));
   }
 
   own(id: ContactId): EncodedContact | undefined {
@@ -47,11 +39,11 @@ export class ExactVersions implements Versions {
   }
 
   publish(packed: PackedContact, onDone: () => void = ignore): void {
-    const { contacts, entities, announce } = this.#parts;
+    const { contacts, builder } = this.#parts;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
     // The arbiter must not choose between this version and the one that it replaces.
     if (contacts.registrations.has(contact.id)) contacts.registrations.set(contact, contact, 0);
-    announce(contact, new Publication(contact, entities, onDone));
+    registerVersion(this.#parts, contact, new Publication(contact, builder, onDone));
   }
 
   reinstate(id: ContactId): void {
@@ -62,11 +54,11 @@ export class ExactVersions implements Versions {
 
   withdraw(id: ContactId): void {
     const own = this.own(id);
-    if (own !== undefined) this.#parts.release(own, NO_CALLER);
+    if (own !== undefined) endRegistration(this.#parts, own, 'release', NO_CALLER);
   }
 
   retract({ contact }: PackedContact): void {
-    const withdrawal = this.#parts.entities.withdrawalOf(EncodedContact.from(contact));
+    const withdrawal = this.#parts.builder.withdrawalOf(EncodedContact.from(contact));
     if (withdrawal !== undefined) this.#parts.withdrawals.withdraw(withdrawal, NO_CALLER);
   }
 }
@@ -74,16 +66,16 @@ export class ExactVersions implements Versions {
 class Publication implements Registering {
   readonly onDone: () => void;
   readonly #contact: EncodedContact;
-  readonly #entities: ContactBuilder;
+  readonly #builder: ContactBuilder;
 
-  constructor(contact: EncodedContact, entities: ContactBuilder, onDone: () => void) {
+  constructor(contact: EncodedContact, builder: ContactBuilder, onDone: () => void) {
     this.#contact = contact;
-    this.#entities = entities;
+    this.#builder = builder;
     this.onDone = onDone;
   }
 
   get given(): EncodedContact {
-    return this.#entities.read(this.#contact.contact);
+    return this.#builder.read(this.#contact.contact);
   }
 
   get lifetimeSeconds(): number | undefined {

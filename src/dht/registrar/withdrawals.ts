@@ -1,140 +1,134 @@
-// Contacts that are no longer registered here, until their holders have been told; again where too few of them have heard.
+// Sends the withdrawals of ended registrations, and repeats them with backoff if too few holders acknowledge.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import type { Abortable } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { AckLevel } from './ack-level.js';
 import { AnnounceQueue, type AnnounceQueueParts, type Caller } from './announce-queue.js';
-import { AT_ONCE, RepublishSchedule } from './republish-schedule.js';
+import type { AckLevel } from './publish/acks.js';
+import type { Publisher } from './publish/publisher.js';
+import { BATCH_SIZE, RepublishSchedule } from './republish-schedule.js';
 
-export interface WithdrawalsParts
-  extends Omit<AnnounceQueueParts, 'onDone' | 'onDeserted' | 'tell' | 'sweep'> {
-  readonly tell: (contact: EncodedContact, signal: Abortable) => Promise<AckLevel>;
-  /** `contactOf`: what is withdrawn of an id; `undefined` when it is registered again. */
-  readonly sweep: (
-    contactOf: (id: ContactId) => EncodedContact | undefined,
-    ...rest: Parameters<AnnounceQueueParts['sweep']>
-  ) => Promise<void>;
+export interface WithdrawalsParts extends Pick<AnnounceQueueParts, 'runtime' | 'alarms'> {
+  readonly publisher: Pick<Publisher, 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'>;
 }
 
-/** All that was registered, when the node closes. */
-interface Farewell {
+/** The state of `withdrawAll`, while the node closes. */
+interface Shutdown {
   readonly registered: Map<ContactId, EncodedContact>;
   readonly withdrawalOf: (registered: EncodedContact) => EncodedContact | undefined;
-  isHeard: boolean;
+  hasAck: boolean;
   readonly end: () => void;
 }
 
 export class Withdrawals {
   readonly #parts: WithdrawalsParts;
-  // Bounded by what was registered.
+  // Bounded by the former registrations.
   readonly #contacts = new LazyMap<ContactId, EncodedContact>();
-  readonly #announceQueue: AnnounceQueue;
-  readonly #renewals: RepublishSchedule;
-  #farewell: Farewell | undefined;
+  readonly #queue: AnnounceQueue;
+  readonly #schedule: RepublishSchedule;
+  #shutdown: Shutdown | undefined;
 
   constructor(parts: WithdrawalsParts) {
     this.#parts = parts;
-    this.#announceQueue = new AnnounceQueue({
+    this.#queue = new AnnounceQueue({
       ...parts,
-      tell: async (id, signal) => {
+      send: async (id, signal) => {
         const contact = this.#contactOf(id);
-        return contact === undefined ? 'none' : parts.tell(contact, signal);
+        return contact === undefined ? 'none' : parts.publisher.withdraw(contact, signal);
       },
-      sweep: (...rest) => parts.sweep((id) => this.#contactOf(id), ...rest),
+      sweep: (...rest) => parts.publisher.withdrawMany((id) => this.#contactOf(id), ...rest),
       onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
-      onDeserted: () => this.#farewell?.end(),
+      onNoNodes: () => this.#shutdown?.end(),
     });
-    this.#renewals = new RepublishSchedule({ ...parts, onDue: (ids) => this.#announceQueue.add(ids) });
+    this.#schedule = new RepublishSchedule({ ...parts, onDue: (ids) => this.#queue.add(ids) });
   }
 
   get size(): number {
     return this.#contacts.size;
   }
 
-  /** Tells the holders. The caller is done when they were told, or at once when no other node is known: then they are told as soon as one is. */
+  /** The caller is done when the withdrawal was sent, or at once if the routing table is empty. */
   withdraw(contact: EncodedContact, caller: Caller): void {
     this.#contacts.set(contact.id, contact);
-    this.#renewals.delete(contact.id);
-    if (this.#parts.hasNodes()) return this.#announceQueue.join(contact.id, caller);
-    this.#announceQueue.add([contact.id]);
+    this.#schedule.delete(contact.id);
+    if (this.#parts.publisher.hasNodes()) return this.#queue.join(contact.id, caller);
+    this.#queue.add([contact.id]);
     caller.onDone();
   }
 
   /**
-   * Withdraws all that was registered, and ends what is being withdrawn. Resolves when the holders were told, when the first of them
-   * cannot be reached, or when the last node has left. `withdrawalOf`: what holders are told; asked when it is told, since signing a million would take minutes.
+   * Withdraws all registrations, and sends pending withdrawals one last time. Resolves when all were sent,
+   * when the first one gets no ack, or when the routing table becomes empty. `withdrawalOf` is called just
+   * before sending, since signing a million withdrawals in advance would take minutes.
    */
   withdrawAll(
     registered: Map<ContactId, EncodedContact>,
-    withdrawalOf: Farewell['withdrawalOf'],
+    withdrawalOf: Shutdown['withdrawalOf'],
   ): Promise<void> {
     return new Promise((end) => {
-      this.#farewell = { registered, withdrawalOf, isHeard: false, end };
+      this.#shutdown = { registered, withdrawalOf, hasAck: false, end };
       void this.#addAll(registered.keys());
-      for (const id of this.#contacts.keys())
-        if (!this.#announceQueue.isTelling(id)) this.#announceQueue.add([id]);
+      for (const id of this.#contacts.keys()) if (!this.#queue.isSending(id)) this.#queue.add([id]);
     });
   }
 
-  /** Adds the first ones at once, the others in slices. */
+  /** Enqueues one batch per turn of the event loop, the first one synchronously. */
   async #addAll(ids: Iterable<ContactId>): Promise<void> {
-    let some: ContactId[] = [];
+    let batch: ContactId[] = [];
     for (const id of ids) {
-      if (some.push(id) < AT_ONCE) continue;
-      this.#announceQueue.add(some);
-      some = [];
+      if (batch.push(id) < BATCH_SIZE) continue;
+      this.#queue.add(batch);
+      batch = [];
       await new Promise<void>((resolve) => void this.#parts.runtime.setTimer(0, resolve));
-      if (this.#farewell === undefined) return;
+      if (this.#shutdown === undefined) return;
     }
-    this.#announceQueue.add(some);
+    this.#queue.add(batch);
   }
 
-  /** The id is registered again: its holders hear of that instead. Returns whether they had still to hear of the withdrawal. */
+  /** Cancels the withdrawal of an id that is registered again. Returns whether one was pending. */
   forget(id: ContactId): boolean {
     if (!this.#contacts.delete(id)) return false;
-    this.#renewals.delete(id);
-    this.#announceQueue.forget(id);
+    this.#schedule.delete(id);
+    this.#queue.forget(id);
     return true;
   }
 
-  /** Another node has become known. */
+  /** A node has entered the routing table. */
   onNodes(): void {
-    this.#announceQueue.run();
+    this.#queue.run();
   }
 
   close(): void {
-    this.#announceQueue.close();
-    this.#renewals.close();
+    this.#queue.close();
+    this.#schedule.close();
     this.#contacts.clear();
-    this.#farewell = undefined;
+    this.#shutdown = undefined;
   }
 
   #contactOf(id: ContactId): EncodedContact | undefined {
     const known = this.#contacts.get(id);
-    const registered = this.#farewell?.registered.get(id);
+    const registered = this.#shutdown?.registered.get(id);
     if (known !== undefined || registered === undefined) return known;
-    const withdrawal = this.#farewell?.withdrawalOf(registered);
+    const withdrawal = this.#shutdown?.withdrawalOf(registered);
     if (withdrawal !== undefined) this.#contacts.set(id, withdrawal);
     return withdrawal;
   }
 
-  /** Where holders have not heard after several attempts, the contact expires by itself. */
+  /** A withdrawal is given up when its backoff ends. The remaining replicas expire. */
   #onDone(id: ContactId, ackLevel: AckLevel): void {
-    if (this.#announceQueue.isWaiting(id)) return;
-    const isToldEnough = ackLevel === 'enough' && !this.#renewals.isRepairing(id);
-    if (this.#farewell === undefined && !isToldEnough && this.#contacts.has(id)) {
-      this.#renewals.set(id, ackLevel === 'none' ? 'few' : ackLevel, limits.registrationMs);
-      if (this.#renewals.isRepairing(id)) return;
+    if (this.#queue.isWaiting(id)) return;
+    const isAcked = ackLevel === 'enough' && !this.#schedule.isBackingOff(id);
+    if (this.#shutdown === undefined && !isAcked && this.#contacts.has(id)) {
+      this.#schedule.set(id, ackLevel === 'none' ? 'few' : ackLevel, limits.registrationMs);
+      if (this.#schedule.isBackingOff(id)) return;
     }
-    this.#renewals.delete(id);
+    this.#schedule.delete(id);
     this.#contacts.delete(id);
-    if (this.#farewell === undefined) return;
-    const { registered, end } = this.#farewell;
+    if (this.#shutdown === undefined) return;
+    const { registered, end } = this.#shutdown;
     registered.delete(id);
-    this.#farewell.isHeard ||= ackLevel !== 'none';
-    if (!this.#farewell.isHeard || registered.size + this.#contacts.size === 0) end();
+    this.#shutdown.hasAck ||= ackLevel !== 'none';
+    if (!this.#shutdown.hasAck || registered.size + this.#contacts.size === 0) end();
   }
 }

@@ -3,8 +3,8 @@ import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { limits } from '../../../src/base/limits.js';
 import { abortable } from '../../../src/base/runtime/abort.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import type { AckLevel } from '../../../src/dht/registrar/ack-level.js';
 import { AnnounceQueue } from '../../../src/dht/registrar/announce-queue.js';
+import type { AckLevel } from '../../../src/dht/registrar/publish/acks.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { whenDone } from '../../support/callers.js';
 import { idOf } from '../../support/ids.js';
@@ -27,7 +27,7 @@ class Telling {
   readonly turns = new AnnounceQueue({
     runtime: this.runtime,
     alarms: new Alarms(this.runtime),
-    tell: async (id) => {
+    send: async (id) => {
       this.told.push(id);
       await this.runtime.sleep(10);
       return 'enough';
@@ -40,8 +40,7 @@ class Telling {
       if (this.isGivenUp) throw new Error('given up');
       onSwept(ids.slice(2), 'enough');
     },
-    isWorthSweeping: (count) => count > limits.announcesAtOnce,
-    hasNodes: () => this.hasNodes,
+    publisher: { isWorthSweeping: (count) => count > limits.announcesAtOnce, hasNodes: () => this.hasNodes },
     onDone: (id, ackLevel) => {
       this.done.push([id, ackLevel]);
       const { events } = this.runtime;
@@ -107,13 +106,12 @@ describe('AnnounceQueue', () => {
       const turns = new AnnounceQueue({
         runtime,
         alarms: new Alarms(runtime),
-        tell: (_id, signal) => {
+        send: (_id, signal) => {
           told++;
           return abortable(new Promise(() => {}), signal);
         },
         sweep: async () => {},
-        isWorthSweeping: () => false,
-        hasNodes: () => true,
+        publisher: { isWorthSweeping: () => false, hasNodes: () => true },
         onDone: () => {},
       });
       const outdated = join(turns, idOf('a'));

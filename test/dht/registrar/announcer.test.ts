@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
-import type { AckLevel } from '../../../src/dht/registrar/ack-level.js';
 import { Announcer } from '../../../src/dht/registrar/announcer.js';
+import type { AckLevel } from '../../../src/dht/registrar/publish/acks.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { whenDone } from '../../support/callers.js';
 import { expectCode } from '../../support/expect-code.js';
@@ -34,21 +34,22 @@ class Announcing {
   readonly announcer = new Announcer({
     runtime: this.runtime,
     alarms: new Alarms(this.runtime),
-    tell: async (id) => {
-      this.announced.push([id, this.runtime.now() - this.startMs]);
-      this.mostAtOnce = Math.max(this.mostAtOnce, ++this.running);
-      await this.runtime.sleep(this.announceMs);
-      this.running--;
-      return this.ackLevel;
-    },
-    isRegistered: (id) => !this.unregistered.has(id),
-    lifetimeMs: () => this.lifetimeMs,
-    hasNodes: () => this.hasNodes,
-    isWorthSweeping: (count) => count >= this.sweptFrom,
-    sweep: async (ids, onSwept) => {
-      this.sweeps.push(ids.length);
-      for (const id of ids) this.announced.push([id, this.runtime.now() - this.startMs]);
-      onSwept(ids, this.ackLevel);
+    registrations: { has: (id) => !this.unregistered.has(id), lifetimeMs: () => this.lifetimeMs },
+    publisher: {
+      announce: async (id) => {
+        this.announced.push([id, this.runtime.now() - this.startMs]);
+        this.mostAtOnce = Math.max(this.mostAtOnce, ++this.running);
+        await this.runtime.sleep(this.announceMs);
+        this.running--;
+        return this.ackLevel;
+      },
+      hasNodes: () => this.hasNodes,
+      isWorthSweeping: (count) => count >= this.sweptFrom,
+      announceMany: async (ids, onSwept) => {
+        this.sweeps.push(ids.length);
+        for (const id of ids) this.announced.push([id, this.runtime.now() - this.startMs]);
+        onSwept(ids, this.ackLevel);
+      },
     },
   });
 
@@ -139,7 +140,7 @@ describe('Announcer', () => {
       const ids = Array.from({ length: 20_000 }, (_, i) => idOf(`n${i}`));
       await announcing.runtime.run(Promise.all(ids.map((id) => announceAt(announcing.announcer, id))));
       await announcing.runtime.advance(1.2 * limits.republishMs);
-      announcing.announcer.allAgain();
+      announcing.announcer.republishAll();
       await announcing.runtime.advance(12 * SECOND);
       expect(announcing.sweeps.slice(1)).to.deep.equal([ids.length, ids.length]);
     });
@@ -174,7 +175,7 @@ describe('Announcer', () => {
     const announcing = new Announcing();
     await announcing.announce('a');
     announcing.hasNodes = false;
-    announcing.announcer.allAgain();
+    announcing.announcer.republishAll();
     await announcing.runtime.advance(12 * SECOND);
     expect(announcing.announcer.isHeld(idOf('a'))).to.equal(true);
     expect(announcing.timesOf('a')).to.have.length(1);
@@ -252,7 +253,7 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       await announcing.announce('a');
       for (let i = 0; i < 20; i++) {
-        announcing.announcer.repeat(idOf('a'));
+        announcing.announcer.republishThrottled(idOf('a'));
         await announcing.runtime.advance(SECOND);
       }
       const repeats = announcing.timesOf('a').slice(1);
@@ -276,7 +277,7 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       for (let times = 0; times < 2; times++) {
         await announcing.announce('a');
-        announcing.announcer.repeat(idOf('a'));
+        announcing.announcer.republishThrottled(idOf('a'));
         await announcing.runtime.advance(SECOND);
         announcing.announcer.forget(idOf('a'));
       }
@@ -321,7 +322,7 @@ describe('Announcer', () => {
       await announcing.announce('a');
       announcing.announcer.close();
       await expectCode(announceAt(announcing.announcer, idOf('a')), 'ERR_CLOSED');
-      announcing.announcer.repeat(idOf('a'));
+      announcing.announcer.republishThrottled(idOf('a'));
       announcing.announcer.onNodes();
       await announcing.runtime.advance(2 * limits.republishMs);
       expect(announcing.timesOf('a')).to.have.length(1);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
-import type { AckLevel } from '../../../src/dht/registrar/ack-level.js';
+import type { AckLevel } from '../../../src/dht/registrar/publish/acks.js';
 import { Withdrawals } from '../../../src/dht/registrar/withdrawals.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { whenDone } from '../../support/callers.js';
@@ -22,22 +22,24 @@ class Withdrawing {
   readonly withdrawals = new Withdrawals({
     runtime: this.runtime,
     alarms: new Alarms(this.runtime),
-    tell: async (contact) => {
-      this.told.push(contact);
-      await this.runtime.sleep(10);
-      return this.ackLevel;
+    publisher: {
+      withdraw: async (contact) => {
+        this.told.push(contact);
+        await this.runtime.sleep(10);
+        return this.ackLevel;
+      },
+      withdrawMany: async (contactOf, ids, onSwept) => {
+        this.sweeps++;
+        await this.runtime.sleep(10);
+        for (const id of ids) {
+          const contact = contactOf(id);
+          if (contact !== undefined) this.told.push(contact);
+        }
+        onSwept(ids, this.ackLevel);
+      },
+      isWorthSweeping: (count) => count > limits.announcesAtOnce,
+      hasNodes: () => this.hasNodes,
     },
-    sweep: async (contactOf, ids, onSwept) => {
-      this.sweeps++;
-      await this.runtime.sleep(10);
-      for (const id of ids) {
-        const contact = contactOf(id);
-        if (contact !== undefined) this.told.push(contact);
-      }
-      onSwept(ids, this.ackLevel);
-    },
-    isWorthSweeping: (count) => count > limits.announcesAtOnce,
-    hasNodes: () => this.hasNodes,
   });
 }
 

@@ -1,33 +1,79 @@
-// One call of the application, from the queue to its outcome. It is an object with steps, not an async function: hundreds of thousands may
-// wait at once, and suspended functions with their promises take several times the memory (bench: `memory --loop`).
+// The base class of `register` and `unregister` calls, and their queue. A call is a state machine instead of
+// an async function: hundreds of thousands may wait at once, and suspended functions take several times the
+// memory (bench: `memory --loop`).
 
+import type { Runtime } from '../../../base/contracts/runtime.js';
+import type { DisgoverError } from '../../../base/errors.js';
 import { unwait, wait } from '../../../base/runtime/abort.js';
+import { TimeSlicer } from '../../../base/runtime/time-slicer.js';
+import type { Relays } from '../../relay/relays.js';
 import type { Caller } from '../announce-queue.js';
+import type { Announcer } from '../announcer.js';
+import type { ContactBuilder } from '../contact-builder.js';
+import type { RegistrarParts } from '../parts.js';
+import type { RelayedEntities } from '../relayed-entities.js';
+import type { Withdrawals } from '../withdrawals.js';
+import type { Overlaps } from './overlaps.js';
+
+export interface CallParts extends Pick<RegistrarParts, 'self' | 'contacts' | 'reports'> {
+  readonly calls: CallQueue;
+  readonly overlaps: Overlaps;
+  readonly builder: ContactBuilder;
+  readonly announcer: Announcer;
+  readonly withdrawals: Withdrawals;
+  readonly relays: Relays;
+  readonly relayed: RelayedEntities;
+}
 
 /** A call that is `done` or `failed` waits for `resume`. */
 type State = 'queued' | 'waiting' | 'done' | 'failed' | 'ended';
 
-/** A call, as its queues see it. No method throws. */
-export interface Queued extends Caller {
-  begin(): void;
-  resume(): void;
+type QueuedCall = Pick<Call<unknown>, 'begin' | 'resume' | 'onAbort'>;
+
+/** Begins calls in the order in which they were made. Many calls at once begin and end in time slices. */
+export class CallQueue {
+  /** Once set, it rejects every call that has yet to begin or to register its contact. */
+  closedBy: DisgoverError | undefined;
+  readonly #beginning: TimeSlicer<QueuedCall>;
+  // A separate queue, so that an aborted call does not wait until all others have begun.
+  readonly #resuming: TimeSlicer<QueuedCall>;
+
+  constructor(runtime: Runtime) {
+    this.#resuming = new TimeSlicer(runtime, (call) => call.resume());
+    this.#beginning = new TimeSlicer(runtime, (call) =>
+      this.closedBy === undefined ? call.begin() : call.onAbort(this.closedBy),
+    );
+  }
+
+  start<Result>(call: Call<Result>): Promise<Result> {
+    if (this.#beginning.tryNow(call)) return call.result;
+    try {
+      call.copyArguments();
+      this.#beginning.add(call);
+    } catch (error) {
+      call.onAbort(error);
+    }
+    return call.result;
+  }
+
+  /** Resumes the call asynchronously, so that it never runs inside the code that reports its outcome. */
+  resumeLater(call: QueuedCall): void {
+    this.#resuming.add(call);
+  }
 }
 
-/** Has the call resumed later: it never goes on within the code that tells it an outcome. */
-export type Wake = (call: Queued) => void;
-
-export abstract class Call<Result> implements Queued {
+export abstract class Call<Result> implements Caller {
   readonly result: Promise<Result>;
+  protected readonly parts: CallParts;
   protected readonly signal: AbortSignal | undefined;
-  readonly #wake: Wake;
   #resolve!: (result: Result) => void;
   #reject!: (reason: unknown) => void;
   #state: State = 'queued';
   #reason: unknown;
 
-  /** `signal` has not aborted. */
-  constructor(wake: Wake, signal: AbortSignal | undefined) {
-    this.#wake = wake;
+  /** `signal` must not be aborted yet. */
+  constructor(parts: CallParts, signal: AbortSignal | undefined) {
+    this.parts = parts;
     this.signal = signal;
     this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -36,14 +82,14 @@ export abstract class Call<Result> implements Queued {
     if (signal !== undefined) wait(signal, this);
   }
 
-  /** Copies the arguments: the call has to queue, and the application may change them meanwhile. @throws where they cannot be read. */
+  /** Copies the arguments, since the application may change them while the call is queued. May throw. */
   abstract copyArguments(): void;
 
   /** A step returns the result, or `undefined` to wait for `onDone`. A step that throws rejects the call. */
   protected abstract firstStep(): Result | undefined;
   protected abstract nextStep(): Result | undefined;
 
-  /** Runs once, before the application sees the outcome. Does not throw. */
+  /** Runs once, before the application sees the outcome. Must not throw. */
   protected cleanUp(_hasFailed: boolean): void {}
 
   begin(): void {
@@ -58,14 +104,14 @@ export abstract class Call<Result> implements Queued {
   onDone(): void {
     if (this.#state !== 'waiting') return;
     this.#state = 'done';
-    this.#wake(this);
+    this.parts.calls.resumeLater(this);
   }
 
   onAbort(reason: unknown): void {
     if (this.#state !== 'queued' && this.#state !== 'waiting') return;
     this.#state = 'failed';
     this.#reason = reason;
-    this.#wake(this);
+    this.parts.calls.resumeLater(this);
   }
 
   #run(step: () => Result | undefined): void {
@@ -73,8 +119,8 @@ export abstract class Call<Result> implements Queued {
     let result: Result | undefined;
     try {
       result = step.call(this);
-    } catch (fault) {
-      return this.#fail(fault);
+    } catch (error) {
+      return this.#fail(error);
     }
     if (result === undefined) return;
     this.#end(false);

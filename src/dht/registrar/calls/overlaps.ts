@@ -1,5 +1,5 @@
-// Calls for one id may overlap: the last one decides. While a call of `register` runs, its next announce may still win against the contact
-// of another node, so a displacement is reported when the last call has ended.
+// Orders concurrent calls for one id: the last call wins. It also delays the event `displaced` until the last
+// `register` has ended, since a running call may still win against the rival contact.
 
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { LazyMap } from '../../../base/runtime/lazy-map.js';
@@ -7,24 +7,24 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Displacement } from '../../contacts/conflict.js';
 import type { LocalRegistrations } from '../../contacts/local-registrations.js';
 
-/** Calls of `register` for one id that are under way at the same time. */
+/** The concurrent calls of `register` for one id. */
 export interface Overlap {
   readonly id: ContactId;
   calls: number;
-  /** The number of the last call, of either kind, that has begun. */
+  /** The sequence number of the last `register` or `unregister` that has begun. */
   last: number;
-  /** The number of the last call that has changed what is registered. */
+  /** The sequence number of the last call that has changed the registration. */
   decidedBy: number;
-  /** One of the calls has registered the id anew, and none has succeeded since. */
+  /** One of the calls has created the registration, and no call has succeeded since. */
   isTentative: boolean;
-  /** The standing contact of the last displacement during the calls. */
+  /** The last rival contact that has won during the calls. */
   displacedBy: EncodedContact | undefined;
 }
 
 export class Overlaps {
   readonly #registrations: LocalRegistrations;
   readonly #onDisplaced: (displacement: Displacement) => void;
-  // Bounded by the calls of the application that are under way.
+  // Bounded by the application's running calls.
   readonly #open = new LazyMap<ContactId, Overlap>();
 
   constructor(registrations: LocalRegistrations, onDisplaced: (displacement: Displacement) => void) {
@@ -32,13 +32,13 @@ export class Overlaps {
     this.#onDisplaced = onDisplaced;
   }
 
-  /** How many ids have a call of `register` under way. */
+  /** The number of ids with a running `register`. */
   get size(): number {
     return this.#open.size;
   }
 
-  /** A call of `register` begins. Its number is `last` of the result. */
-  enter(id: ContactId): Overlap {
+  /** A `register` begins. Its sequence number is `last` of the result. */
+  begin(id: ContactId): Overlap {
     const overlap = this.#open.get(id) ?? {
       id,
       calls: 0,
@@ -52,8 +52,8 @@ export class Overlaps {
     return overlap;
   }
 
-  /** A call of `register` ends. The last one reports a displacement that has lasted. */
-  leave(overlap: Overlap): void {
+  /** A `register` ends. The last one reports the displacement if the rival is still the current contact. */
+  end(overlap: Overlap): void {
     if (--overlap.calls > 0) return;
     const { id, displacedBy } = overlap;
     this.#open.delete(id);
@@ -63,16 +63,16 @@ export class Overlaps {
     if (this.#registrations.current(id)?.equals(displacedBy)) this.displaced(own, displacedBy);
   }
 
-  /** The id is unregistered: calls of `register` that are still under way change nothing any more. */
+  /** The id is unregistered, so running calls of `register` must no longer change it. */
   overrule(id: ContactId): void {
     const overlap = this.#open.get(id);
     if (overlap !== undefined) overlap.decidedBy = ++overlap.last;
   }
 
-  /** `standing` has taken the place of the registration with its id. */
-  displaced(own: EncodedContact, standing: EncodedContact): void {
+  /** `winner` has displaced the registration `own`. */
+  displaced(own: EncodedContact, winner: EncodedContact): void {
     const overlap = this.#open.get(own.id);
-    if (overlap === undefined) this.#onDisplaced({ own: own.contact, standing: standing.contact });
-    else overlap.displacedBy = standing;
+    if (overlap === undefined) this.#onDisplaced({ own: own.contact, standing: winner.contact });
+    else overlap.displacedBy = winner;
   }
 }

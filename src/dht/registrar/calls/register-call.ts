@@ -1,46 +1,44 @@
-// A call of `register`: announces the contact, and a later version of it where another contact is in its way.
+// One call of `register`. It announces the contact, and then a newer version if holders have a rival contact.
+// A failed call rolls back a new registration, but keeps a contact that has replaced an earlier one.
 
 import type { RegisterOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
+import { DisgoverError, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
-import type { Contacts } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
-import type { ContactBuilder } from '../contact-builder.js';
-import { Call, type Wake } from './call.js';
-import type { Overlap, Overlaps } from './overlaps.js';
+import { Call, type CallParts } from './call.js';
+import type { Overlap } from './overlaps.js';
+import { UnregisterCall } from './unregister-call.js';
 
-export interface RegisterParts {
-  readonly wake: Wake;
-  readonly contacts: Contacts;
-  readonly entities: ContactBuilder;
-  readonly overlaps: Overlaps;
-  /** Resolves when it is known where entities can be asked for. Absent where that is known already. */
-  readonly ready: () => Promise<void> | undefined;
-  /** Registers the contact. The call is done when the holders were told. @throws what the call of `register` does. */
-  readonly announce: (contact: EncodedContact, call: Registering) => void;
-  /** Ends the registration of a call that has failed. Does not throw. */
-  readonly takeBack: (id: ContactId) => void;
-}
-
-/** A call of `register` whose contact has been checked. */
 export interface Registering extends Caller {
-  /** As the application wrote it. */
+  /** The contact as the application wrote it. */
   readonly given: EncodedContact;
   readonly lifetimeSeconds: number | undefined;
 }
 
-/** The first may meet a newer contact at some holders, and the second a still newer one at others. */
+/** Stores the contact and announces it. The call is done when it was sent. @throws if it is refused. */
+export function registerVersion(parts: CallParts, contact: EncodedContact, call: Registering): void {
+  const { contacts, self, relayed, announcer, withdrawals } = parts;
+  const { id } = contact;
+  const observed = contacts.register(contact);
+  if (observed instanceof Refusal) throw DisgoverError.from(observed);
+  const registered = contacts.registrations.own(id);
+  if (registered !== undefined) registered.lifetimeSeconds = call.lifetimeSeconds;
+  if (self.isDialOnly) relayed.keep(call.given);
+  announcer.announce(id, call, withdrawals.forget(id));
+}
+
+/** Announces per call. Each may discover a still newer rival at other holders. */
 const ATTEMPTS = 3;
 
 export class RegisterCall extends Call<Contact> implements Registering {
   readonly lifetimeSeconds: number | undefined;
-  readonly #parts: RegisterParts;
-  /** The contact of the application, or what `ContactBuilder.read` has made of it. */
+  /** The application's argument; after `ContactBuilder.read`, its encoded form. */
   #given: unknown;
-  /** From the first step on: the calls for the same id, and the number of this one among them. */
+  /** The running calls for the same id, and this call's sequence number among them. Set by the first step. */
   #overlap: Overlap | undefined;
   #number = 0;
   /** The version that was announced last. */
@@ -49,18 +47,16 @@ export class RegisterCall extends Call<Contact> implements Registering {
   /** Whether the id was not registered before this call. */
   #isNew = false;
 
-  constructor(parts: RegisterParts, contact: unknown, { signal, ttlMs }: RegisterOptions) {
-    super(parts.wake, signal);
-    this.#parts = parts;
+  constructor(parts: CallParts, contact: unknown, { signal, ttlMs }: RegisterOptions) {
+    super(parts, signal);
     this.#given = contact;
-    const isUsual = ttlMs === undefined || ttlMs === limits.registrationMs;
-    this.lifetimeSeconds = isUsual ? undefined : Math.ceil(ttlMs / 1_000);
+    const isDefault = ttlMs === undefined || ttlMs === limits.registrationMs;
+    this.lifetimeSeconds = isDefault ? undefined : Math.ceil(ttlMs / 1_000);
   }
 
   /** @throws as `ContactBuilder.read`. */
   get given(): EncodedContact {
-    const given =
-      this.#given instanceof EncodedContact ? this.#given : this.#parts.entities.read(this.#given);
+    const given = this.#given instanceof EncodedContact ? this.#given : this.parts.builder.read(this.#given);
     this.#given = given;
     return given;
   }
@@ -70,24 +66,26 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected firstStep(): Contact | undefined {
-    this.#overlap = this.#parts.overlaps.enter(this.given.id);
+    this.#overlap = this.parts.overlaps.begin(this.given.id);
     this.#number = this.#overlap.last;
-    const isReady = this.#parts.ready();
-    if (isReady === undefined) return this.#announceFirst();
-    isReady.then(
+    if (!this.parts.self.isDialOnly) return this.#announceFirst();
+    // The contact has to name its relays.
+    this.parts.relays.ready().then(
       () => this.onDone(),
-      (fault) => this.onAbort(fault),
+      (error) => this.onAbort(error),
     );
     return undefined;
   }
 
   protected nextStep(): Contact | undefined {
-    const { contacts, entities } = this.#parts;
+    const { contacts, builder } = this.parts;
     const announced = this.#announced;
     if (announced === undefined) return this.#announceFirst();
-    const against = this.#decides && this.#attempts < ATTEMPTS ? contacts.displacerOf(announced) : undefined;
-    const next = against && entities.nextAgainst(against, this.given);
-    return next === undefined || next.equals(announced) ? this.#standing(announced) : this.#announce(next);
+    const rival = this.#isLatest && this.#attempts < ATTEMPTS ? contacts.displacerOf(announced) : undefined;
+    const next = rival && builder.nextAgainst(rival, this.given);
+    return next === undefined || next.equals(announced)
+      ? this.#currentContact(announced)
+      : this.#announce(next);
   }
 
   protected override cleanUp(hasFailed: boolean): void {
@@ -95,21 +93,21 @@ export class RegisterCall extends Call<Contact> implements Registering {
     if (overlap === undefined) return;
     overlap.isTentative &&= hasFailed;
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
-    if (haveAllFailed || (hasFailed && this.#isNew && this.#decides)) this.#parts.takeBack(overlap.id);
-    this.#parts.overlaps.leave(overlap);
+    if (haveAllFailed || (hasFailed && this.#isNew && this.#isLatest)) this.#rollBack(overlap.id);
+    this.parts.overlaps.end(overlap);
   }
 
-  /** Whether no later call has changed what is registered. */
-  get #decides(): boolean {
+  /** True until a later call changes the registration. */
+  get #isLatest(): boolean {
     return this.#overlap?.decidedBy === this.#number;
   }
 
   #announceFirst(): Contact | undefined {
-    const { contacts, entities } = this.#parts;
+    const { contacts, builder } = this.parts;
     const overlap = this.#overlap as Overlap;
     const { id } = overlap;
-    const first = entities.nextOf(contacts.latest(id), this.given);
-    if (overlap.decidedBy > this.#number) return this.#standing(first);
+    const first = builder.nextOf(contacts.latest(id), this.given);
+    if (overlap.decidedBy > this.#number) return this.#currentContact(first);
     this.#isNew = !contacts.registrations.has(id);
     overlap.isTentative ||= this.#isNew;
     overlap.decidedBy = this.#number;
@@ -120,14 +118,24 @@ export class RegisterCall extends Call<Contact> implements Registering {
     this.signal?.throwIfAborted();
     this.#announced = version;
     this.#attempts++;
-    this.#parts.announce(version, this);
+    const { closedBy } = this.parts.calls;
+    if (closedBy === undefined) registerVersion(this.parts, version, this);
+    else this.onAbort(closedBy);
   }
 
-  /** The contact that stands; `version` where a later call has unregistered the id. */
-  #standing(version: EncodedContact): Contact {
-    const standing = this.#parts.contacts.registered(version.id) ?? version;
-    const { contact } = standing;
-    standing.forgetParsed(); // kept by the thousand (bench: `memory`)
+  #rollBack(id: ContactId): void {
+    const call = new UnregisterCall(this.parts, id, undefined);
+    call.begin();
+    call.result.catch((error) => {
+      if (error?.code !== 'ERR_CLOSED') this.parts.reports.fault(error);
+    });
+  }
+
+  /** Falls back to `version` if a later call has unregistered the id. */
+  #currentContact(version: EncodedContact): Contact {
+    const current = this.parts.contacts.registered(version.id) ?? version;
+    const { contact } = current;
+    current.forgetParsed(); // saves memory with many registrations (bench: `memory`)
     return contact;
   }
 }

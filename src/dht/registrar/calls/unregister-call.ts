@@ -1,39 +1,47 @@
-// A call of `unregister`: ends the registration, then waits until its holders were told.
+// One call of `unregister`. It ends the registration, then waits until the withdrawal was sent to the
+// holders.
 
+import { DisgoverError, Refusal } from '../../../base/errors.js';
 import { contactIdOf, isIdAlone } from '../../../base/id/contact-id.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
-import type { Contacts } from '../../contacts/contacts.js';
 import type { Caller } from '../announce-queue.js';
-import type { ContactBuilder } from '../contact-builder.js';
-import { Call, type Wake } from './call.js';
-import type { Overlaps } from './overlaps.js';
+import { Call, type CallParts } from './call.js';
 
 /** `unregister`: the arbiter may keep a known contact instead. `release`: the registration ends in any case. */
-export type Ending = 'unregister' | 'release';
+type Ending = 'unregister' | 'release';
 
-export interface UnregisterParts {
-  readonly wake: Wake;
-  readonly contacts: Contacts;
-  readonly entities: ContactBuilder;
-  readonly overlaps: Overlaps;
-  /**
-   * Ends the registration of the contact's id at once. The caller is done when the holders were told. Returns false where the arbiter keeps
-   * another contact, and nothing has changed.
-   */
-  readonly end: (contact: EncodedContact, how: Ending, caller: Caller) => boolean;
-  /** The holders were told of the end of a registration. */
-  readonly onWithdrawn: () => void;
+/**
+ * Ends the registration at once. The caller is done when the withdrawal was sent. Returns false, and changes
+ * nothing, if the arbiter keeps another contact.
+ */
+export function endRegistration(
+  parts: CallParts,
+  contact: EncodedContact,
+  how: Ending,
+  caller: Caller,
+): boolean {
+  const { contacts, self, relayed, announcer, withdrawals } = parts;
+  const { id } = contact;
+  const registered = contacts.registrations.own(id);
+  const withdrawal = registered && self.withdrawalOf(registered);
+  const observed = contacts[how](contact, withdrawal);
+  if (observed instanceof Refusal) throw DisgoverError.from(observed);
+  if (observed.current !== undefined) return false;
+  const isHeld = announcer.isHeld(id);
+  announcer.forget(id);
+  relayed.forget(id);
+  if (isHeld && withdrawal !== undefined) withdrawals.withdraw(withdrawal, caller);
+  else caller.onDone();
+  return true;
 }
 
 export class UnregisterCall extends Call<boolean> {
-  readonly #parts: UnregisterParts;
-  /** An id or a contact of the application, or what `ContactBuilder.readEnded` has made of it. */
+  /** The application's id or contact; after `ContactBuilder.readWithdrawal`, the encoded contact. */
   #given: unknown;
 
-  constructor(parts: UnregisterParts, contact: unknown, signal: AbortSignal | undefined) {
-    super(parts.wake, signal);
-    this.#parts = parts;
+  constructor(parts: CallParts, contact: unknown, signal: AbortSignal | undefined) {
+    super(parts, signal);
     this.#given = contact;
   }
 
@@ -41,14 +49,14 @@ export class UnregisterCall extends Call<boolean> {
     const given = this.#given;
     if (typeof given === 'string') return;
     if (isIdAlone(given)) this.#given = contactIdOf(given);
-    else this.#given = copyOfPlain(given) ?? this.#parts.entities.readEnded(given);
+    else this.#given = copyOfPlain(given) ?? this.parts.builder.readWithdrawal(given);
   }
 
   protected firstStep(): boolean | undefined {
-    const { contacts, entities, overlaps } = this.#parts;
+    const { contacts, builder, overlaps } = this.parts;
     const given = this.#given;
     if (given instanceof EncodedContact) return this.#withdraw(given, 'unregister');
-    if (!isIdAlone(given)) return this.#withdraw(entities.readEnded(given), 'unregister');
+    if (!isIdAlone(given)) return this.#withdraw(builder.readWithdrawal(given), 'unregister');
     const id = contactIdOf(given);
     const own = contacts.registrations.own(id);
     if (own !== undefined) return this.#withdraw(own, 'release');
@@ -57,13 +65,14 @@ export class UnregisterCall extends Call<boolean> {
   }
 
   protected nextStep(): boolean {
-    this.#parts.onWithdrawn();
+    const { contacts, overlaps, relays } = this.parts;
+    if (contacts.registrations.size + overlaps.size === 0) relays.rest();
     return true;
   }
 
   #withdraw(contact: EncodedContact, how: Ending): false | undefined {
-    if (!this.#parts.end(contact, how, this)) return false;
-    this.#parts.overlaps.overrule(contact.id);
+    if (!endRegistration(this.parts, contact, how, this)) return false;
+    this.parts.overlaps.overrule(contact.id);
     return undefined;
   }
 }

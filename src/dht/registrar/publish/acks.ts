@@ -1,52 +1,57 @@
-// The nodes that are to hear of one id, and those that have heard. Nodes that do not answer are counted as well: they may be back soon,
-// and a find asks them first.
+// Counts how many of the k closest nodes have acknowledged an announce. Silent nodes count among the k: they
+// may be back soon, and lookups ask them first.
 
 import { ClosestList } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Key } from '../../../base/id/key.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { AckLevel } from '../ack-level.js';
 
-/** Where fewer than this share of the nodes have heard, they are told again soon. A few dead ones are named by others all the time. */
+/** How many of the intended holders have acknowledged an announce or a withdrawal. */
+export type AckLevel = 'enough' | 'few' | 'none';
+
+/** Reports ids that a sweep has finished. */
+export type OnSwept = (ids: readonly ContactId[], ackLevel: AckLevel) => void;
+
+/** The share of acks that is enough. It is below 1 because routing tables always name a few dead nodes. */
 const ENOUGH = 0.75;
 
 export class AckCounter {
-  readonly #wanted: ClosestList<EncodedContact>;
+  readonly #closest: ClosestList<EncodedContact>;
   readonly #isOwn: (id: ContactId) => boolean;
-  // Bounded by the requests of a walk.
-  readonly #heard = new Set<ContactId>();
-  // Nodes that this one may not dial. Bounded likewise.
-  readonly #barred = new Set<ContactId>();
+  // Bounded by the requests of a lookup.
+  readonly #acked = new Set<ContactId>();
+  // Nodes that this node may not dial. Bounded likewise.
+  readonly #excluded = new Set<ContactId>();
 
-  /** `count`: how many of the nodes closest to `target` are to hear. `isOwn`: whether an id is that of the announcing node. */
+  /** `count`: the number of intended holders. `isOwn`: whether an id belongs to this node. */
   constructor(target: Key, count: number, isOwn: (id: ContactId) => boolean) {
-    this.#wanted = new ClosestList(target, count);
+    this.#closest = new ClosestList(target, count);
     this.#isOwn = isOwn;
   }
 
-  /** There are these nodes, whether they answer or not. */
+  /** Adds candidates for the closest nodes, whether they answer or not. */
   add(nodes: Iterable<EncodedContact>): void {
-    for (const node of nodes) if (!this.#isOwn(node.id) && !this.#barred.has(node.id)) this.#wanted.add(node);
+    for (const node of nodes)
+      if (!this.#isOwn(node.id) && !this.#excluded.has(node.id)) this.#closest.add(node);
   }
 
-  heard({ id }: EncodedContact): void {
-    this.#heard.add(id);
+  ack({ id }: EncodedContact): void {
+    this.#acked.add(id);
   }
 
-  /** The node is none that this one could tell. */
-  bar({ id, key }: EncodedContact): void {
-    this.#barred.add(id);
-    this.#wanted.remove(key);
+  exclude({ id, key }: EncodedContact): void {
+    this.#excluded.add(id);
+    this.#closest.remove(key);
   }
 
   get ackLevel(): AckLevel {
-    if (this.#heard.size === 0) return 'none';
-    const nodes = this.#wanted.items;
-    return hearingOf(nodes.filter(({ id }) => this.#heard.has(id)).length, nodes.length);
+    if (this.#acked.size === 0) return 'none';
+    const nodes = this.#closest.items;
+    return ackLevelOf(nodes.filter(({ id }) => this.#acked.has(id)).length, nodes.length);
   }
 }
 
-/** `heard`: how many of the nodes have heard; at least one node has. */
-export function hearingOf(heard: number, nodes: number): AckLevel {
-  return heard < ENOUGH * nodes ? 'few' : 'enough';
+/** `acks` is at least 1. */
+export function ackLevelOf(acks: number, nodes: number): AckLevel {
+  return acks < ENOUGH * nodes ? 'few' : 'enough';
 }

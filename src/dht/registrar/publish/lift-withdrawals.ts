@@ -1,5 +1,6 @@
-// A holder cannot tell a late announce from a new registration of a withdrawn contact. So it answers with the
-// number of its last tombstone. A host that still has the contact repeats the announce with that number.
+// A holder cannot distinguish a delayed announce from a new registration of a withdrawn contact. So it
+// answers with the number of its last tombstone. A host that still has the contact repeats the announce with
+// that number, which lifts the tombstone.
 
 import { Refusal } from '../../../base/errors.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -13,7 +14,7 @@ export interface LiftWithdrawalsParts {
   readonly relayService: { isRelayed(contact: EncodedContact): boolean };
 }
 
-/** Resolves to the holder's answer as if it had not had these tombstones. @throws as a request. */
+/** Resolves to the answer that the holder would have given without the tombstones. @throws as a request. */
 export async function liftWithdrawals(
   holder: EncodedContact,
   query: NodesQuery,
@@ -31,9 +32,9 @@ export async function liftWithdrawals(
   for (const before of first.conflicts) {
     const contact = byId.get(before.id);
     if (contact === undefined || before.equals(contact)) continue;
-    // The first announce has replaced this one, so the second did not meet it.
+    // The first announce has replaced this contact, so the second answer does not report it.
     if (before.parse() instanceof Refusal || !contacts.isBuriedBy(before, contact)) conflicts.push(before);
-    // Caches may still have the withdrawn version: the registration follows it, if the arbiter has versions.
+    // Caches may still have the withdrawn version, so the registration needs a newer one.
     else if (isOwn(contact)) contacts.buried(before, holder);
   }
   return { ...second, conflicts };

@@ -1,109 +1,175 @@
-// Tells other nodes of what is registered here, and of its end: the holders, the relays of a node that nobody can dial, and the hosts of
-// contacts that a registration has replaced.
+// Sends announces and withdrawals, for one id by a lookup and for many ids by a sweep. They go to the holders,
+// to the relays of a dial-only node, and to the former host of an entity that has moved here.
 
 import { DisgoverError, isContactRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
+import { TickBudget } from '../../../base/runtime/tick-budget.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
-import type { DialTarget } from '../../../net/session/dial-policy.js';
-import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import { type DialTarget, wasNotDialled } from '../../../net/session/dial-policy.js';
 import type { Relays } from '../../relay/relays.js';
-import type { AckLevel } from '../ack-level.js';
-import type { RegistrarParts } from '../registrar.js';
+import type { RegistrarParts } from '../parts.js';
 import type { RelayedEntities } from '../relayed-entities.js';
-import { Sweeping } from '../sweep/sweeping.js';
-import { type AnnounceParts, announce, withdraw } from './announce.js';
+import { Sweep, type SweepParts, type SweepTask } from '../sweep/sweep.js';
+import { SweptAnswers, type SweptAnswersParts } from '../sweep/swept-answers.js';
+import type { AckLevel, OnSwept } from './acks.js';
+import { announce, announceQuery, withdraw } from './announce.js';
 import { FormerHosts } from './former-hosts.js';
-import type { Refusals } from './refusals.js';
+import { Refusals } from './refusals.js';
+
+/** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
+const MIN_IDS_PER_REGION = 2;
 
 export class Publisher {
-  /** Tells of many in one go. */
-  readonly sweeping: Sweeping;
   readonly #parts: RegistrarParts;
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
+  readonly #refusals: Refusals;
   readonly #formerHosts: FormerHosts;
-  readonly #announceDependencies: AnnounceParts;
+  readonly #sendParts: SweepParts & SweptAnswersParts;
+  /** Finishes one region per turn of the event loop, since each may resume a thousand callers. */
+  readonly #regionBudget: TickBudget;
 
-  constructor(parts: RegistrarParts, relays: Relays, relayed: RelayedEntities, refusals: Refusals) {
+  constructor(parts: RegistrarParts, relays: Relays, relayed: RelayedEntities) {
+    const { contacts, lookupRunner, alarms, arbitration, reports } = parts;
+    const { runtime } = parts.options;
     this.#parts = parts;
     this.#relays = relays;
     this.#relayed = relayed;
-    const { contacts, lookupRunner, alarms, reports, options } = parts;
+    this.#refusals = new Refusals(parts);
+    this.#regionBudget = new TickBudget(runtime, 1);
     this.#formerHosts = new FormerHosts({
-      now: () => options.runtime.now(),
+      now: () => runtime.now(),
       alarms,
-      tell: (host, query, signal) => this.#tell(host, query, signal),
-      standing: (id) => {
+      send: (host, query, signal) => this.#send(host, query, signal),
+      current: (id) => {
         const own = contacts.registrations.own(id);
         return own !== undefined && contacts.hosted(id)?.equals(own) ? own : undefined;
       },
     });
-    this.#announceDependencies = {
+    this.#sendParts = {
+      runtime,
+      alarms,
       contacts,
       lookupRunner,
-      onRefused: (from, refusal) => reports.refused(from.id, refusal),
-      onNotHeld: (own, holder, code) => refusals.refused(own, holder, code),
-      tell: (host, query, signal) => this.#formerHosts.tell(host, query, signal),
+      findNode: (contact, query, signal) => parts.findNode(contact, query, { signal }),
+      decide: (incumbent, candidate) => arbitration.decide(incumbent, candidate),
+      count: (what) => reports.count(what),
+      onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
+      onNotHeld: (own, holder, code) => this.#refusals.report(own, holder, code),
+      notifyHost: (host, query, signal) => this.#formerHosts.notify(host, query, signal),
     };
-    this.sweeping = new Sweeping(parts, this.#announceDependencies);
   }
 
-  /** @throws as `announce`. */
+  hasNodes(): boolean {
+    return this.#parts.routing.size > 0;
+  }
+
+  isWorthSweeping(count: number): boolean {
+    const { options, self, routing } = this.#parts;
+    // A sweep serves neither relays nor several transports, each of which has its own k holders.
+    if (count <= limits.announcesAtOnce || options.transports.length !== 1 || self.isDialOnly) return false;
+    return count * options.k >= MIN_IDS_PER_REGION * routing.networkSize;
+  }
+
+  /** @throws as the function `announce`. */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
     const { contacts, self } = this.#parts;
     if (self.isDialOnly) await this.#renewRelayed(id, signal);
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted) return 'none';
-    const told = this.#tellRelays({ target: { id: own.idBytes }, announced: [own] }, signal);
-    const [ackLevel] = await Promise.all([announce(own, this.#announceDependencies, { signal }), told]);
-    if (self.isDialOnly) this.#relayed.told(own);
+    const toRelays = this.#sendToRelays(announceQuery([own]), signal);
+    const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal }), toRelays]);
+    if (self.isDialOnly) this.#relayed.onAnnounced(own);
+    this.#refusals.onAnnounced(id, ackLevel);
     return ackLevel;
   }
 
-  /** @throws as `withdraw`. */
+  /** @throws as the function `withdraw`. */
   async withdraw(contact: EncodedContact, signal: Abortable): Promise<AckLevel> {
-    const told = this.#tellRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
-    const [ackLevel] = await Promise.all([withdraw(contact, this.#parts, { signal }), told]);
+    const toRelays = this.#sendToRelays({ target: { id: contact.idBytes }, withdrawn: [contact] }, signal);
+    const [ackLevel] = await Promise.all([withdraw(contact, this.#parts, { signal }), toRelays]);
     return ackLevel;
   }
 
-  /** Tells a relay of all that is registered here. Does not reject. */
-  async tellRelay(relay: EncodedContact): Promise<void> {
+  /** @throws the signal's reason. */
+  async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
+    const { contacts } = this.#parts;
+    const answers = new SweptAnswers(this.#sendParts, signal);
+    const task: SweepTask = {
+      how: 'announced',
+      ids,
+      isOwn: (id) => contacts.hosted(id) !== undefined,
+      contactOf: (id) => contacts.registrations.own(id),
+      onAnswer: (nodes, from, sent) => answers.handle(nodes, from, sent),
+      onRefused: (own) => answers.refused(own),
+      onSwept: async (swept, ackLevel) => {
+        await answers.settle();
+        await this.#regionBudget.next();
+        this.#refusals.onAnnounced(swept[0], ackLevel);
+        onSwept(swept, ackLevel);
+      },
+    };
+    await new Sweep(task, this.#sendParts, signal).run();
+    await answers.end();
+  }
+
+  /** @throws the signal's reason. */
+  withdrawMany(
+    contactOf: SweepTask['contactOf'],
+    ids: readonly ContactId[],
+    onSwept: OnSwept,
+    signal: Abortable,
+  ): Promise<void> {
+    const task: SweepTask = {
+      how: 'withdrawn',
+      ids,
+      isOwn: (id) => this.#parts.contacts.hosted(id) !== undefined,
+      contactOf,
+      onSwept: async (swept, ackLevel) => {
+        await this.#regionBudget.next();
+        onSwept(swept, ackLevel);
+      },
+    };
+    return new Sweep(task, this.#sendParts, signal).run();
+  }
+
+  /** Sends all registrations to one relay. Never rejects. */
+  async announceAllTo(relay: EncodedContact): Promise<void> {
     const { key } = this.#parts.self.contact;
-    for (const announced of this.#relayed.announces())
-      await this.#tell(relay, { target: { key }, announced });
+    for (const announced of this.#relayed.batches()) await this.#send(relay, { target: { key }, announced });
   }
 
   close(): void {
     this.#formerHosts.close();
   }
 
-  /** What is outdated is followed by a version of its own, unless its holders know that it has moved. */
+  /** Replaces an outdated contact. It announces the old version first, to learn whether the entity has moved. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
     const { contacts, reports } = this.#parts;
     await this.#relays.ready();
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
-    await announce(own, this.#announceDependencies, { signal });
+    await announce(own, this.#sendParts, { signal });
     if (!this.#relayed.isOutdated(id)) return;
     try {
       this.#relayed.renew(id);
-    } catch (fault) {
-      reports.fault(fault); // what was registered before is announced again
+    } catch (error) {
+      reports.fault(error); // the old version is announced instead
     }
   }
 
-  async #tellRelays(query: NodesQuery, signal: Abortable): Promise<void> {
-    await Promise.all(this.#relays.contacts.map((relay) => this.#tell(relay, query, signal)));
+  async #sendToRelays(query: NodesQuery, signal: Abortable): Promise<void> {
+    await Promise.all(this.#relays.contacts.map((relay) => this.#send(relay, query, signal)));
   }
 
-  /** Resolves to whether the node has answered, or is one that is never dialled. */
-  #tell(target: DialTarget, query: NodesQuery, signal?: Abortable): Promise<boolean> {
+  /** Resolves to false if a retry may help: the node may be dialled, but has not answered. */
+  #send(target: DialTarget, query: NodesQuery, signal?: Abortable): Promise<boolean> {
     return this.#parts.client.findNode(target, query, { signal }).then(
       () => true,
-      (fault) => isContactRefused(fault) || (fault instanceof DisgoverError && wasNotDialled(fault)),
+      (error) => isContactRefused(error) || (error instanceof DisgoverError && wasNotDialled(error)),
     );
   }
 }

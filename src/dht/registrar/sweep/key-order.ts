@@ -1,34 +1,33 @@
-// Many ids in the order of their keys, for 8 bytes each: what a sweep walks along. They are sorted a part at a time, when the sweep comes to
-// it: a million at once would hold up the event loop.
+// Sorts the ids of a sweep by key, in 8 bytes per id. Each bucket is sorted when the sweep reaches it, since
+// sorting a million ids at once would block the event loop.
 
-/** The bits of a double that the prefix leaves for the index. */
+/** A double holds a 32-bit key prefix and a 20-bit index. */
 const MAX_ITEMS = 2 ** 20;
-/** Parts of the key space, by the first byte of the keys. */
-const PARTS = 256;
-const PART_SIZE = 2 ** 32 / PARTS;
+/** One bucket for each value of a key's first byte. */
+const BUCKETS = 256;
+const BUCKET_SIZE = 2 ** 32 / BUCKETS;
 
 export class KeyOrder {
-  /** How many items there may be. */
-  static readonly mostItems = MAX_ITEMS;
-  // Prefix and index as one number, since numbers are sorted a dozen times as fast as anything else. Bounded by MAX_ITEMS.
+  static readonly maxItems = MAX_ITEMS;
+  // Prefix and index packed into one number, which sorts a dozen times as fast as objects.
   readonly #order: Float64Array;
-  /** The first place of each part, and the end. */
-  readonly #starts = new Uint32Array(PARTS + 1);
-  readonly #isSorted = new Uint8Array(PARTS);
+  /** The start position of each bucket, followed by the end of the last. */
+  readonly #starts = new Uint32Array(BUCKETS + 1);
+  readonly #isSorted = new Uint8Array(BUCKETS);
 
-  /** `prefixes`: of the keys of the items, in the order of the items. */
+  /** `prefixes`: the key prefix of each item. */
   constructor(prefixes: Uint32Array) {
     if (prefixes.length > MAX_ITEMS) throw new RangeError(`${prefixes.length} > ${MAX_ITEMS} items`);
     this.#order = new Float64Array(prefixes.length);
     const ends = this.#starts.subarray(1);
-    for (const prefix of prefixes) (ends[partOf(prefix)] as number)++;
-    for (let part = 1; part < PARTS; part++) (ends[part] as number) += ends[part - 1] as number;
+    for (const prefix of prefixes) (ends[bucketOf(prefix)] as number)++;
+    for (let bucket = 1; bucket < BUCKETS; bucket++) (ends[bucket] as number) += ends[bucket - 1] as number;
     const next = this.#starts.slice();
     for (let index = 0; index < prefixes.length; index++) {
       const prefix = prefixes[index] as number;
-      const part = partOf(prefix);
-      this.#order[next[part] as number] = prefix * MAX_ITEMS + index;
-      (next[part] as number)++;
+      const bucket = bucketOf(prefix);
+      this.#order[next[bucket] as number] = prefix * MAX_ITEMS + index;
+      (next[bucket] as number)++;
     }
   }
 
@@ -36,18 +35,18 @@ export class KeyOrder {
     return this.#order.length;
   }
 
-  /** The index of the item at a place of the order. */
-  indexAt(place: number): number {
-    return this.#at(place) % MAX_ITEMS;
+  /** The index of the item at a position of the sorted order. */
+  indexAt(position: number): number {
+    return this.#at(position) % MAX_ITEMS;
   }
 
-  /** The first place whose prefix is not below `prefix`. */
-  placeOf(prefix: number): number {
-    const part = partOf(prefix);
-    if (part >= PARTS) return this.size;
-    this.#sort(part);
-    let low = this.#starts[part] as number;
-    let high = this.#starts[part + 1] as number;
+  /** The first position whose prefix is at least `prefix`. */
+  positionOf(prefix: number): number {
+    const bucket = bucketOf(prefix);
+    if (bucket >= BUCKETS) return this.size;
+    this.#sort(bucket);
+    let low = this.#starts[bucket] as number;
+    let high = this.#starts[bucket + 1] as number;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((this.#order[middle] as number) < prefix * MAX_ITEMS) low = middle + 1;
@@ -56,19 +55,19 @@ export class KeyOrder {
     return low;
   }
 
-  #at(place: number): number {
-    // Before it is sorted, too, each part has its own items.
-    this.#sort(partOf((this.#order[place] as number) / MAX_ITEMS));
-    return this.#order[place] as number;
+  #at(position: number): number {
+    // An unsorted bucket already has the right items, so any of them identifies the bucket.
+    this.#sort(bucketOf((this.#order[position] as number) / MAX_ITEMS));
+    return this.#order[position] as number;
   }
 
-  #sort(part: number): void {
-    if (this.#isSorted[part]) return;
-    this.#isSorted[part] = 1;
-    this.#order.subarray(this.#starts[part], this.#starts[part + 1]).sort();
+  #sort(bucket: number): void {
+    if (this.#isSorted[bucket]) return;
+    this.#isSorted[bucket] = 1;
+    this.#order.subarray(this.#starts[bucket], this.#starts[bucket + 1]).sort();
   }
 }
 
-function partOf(prefix: number): number {
-  return Math.floor(prefix / PART_SIZE);
+function bucketOf(prefix: number): number {
+  return Math.floor(prefix / BUCKET_SIZE);
 }

@@ -1,27 +1,39 @@
-// The nodes that a sweep has heard of and not yet left behind, sorted by key.
+// The nodes that a sweep knows near its current position, sorted by key.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import type { Key } from '../../../base/id/key.js';
 import { prefixOf } from '../../../base/id/prefix.js';
 import { limits } from '../../../base/limits.js';
+import { LatestMap } from '../../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { placesIn, type Region, regionAround } from './region.js';
+import { positionsIn, type Region, regionAround, shareOf } from './region.js';
+
+/** If this share of a region's expected nodes is known, their answers will name the rest. */
+const ENOUGH = 0.6;
+
+interface Sorted {
+  readonly nodes: readonly EncodedContact[];
+  readonly prefixes: readonly number[];
+}
 
 export class KnownNodes {
-  // Bounded by limits.sweepNodes after each `leaveBehind`, and by what the answers of one region name until then.
+  // `leaveBehind` trims it to limits.sweepNodes. The answers of one region add to that.
   readonly #byId = new Map<ContactId, EncodedContact>();
-  // Nodes that have failed. By contact: a node that has moved has failed at its former address only. Bounded by limits.sweepNodes, the oldest goes.
-  readonly #failed = new Map<ContactId, EncodedContact>();
-  // Nodes that do not work just now. Bounded likewise.
-  readonly #missing = new Map<ContactId, EncodedContact>();
-  #sorted: { readonly nodes: readonly EncodedContact[]; readonly prefixes: readonly number[] } | undefined;
+  // Keeps the failed contact, since the same node may still answer at a new address.
+  readonly #failed = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
+  // Nodes that should be holders but are unavailable. They lower the ack level of their region.
+  readonly #missing = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
+  #sorted: Sorted | undefined;
+  // The nodes in the finished regions, and the share of the key space that those cover.
+  #sweptNodes = 0;
+  #sweptShare = 0;
 
   get size(): number {
     return this.#byId.size;
   }
 
-  hear(contacts: Iterable<EncodedContact>): void {
+  add(contacts: Iterable<EncodedContact>): void {
     for (const contact of contacts) {
       if (this.#byId.has(contact.id) || this.#failed.get(contact.id)?.equals(contact)) continue;
       this.#byId.set(contact.id, contact);
@@ -31,16 +43,16 @@ export class KnownNodes {
 
   fail(contact: EncodedContact): void {
     if (this.#byId.delete(contact.id)) this.#sorted = undefined;
-    setBounded(this.#failed, contact);
+    this.#failed.set(contact.id, contact);
     this.miss(contact);
   }
 
-  /** The node is there, and does not work just now. */
+  /** Records a node as unavailable. */
   miss(contact: EncodedContact): void {
-    setBounded(this.#missing, contact);
+    this.#missing.set(contact.id, contact);
   }
 
-  /** How many nodes of the region do not work just now. */
+  /** The number of unavailable nodes in the region. */
   missingIn({ first, last }: Region): number {
     let count = 0;
     for (const { id, key } of this.#missing.values()) {
@@ -50,36 +62,42 @@ export class KnownNodes {
     return count;
   }
 
-  /** The smallest region around a prefix that has `count` of them. */
+  /** The smallest region around a prefix that has `count` known nodes. */
   regionAround(prefix: number, count: number): Region {
     return regionAround(prefix, this.#inOrder().prefixes, count);
   }
 
   in(region: Region): readonly EncodedContact[] {
     const { nodes, prefixes } = this.#inOrder();
-    return nodes.slice(...placesIn(region, prefixes));
+    return nodes.slice(...positionsIn(region, prefixes));
   }
 
-  /** The sweep goes on at `key`: what is too far from it goes. */
+  /** Counts a finished region towards the estimate of the node density. */
+  onSwept(region: Region): void {
+    this.#sweptNodes += this.in(region).length;
+    this.#sweptShare += shareOf(region);
+  }
+
+  /** Whether enough of the region's nodes are known. Keys are uniform, so the density so far predicts them. */
+  covers(region: Region): boolean {
+    const nodes = this.in(region).length;
+    if (this.#sweptShare === 0 || nodes === 0) return false;
+    return nodes >= (ENOUGH * this.#sweptNodes * shareOf(region)) / this.#sweptShare;
+  }
+
+  /** The sweep moves on to `key`. Drops the furthest nodes if there are too many. */
   leaveBehind(key: Key): void {
     if (this.#byId.size <= limits.sweepNodes) return;
     const near = closestOf(key, this.#byId.values(), limits.sweepNodes);
     this.#byId.clear();
     this.#sorted = undefined;
-    this.hear(near);
+    this.add(near);
   }
 
-  #inOrder(): { readonly nodes: readonly EncodedContact[]; readonly prefixes: readonly number[] } {
+  #inOrder(): Sorted {
     if (this.#sorted !== undefined) return this.#sorted;
     const nodes = [...this.#byId.values()].sort((a, b) => prefixOf(a.key) - prefixOf(b.key));
     this.#sorted = { nodes, prefixes: nodes.map(({ key }) => prefixOf(key)) };
     return this.#sorted;
   }
-}
-
-/** At most limits.sweepNodes: the oldest goes. */
-function setBounded(contacts: Map<ContactId, EncodedContact>, contact: EncodedContact): void {
-  contacts.set(contact.id, contact);
-  const [oldest] = contacts.keys();
-  if (contacts.size > limits.sweepNodes && oldest !== undefined) contacts.delete(oldest);
 }

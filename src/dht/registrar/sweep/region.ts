@@ -1,12 +1,12 @@
-// Regions of the key space: all keys that begin with the same bits. The k closest to a key are in every region around it that has
-// k nodes, since each key outside of a region is further from its keys than any key inside.
+// A region is the set of all keys with a common bit prefix. If the region around a key has k nodes, it
+// contains the key's k closest nodes: by XOR distance, every key outside is further away than any inside.
 
 import { PREFIX_BITS } from '../../../base/id/prefix.js';
 
 export interface Region {
-  /** How many first bits its keys share. */
+  /** The length of the common prefix. */
   readonly bits: number;
-  /** The least and the greatest prefix (id/prefix.ts) in it. */
+  /** The lowest and highest 32-bit key prefix in the region. */
   readonly first: number;
   readonly last: number;
 }
@@ -18,28 +18,31 @@ export function regionOf(prefix: number, bits: number): Region {
   return { bits, first, last: first + size - 1 };
 }
 
-/** The smallest region around a prefix that has `count` of the nodes; all of the key space where there are not so many. `nodes`: sorted. */
+/** The smallest region around a prefix with `count` nodes, or the whole key space. `nodes` must be sorted. */
 export function regionAround(prefix: number, nodes: readonly number[], count: number): Region {
   for (let bits = PREFIX_BITS; bits > 0; bits--) {
     const region = regionOf(prefix, bits);
-    const [from, to] = placesIn(region, nodes);
+    const [from, to] = positionsIn(region, nodes);
     if (to - from >= count) return region;
   }
   return regionOf(prefix, 0);
 }
 
-/** Which part of the key space a region is. */
+/** The region's share of the key space. */
 export function shareOf({ bits }: Region): number {
   return 2 ** -bits;
 }
 
-/** Where the prefixes that are in a region begin and end among others. `prefixes`: sorted. */
-export function placesIn({ first, last }: Region, prefixes: readonly number[]): [from: number, to: number] {
-  return [placeOf(first, prefixes), placeOf(last + 1, prefixes)];
+/** The range of the sorted `prefixes` that lies in the region. */
+export function positionsIn(
+  { first, last }: Region,
+  prefixes: readonly number[],
+): [from: number, to: number] {
+  return [positionOf(first, prefixes), positionOf(last + 1, prefixes)];
 }
 
-/** The first place whose prefix is not below this one. */
-function placeOf(prefix: number, prefixes: readonly number[]): number {
+/** Binary search for the first position whose prefix is at least `prefix`. */
+function positionOf(prefix: number, prefixes: readonly number[]): number {
   let low = 0;
   let high = prefixes.length;
   while (low < high) {

@@ -1,5 +1,6 @@
-// What the holders say while registrations are swept. They answer for many ids in one, and leave open whether what stood before still
-// does: where the arbiter does not tell, one of the holders that said so is asked again, for that id alone.
+// Handles the holders' answers during a sweep. An answer for many ids names previous contacts, but does not
+// say whether the holder has kept them. If the arbiter cannot settle that, the holder is asked again for the
+// single id.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import { Refusal } from '../../../base/errors.js';
@@ -10,12 +11,12 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
-import { type AnnounceParts, announce } from '../publish/announce.js';
+import { type AnnounceParts, announce, announceQuery } from '../publish/announce.js';
 import { Answers } from '../publish/answers.js';
 
 export interface SweptAnswersParts extends AnnounceParts {
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
-  /** The contact that the arbiter keeps. */
+  /** Returns the contact that the arbiter prefers. */
   readonly decide: (incumbent: EncodedContact, candidate: EncodedContact) => EncodedContact;
 }
 
@@ -25,7 +26,7 @@ interface Question {
   readonly from: EncodedContact;
 }
 
-interface Displaced {
+interface FormerHost {
   readonly host: TransportInfo;
   readonly contacts: Set<EncodedContact>;
 }
@@ -34,33 +35,33 @@ export class SweptAnswers {
   readonly #parts: SweptAnswersParts;
   readonly #signal: Abortable;
   readonly #answers: Answers;
-  // Of one region: bounded by limits.sweepRegionIds, each by the different contacts that its k holders have had.
+  // The conflicts of one region. Bounded by limits.sweepRegionIds times k.
   #questions: Question[] = [];
   // Bounded by limits.sweepRegionIds.
   #refused = new Set<EncodedContact>();
-  // Hosts of older contacts. Bounded by limits.sweepHosts, each by limits.contactsInAnnounce, and those of a region.
-  readonly #displaced = new Map<string, Displaced>();
+  // Bounded by limits.sweepHosts. Each has at most limits.contactsInAnnounce contacts plus those of a region.
+  readonly #formerHosts = new Map<string, FormerHost>();
 
   constructor(parts: SweptAnswersParts, signal: Abortable) {
     this.#parts = parts;
     this.#signal = signal;
-    this.#answers = new Answers(parts, (own, host) => this.#displace(own, host));
+    this.#answers = new Answers(parts, (own, host) => this.#addFormerHost(own, host));
   }
 
-  hear(nodes: Nodes, from: EncodedContact, told: readonly EncodedContact[]): void {
+  handle(nodes: Nodes, from: EncodedContact, sent: readonly EncodedContact[]): void {
     if (nodes.conflicts.length === 0) return;
-    const byId = new Map<ContactId, EncodedContact>(told.map((own) => [own.id, own]));
+    const byId = new Map<ContactId, EncodedContact>(sent.map((own) => [own.id, own]));
     for (const before of nodes.conflicts) {
       const own = byId.get(before.id);
-      // Registered anew meanwhile: it is announced again.
+      // An id that was registered again meanwhile gets its own announce.
       if (own === undefined || this.#parts.contacts.registrations.own(own.id) !== own) continue;
       const parsed = before.parse();
-      if (parsed instanceof Refusal) this.#parts.onRefused(from, parsed);
-      // Only a withdrawn contact is kept against ours. If the arbiter prefers ours or a merge, the contact was held, and is renewed.
+      if (parsed instanceof Refusal) this.#parts.onBadAnswer(from, parsed);
+      // If the arbiter prefers our contact or a merge, the holder has stored that. No question is needed.
       else if (this.#parts.decide(before, own) !== before)
-        this.#answers.stood(own, before, limits.registrationMs, from);
+        this.#answers.handlePrevious(own, before, limits.registrationMs, from);
       else this.#ask({ own, before, from });
-      own.forgetParsed(); // kept by the thousand
+      own.forgetParsed(); // saves memory with many registrations
     }
   }
 
@@ -68,21 +69,21 @@ export class SweptAnswers {
     this.#refused.add(own);
   }
 
-  /** Follows what was heard of one region. Does not reject. */
+  /** Resolves the conflicts and refusals of one region. Rejects only when the signal aborts. */
   async settle(): Promise<void> {
     const [questions, refused] = [this.#questions, this.#refused];
     this.#questions = [];
     this.#refused = new Set();
-    await this.#inTurn(questions, (question) => this.#askAgain(question));
-    await this.#inTurn([...refused], (own) => announce(own, this.#parts, { signal: this.#signal }));
-    for (const { host, contacts } of this.#displaced.values())
-      if (contacts.size >= limits.contactsInAnnounce) await this.#tellHost(host, contacts);
+    await this.#forEachLimited(questions, (question) => this.#askAgain(question));
+    await this.#forEachLimited([...refused], (own) => announce(own, this.#parts, { signal: this.#signal }));
+    for (const { host, contacts } of this.#formerHosts.values())
+      if (contacts.size >= limits.contactsInAnnounce) await this.#notifyHost(host, contacts);
   }
 
-  /** Tells the hosts of older contacts. */
+  /** Notifies the remaining former hosts. */
   async end(): Promise<void> {
-    const displaced = [...this.#displaced.values()];
-    await this.#inTurn(displaced, ({ host, contacts }) => this.#tellHost(host, contacts));
+    const hosts = [...this.#formerHosts.values()];
+    await this.#forEachLimited(hosts, ({ host, contacts }) => this.#notifyHost(host, contacts));
   }
 
   #ask(question: Question): void {
@@ -93,32 +94,28 @@ export class SweptAnswers {
   }
 
   async #askAgain({ own, before, from }: Question): Promise<void> {
-    const query = { target: { id: own.idBytes }, announced: [own] };
-    const nodes = await this.#parts.findNode(from, query, this.#signal);
+    const nodes = await this.#parts.findNode(from, announceQuery([own]), this.#signal);
     const isRepeated = nodes.conflicts.some((again) => again.equals(before));
     const conflicts = isRepeated ? nodes.conflicts : [before, ...nodes.conflicts];
-    this.#answers.hear(own, { ...nodes, conflicts }, from);
+    this.#answers.handle(own, { ...nodes, conflicts }, from);
   }
 
-  #displace(own: EncodedContact, host: TransportInfo): void {
+  #addFormerHost(own: EncodedContact, host: TransportInfo): void {
     const key = JSON.stringify(host);
-    const displaced = this.#displaced.get(key) ?? { host, contacts: new Set() };
-    if (this.#displaced.size >= limits.sweepHosts && !this.#displaced.has(key)) return;
-    this.#displaced.set(key, displaced);
-    displaced.contacts.add(own);
+    const former = this.#formerHosts.get(key) ?? { host, contacts: new Set() };
+    if (this.#formerHosts.size >= limits.sweepHosts && !this.#formerHosts.has(key)) return;
+    this.#formerHosts.set(key, former);
+    former.contacts.add(own);
   }
 
-  async #tellHost(host: TransportInfo, contacts: Set<EncodedContact>): Promise<void> {
+  async #notifyHost(host: TransportInfo, contacts: Set<EncodedContact>): Promise<void> {
     const frames = [...framesOf(contacts)];
     contacts.clear();
-    for (const announced of frames) {
-      const [{ idBytes: id }] = announced as [EncodedContact];
-      await this.#parts.tell(host, { target: { id }, announced }, this.#signal);
-    }
+    for (const frame of frames) await this.#parts.notifyHost(host, announceQuery(frame), this.#signal);
   }
 
-  /** So many at a time. What fails is not followed: the next announce meets it again. */
-  async #inTurn<Item>(items: readonly Item[], run: (item: Item) => Promise<unknown>): Promise<void> {
+  /** Runs a limited number of items at once. Failures are ignored, since the next republish retries them. */
+  async #forEachLimited<Item>(items: readonly Item[], run: (item: Item) => Promise<unknown>): Promise<void> {
     const rest = items.values();
     const worker = async () => {
       for (const item of rest) await run(item).catch(() => this.#signal.throwIfAborted());

@@ -6,7 +6,7 @@ import type { Refusal } from '../../../../src/base/errors.js';
 import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
 import { Arbitration } from '../../../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../../../src/dht/contacts/contacts.js';
-import type { AckLevel } from '../../../../src/dht/registrar/ack-level.js';
+import type { AckLevel } from '../../../../src/dht/registrar/publish/acks.js';
 import { type AnnounceParts, announce, withdraw } from '../../../../src/dht/registrar/publish/announce.js';
 import type { NodesQuery } from '../../../../src/net/rpc/client.js';
 import { encodedNodeOf } from '../../../support/contacts.js';
@@ -36,8 +36,8 @@ class Announced extends LookupNetwork {
     this.deps = {
       lookupRunner: this.lookupRunner,
       contacts: this.contacts,
-      tell: async (host, query) => void this.told.push([host as TransportInfo, query]),
-      onRefused: (_from, refusal) => this.refusals.push(refusal),
+      notifyHost: async (host, query) => void this.told.push([host as TransportInfo, query]),
+      onBadAnswer: (_from, refusal) => this.refusals.push(refusal),
       onNotHeld: () => {},
     };
   }

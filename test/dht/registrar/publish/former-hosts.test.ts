@@ -17,16 +17,16 @@ class Telling {
   readonly hosts = new FormerHosts({
     now: () => this.runtime.now(),
     alarms: new Alarms(this.runtime),
-    tell: async (_host, { announced = [] }) => {
+    send: async (_host, { announced = [] }) => {
       this.told.push(announced.map(({ id }) => id));
       return this.isThere;
     },
-    standing: (id) => this.standing.get(id),
+    current: (id) => this.standing.get(id),
   });
 
   async tellAll(): Promise<void> {
     for (const own of this.entities)
-      await this.hosts.tell(addressOf('old'), { target: { id: own.idBytes }, announced: [own] });
+      await this.hosts.notify(addressOf('old'), { target: { id: own.idBytes }, announced: [own] });
   }
 }
 

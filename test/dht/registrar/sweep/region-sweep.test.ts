@@ -12,7 +12,7 @@ const keys = Array.from({ length: 40 }, (_, i) => encodedOf(`entity-${i}`).key);
 
 function setUp(known: readonly (typeof nodes)[number][], k = 5) {
   const nodesKnown = new KnownNodes();
-  nodesKnown.hear(known);
+  nodesKnown.add(known);
   const region = nodesKnown.regionAround(prefixOf(keys[0] as (typeof keys)[number]), k);
   const due = keys.filter((key) => prefixOf(key) >= region.first && prefixOf(key) <= region.last);
   return { known: nodesKnown, due, sweep: new RegionSweep(due, region, nodesKnown, k) };
@@ -54,7 +54,7 @@ describe('RegionSweep', () => {
   it('tells a closer one that is named late', () => {
     const { sweep, known, due } = setUp(nodes.slice(0, 30));
     const first = toldOf(sweep);
-    known.hear(nodes);
+    known.add(nodes);
     const second = toldOf(sweep);
     for (const [index, key] of due.entries()) {
       const told = [...(first.get(index) ?? []), ...(second.get(index) ?? [])];
@@ -68,18 +68,18 @@ describe('KnownNodes', () => {
   it('does not hear of a contact again that has failed, but of another of its id', () => {
     const known = new KnownNodes();
     const [node] = nodes as [(typeof nodes)[number]];
-    known.hear([node]);
+    known.add([node]);
     known.fail(node);
-    known.hear([node]);
+    known.add([node]);
     expect(known.size).to.equal(0);
-    known.hear([encodedNodeOf('node-0', { data: 'moved' })]);
+    known.add([encodedNodeOf('node-0', { data: 'moved' })]);
     expect(known.size).to.equal(1);
   });
 
   it('leaves behind what is furthest from where the sweep goes on', () => {
     const many = Array.from({ length: limits.sweepNodes + 50 }, (_, i) => encodedNodeOf(`many-${i}`));
     const known = new KnownNodes();
-    known.hear(many);
+    known.add(many);
     const [key] = keys as [(typeof keys)[number]];
     known.leaveBehind(key);
     expect(known.size).to.equal(limits.sweepNodes);

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { keyOfBytes } from '../../../../src/base/id/key.js';
 import { prefixOf } from '../../../../src/base/id/prefix.js';
 import { KeyOrder } from '../../../../src/dht/registrar/sweep/key-order.js';
-import { placesIn, regionAround, regionOf, shareOf } from '../../../../src/dht/registrar/sweep/region.js';
+import { positionsIn, regionAround, regionOf, shareOf } from '../../../../src/dht/registrar/sweep/region.js';
 
 const prefix = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const prefixes = fc.array(prefix, { maxLength: 200 }).map((all) => all.sort((a, b) => a - b));
@@ -13,11 +13,11 @@ describe('regionAround', () => {
     fc.assert(
       fc.property(prefix, prefixes, fc.integer({ min: 1, max: 20 }), (around, nodes, count) => {
         const region = regionAround(around, nodes, count);
-        const [from, to] = placesIn(region, nodes);
+        const [from, to] = positionsIn(region, nodes);
         expect(around).to.be.within(region.first, region.last);
         if (region.bits > 0) expect(to - from).to.be.at.least(count);
         if (region.bits === 32) return;
-        const [halfFrom, halfTo] = placesIn(regionOf(around, region.bits + 1), nodes);
+        const [halfFrom, halfTo] = positionsIn(regionOf(around, region.bits + 1), nodes);
         expect(halfTo - halfFrom).to.be.below(count);
       }),
     );
@@ -41,7 +41,7 @@ describe('regionAround', () => {
         const seen: number[] = [];
         for (let place = 0; place < order.size; ) {
           const region = regionAround(prefixAt(place), nodes, 5);
-          const until = order.placeOf(region.last + 1);
+          const until = order.positionOf(region.last + 1);
           expect(until).to.be.above(place);
           for (; place < until; place++) {
             expect(prefixAt(place)).to.be.within(region.first, region.last);
@@ -67,7 +67,7 @@ describe('KeyOrder', () => {
 
   it('finds the first place from a prefix on', () => {
     const order = new KeyOrder(Uint32Array.of(5, 1, 5, 9));
-    expect([0, 1, 2, 5, 6, 10].map((from) => order.placeOf(from))).to.deep.equal([0, 0, 1, 1, 3, 4]);
+    expect([0, 1, 2, 5, 6, 10].map((from) => order.positionOf(from))).to.deep.equal([0, 0, 1, 1, 3, 4]);
   });
 
   it('takes the first four bytes of a key', () => {
@@ -76,6 +76,6 @@ describe('KeyOrder', () => {
   });
 
   it('refuses more than it can tell apart', () => {
-    expect(() => new KeyOrder(new Uint32Array(KeyOrder.mostItems + 1))).to.throw(RangeError);
+    expect(() => new KeyOrder(new Uint32Array(KeyOrder.maxItems + 1))).to.throw(RangeError);
   });
 });

@@ -47,8 +47,8 @@ class Answering {
       {
         lookupRunner: this.network.lookupRunner,
         contacts: this.contacts,
-        tell: async (host, query) => void this.told.push([host as TransportInfo, query]),
-        onRefused: () => {},
+        notifyHost: async (host, query) => void this.told.push([host as TransportInfo, query]),
+        onBadAnswer: () => {},
         onNotHeld: () => {},
         decide: (incumbent, candidate) => arbitration.decide(incumbent, candidate),
         findNode: async (_to, query) => {
@@ -64,7 +64,7 @@ class Answering {
   /** Two holders answer an announce of all. */
   hear(conflicts: readonly EncodedContact[]): Promise<void> {
     const nodes = { type: 'nodes', requestId: 0, contacts: [], conflicts } as const;
-    for (const from of [holder, encodedNodeOf('other')]) this.answers.hear(nodes, from, this.own);
+    for (const from of [holder, encodedNodeOf('other')]) this.answers.handle(nodes, from, this.own);
     return this.network.runtime.run(this.answers.settle());
   }
 

@@ -1,0 +1,30 @@
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Nodes } from '../../base/wire/messages.js';
+import type { NodesQuery, RequestOptions, RpcClient } from '../../net/rpc/client.js';
+import type { Admission } from '../contacts/admission.js';
+import type { Arbitration } from '../contacts/arbitrate.js';
+import type { Contacts } from '../contacts/contacts.js';
+import type { LookupRunner } from '../lookup/lookup-runner.js';
+import type { ResolvedOptions } from '../options.js';
+import type { OwnNode } from '../own-node.js';
+import type { Bridges } from '../relay/bridges.js';
+import type { Reports } from '../reports.js';
+import type { Routing } from '../routing/routing.js';
+
+/** The parts of the node that the registrar uses. `Engine` creates all of them before the registrar. */
+export interface RegistrarParts {
+  readonly options: ResolvedOptions;
+  readonly self: OwnNode;
+  readonly reports: Reports;
+  readonly alarms: Alarms;
+  readonly arbitration: Arbitration;
+  readonly admission: Admission | undefined;
+  readonly contacts: Contacts;
+  readonly routing: Routing;
+  readonly bridges: Bridges;
+  readonly client: RpcClient;
+  readonly lookupRunner: LookupRunner;
+  /** Sends FIND-NODE to a node that another node has named. @throws if the request fails. */
+  findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
+}

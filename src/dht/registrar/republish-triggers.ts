@@ -1,0 +1,102 @@
+// The events that republish contacts ahead of their schedule (republish-schedule.ts has the timers).
+//
+// All contacts are republished within 10 seconds when holders may have lost them:
+// - this node was cut off from the network, and is connected again;
+// - half of the routing table has changed (churn);
+// - the machine was suspended, or the process was stopped.
+//
+// Single contacts are republished at once when another node claims their id, or when their relays change.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { SleepWatch } from '../../base/runtime/sleep-watch.js';
+import type { Announcer } from './announcer.js';
+import type { RelayedEntities } from './relayed-entities.js';
+
+interface RepublishTriggersParts {
+  readonly runtime: Runtime;
+  readonly routing: { readonly size: number };
+  readonly announcer: Pick<Announcer, 'republish' | 'republishThrottled' | 'republishAll'>;
+  readonly relayed: Pick<RelayedEntities, 'ids' | 'isOutdated'>;
+}
+
+/** This node counts as cut off when this many nodes (or all known ones) fail, with no answer for this long. */
+const CUT_OFF_NODES = 3;
+const CUT_OFF_MS = 10_000;
+
+/**
+ * The routing table is a sample of the network: if half of it is new or gone, so are half of the holders.
+ * Holders hand their replicas over, but some get lost when k is small or nodes crash.
+ */
+const CHURN_SHARE = 0.5;
+
+export class RepublishTriggers {
+  readonly #parts: RepublishTriggersParts;
+  readonly #sleepWatch: SleepWatch;
+  // The nodes that have failed since the last answer from any node. Bounded by CUT_OFF_NODES.
+  readonly #silent = new Set<ContactId>();
+  #silentSince = 0;
+  #churn: { added: number; removed: number; readonly since: number };
+
+  constructor(parts: RepublishTriggersParts) {
+    this.#parts = parts;
+    this.#sleepWatch = new SleepWatch(parts.runtime);
+    this.#churn = this.#noChurn();
+  }
+
+  /** A dialled node has not answered. */
+  onSilent(id: ContactId): void {
+    if (this.#silent.size === 0) this.#silentSince = this.#parts.runtime.now();
+    if (this.#silent.size < CUT_OFF_NODES) this.#silent.add(id);
+  }
+
+  /** A node has answered a request. */
+  onAnswered(): void {
+    const silent = this.#silent.size;
+    if (silent === 0) return;
+    this.#silent.clear();
+    const { runtime, routing, announcer } = this.#parts;
+    const isLong = runtime.now() - this.#silentSince >= CUT_OFF_MS;
+    if (isLong && silent >= Math.min(CUT_OFF_NODES, routing.size)) announcer.republishAll();
+  }
+
+  onTableChanged(change: 'added' | 'removed'): void {
+    const { runtime, routing, announcer } = this.#parts;
+    // The periodic republish has already made up for older changes.
+    if (runtime.now() - this.#churn.since > limits.republishMs) this.#churn = this.#noChurn();
+    if (++this.#churn[change] < CHURN_SHARE * routing.size) return;
+    this.#churn = this.#noChurn();
+    announcer.republishAll();
+  }
+
+  /** Called periodically, to detect that the machine was suspended. */
+  onTick(): void {
+    if (this.#sleepWatch.hasSlept()) this.#parts.announcer.republishAll();
+  }
+
+  /** A timer of `Alarms` has fired 10 seconds late or more, so the process was stopped. */
+  onStalled(): void {
+    this.#parts.announcer.republishAll();
+  }
+
+  /** Another node has claimed the id and lost. Holders may have its contact instead of ours. */
+  onRivalClaim(id: ContactId): void {
+    this.#parts.announcer.republishThrottled(id);
+  }
+
+  /** Contacts name their relays, so each needs a new version. */
+  onRelaysChanged(): void {
+    for (const id of this.#parts.relayed.ids) this.#parts.announcer.republish(id);
+  }
+
+  /** A relay has a new session with this node. It may have ignored signed contacts as replays. */
+  onRelayReconnected(): void {
+    const { relayed, announcer } = this.#parts;
+    for (const id of relayed.ids) if (relayed.isOutdated(id)) announcer.republish(id);
+  }
+
+  #noChurn() {
+    return { added: 0, removed: 0, since: this.#parts.runtime.now() };
+  }
+}
