@@ -49,6 +49,11 @@ export class Gate {
     return this.isCurrent && this.#parts.decisions.system !== undefined;
   }
 
+  /** The leader that the decisions name. */
+  get leader(): ContactId | undefined {
+    return this.#parts.decisions.system?.leader;
+  }
+
   /** Whether the node may be in the list of members. */
   isAdmitted(node: ContactId): boolean {
     const { decisions } = this.#parts;

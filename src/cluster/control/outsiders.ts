@@ -41,7 +41,7 @@ export class Outsiders {
   /** The control plane has decided something. `ended`: members that are none any more. */
   onDecided(ended: readonly ContactId[]): void {
     const { alarms, gate, members } = this.#parts;
-    for (const id of ended) members().end(id);
+    for (const id of ended) this.#end(id);
     for (const [id, { claim, from }] of this.#early) {
       if (!gate.isAdmitted(id)) continue;
       this.#early.delete(id);
@@ -50,7 +50,17 @@ export class Outsiders {
     this.#alarm ??= alarms.after(PATIENCE_MS, () => {
       this.#alarm = undefined;
       for (const { contact, state } of [...members().list])
-        if (!isOver(state) && !gate.isAdmitted(contact.id)) members().end(contact.id);
+        if (!isOver(state) && !gate.isAdmitted(contact.id)) this.#end(contact.id);
     });
+  }
+
+  /**
+   * Without a living leader, the decisions may be outdated, and the node admitted again. Then the claim is
+   * `dead`, which other members take as a suspicion that the node can refute.
+   */
+  #end(id: ContactId): void {
+    const { gate, members } = this.#parts;
+    const leader = gate.leader && members().list.get(gate.leader);
+    members().end(id, leader !== undefined && !isOver(leader.state) ? 'left' : 'dead');
   }
 }

@@ -128,10 +128,10 @@ export class Members {
   }
 
   /** Ends the membership of another node, whether or not it answers. If it is admitted again, it refutes this claim. */
-  end(id: ContactId): void {
+  end(id: ContactId, state: 'left' | 'dead'): void {
     const member = this.#list.get(id);
-    if (member === undefined || member.state === 'left' || id === this.#id) return;
-    this.#take({ ...member, state: 'left', suspectedBy: [], endedAt: this.#seconds() });
+    if (member === undefined || [state, 'left'].includes(member.state) || id === this.#id) return;
+    this.#take({ ...member, state, suspectedBy: [], endedAt: this.#seconds() });
   }
 
   /** Makes all members forget one that has ended. Returns false if it lives or is unknown. */

@@ -1,0 +1,27 @@
+import { expect } from 'chai';
+import sinon from 'sinon';
+import { idOf } from '../../src/base/id/contact-id.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
+import type { Gate } from '../../src/cluster/control/gate.js';
+import { Outsiders } from '../../src/cluster/control/outsiders.js';
+import type { Members } from '../../src/cluster/members/members.js';
+import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
+
+describe('a removed member', () => {
+  for (const [leader, claim] of [
+    ['alive', 'left'],
+    ['dead', 'dead'],
+    [undefined, 'dead'],
+  ] as const) {
+    it(`is claimed to be ${claim} by a member whose leader is ${leader ?? 'unknown'}`, () => {
+      const end = sinon.spy();
+      const members = { end, list: new Map(leader && [[idOf('leader'), { state: leader }]]) };
+      new Outsiders({
+        alarms: new Alarms(new VirtualRuntime()),
+        gate: { leader: idOf('leader') } as Gate,
+        members: () => members as unknown as Members,
+      }).onDecided([idOf('removed')]);
+      expect(end.args).to.deep.equal([[idOf('removed'), claim]]);
+    });
+  }
+});
