@@ -42,6 +42,9 @@ export class Names {
   /** `relative`: the name without its zone. */
   inCluster(relative: string): Found | Promise<Found> {
     const index = this.#index;
+    // Most queries name a service, and need none of the patterns below.
+    const instances = relative.endsWith('.service') && !relative.startsWith('_') ? index.get(relative) : [];
+    if (instances.length > 0) return endpointsOf(instances);
     const name = relative.replace(this.#datacenter, '');
     const [, service, tag, suffix] = UNDERSCORED.exec(name) ?? [];
     const isProtocol = tag === 'tcp' || tag === 'udp';

@@ -6,6 +6,8 @@ import { limits } from '../../base/limits.js';
 import type { Endpoint } from '../../resolve/endpoint.js';
 import { HEADER_BYTES, types } from './query.js';
 
+/** Type, class, TTL and length of a record. */
+export const RECORD_HEAD_BYTES = 10;
 /** Priority, weight and port come before the target of an SRV record. */
 const SRV_TARGET_AT = 6;
 const MAX_STRING_BYTES = 255;
@@ -16,21 +18,25 @@ export const isDnsName = (name: string) =>
 
 /** A record without its name. It is encoded when it is first sent, since most answers have only some of many. */
 export class DnsRecord {
-  /** The address of the record's target. `at`: where the target begins in the data of the record. */
-  readonly glue: { readonly at: number; readonly address: DnsRecord } | undefined;
+  /** The address of the record's target. */
+  readonly glue: DnsRecord | undefined;
+  /** Where the target begins in `bytes`. */
+  readonly targetAt: number;
   /** Of a CNAME. */
   readonly target: string | undefined;
   readonly #fields: object;
-  #bytes: Buffer | undefined;
+  #bytes: string | undefined;
 
-  constructor(type: string, ttl: number, data: unknown, glue?: DnsRecord['glue']) {
+  constructor(type: string, ttl: number, data: unknown, glue?: DnsRecord) {
     this.#fields = { name: '.', type, ttl, data };
     this.glue = glue;
+    this.targetAt = RECORD_HEAD_BYTES + (type === 'SRV' ? SRV_TARGET_AT : 0);
     this.target = type === 'CNAME' ? (data as string) : undefined;
   }
 
-  get bytes(): Buffer {
-    this.#bytes ??= packet.encode({ answers: [this.#fields as Answer] }).subarray(HEADER_BYTES + 1);
+  /** One character for each byte. A string is one small object, where a buffer is three scattered in memory. */
+  get bytes(): string {
+    this.#bytes ??= packet.encode({ answers: [this.#fields as Answer] }).toString('latin1', HEADER_BYTES + 1);
     return this.#bytes;
   }
 }
@@ -65,7 +71,7 @@ export class ZoneRecords {
 
   get ns(): DnsRecord {
     const { name, address } = this.#server;
-    return new DnsRecord('NS', this.#ttl, name, address && { at: 0, address });
+    return new DnsRecord('NS', this.#ttl, name, address);
   }
 
   /** The answer to a query of the type ANY (RFC 8482). */
@@ -81,7 +87,8 @@ export class ZoneRecords {
   of(endpoints: readonly Endpoint[], type: number, random: () => number): DnsRecord[] {
     if (type === types.SRV || type === types.TXT) return this.#cached(endpoints, type);
     if (type !== types.A && type !== types.AAAA && type !== types.CNAME) return [];
-    const hasAddress = [types.A, types.AAAA].some((family) => this.#cached(endpoints, family).length > 0);
+    const hasAddress =
+      this.#cached(endpoints, types.A).length > 0 || this.#cached(endpoints, types.AAAA).length > 0;
     if (hasAddress) return type === types.CNAME ? [] : this.#cached(endpoints, type);
     const aliases = this.#cached(endpoints, types.CNAME);
     const chosen = Math.floor(random() * aliases.length);
@@ -112,9 +119,8 @@ export class ZoneRecords {
       const { name, address } = host;
       if (host.type === type) records.set(name, address ?? new DnsRecord('CNAME', this.#ttl, name));
       if (type !== types.SRV || port === undefined) continue;
-      const glue = address && { at: SRV_TARGET_AT, address };
       const data = { priority: 1, weight, port, target: name };
-      records.set(`${name} ${port}`, new DnsRecord('SRV', this.#ttl, data, glue));
+      records.set(`${name} ${port}`, new DnsRecord('SRV', this.#ttl, data, address));
     }
     return [...records.values()];
   }

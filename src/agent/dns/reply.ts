@@ -3,7 +3,7 @@
 
 import { limits } from '../../base/limits.js';
 import { HEADER_BYTES, type Query, type Rcode, rcodes, types } from './query.js';
-import type { DnsRecord } from './records.js';
+import { type DnsRecord, RECORD_HEAD_BYTES } from './records.js';
 
 export const MAX_TCP_BYTES = 65_535;
 
@@ -11,8 +11,6 @@ const [QR, AA, TC, OPCODE_AND_RD, CD] = [0x8000, 0x0400, 0x0200, 0x7900, 0x0010]
 const POINTER = 0xc000;
 /** A pointer has 14 bits. */
 const MAX_POINTER = 0x3fff;
-/** Type, class, TTL and length of a record. */
-const RECORD_HEAD_BYTES = 10;
 /** The OPT record: the root, the type, the size that this server takes, and zeros. */
 const OPT = Buffer.alloc(1 + RECORD_HEAD_BYTES);
 OPT.writeUInt16BE(types.OPT, 1);
@@ -31,6 +29,7 @@ export interface Answer {
 }
 
 const scratch = Buffer.alloc(MAX_TCP_BYTES);
+const view = new DataView(scratch.buffer);
 
 /**
  * The records come in random order, and then the addresses of their targets as far as they fit. If the records
@@ -40,23 +39,24 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
   const { bytes, end, name, udpBytes } = query;
   const { rcode, aliases = [], records = [], authority } = answer;
   const room = maxBytes - (udpBytes === undefined ? 0 : OPT.length);
-  let at = bytes.copy(scratch, 0, 0, end);
-  const put = (owner: number, record: Buffer): boolean => {
+  scratch.set(bytes);
+  let at = end;
+  const put = (owner: number, record: string): boolean => {
     if (at + 2 + record.length > room) return false;
-    scratch.writeUInt16BE(POINTER | owner, at);
-    scratch.set(record, at + 2);
-    at += 2 + record.length;
+    at = writeRecord(at, owner, record);
     return true;
   };
   // Where each record ends.
   const ends: number[] = [];
-  let [owner, linked] = [HEADER_BYTES, 0];
+  let owner = HEADER_BYTES;
+  let linked = 0;
   for (const { bytes: alias } of aliases) {
     if (!put(owner, alias)) break;
     owner = at - alias.length + RECORD_HEAD_BYTES;
     linked++;
   }
-  const [start, lacksAlias] = [at, linked < aliases.length];
+  const start = at;
+  const lacksAlias = linked < aliases.length;
   while (!lacksAlias && ends.length < records.length && put(owner, draw(records, ends.length, random).bytes))
     ends.push(at);
   const isPartial = lacksAlias || ends.length < records.length;
@@ -66,38 +66,39 @@ export function writeReply(query: Query, answer: Answer, maxBytes: number, rando
     at = ends.at(-1) ?? start;
   }
   const hasSoa = authority && put(HEADER_BYTES + name.length - authority.zone.length, authority.soa.bytes);
-  let additionals = 0;
-  const added = new Set<DnsRecord>();
-  for (const [i, recordEnd] of ends.entries()) {
-    const { glue, bytes: record } = records[i] as DnsRecord;
-    if (glue === undefined || added.has(glue.address)) continue;
-    const target = recordEnd - record.length + RECORD_HEAD_BYTES + glue.at;
-    if (target > MAX_POINTER || !put(target, glue.address.bytes)) break;
-    added.add(glue.address);
-    additionals++;
+  const added: DnsRecord[] = [];
+  for (let i = 0; i < ends.length; i++) {
+    const { glue, targetAt, bytes: record } = records[i] as DnsRecord;
+    if (glue === undefined || added.includes(glue)) continue;
+    const target = (ends[i] as number) - record.length + targetAt;
+    if (target > MAX_POINTER || !put(target, glue.bytes)) break;
+    added.push(glue);
   }
   if (udpBytes !== undefined) {
     scratch.set(OPT, at);
     scratch[at + 5] = rcodes[rcode] >> 4;
     at += OPT.length;
-    additionals++;
   }
   const isAuthoritative = rcode === 'NOERROR' || rcode === 'NXDOMAIN';
   const echoed = bytes.readUInt16BE(2) & (OPCODE_AND_RD | CD);
-  scratch.writeUInt16BE(
-    QR | echoed | (isAuthoritative ? AA : 0) | (isTruncated ? TC : 0) | (rcodes[rcode] & 15),
-    2,
-  );
-  scratch.writeUInt16BE(end > HEADER_BYTES ? 1 : 0, 4);
-  scratch.writeUInt16BE(linked + ends.length, 6);
-  scratch.writeUInt16BE(hasSoa ? 1 : 0, 8);
-  scratch.writeUInt16BE(additionals, 10);
+  view.setUint16(2, QR | echoed | (isAuthoritative ? AA : 0) | (isTruncated ? TC : 0) | (rcodes[rcode] & 15));
+  view.setUint16(4, end > HEADER_BYTES ? 1 : 0);
+  view.setUint16(6, linked + ends.length);
+  view.setUint16(8, hasSoa ? 1 : 0);
+  view.setUint16(10, added.length + (udpBytes === undefined ? 0 : 1));
   const reply = Buffer.allocUnsafe(at);
   scratch.copy(reply, 0, 0, at);
   return reply;
 }
 
 export const isTruncated = (reply: Buffer) => (reply.readUInt16BE(2) & TC) !== 0;
+
+/** Returns where the record ends. */
+function writeRecord(at: number, owner: number, record: string): number {
+  view.setUint16(at, POINTER | owner);
+  for (let i = 0; i < record.length; i++) scratch[at + 2 + i] = record.charCodeAt(i);
+  return at + 2 + record.length;
+}
 
 /** One step of a Fisher-Yates shuffle: moves one of the records from `place` on to `place`. */
 function draw(records: DnsRecord[], place: number, random: () => number): DnsRecord {
