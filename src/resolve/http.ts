@@ -3,8 +3,9 @@
 import { isIP } from 'node:net';
 import { DisgoverError, quote, typeName } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
 import { Attempts } from './attempts.js';
-import { type Dispatch, dispatchByName, ENDPOINT, type HttpRequest } from './dispatch.js';
+import { type Dispatch, dispatchByName, ENDPOINT, type HttpRequest, type Origin } from './dispatch.js';
 import type { Pools } from './pools.js';
 import { type Handler, isOfUndici8 } from './watcher.js';
 
@@ -28,6 +29,11 @@ export type FetchByName = (
 const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
 const DISPATCHER_8 = Symbol.for('undici.globalDispatcher.2');
 
+type ParsedOrigin = Origin & { readonly isAddress: boolean };
+
+/** Parsing its origin for each request would slow `fetch` down by 1 %. */
+const origins = new LatestMap<string, ParsedOrigin>(1_000);
+
 const hasNoDot = (host: string) => !host.includes('.');
 
 export function interceptor(pools: Pools, options: InterceptorOptions): Interceptor {
@@ -49,33 +55,35 @@ export async function fetchByName(
   const given = init?.dispatcher as unknown as { dispatch: Dispatch } | undefined;
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);
-  const url = urlOf(typeof input === 'object' && 'url' in input ? input.url : input);
   const dispatcher = {
-    dispatch: intercept(pools, send, { key: () => init?.key, signal: init?.signal }, url),
+    dispatch: intercept(pools, send, { key: () => init?.key, signal: init?.signal }, true),
   };
   try {
-    return await fetch(input, { ...init, dispatcher } as unknown as RequestInit);
+    return await fetch(input, Object.assign({}, init, { dispatcher }) as unknown as RequestInit);
   } catch (error) {
+    if (typeof input === 'string' && !URL.canParse(input))
+      throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(input)}`);
     const { cause } = Object(error);
     throw error instanceof TypeError && cause instanceof DisgoverError ? cause : error;
   }
 }
 
-/** `required`: a URL whose host must have endpoints. A redirect may lead to other hosts. */
+/** `isOneFetch`: the host of the first request must have endpoints. A redirect may lead to other hosts. */
 function intercept(
   pools: Pools,
   dispatch: Dispatch,
   options: InterceptorOptions & { readonly signal?: unknown },
-  required?: URL,
+  isOneFetch = false,
 ): Dispatch {
   const { isName = hasNoDot, key } = options;
+  let required: string | undefined;
   return (request, handler) => {
     if (Reflect.get(request, ENDPOINT) === request.origin) return dispatch(request, handler);
-    const url = required && request.origin === required.origin ? required : new URL(String(request.origin));
+    const url = parseOrigin(String(request.origin));
     const host = url.hostname;
-    const isStrict = host === required?.hostname;
-    const isAddress = host === 'localhost' || host.startsWith('[') || isIP(host) !== 0;
-    if (isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
+    if (isOneFetch) required ??= host;
+    const isStrict = host === required;
+    if (url.isAddress || !(isStrict || (host !== pools.source.host && !pools.isClosed && isName(host))))
       return dispatch(request, handler);
     const attempts = new Attempts(pools, host, key?.(request), !isStrict);
     void dispatchByName({
@@ -91,12 +99,15 @@ function intercept(
   };
 }
 
-function urlOf(input: string | URL): URL {
-  try {
-    return new URL(input);
-  } catch {
-    throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(String(input))}`);
+function parseOrigin(text: string): ParsedOrigin {
+  let origin = origins.get(text);
+  if (origin === undefined) {
+    const { protocol, host, hostname, port } = new URL(text);
+    const isAddress = hostname === 'localhost' || hostname.startsWith('[') || isIP(hostname) !== 0;
+    origin = { protocol, host, hostname, port, isAddress };
+    origins.set(text, origin);
   }
+  return origin;
 }
 
 function globalDispatcher(handler: Handler): { dispatch: Dispatch } {
