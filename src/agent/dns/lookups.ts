@@ -4,6 +4,7 @@ import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { type Contact, type ContactId, idOf } from '../../index.js';
+import { type Allowance, TokenBuckets } from '../../net/session/token-buckets.js';
 import type { AgentParts } from '../parts.js';
 
 /** For this time after a lookup, its result answers further queries. */
@@ -11,7 +12,7 @@ const REUSE_MS = 1_000;
 /** Clients ask again after 2 to 5 seconds. */
 const TIMEOUT_MS = 2_000;
 /** After a quiet time, the lookups of so many seconds may come at once. */
-const BURST_MS = 3_000;
+const BURST_SECONDS = 3;
 
 interface Lookup {
   readonly result: Promise<Contact | undefined>;
@@ -26,16 +27,17 @@ export class Lookups {
   /** The number of lookups so far. */
   count = 0;
   readonly #parts: Pick<AgentParts, 'cluster' | 'registry' | 'runtime'>;
-  readonly #perSecond: number;
+  readonly #allowance: Allowance;
+  /** All lookups share one bucket. */
+  readonly #ration: TokenBuckets;
   readonly #recent = new LatestMap<string, Lookup>(limits.dns.names);
   /** Names that were found at their last lookup. They are outside the ration, so that unknown names cannot crowd them out. */
   readonly #found = new LatestMap<string, Lookup>(limits.dns.names);
-  /** When the ration is whole again. */
-  #fullAt = 0;
 
   constructor(parts: Pick<AgentParts, 'cluster' | 'registry' | 'runtime'>, perSecond: number) {
     this.#parts = parts;
-    this.#perSecond = perSecond;
+    this.#allowance = { atOnce: BURST_SECONDS * perSecond, perSecond };
+    this.#ration = new TokenBuckets((count) => parts.runtime.randomBytes(count));
   }
 
   /** Rejects if the lookup fails, or with `ERR_RATE_LIMITED`. */
@@ -46,7 +48,8 @@ export class Lookups {
     const now = runtime.now();
     const last = this.#found.get(name) ?? this.#recent.get(name);
     if (last !== undefined && now < last.staleAt) return last.result;
-    if (!this.#found.has(name) && !this.#takeTurn(now)) return Promise.reject(limited);
+    if (!this.#found.has(name) && !this.#ration.take(0, 1, this.#allowance, now))
+      return Promise.reject(limited);
     this.count++;
     const result = registry
       .find(id, { timeoutMs: TIMEOUT_MS })
@@ -68,12 +71,5 @@ export class Lookups {
   /** Whether an entity that the list lacks is known, and fails its check. */
   isFailing(id: ContactId): boolean {
     return this.#parts.cluster.healthOf(id) !== undefined;
-  }
-
-  #takeTurn(now: number): boolean {
-    const fullAt = Math.max(now, this.#fullAt) + 1_000 / this.#perSecond;
-    if (fullAt - now > BURST_MS) return false;
-    this.#fullAt = fullAt;
-    return true;
   }
 }
