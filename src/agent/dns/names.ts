@@ -16,7 +16,7 @@ const ADDRESS = /^([\da-f]{8}|[\da-f]{32})\.addr$/;
 /** Names that only have names below them. */
 const INNER = /^(?:|service|node|addr|_[^.]+(?:\.service)?)$/;
 
-/** Both methods reject if a lookup is not allowed or fails. */
+/** Both methods reject if a lookup is not allowed or fails. Without `mayLookUp`, they return no promise. */
 export class Names {
   readonly #index: NameIndex;
   readonly #datacenter: RegExp;
@@ -40,28 +40,30 @@ export class Names {
   }
 
   /** `relative`: the name without its zone. */
-  inCluster(relative: string): Found | Promise<Found> {
+  inCluster(relative: string, mayLookUp: boolean): Found | Promise<Found> {
     const index = this.#index;
     // Most queries name a service, and need none of the patterns below.
     const instances = relative.endsWith('.service') && !relative.startsWith('_') ? index.get(relative) : [];
     if (instances.length > 0) return endpointsOf(instances);
+    const source = mayLookUp ? this.#all : this.#listed;
     const name = relative.replace(this.#datacenter, '');
     const [, service, tag, suffix] = UNDERSCORED.exec(name) ?? [];
     const isProtocol = tag === 'tcp' || tag === 'udp';
-    if (service !== undefined && isProtocol && suffix === undefined) return this.#named(service, this.#all);
+    if (service !== undefined && isProtocol && suffix === undefined) return this.#named(service, source);
     let keys: readonly string[] = [];
     if (service !== undefined) keys = [isProtocol ? `${service}.service` : `${tag}.${service}.tag`];
     else if (name.endsWith('.service')) keys = [name, name.replace(/service$/, 'tag')];
     else if (name.endsWith('.node')) keys = [name];
-    else if (!INNER.test(name)) return addressIn(name) ?? this.#named(name, this.#all);
+    else if (!INNER.test(name)) return addressIn(name) ?? this.#named(name, source);
     for (const key of keys) if (index.get(key).length > 0) return endpointsOf(index.get(key));
     // The list alone decides, so that these names do not depend on the ration of lookups.
     return this.#named(relative, this.#listed, INNER.test(name) || keys.some((key) => index.has(key)));
   }
 
   /** In an entity zone. */
-  whole(name: string, relative: string): Found | Promise<Found> {
-    return addressIn(relative) ?? this.#named(name, this.#all, relative === '' || relative === 'addr');
+  whole(name: string, relative: string, mayLookUp: boolean): Found | Promise<Found> {
+    const source = mayLookUp ? this.#all : this.#listed;
+    return addressIn(relative) ?? this.#named(name, source, relative === '' || relative === 'addr');
   }
 
   /** The name of a service or an entity. `isInner`: it exists even without endpoints. */

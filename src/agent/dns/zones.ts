@@ -7,7 +7,7 @@ import type { NameIndex } from './name-index.js';
 import { type Found, Names } from './names.js';
 import type { DnsSettings } from './options.js';
 import { ODD, types } from './query.js';
-import { type DnsRecord, ZoneRecords } from './records.js';
+import { type DnsRecord, isDnsName, ZoneRecords } from './records.js';
 import type { Answer } from './reply.js';
 
 export interface Zone {
@@ -61,8 +61,8 @@ export class Zones {
     type: number,
     aliases: readonly DnsRecord[] = [],
   ): Answer | Promise<Answer> {
-    const { records, kind, suffix } = zone;
-    const relative = name.slice(0, Math.max(0, name.length - suffix.length));
+    const { records, kind } = zone;
+    const relative = relativeName(zone, name);
     if (relative === '' && type === types.SOA) return { rcode: 'NOERROR', records: [records.soa] };
     if (relative === '' && type === types.NS) return { rcode: 'NOERROR', records: [records.ns] };
     if (name.includes(ODD)) return answerOf(zone, type, undefined);
@@ -79,8 +79,14 @@ export class Zones {
       if (name.startsWith('_')) return answerOf(zone, type, []);
       return aliases.length > 0 ? this.#follow([...aliases, first], type) : this.#choose(found, type);
     };
-    const found = kind === 'cluster' ? this.#names.inCluster(relative) : this.#names.whole(name, relative);
+    const found = this.#find(zone, name, true);
     return found instanceof Promise ? found.then(answer) : answer(found);
+  }
+
+  #find(zone: Zone, name: string, mayLookUp: boolean): Found | Promise<Found> {
+    const relative = relativeName(zone, name);
+    if (zone.kind === 'cluster') return this.#names.inCluster(relative, mayLookUp);
+    return zone.kind === 'entities' ? this.#names.whole(name, relative, mayLookUp) : undefined;
   }
 
   /** Prefers a CNAME whose target has an address, as far as this server knows. */
@@ -111,16 +117,26 @@ export class Zones {
     const [zone] = settings.zones;
     const contacts = index.get(name);
     const members = contacts.flatMap((one) => (index.isMember(one) ? `${one.member}.node.${zone}` : []));
-    const nameOfEntity = ({ id, service }: Contact) => {
+    const nameOfEntity = (contact: Contact) => {
+      const { id, service } = contact;
       const own = nameOf(id);
-      // A service of the same name hides the entity.
-      if (own === undefined || own.includes(' ') || index.get(`${own.toLowerCase()}.service`).length > 0)
-        return typeof service === 'string' ? `${service}.service.${zone}` : [];
-      return this.of(own.toLowerCase())?.kind === 'entities' ? own : `${own}.${zone}`;
+      const name = own && [own, `${own}.${zone}`].find((name) => this.#leadsTo(name, contact));
+      return name || (typeof service === 'string' ? `${service}.service.${zone}` : []);
     };
     return records.pointers(members.length > 0 ? members : contacts.flatMap(nameOfEntity));
   }
+
+  /** False if a service, a nested zone or an entity in another letter case takes the name. */
+  #leadsTo(name: string, { id }: Contact): boolean {
+    const asked = name.toLowerCase();
+    const zone = isDnsName(name) ? this.of(asked) : undefined;
+    const found = zone && (this.#find(zone, asked, false) as Found);
+    return found?.length === 1 && found[0]?.contact.id === id;
+  }
 }
+
+const relativeName = ({ suffix }: Zone, name: string) =>
+  name.slice(0, Math.max(0, name.length - suffix.length));
 
 /** `found`: `undefined` if the name does not exist. */
 function answerOf({ records }: Zone, type: number, found: DnsRecord[] | undefined): Answer {

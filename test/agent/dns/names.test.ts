@@ -373,6 +373,26 @@ describe('DNS: members, addresses and the zone', () => {
   );
 
   it(
+    'gives no name for an address that would lead elsewhere',
+    served(
+      async ({ put, dig }) => {
+        const names = ['db', 'DB', 'a.corp', 'web', 'x.web.service'];
+        for (const [i, name] of names.entries()) await put(name, { data: { host: `10.0.0.${i}` } });
+        await put('Db', { service: 'web', data: { host: '10.0.0.5', tags: ['x'] } });
+        const answers = await Promise.all(
+          [0, 1, 2, 3, 4, 5].map((i) => dig(`${i}.0.0.10.in-addr.arpa`, 'PTR')),
+        );
+        expect(answers).to.deep.equal([
+          'PTR db.disgover',
+          ...Array(4).fill('NODATA'),
+          'PTR web.service.disgover',
+        ]);
+      },
+      { zones: ['disgover', 'corp.disgover'] },
+    ),
+  );
+
+  it(
     'has SOA and NS with an address, and does not recurse',
     served(async ({ ask, dig }) => {
       const { answers, additionals, flag_aa, flag_ra } = await ask('disgover', 'NS');
