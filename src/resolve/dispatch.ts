@@ -37,8 +37,9 @@ export interface Call {
 const MAX_SENDS = 3;
 const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
 const LOST = /^(?:ECONNRESET|EPIPE|UND_ERR_SOCKET)$/;
-/** Errors of the system, of the HTTP parser, and time limits of undici. */
-const BROKEN = /^(?:E[A-Z]+$|HPE_|ERR_(?:TLS|SSL)|UND_ERR_(?:SOCKET|CONNECT_TIMEOUT|HEADERS_TIMEOUT))/;
+/** Errors of the system, of the HTTP parser, of TLS and HTTP/2, and time limits of undici. */
+const BROKEN =
+  /^(?:E[A-Z]+$|HPE_|ERR_(?:TLS|SSL|HTTP2_(?:STREAM|SESSION|GOAWAY))|UND_ERR_(?:SOCKET|CONNECT_TIMEOUT|HEADERS_TIMEOUT))/;
 
 /** The origin of a request that is addressed to an endpoint. Another interceptor must not take it for a name. */
 export const ENDPOINT = Symbol.for('disgover.endpoint');

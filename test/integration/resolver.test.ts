@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
+import { constants, createSecureServer as createHttp2Server } from 'node:http2';
 import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
@@ -187,6 +188,19 @@ describe('the resolver', function () {
       expect(await get('http://web/')).to.equal('a web/');
     });
 
+    it('repeats a GET whose HTTP/2 stream is refused', async () => {
+      const refusing = createHttp2Server(pair('server')).on('stream', (stream) => {
+        dropped++;
+        stream.on('error', () => {}).close(constants.NGHTTP2_REFUSED_STREAM);
+      });
+      await register(SECURE, { port: await listen(refusing), ...first });
+      await register(SECURE, { port: await listen(createSecureServer(pair('server'), echo('a'))) });
+      const dispatcher = new Agent({ allowH2: true, connect: { ca: pem('ca.crt') } });
+      ends.push(() => dispatcher.destroy());
+      expect(await get(`https://${SECURE}/`, { dispatcher: dispatcher as never })).to.equal(`a ${SECURE}/`);
+      expect(dropped).to.equal(1);
+    });
+
     it('does not let an interceptor take the host of an endpoint for a name', async () => {
       await register('shop', { url: `http://box:${await echoing('shop')}` });
       await register('box', { port: await echoing('other') });
@@ -222,6 +236,30 @@ describe('the resolver', function () {
     (await names.connect(SECURE, { tls })).destroy();
     expect(await failureOf(names.connect('other', { tls }))).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
   });
+
+  for (const source of ['a cluster', 'an agent'])
+    it(`loses no GET while the instances of ${source} restart under load`, async () => {
+      // With this clock, no list expires and no failure is forgotten: only the resolver's reactions count.
+      names = resolver(source === 'a cluster' ? agent.cluster : client, { runtime: stoppedClock });
+      const start = async () => {
+        const server = createServer(echo('a'));
+        return { server, contact: await register('web', { port: await listen(server) }) };
+      };
+      const running = [await start(), await start(), await start()];
+      const load = () => Promise.all(Array.from({ length: 12 }, () => get('http://web/')));
+      await load();
+      for (const isKilled of [true, false, true, false, true, true]) {
+        const { server, contact } = running.shift() as (typeof running)[number];
+        if (!isKilled) await agent.node.unregister(contact);
+        const stop = () => server.close().closeAllConnections();
+        // A kill meets a request in flight, unless the resolver does not know this instance yet.
+        if (isKilled) server.prependOnceListener('request', stop);
+        expect(await load()).to.deep.equal(Array(12).fill('a web/'));
+        stop();
+        running.push(await start());
+        expect(await load()).to.deep.equal(Array(12).fill('a web/'));
+      }
+    });
 
   describe('the interceptor', () => {
     it('serves request and fetch of undici, with each form of headers', async () => {
