@@ -15,18 +15,24 @@ export interface NameSource {
 const known = new WeakMap<readonly Contact[], readonly Endpoint[]>();
 
 /**
- * The endpoints of the healthy instances of the service of this name, or else that of the entity of this
- * name. The result is a promise only if the source has returned one. @throws as the source.
+ * The healthy instances of the service of this name, or else the entity of this name. The result is a promise
+ * only if the source has returned one. @throws as the source.
  */
+export function contactsNamed(
+  source: NameSource,
+  name: string,
+): readonly Contact[] | Promise<readonly Contact[]> {
+  return after(source.instances(name), (instances) =>
+    instances.length > 0 ? instances : after(source.entity(name), (entity) => (entity ? [entity] : [])),
+  );
+}
+
+/** The endpoints of `contactsNamed`. */
 export function resolveName(
   source: NameSource,
   name: string,
 ): readonly Endpoint[] | Promise<readonly Endpoint[]> {
-  return after(source.instances(name), (instances) =>
-    instances.length > 0
-      ? endpointsOf(instances)
-      : after(source.entity(name), (entity) => endpointsOf(entity === undefined ? [] : [entity])),
-  );
+  return after(contactsNamed(source, name), endpointsOf);
 }
 
 /** Leaves out contacts without a valid address. Of several with one address, the first counts. */
@@ -50,6 +56,18 @@ export function* eachEndpoint(contacts: Iterable<Contact>): Generator<Endpoint, 
     addresses.add(address);
     yield endpoint;
   }
+  return undefined;
+}
+
+/** A URL turns its host into lower case. The service `Billing` must still be found. */
+export function otherCase(name: string, services: readonly string[]): string | undefined {
+  const lower = name.toLowerCase();
+  return services.find((service) => service !== name && service.toLowerCase() === lower);
+}
+
+/** For the failed lookup of an entity. A member without peers knows all names that are left. */
+export function missIfAlone(error: { readonly code?: string }): undefined {
+  if (error.code !== 'ERR_NO_NODES') throw error;
   return undefined;
 }
 

@@ -5,8 +5,9 @@ import { DisgoverError, typeName } from '../base/errors.js';
 import { idOf } from '../base/id/contact-id.js';
 import type { AgentClient } from '../client/agent-client.js';
 import type { Cluster } from '../cluster/index.js';
+import { namedAtAgent } from './at-agent.js';
 import type { Endpoint } from './endpoint.js';
-import { resolveName } from './endpoints.js';
+import { endpointsOf, missIfAlone, otherCase, resolveName } from './endpoints.js';
 import type { Pool } from './pool.js';
 
 type Node = Cluster['node'];
@@ -76,55 +77,9 @@ function ofNode(node: Node, signal: AbortSignal): Source {
 
 /** Asks on use. A watch would keep a finished program running, since `fetch` cannot unref its socket. */
 function ofAgent(client: AgentClient, signal: AbortSignal): Source {
-  const checkReady = async () => {
-    const { status } = await client.health({ signal });
-    if (status === 'waiting') throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
-  };
-  const entity = async (name: string, fresh: boolean) => {
-    // A service of this name may have begun meanwhile, which is no reason for a warning.
-    const call = { signal, onMiss: () => {} };
-    // Only the first answer says whether the entity is healthy.
-    const known = await client.find({ name }, call);
-    return known && fresh ? client.find({ name }, { ...call, fresh }) : known;
-  };
-  const instances = async (name: string, last: Pool) => {
-    const listed = await client.instances(name, { signal });
-    const ids = new Set(listed.map(({ id }) => id));
-    const isGone = ({ contact }: Endpoint) => contact.service === name && !ids.has(contact.id);
-    if (!last.endpoints.some(isGone)) return listed;
-    // An agent that has just restarted lists only its own instances.
-    await checkReady();
-    const again = await client.instances(name, { signal });
-    if (again.length === 0) last.drop(isGone);
-    return again;
-  };
   return {
-    async lookUp(name, fresh, last) {
-      const source = {
-        instances: (exact: string) => instances(exact, last),
-        entity: (exact: string) => entity(exact, fresh).catch(missIfAlone),
-      };
-      const found = await resolveName(source, name);
-      if (found.length > 0) return found;
-      await checkReady();
-      // The agent may have got its list during the lookup of the entity.
-      const listed = (await client.services({ signal })).map((service) => service.name);
-      const other = listed.includes(name) ? name : otherCase(name, listed);
-      return other === undefined ? found : resolveName(source, other);
-    },
+    lookUp: (name, fresh, last) => namedAtAgent(client, name, { signal }, fresh, last).then(endpointsOf),
     maxAgeMs: MAX_AGE_MS,
     host: new URL(client.url).hostname,
   };
-}
-
-/** A member without peers knows all names that are left. */
-function missIfAlone(error: DisgoverError): undefined {
-  if (error.code !== 'ERR_NO_NODES') throw error;
-  return undefined;
-}
-
-/** A URL turns its host into lower case. The service `Billing` must still be found. */
-function otherCase(name: string, services: readonly string[]): string | undefined {
-  const lower = name.toLowerCase();
-  return services.find((service) => service !== name && service.toLowerCase() === lower);
 }

@@ -6,6 +6,8 @@ import { makeProgram } from '../../src/cli/program.js';
 import { AgentClient } from '../../src/client/index.js';
 import { Disgover, idOf } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { startBeside } from '../support/agents.js';
+import { freePort } from '../support/free-port.js';
 import { until } from '../support/until.js';
 
 class RecordedOutput extends Output {
@@ -61,6 +63,7 @@ describe('names on the command line', function () {
         'https://10.0.0.7:443/api  1       YQ== ("a")',
         '127.0.0.1:81              3       Yg== ("b")',
       ]);
+      expect((await ask('resolve', 'SITE')).lines).to.have.length(3);
       expect(JSON.parse((await ask('resolve', 'bare', '--json')).lines.join())).to.deep.equal([
         { id: idOf('bare'), host: '127.0.0.1', path: '', weight: 1 },
       ]);
@@ -132,6 +135,20 @@ describe('names on the command line', function () {
       await failure;
     }
     expect(lines.map((line) => JSON.parse(line)[0]?.port)).to.deep.equal([undefined, 83]);
+  });
+
+  it('refuses to resolve at an agent that does not know its cluster, also with --watch', async () => {
+    const waiting = await startBeside(undefined, {
+      node: { seeds: [`tcp://127.0.0.1:${await freePort()}`] },
+    });
+    try {
+      for (const flags of [[], ['--watch']]) {
+        const { failure } = start(['resolve', 'site', ...flags, '--agent', waiting.http]);
+        expect((await failure)?.report).to.include({ code: 'ERR_NOT_READY' });
+      }
+    } finally {
+      await waiting.close();
+    }
   });
 
   const url = 'http://10.0.0.7:81';

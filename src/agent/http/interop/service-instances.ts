@@ -5,7 +5,7 @@ import { idOfName } from '../../../base/id/name.js';
 import type { Cluster } from '../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../index.js';
 import { type Endpoint, endpointOf, tagsOf, targetOf } from '../../../resolve/endpoint.js';
-import { eachEndpoint } from '../../../resolve/endpoints.js';
+import { contactsNamed, eachEndpoint, type NameSource } from '../../../resolve/endpoints.js';
 import type { AgentParts } from '../../parts.js';
 import { instanceOf } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
@@ -37,8 +37,9 @@ export async function* exportedInstances(
   { service, where = [] }: InstanceQuery = {},
 ): AsyncGenerator<ServiceInstance, undefined> {
   const { cluster, runtime } = parts;
+  const list = listOf(cluster);
   for await (const name of inTurns(namesOf(parts, service), runtime)) {
-    const contacts = contactsOf(cluster, name).filter((contact) => meetsShown(contact, where));
+    const contacts = (await contactsNamed(list, name)).filter((contact) => meetsShown(contact, where));
     // These tools know no paths.
     const targets = new Set<string>();
     for await (const endpoint of inTurns(eachEndpoint(contacts), runtime)) {
@@ -97,12 +98,15 @@ function namesOf({ cluster, whyNotReady }: Parts, service: string | undefined): 
   return service === undefined ? cluster.services.names : [service];
 }
 
-/** The choice of `resolveName`, from the list alone: a tool that polls for an unknown name causes no lookups. */
-function contactsOf(cluster: Cluster, name: string): readonly Contact[] {
-  const instances = cluster.services.find(name);
-  const id = instances.length === 0 ? idOfName(name) : undefined;
-  const entity = id && cluster.get(id);
-  return entity ? [entity] : instances;
+/** Only the list counts, so that a tool that polls for an unknown name causes no lookups. */
+function listOf(cluster: Cluster): NameSource {
+  return {
+    instances: (name) => cluster.services.find(name),
+    entity(name) {
+      const id = idOfName(name);
+      return id && cluster.get(id);
+    },
+  };
 }
 
 function* instancesOf(services: Cluster['services'], names: readonly string[]) {

@@ -1,0 +1,61 @@
+// Asks an agent what a name stands for, for the resolver and for `disgover resolve`.
+
+import type { Contact } from '../base/contracts/contact.js';
+import { DisgoverError } from '../base/errors.js';
+import { idOfName } from '../base/id/name.js';
+import type { AgentClient } from '../client/agent-client.js';
+import type { Endpoint } from './endpoint.js';
+import { contactsNamed, missIfAlone, otherCase } from './endpoints.js';
+import type { Pool } from './pool.js';
+
+interface Call {
+  readonly signal: AbortSignal;
+  readonly timeoutMs?: number;
+}
+
+/** @throws DisgoverError `ERR_NOT_READY` while the list of the agent may be incomplete or old. */
+export async function checkReady(client: AgentClient, call: Call): Promise<void> {
+  const { status } = await client.health(call);
+  if (status === 'waiting') throw new DisgoverError('NOT_READY', 'the agent does not know its cluster yet');
+}
+
+/**
+ * As `contactsNamed`; `fresh` and `last` are those of `Source.lookUp`. Only an agent that is ready can tell that a
+ * name or an endpoint of `last` is gone. @throws as `checkReady` and the client.
+ */
+export async function namedAtAgent(
+  client: AgentClient,
+  name: string,
+  call: Call,
+  fresh = false,
+  last?: Pool,
+): Promise<readonly Contact[]> {
+  const findEntity = async (name: string) => {
+    // The name of a service can be too long for an id.
+    if (idOfName(name) === undefined) return undefined;
+    // A service of this name may have begun meanwhile, which is no reason for a warning.
+    const quiet = { ...call, onMiss: () => {} };
+    // Only the first answer says whether the entity is healthy.
+    const known = await client.find({ name }, quiet);
+    return known && fresh ? client.find({ name }, { ...quiet, fresh }) : known;
+  };
+  const instances = async (name: string) => {
+    const listed = await client.instances(name, call);
+    const ids = new Set(listed.map(({ id }) => id));
+    const isGone = ({ contact }: Endpoint) => contact.service === name && !ids.has(contact.id);
+    if (!last?.endpoints.some(isGone)) return listed;
+    // An agent that has just restarted lists only its own instances.
+    await checkReady(client, call);
+    const again = await client.instances(name, call);
+    if (again.length === 0) last.drop(isGone);
+    return again;
+  };
+  const source = { instances, entity: (name: string) => findEntity(name).catch(missIfAlone) };
+  const found = await contactsNamed(source, name);
+  if (found.length > 0) return found;
+  await checkReady(client, call);
+  // The agent may have got its list during the lookup of the entity.
+  const listed = (await client.services(call)).map((service) => service.name);
+  const other = listed.includes(name) ? name : otherCase(name, listed);
+  return other === undefined ? found : contactsNamed(source, other);
+}
