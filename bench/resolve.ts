@@ -8,6 +8,7 @@ import { AgentClient, resolver, startAgent, tcp } from './lib/disgover.js';
 import { choices, file, type Given, integer } from './lib/parameters.js';
 import { digits, printTable } from './lib/report.js';
 import { record } from './lib/results.js';
+import { median } from './lib/stats.js';
 import { waysOf } from './resolve/calls.js';
 import { Instances, LABELS } from './resolve/instances.js';
 import { load, rateOf } from './resolve/load.js';
@@ -132,8 +133,10 @@ async function compare({ cluster, agent }: Resolvers, { rounds }: Options) {
     for (const [kind, get] of kinds) rate[kind] = await rateOf(get, 500);
     if (round >= warmUps) rates.push(rate);
   }
-  const median = (of: (rate: Record<string, number>) => number) =>
-    rates.map(of).sort((a, b) => a - b)[Math.floor(rounds / 2)] as number;
-  const ratio = (kind: string) => median((rate) => Number(rate[kind]) / Number(rate.plain));
-  return { plain: median(({ plain }) => Number(plain)), cluster: ratio('cluster'), agent: ratio('agent') };
+  const ratio = (kind: string) => median(rates.map((rate) => Number(rate[kind]) / Number(rate.plain)));
+  return {
+    plain: median(rates.map(({ plain }) => Number(plain))),
+    cluster: ratio('cluster'),
+    agent: ratio('agent'),
+  };
 }

@@ -21,8 +21,8 @@ export async function measureChanges({ changes }: { changes: number }): Promise<
     const answer = () => resolver.resolve4('web.service.disgover').then(String, ({ code }) => code);
     const steps = [
       ['registered', () => first.ask('PUT', PATH, instanceAt('10.0.0.1')), '10.0.0.1'],
-      ['failing', () => first.ask('PUT', `${PATH}/maintenance`), 'ENOTFOUND'],
-      ['passing again', () => first.ask('DELETE', `${PATH}/maintenance`), '10.0.0.1'],
+      ['in maintenance', () => first.ask('PUT', `${PATH}/maintenance`), 'ENOTFOUND'],
+      ['out of maintenance', () => first.ask('DELETE', `${PATH}/maintenance`), '10.0.0.1'],
       ['moved', () => second.ask('PUT', PATH, instanceAt('10.0.0.2')), '10.0.0.2'],
       ['deleted', () => second.ask('DELETE', PATH), 'ENOTFOUND'],
     ] as const;

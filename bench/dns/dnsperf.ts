@@ -27,22 +27,9 @@ export async function dnsperf(
   const folder = await mkdtemp(join(tmpdir(), 'disgover-dnsperf-'));
   const file = join(folder, 'queries');
   await writeFile(file, `${queries.join('\n')}\n`);
-  const own = [
-    '-s',
-    '127.0.0.1',
-    '-p',
-    `${port}`,
-    '-d',
-    file,
-    '-l',
-    `${seconds}`,
-    '-e',
-    '-t',
-    '2',
-    '-b',
-    '1024',
-  ];
-  // It prints a line for each lost query.
+  // -e: EDNS. -t: seconds until a query counts as lost. -b: KiB of the socket's buffers.
+  const own = [...`-s 127.0.0.1 -p ${port} -l ${seconds} -e -t 2 -b 1024 -d`.split(' '), file];
+  // The output can be long: it has a line for each lost query.
   const { stdout } = await promisify(execFile)('dnsperf', [...own, ...args], { maxBuffer: 2 ** 28 })
     .catch((error) => {
       if (error.code !== 'ENOENT') throw error;

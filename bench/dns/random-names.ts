@@ -9,9 +9,9 @@ import { instancesOf, registerAtAgent, type Server, startDnsAgent } from './serv
 const LISTED_PER_SECOND = 100;
 /** Lookups that may come at once after a quiet time. */
 const BURST = 30;
-/** Meanwhile the agent still spreads its new instances, and compiles its code. */
+/** This first flood is not measured: the agent still spreads its new instances, and compiles its code. */
 const WARM_UP_SECONDS = 8;
-/** The first part lets the heap reach its size. */
+/** Memory is read after each part of the flood. Growth counts from the first, in which the heap reaches its size. */
 const PARTS = 3;
 const instances = instancesOf(1_000, 5);
 

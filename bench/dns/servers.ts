@@ -24,11 +24,11 @@ export interface Instance {
   readonly port: number;
 }
 
-/** It serves the zone `consul.` too, so that all servers get the same queries. */
-export async function startDnsAgent(...args: readonly string[]): Promise<Server & { agent: AgentProcess }> {
+/** The agent serves the zone `consul.` too, so that all servers get the same queries. */
+export async function startDnsAgent(): Promise<Server & { agent: AgentProcess }> {
   const port = await freePort();
   const zones = ['--dns-zone', 'disgover', '--dns-zone', 'consul'];
-  const agent = await AgentProcess.start('--dns', `127.0.0.1:${port}`, ...zones, ...args);
+  const agent = await AgentProcess.start('--dns', `127.0.0.1:${port}`, ...zones);
   return { agent, port, cpuMs: () => agent.cpuMs, end: () => agent.end() };
 }
 

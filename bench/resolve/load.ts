@@ -33,7 +33,11 @@ export async function load(
       const count = served.get(label);
       if (count !== undefined) served.set(label, count + 1);
       else if (kills.some(({ to }) => began <= to)) inFlight++;
-      else await sleep(10, others.push(label));
+      else {
+        others.push(label);
+        // Calls that fail at once must not spin.
+        await sleep(10);
+      }
     }
   };
   await Promise.all(Array.from({ length: callers }, caller));
