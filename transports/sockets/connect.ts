@@ -5,6 +5,7 @@ import { type Attempt, connectAny } from '../../src/io/sockets/connect-any.js';
 import { type DialGuard, DisgoverError, endpoint, isLiteral } from '../../src/plugin.js';
 import type { CheckedTls } from './check-tls.js';
 import { guardedLookup } from './guarded-lookup.js';
+import { closed } from './open-sockets.js';
 import { tlsFault } from './tls-faults.js';
 
 export interface Destination {
@@ -96,7 +97,7 @@ function failure(
   error: NodeJS.ErrnoException | undefined,
   isConnected: boolean,
 ): DisgoverError {
-  if (!error) return new DisgoverError('CLOSED', 'the transport is closed');
+  if (!error) return closed();
   if (error instanceof DisgoverError) return error; // of the guard, when a name was resolved
   const [code, why] = isConnected
     ? (['TLS_FAILED', tlsFault(error).detail] as const)

@@ -1,7 +1,7 @@
 // Makes an encrypted socket of an accepted one. A peer without TLS is recognised by its first bytes, told so, and disconnected.
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { endpoint, type LinkCloseReason, limits, oldestOfMost, unmapped } from '../../src/plugin.js';
+import { type LinkCloseReason, limits, oldestOfMost } from '../../src/plugin.js';
 import type { CheckedTls } from './check-tls.js';
 import {
   CLOSE_TLS_REQUIRED,
@@ -11,6 +11,7 @@ import {
   looksLikeHttp,
   speaks,
 } from './first-bytes.js';
+import { remoteHostOf, remoteOf } from './remote.js';
 import { tlsFault } from './tls-faults.js';
 
 export interface TlsDoorHandlers {
@@ -47,9 +48,8 @@ export class TlsDoor {
 
   /** Takes over a socket that nothing was read from. It has limits.handshakeMs to say something, and as long to agree on TLS. */
   enter(socket: Socket): void {
-    const host = unmapped(socket.remoteAddress ?? '');
-    const remote = endpoint(host, socket.remotePort ?? 0);
-    this.#waiting.set(socket, { remote, host, allowHalfOpen: socket.allowHalfOpen });
+    const { allowHalfOpen } = socket;
+    this.#waiting.set(socket, { remote: remoteOf(socket), host: remoteHostOf(socket), allowHalfOpen });
     socket.once('close', () => this.#waiting.delete(socket));
     if (this.#waiting.size > limits.unprovedSessions) {
       const [one] = oldestOfMost(this.#waiting, ([, waiting]) => waiting.host) ?? [];

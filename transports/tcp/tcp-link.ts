@@ -2,18 +2,15 @@
 // socket has, so that an encrypted one fits as well.
 import type { Socket } from 'node:net';
 import {
-  endpoint,
-  isPort,
-  isPrivate,
   type Link,
   type LinkCloseReason,
   type LinkHandlers,
   limits,
   Refusal,
   type TransportInfo,
-  unmapped,
 } from '../../src/plugin.js';
 import { HTTP_ANSWER, looksLikeHttp } from '../sockets/first-bytes.js';
+import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
 import { isTlsError, tlsFault } from '../sockets/tls-faults.js';
 import { Turn } from '../sockets/turn.js';
 import { FrameReader } from './framing.js';
@@ -24,7 +21,7 @@ export class TcpLink implements Link {
   maxFrameBytes: number = limits.frameBeforeHelloBytes;
 
   readonly #socket: Socket;
-  readonly #address: string;
+  readonly #host: string;
   readonly #isEncrypted: boolean;
   readonly #reader = new FrameReader();
   readonly #outbox = new Outbox();
@@ -41,8 +38,8 @@ export class TcpLink implements Link {
   /** Takes over a connected socket that nothing was read from. */
   constructor(socket: Socket) {
     this.#socket = socket;
-    this.#address = unmapped(socket.remoteAddress ?? '');
-    this.remote = endpoint(this.#address, socket.remotePort ?? 0);
+    this.#host = remoteHostOf(socket);
+    this.remote = remoteOf(socket);
     this.#isEncrypted = 'encrypted' in socket;
     socket.on('error', (error: NodeJS.ErrnoException) => this.#onError(error));
     socket.on('close', () => {
@@ -117,10 +114,7 @@ export class TcpLink implements Link {
   }
 
   attests(info: TransportInfo): boolean {
-    // Of the port it shows nothing; but one that nobody can dial is nobody's.
-    return (
-      info.type === 'tcp' && info.host === this.#address && isPort(info.port) && isPrivate(this.#address)
-    );
+    return info.type === 'tcp' && isAttested(info, this.#host);
   }
 
   /** What is encrypted is with the system only in a later turn: an end in this one would cut off the last word. */

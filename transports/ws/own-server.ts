@@ -1,10 +1,11 @@
 // An HTTP server that serves nothing but upgrades. What does not get that far is bounded in number, in time and in bytes.
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { endpoint, type LinkCloseReason, limits, oldestOfMost, unmapped } from '../../src/plugin.js';
+import { type LinkCloseReason, limits, oldestOfMost } from '../../src/plugin.js';
 import { bind } from '../sockets/bind.js';
 import type { CheckedTls } from '../sockets/check-tls.js';
 import { looksLikeTls, speaks } from '../sockets/first-bytes.js';
+import { remoteOf } from '../sockets/remote.js';
 import { TlsDoor } from '../sockets/tls-door.js';
 import type { CheckedOptions } from './check-options.js';
 
@@ -105,8 +106,7 @@ export class OwnServer {
   #onClientError(error: Error & { code?: string; rawPacket?: Uint8Array }, socket: Socket): void {
     const { code = '', rawPacket } = error;
     const reason = reasonOf(code, rawPacket);
-    const remote = endpoint(unmapped(socket.remoteAddress ?? ''), socket.remotePort ?? 0);
-    if (reason && socket.remoteAddress !== undefined) this.#onTurnedAway(remote, reason);
+    if (reason && socket.remoteAddress !== undefined) this.#onTurnedAway(remoteOf(socket), reason);
     if (!socket.writable) {
       socket.destroy();
       return;

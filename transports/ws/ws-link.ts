@@ -1,20 +1,9 @@
-// A link over one WebSocket: each binary message is a frame. Fragments, masks and close frames are the library's business;
-// back-pressure, the order of frames and of the end, and what a peer may cost are this one's.
+// A `MessageLink` over the `ws` package: each binary message is one frame. The package handles fragments,
+// masks and close frames. This file adds write batching, back-pressure and limits on what a peer may cost.
 import type { Socket } from 'node:net';
 import WebSocket from 'ws';
-import {
-  endpoint,
-  isPort,
-  isPrivate,
-  type Link,
-  type LinkCloseReason,
-  type LinkHandlers,
-  limits,
-  quote,
-  type TransportInfo,
-  unmapped,
-  WaitingFrames,
-} from '../../src/plugin.js';
+import { type LinkCloseReason, limits, MessageLink, quote, type TransportInfo } from '../../src/plugin.js';
+import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
 import { isTlsError, tlsFault } from '../sockets/tls-faults.js';
 import { Turn } from '../sockets/turn.js';
 import { faultOfReader, NORMAL, statusOfReason } from './closing.js';
@@ -32,167 +21,123 @@ export const webSocketOptions = {
   closeTimeout: limits.lastWordMs,
 };
 
-export class WsLink implements Link {
-  readonly remote: string;
-  maxFrameBytes: number = limits.frameBeforeHelloBytes;
+/** The statuses of a close frame without a status, and of a missing close frame (RFC 6455 §7.1.5). */
+const NO_STATUS = 1_005;
+const NO_CLOSE_FRAME = 1_006;
 
+export class WsLink extends MessageLink {
+  /** The socket is paused while frames wait, so at most one chunk and one message are queued. */
+  protected override readonly maxWaitingBytes = Number.POSITIVE_INFINITY;
   readonly #webSocket: WebSocket;
   readonly #socket: Socket;
-  readonly #address: string;
+  readonly #host: string;
   readonly #isDirect: boolean;
-  /** What a chunk brought that may not be handed over: nothing more is read meanwhile. At most a chunk and a message. */
-  readonly #waiting = new WaitingFrames();
-  readonly #turn = new Turn(() => this.#readOn());
-  #handlers: LinkHandlers | undefined;
-  #reason: LinkCloseReason | undefined;
-  #hasEnded = false;
+  readonly #turn = new Turn(() => this.readOn());
+  #socketError: string | undefined;
   #isClosed = false;
-  #isTold = false;
+  /** The peer does not read what this link sends. */
   #isStalled = false;
-  #isPaused = false;
   #isCorked = false;
-  /** Pings and pongs since the last message. Not in a second: a transport has no clock, and messages are what the engine counts. */
+  /** Pings and pongs since the last message. They are not counted by time, because a transport has no clock. */
   #controlFrames = 0;
 
-  /** Takes over a WebSocket within the event that opens it. `isDirect`: no proxy stands between the two ends. */
+  /** Call it within the WebSocket's `open` event. `isDirect`: there is no proxy between the two ends. */
   constructor(webSocket: WebSocket, socket: Socket, isDirect: boolean) {
+    super(remoteOf(socket), {
+      get bufferedAmount() {
+        return socket.writableLength;
+      },
+      send: (frame) => this.#write(frame),
+      close: (reason) => this.#shutDown(reason),
+      resume: () => webSocket.resume(),
+    });
     this.#webSocket = webSocket;
     this.#socket = socket;
     this.#isDirect = isDirect;
-    this.#address = unmapped(socket.remoteAddress ?? '');
-    this.remote = endpoint(this.#address, socket.remotePort ?? 0);
-    // Until the link is opened, all that arrives waits with the system.
+    this.#host = remoteHostOf(socket);
+    // Incoming bytes stay in the kernel until the link is opened.
     webSocket.pause();
-    webSocket.on('message', (data, isBinary) => this.#onMessage(data as Buffer, isBinary));
+    webSocket.on('message', (data, isBinary) => {
+      this.#controlFrames = 0;
+      if (isBinary) this.receive(data as Buffer);
+      else this.close({ code: 'BAD_FRAME_TYPE', detail: 'a text message' });
+    });
     webSocket.on('ping', (data) => this.#onControlFrame(() => webSocket.pong(data)));
     webSocket.on('pong', () => this.#onControlFrame());
     webSocket.on('error', (error: NodeJS.ErrnoException) => {
-      this.#end({ code: faultOfReader(error.code), detail: error.message });
+      this.close({ code: faultOfReader(error.code), detail: error.message });
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (isTlsError(error)) this.#end(tlsFault(error));
-      else this.#lose(error.code ?? error.message);
+      if (isTlsError(error)) this.close(tlsFault(error));
+      else this.#socketError ??= error.code ?? error.message;
     });
-    // Our close frame has left: the peer need not keep the socket open.
+    // Our close frame has left. Do not wait for the peer to close its side.
     socket.once('finish', () => socket.destroy());
     webSocket.once('close', (status, text) => this.#onClosed(status, text.toString()));
   }
 
-  get isCongested(): boolean {
+  override get isCongested(): boolean {
     return this.#isStalled;
   }
 
-  open(handlers: LinkHandlers): void {
-    this.#handlers = handlers;
-    process.nextTick(() => this.#readOn());
+  override send(frame: Uint8Array): boolean {
+    return this.#webSocket.readyState === WebSocket.OPEN && super.send(frame);
   }
 
-  send(frame: Uint8Array): boolean {
-    if (this.#hasEnded || this.#webSocket.readyState !== WebSocket.OPEN) return false;
+  override pause(): void {
+    super.pause();
+    this.#webSocket.pause();
+  }
+
+  attests(info: TransportInfo): boolean {
+    return this.#isDirect && info.type === 'ws' && isAttested(info, this.#host);
+  }
+
+  protected override get isBlocked(): boolean {
+    return this.#isStalled || this.#turn.isOver;
+  }
+
+  protected override get isLingering(): boolean {
+    return !this.#isClosed;
+  }
+
+  protected override deliver(frame: Uint8Array): void {
+    super.deliver(frame);
+    this.#turn.count(frame);
+    if (this.#turn.isOver) this.#webSocket.pause();
+  }
+
+  #write(frame: Uint8Array): void {
     if (!this.#isCorked) {
       this.#isCorked = true;
       this.#socket.cork();
-      // After all promises of this turn have run: what they send, too, leaves in the same write.
+      // Flush after the promises of this turn, so that their frames leave in the same write.
       process.nextTick(this.#flush);
     }
-    // A copy: the library writes the very bytes that it is given, and later.
+    // Copy the frame: the package writes the given bytes later.
     this.#webSocket.send(Buffer.from(frame), this.#onSent);
-    // Only what the system refuses to take shows that the other end is slow; a long turn does not.
+    // Only bytes that the kernel refuses show a slow peer. Corked bytes do not.
     if (this.#socket.writableLength >= limits.linkPauseBytes) this.#flush();
-    const queued = this.#socket.writableLength;
-    if (queued < limits.linkPauseBytes) return true;
-    if (queued > limits.linkCloseBytes) {
-      this.#end({ code: 'SLOW_READER', detail: `${queued} B queued` });
-      this.#webSocket.terminate();
-    } else {
-      // Stop reading a peer that does not read our answers: it would only ask for more.
-      this.#isStalled = true;
-      this.#webSocket.pause();
-    }
-    return false;
+    if (this.#socket.writableLength < limits.linkPauseBytes) return;
+    // Stop reading from a peer that does not read our answers: it would only ask for more.
+    this.#isStalled = true;
+    this.#webSocket.pause();
   }
 
-  close(reason?: LinkCloseReason): void {
-    if (this.#hasEnded) return;
+  #shutDown(reason: LinkCloseReason | undefined): void {
     this.#flush();
-    this.#end(reason);
-    if (this.#isClosed) {
-      process.nextTick(() => this.#tellEnd());
-      return;
-    }
-    // Bytes that the system does not take now would wait for a peer that may never read them. Encrypted ones are never taken at once.
+    // Unsent bytes would wait for a peer that may never read them. TLS always has unsent bytes at this point.
     const isRead = !this.#isStalled && (this.#socket.writableLength === 0 || 'encrypted' in this.#socket);
     if (!isRead) return this.#webSocket.terminate();
     this.#webSocket.close(statusOfReason(reason), reason?.code);
     this.#socket.destroySoon();
   }
 
-  pause(): void {
-    this.#isPaused = true;
-    this.#webSocket.pause();
-  }
-
-  resume(): void {
-    if (!this.#isPaused) return;
-    this.#isPaused = false;
-    process.nextTick(() => this.#readOn());
-  }
-
-  attests(info: TransportInfo): boolean {
-    // Of the port it shows nothing; but one that nobody can dial is nobody's.
-    return (
-      this.#isDirect &&
-      info.type === 'ws' &&
-      info.host === this.#address &&
-      isPort(info.port) &&
-      isPrivate(this.#address)
-    );
-  }
-
-  /** False while the peer does not read our bytes, before the link is open, during a pause, and while other links have their turn. */
-  get #mayRead(): boolean {
-    return this.#handlers !== undefined && !this.#isStalled && !this.#isPaused && !this.#turn.isOver;
-  }
-
-  #onMessage(frame: Buffer, isBinary: boolean): void {
-    if (this.#hasEnded) return;
-    this.#controlFrames = 0;
-    if (!isBinary) return this.close({ code: 'BAD_FRAME_TYPE', detail: 'a text message' });
-    if (this.#mayRead && this.#waiting.bytes === 0) this.#read(frame);
-    else this.#waiting.add(frame);
-  }
-
   #onControlFrame(answer?: () => void): void {
-    if (this.#hasEnded || this.#webSocket.readyState !== WebSocket.OPEN) return;
-    if (++this.#controlFrames > limits.wsControlFrames) {
-      this.close({
-        code: 'RATE_LIMITED',
-        detail: `${limits.wsControlFrames} control frames since the last message`,
-      });
-    } else answer?.();
-  }
-
-  #read(frame: Uint8Array): void {
-    if (frame.length === 0) this.close({ code: 'FRAME_EMPTY', detail: '0 B' });
-    else if (frame.length > this.maxFrameBytes) {
-      this.close({ code: 'FRAME_TOO_LARGE', detail: `${frame.length} B > ${this.maxFrameBytes} B` });
-    } else {
-      this.#handlers?.onFrame(frame);
-      this.#turn.count(frame);
-      if (this.#turn.isOver) this.#webSocket.pause();
-    }
-  }
-
-  #readOn(): void {
-    if (!this.#handlers) return;
-    while (this.#mayRead && !this.#hasEnded) {
-      const frame = this.#waiting.take();
-      if (frame === undefined) break;
-      this.#read(frame);
-    }
-    if (this.#isClosed) {
-      if (this.#hasEnded || this.#waiting.bytes === 0) this.#tellEnd();
-    } else if (this.#mayRead) this.#webSocket.resume();
+    if (this.#webSocket.readyState !== WebSocket.OPEN) return;
+    if (++this.#controlFrames <= limits.wsControlFrames) return answer?.();
+    const detail = `${limits.wsControlFrames} control frames since the last message`;
+    this.close({ code: 'RATE_LIMITED', detail });
   }
 
   readonly #flush = (): void => {
@@ -204,39 +149,15 @@ export class WsLink implements Link {
   readonly #onSent = (error?: Error | null): void => {
     if (error || !this.#isStalled || this.#socket.writableLength >= limits.linkPauseBytes) return;
     this.#isStalled = false;
-    this.#readOn();
+    this.readOn();
   };
-
-  /** From here on no frame goes in or out; the first reason counts. */
-  #end(reason: LinkCloseReason | undefined): void {
-    if (this.#hasEnded) return;
-    this.#hasEnded = true;
-    this.#reason = reason;
-    this.#waiting.clear();
-  }
-
-  /** The other end is gone; what it sent before is still handed over. */
-  #lose(detail: string): void {
-    if (!this.#hasEnded) this.#reason ??= { code: 'LINK_LOST', detail };
-  }
 
   #onClosed(status: number, text: string): void {
     this.#isClosed = true;
-    const why = status === NORMAL || status === NO_STATUS || status === NO_CLOSE_FRAME ? '' : `: ${status}`;
-    this.#lose(`closed by the other end${why}${text === '' ? '' : ` ${quote(text)}`}`);
-    // Nobody waits any longer for it to read.
     this.#isStalled = false;
-    this.#readOn();
-  }
-
-  #tellEnd(): void {
-    if (this.#isTold || !this.#handlers) return;
-    this.#isTold = true;
-    this.#hasEnded = true;
-    this.#handlers.onClose(this.#reason);
+    const why = status === NORMAL || status === NO_STATUS || status === NO_CLOSE_FRAME ? '' : `: ${status}`;
+    this.lose(this.#socketError ?? `closed by the other end${why}${text === '' ? '' : ` ${quote(text)}`}`);
+    // `lose` ignores a link that was closed from this side, and its end is still to be reported.
+    this.readOn();
   }
 }
-
-/** Codes for a close frame without a status, and for a missing close frame (RFC 6455 §7.1.5). */
-const NO_STATUS = 1_005;
-const NO_CLOSE_FRAME = 1_006;

@@ -3,9 +3,10 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { Server as TlsServer } from 'node:tls';
 import { WebSocketServer } from 'ws';
-import { checkPort, endpoint, isWildcard, quote, type TransportInfo, unmapped } from '../../src/plugin.js';
+import { checkPort, isWildcard, quote, type TransportInfo, unmapped } from '../../src/plugin.js';
 import { closed } from '../sockets/open-sockets.js';
 import { refuseOption } from '../sockets/option-checks.js';
+import { remoteOf } from '../sockets/remote.js';
 import type { CheckedOptions } from './check-options.js';
 import { type OnTurnedAway, OwnServer } from './own-server.js';
 import { type HttpRefusal, isDirect, judgeUpgrade } from './upgrade.js';
@@ -94,8 +95,7 @@ export class WsListener {
       isEncrypted: advertise.tls ?? this.#isEncrypted,
     });
     if (refusal) {
-      const remote = endpoint(unmapped(socket.remoteAddress ?? ''), socket.remotePort ?? 0);
-      if (refusal.reason) this.#onTurnedAway(remote, refusal.reason);
+      if (refusal.reason) this.#onTurnedAway(remoteOf(socket), refusal.reason);
       return answer(socket, refusal);
     }
     this.#upgrades.handleUpgrade(request, socket, head, (webSocket) => {

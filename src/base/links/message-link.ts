@@ -22,6 +22,8 @@ export class MessageLink implements Link {
   readonly remote: string;
   maxFrameBytes: number = limits.frameBeforeHelloBytes;
 
+  /** For subclasses: the link ends with `RATE_LIMITED` when more bytes than this wait for delivery. */
+  protected readonly maxWaitingBytes: number = limits.linkCloseBytes;
   readonly #carrier: MessageCarrier;
   readonly #onEnded: (link: MessageLink) => void;
   /** At most `limits.linkCloseBytes` and a frame: beyond it the link ends, where nothing else slows the other end down. */
@@ -30,7 +32,7 @@ export class MessageLink implements Link {
   #reason: LinkCloseReason | undefined;
   #hasEnded = false;
   #isLost = false;
-  #isTold = false;
+  #isReported = false;
   #isPaused = false;
 
   /** `remote`: the other end, for logs. `onEnded` is called before the owner of the link hears of its end. */
@@ -46,7 +48,7 @@ export class MessageLink implements Link {
 
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
-    queueMicrotask(() => this.#readOn());
+    queueMicrotask(() => this.readOn());
   }
 
   send(frame: Uint8Array): boolean {
@@ -63,7 +65,7 @@ export class MessageLink implements Link {
     this.#reason = reason;
     this.#waiting.clear();
     this.#carrier.close(reason);
-    queueMicrotask(() => this.#tellEnd());
+    queueMicrotask(() => this.#reportEnd());
   }
 
   pause(): void {
@@ -73,7 +75,7 @@ export class MessageLink implements Link {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    queueMicrotask(() => this.#readOn());
+    queueMicrotask(() => this.readOn());
   }
 
   /** For the transport: a message has arrived. Its bytes are copied where they have to wait. */
@@ -82,7 +84,7 @@ export class MessageLink implements Link {
     if (this.#mayRead && this.#waiting.bytes === 0) return this.#read(message);
     this.#waiting.add(message);
     if (this.#waiting.bytes >= limits.linkPauseBytes) this.#carrier.pause?.();
-    if (this.#waiting.bytes <= limits.linkCloseBytes) return;
+    if (this.#waiting.bytes <= this.maxWaitingBytes) return;
     this.close({ code: 'RATE_LIMITED', detail: `${this.#waiting.bytes} B came during a pause` });
   }
 
@@ -91,35 +93,52 @@ export class MessageLink implements Link {
     if (this.#hasEnded) return;
     this.#isLost = true;
     this.#reason = { code: 'LINK_LOST', detail };
-    this.#readOn();
+    this.readOn();
+  }
+
+  /** For subclasses: frames wait while this is true, as they do during a pause. */
+  protected get isBlocked(): boolean {
+    return false;
+  }
+
+  /** For subclasses: `onClose` waits while this is true. */
+  protected get isLingering(): boolean {
+    return false;
+  }
+
+  /** For subclasses: passes a valid frame to the handler. */
+  protected deliver(frame: Uint8Array): void {
+    this.#handlers?.onFrame(frame);
   }
 
   get #mayRead(): boolean {
-    return this.#handlers !== undefined && !this.#isPaused && !this.#hasEnded;
+    return this.#handlers !== undefined && !this.#isPaused && !this.#hasEnded && !this.isBlocked;
   }
 
   #read(frame: Uint8Array): void {
     if (frame.length === 0) this.close({ code: 'FRAME_EMPTY', detail: '0 B' });
     else if (frame.length > this.maxFrameBytes) {
       this.close({ code: 'FRAME_TOO_LARGE', detail: `${frame.length} B > ${this.maxFrameBytes} B` });
-    } else this.#handlers?.onFrame(frame);
+    } else this.deliver(frame);
   }
 
-  #readOn(): void {
+  /** For subclasses: delivers the waiting frames, or reports the end. Call it when a hook has changed. */
+  protected readOn(): void {
     while (this.#mayRead) {
       const frame = this.#waiting.take();
       if (frame === undefined) break;
       this.#read(frame);
     }
     if (this.#mayRead) this.#carrier.resume?.();
-    if (this.#hasEnded || (this.#isLost && this.#waiting.bytes === 0)) this.#tellEnd();
+    if (this.#hasEnded || (this.#isLost && this.#waiting.bytes === 0)) this.#reportEnd();
   }
 
-  #tellEnd(): void {
+  #reportEnd(): void {
+    if (this.isLingering) return;
     this.#hasEnded = true;
     this.#onEnded(this);
-    if (this.#isTold || !this.#handlers) return;
-    this.#isTold = true;
+    if (this.#isReported || !this.#handlers) return;
+    this.#isReported = true;
     this.#handlers.onClose(this.#reason);
   }
 }
