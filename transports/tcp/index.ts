@@ -1,7 +1,9 @@
 // The entry `disgover/transports/tcp`.
 import type { Transport } from '../../src/plugin.js';
+import { checkTls } from '../sockets/check-tls.js';
+import { checkListenOptions } from '../sockets/listen-options.js';
+import { checkFields } from '../sockets/option-checks.js';
 import type { TlsOptions } from '../sockets/tls-options.js';
-import { checkOptions } from './check-options.js';
 import type { TcpOptions } from './options.js';
 import { TcpTransport } from './tcp-transport.js';
 
@@ -13,5 +15,9 @@ export type { TcpOptions, TlsOptions };
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, `ERR_TLS_KEY_MISMATCH`, `ERR_TLS_EXPIRED`.
  */
 export function tcp(options: TcpOptions = {}): Transport {
-  return new TcpTransport(checkOptions(options));
+  checkFields('tcp: options', options, ['host', 'port', 'listen', 'advertise', 'tls']);
+  const checked = checkListenOptions('tcp', options);
+  const tls =
+    options.tls === undefined ? undefined : checkTls('tcp', options.tls, { listens: checked.listen });
+  return new TcpTransport({ ...checked, tls });
 }

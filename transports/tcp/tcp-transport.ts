@@ -13,11 +13,13 @@ import { bind } from '../sockets/bind.js';
 import { type CheckedTls, systemTrust } from '../sockets/check-tls.js';
 import { connect, socketOptions } from '../sockets/connect.js';
 import { EndedLink } from '../sockets/ended-link.js';
+import type { ListenOptions } from '../sockets/listen-options.js';
 import { closed, OpenSockets } from '../sockets/open-sockets.js';
 import { ONE_NODE, refuseOption } from '../sockets/option-checks.js';
 import { TlsDoor } from '../sockets/tls-door.js';
-import type { CheckedOptions } from './check-options.js';
 import { TcpLink } from './tcp-link.js';
+
+type CheckedOptions = ListenOptions & { readonly tls: CheckedTls | undefined };
 
 export class TcpTransport implements Transport {
   readonly name = 'tcp';

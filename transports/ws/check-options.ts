@@ -1,23 +1,16 @@
 // The options of the factory, checked where they are given and not when the node starts.
 import type { Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
-import { checkPort, checkUrlPath, isWildcard, quote, readHost, typeName } from '../../src/plugin.js';
+import { checkUrlPath, quote, typeName } from '../../src/plugin.js';
 import { type CheckedTls, checkTls } from '../sockets/check-tls.js';
+import { checkListenOptions, type ListenOptions } from '../sockets/listen-options.js';
 import { checkBoolean, checkFields, refuseOption } from '../sockets/option-checks.js';
 import type { WsOptions } from './options.js';
 import { DEFAULT_PATH } from './url.js';
 
-export interface CheckedOptions {
-  readonly host: string;
-  readonly port: number;
-  readonly listen: boolean;
+export interface CheckedOptions extends ListenOptions {
   readonly path: string;
-  readonly advertise: {
-    readonly host?: string;
-    readonly port?: number;
-    readonly path?: string;
-    readonly tls?: boolean;
-  };
+  readonly advertise: NonNullable<WsOptions['advertise']>;
   /** In lower case, as browsers write them. As many as were given. */
   readonly origins: ReadonlySet<string>;
   readonly server: HttpServer | HttpsServer | undefined;
@@ -27,20 +20,6 @@ export interface CheckedOptions {
 const known = ['host', 'port', 'listen', 'path', 'advertise', 'origins', 'server', 'tls'];
 /** `null`, which many pages share, is none. A `*` stands alone. */
 const origin = /^(?:\*|[a-z][a-z0-9+.-]*:\/\/[^\s/?#@*]+)$/;
-
-function checkAdvertise(advertise: NonNullable<WsOptions['advertise']>): CheckedOptions['advertise'] {
-  checkFields('ws: advertise', advertise, ['host', 'port', 'path', 'tls']);
-  const { port, path, tls } = advertise;
-  const host = advertise.host === undefined ? undefined : readHost(advertise.host);
-  if (host !== undefined && isWildcard(host))
-    refuseOption('ws: advertise.host', `not a wildcard, got ${quote(host)}`);
-  return {
-    ...(host !== undefined && { host }),
-    ...(port !== undefined && { port: checkPort(port) }),
-    ...(path !== undefined && { path: checkUrlPath(path) }),
-    ...(tls !== undefined && { tls: checkBoolean('ws: advertise.tls', tls) }),
-  };
-}
 
 function checkOrigins(origins: unknown): ReadonlySet<string> {
   if (!Array.isArray(origins)) refuseOption('ws: origins', `array, got ${typeName(origins)}`);
@@ -80,29 +59,19 @@ function checkServer(server: unknown, { host, port, listen }: WsOptions): Checke
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, `ERR_BAD_URL`. */
 export function checkOptions(options: WsOptions): CheckedOptions {
   checkFields('ws: options', options, known);
-  const {
-    host = '127.0.0.1',
-    port = 0,
-    listen = true,
-    path = DEFAULT_PATH,
-    advertise = {},
-    origins = [],
-    tls,
-  } = options;
-  checkBoolean('ws: listen', listen);
-  const checked = {
-    host: readHost(host),
-    port: port === 0 ? port : checkPort(port),
-    listen,
+  const checked = checkListenOptions('ws', options, ['path', 'tls']);
+  const { path = DEFAULT_PATH, advertise = {}, origins = [], tls } = options;
+  return {
+    ...checked,
     path: checkUrlPath(path),
-    advertise: checkAdvertise(advertise),
+    advertise: {
+      ...checked.advertise,
+      ...(advertise.path !== undefined && { path: checkUrlPath(advertise.path) }),
+      ...(advertise.tls !== undefined && { tls: checkBoolean('ws: advertise.tls', advertise.tls) }),
+    },
     origins: checkOrigins(origins),
     server: checkServer(options.server, options),
     // A shared server has its own certificate, if any.
-    tls: tls && checkTls('ws', tls, { listens: listen && options.server === undefined }),
+    tls: tls && checkTls('ws', tls, { listens: checked.listen && options.server === undefined }),
   };
-  if (listen && isWildcard(checked.host) && checked.advertise.host === undefined) {
-    refuseOption('ws: advertise.host', `needed when listening on ${quote(host)}`);
-  }
-  return checked;
 }
