@@ -1,29 +1,14 @@
 // Padded base64 (RFC 4648, section 4), the text of ids and keys.
 
 import { base64pad } from 'multiformats/bases/base64';
+import { binaryText } from './bytes.js';
 
-/** Longer texts than those of ids and keys are rare. */
-const SHORT = 255;
-const ALPHABET = Array.from('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/', (character) =>
-  character.charCodeAt(0),
-);
-const PADDING = '='.charCodeAt(0);
+/** The longest id. Longer inputs are rare, and could exceed the argument limit of `binaryText`. */
+const MAX_SHORT_BYTES = 255;
 
-/** Each id that comes in is written here: as one string, and not as a chain of its characters, it takes a tenth of the time and of the memory. */
 export function base64Of(bytes: Uint8Array): string {
-  const { length } = bytes;
-  if (length > SHORT) return base64pad.baseEncode(bytes);
-  const text: number[] = [];
-  for (let i = 0; i < length; i += 3) {
-    const three = ((bytes[i] as number) << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);
-    text.push(
-      ALPHABET[three >> 18] as number,
-      ALPHABET[(three >> 12) & 63] as number,
-      i + 1 < length ? (ALPHABET[(three >> 6) & 63] as number) : PADDING,
-      i + 2 < length ? (ALPHABET[three & 63] as number) : PADDING,
-    );
-  }
-  return String.fromCharCode(...text);
+  // multiformats appends character by character. V8 keeps such an id as a rope of 550 B, and not in 50 B.
+  return bytes.length > MAX_SHORT_BYTES ? base64pad.baseEncode(bytes) : btoa(binaryText(bytes));
 }
 
 /** @throws Error for characters outside the alphabet, and for trailing bits that are not zero. */

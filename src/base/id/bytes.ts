@@ -20,7 +20,8 @@ export function textOf(bytes: Uint8Array): string {
 
 /** A character a byte: a fraction of what an array of so few bytes takes, where there are many. */
 export function binaryText(bytes: Uint8Array): string {
-  return String.fromCharCode(...bytes);
+  // Spreading the bytes takes twice as long.
+  return Reflect.apply(String.fromCharCode, undefined, bytes);
 }
 
 /** The bytes of a `binaryText`. */
