@@ -1,7 +1,7 @@
 // Every ceiling in one place: lengths, counts and depths of what comes in, and the bound of every collection.
 
 /** Frozen. Bytes, counts and milliseconds, as the names say. */
-export const limits = /* @__PURE__ */ Object.freeze({
+export const limits = Object.freeze({
   // Wire
   frameBytes: 65_536,
   /** Until the peer is known: HELLO with a full contact, and the first requests that travel with it. */
