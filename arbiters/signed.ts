@@ -20,7 +20,7 @@ import {
   type Verdict,
   vectorClock,
 } from '../src/plugin.js';
-import { Recent } from './lib/recent.js';
+import { recent } from './lib/recent.js';
 import {
   checkOwner,
   idLength,
@@ -89,7 +89,7 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
 
   const checks = new SignatureChecks();
   // Of an id and a key. Bounded by limits.seqRemembered.
-  const newest = new Recent<Newest>(limits.seqRemembered);
+  const newest = recent<Newest>(limits.seqRemembered);
   // The id of the node's key pair, once it has filled in a contact.
   let servedId: string | undefined;
 

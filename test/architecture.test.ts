@@ -346,6 +346,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
     'src/base/wire/contact-codec.ts → lru-cache',
     reserved(
       ['lru-cache'],
+      'arbiters/lib/recent.ts',
       'src/dht/contacts/',
       'src/dht/routing/',
       'src/net/session/',

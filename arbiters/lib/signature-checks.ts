@@ -1,7 +1,7 @@
 // Checks signatures, no two times the same one and not more than a part of a core can bear: forged ones cost their sender more.
 
 import { limits, Refusal } from '../../src/plugin.js';
-import { Recent } from './recent.js';
+import { recent } from './recent.js';
 import type { Signed } from './signature.js';
 
 /** So many at once, and so many a second. */
@@ -32,10 +32,10 @@ class Allowance {
 
 export class SignatureChecks {
   // Digests. Bounded by limits.signaturesRemembered and limits.forgeriesRemembered.
-  readonly #genuine = new Recent<true>(limits.signaturesRemembered);
-  readonly #forged = new Recent<true>(limits.forgeriesRemembered);
+  readonly #genuine = recent<true>(limits.signaturesRemembered);
+  readonly #forged = recent<true>(limits.forgeriesRemembered);
   // What peers that have sent a forgery may still send. Bounded by limits.forgersRemembered.
-  readonly #forgers = new Recent<Allowance>(limits.forgersRemembered);
+  readonly #forgers = recent<Allowance>(limits.forgersRemembered);
   #all: Allowance | undefined;
 
   /** Why the signature does not count, or nothing. `from`: the node that sent the contact. */
