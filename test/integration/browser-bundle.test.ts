@@ -45,15 +45,7 @@ describe('the bundle for browsers', () => {
   });
 
   it('names no global of Node', async () => {
-    const globals = [
-      'Buffer',
-      'process',
-      'global',
-      'setImmediate',
-      '__dirname',
-      'require',
-      'module',
-    ];
+    const globals = ['Buffer', 'process', 'global', 'setImmediate', '__dirname', 'require', 'module'];
     // Replaces a name that nothing in the file declares, and no property of that name.
     const define = Object.fromEntries(globals.map((name) => [name, `NODE_${name}`]));
     const { text } = await read(all, { define });

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { expect } from 'chai';
-import { type Link, limits, type TransportInfo } from '../../../src/plugin.js';
+import type { Link, TransportInfo } from '../../../src/plugin.js';
 import { type TcpOptions, tcp } from '../../../transports/tcp/index.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { received } from '../raw-pairs.js';
 import { listenTo, rawServer } from './raw-peer.js';
 
 const { signal } = new AbortController();
@@ -212,33 +213,17 @@ describe('tcp', () => {
       peer.on('error', () => undefined);
     });
 
-    /** Bytes that the peer receives, chunk by chunk, until it has so many. */
-    const received = async (bytes: number) => {
-      const chunks: Buffer[] = [];
-      for await (const chunk of peer.iterator({ destroyOnReturn: false })) {
-        chunks.push(chunk);
-        if (Buffer.concat(chunks).length >= bytes) break;
-      }
-      return chunks;
-    };
-
-    it('sends the frames of one turn, promises included, in one write', async () => {
-      for (let count = 0; count < 32; count++) link.send(Buffer.alloc(100));
-      for (let count = 0; count < 32; count++) queueMicrotask(() => link.send(Buffer.alloc(100)));
-      expect(await received(64 * 104)).to.have.length(1);
-    });
-
     it('puts before each frame its length, in four bytes', async () => {
       link.send(Buffer.from('abc'));
       link.send(Buffer.from('d'));
-      expect(Buffer.concat(await received(12)).toString('latin1')).to.equal('\0\0\0\x03abc\0\0\0\x01d');
+      expect(Buffer.concat(await received(peer, 12)).toString('latin1')).to.equal('\0\0\0\x03abc\0\0\0\x01d');
     });
 
     it('sends frames that are longer than a block of its buffers', async () => {
       const frame = Buffer.from(Array.from({ length: 50_000 }, (_, at) => at % 251));
       link.send(Buffer.alloc(16_379));
       link.send(frame);
-      const bytes = Buffer.concat(await received(16_383 + 50_004));
+      const bytes = Buffer.concat(await received(peer, 16_383 + 50_004));
       expect(bytes.readUInt32BE(16_383)).to.equal(50_000);
       expect(bytes.subarray(16_387).equals(frame)).to.equal(true);
     });
@@ -280,102 +265,6 @@ describe('tcp', () => {
       const [head = '', text = ''] = answer.split('\r\n\r\n');
       expect(head).to.contain(`Content-Length: ${text.length}`);
       expect((await closed)?.code).to.equal('BAD_MAGIC');
-    });
-
-    it('ends with LINK_LOST when the connection is reset', async () => {
-      const { closed } = listenTo(link);
-      peer.resetAndDestroy();
-      expect(await closed).to.deep.equal({ code: 'LINK_LOST', detail: 'ECONNRESET' });
-    });
-
-    it('tells its end when it is opened afterwards', async () => {
-      link.close({ code: 'IDLE' });
-      peer.resume();
-      await once(peer, 'end');
-      expect(await listenTo(link).closed).to.deep.equal({ code: 'IDLE' });
-    });
-
-    it('sends its last word to a peer that goes on sending', async () => {
-      const { closed } = listenTo(link);
-      const pump = () => {
-        if (!peer.writableEnded && !peer.destroyed) peer.write(Buffer.alloc(60_000), pump);
-      };
-      pump();
-      link.send(Buffer.from('bye'));
-      link.close();
-      const chunks = await received(7);
-      peer.destroy();
-      await closed;
-      expect(Buffer.concat(chunks).toString('latin1')).to.equal('\0\0\0\x03bye');
-    });
-
-    context('with a peer that does not read', () => {
-      /** Until the system takes no more, which only a later turn shows. */
-      const fill = () => {
-        while (link.send(Buffer.alloc(1_000)));
-      };
-
-      it('stops reading from it until it reads', async () => {
-        const { frames, closed } = listenTo(link);
-        fill();
-        peer.write('\0\0\0\x01a');
-        // Nothing says that nothing comes: another link of the same process has time to carry a frame.
-        await otherLinkCarriesAFrame();
-        expect(frames).to.deep.equal([]);
-        peer.resume();
-        await once(peer, 'data');
-        peer.end();
-        expect((await closed)?.code).to.equal('LINK_LOST');
-        expect(frames).to.deep.equal(['a']);
-      });
-
-      it('keeps the frames of a chunk until it reads', async () => {
-        const frames: string[] = [];
-        const closed = new Promise((resolve) =>
-          link.open({
-            onFrame: (frame) => {
-              if (frames.push(Buffer.from(frame).toString()) === 1) fill();
-            },
-            onPartialFrame: () => undefined,
-            onClose: resolve,
-          }),
-        );
-        peer.write('\0\0\0\x01a\0\0\0\x01b\0\0\0\x01c');
-        await otherLinkCarriesAFrame();
-        expect(frames).to.deep.equal(['a']);
-        peer.resume();
-        peer.end();
-        await closed;
-        expect(frames).to.deep.equal(['a', 'b', 'c']);
-      });
-
-      it('ends with SLOW_READER above 128 KiB that wait', async () => {
-        const { closed } = listenTo(link);
-        fill();
-        for (let queued = 0; queued <= limits.linkCloseBytes; queued += 1_000) link.send(Buffer.alloc(1_000));
-        const reason = await closed;
-        expect(reason?.code).to.equal('SLOW_READER');
-        expect(Number.parseInt(reason?.detail ?? '', 10)).to.be.within(limits.linkCloseBytes, 140_000);
-      });
-
-      it('closes at once', async () => {
-        const { closed } = listenTo(link);
-        fill();
-        link.close({ code: 'IDLE' });
-        expect(await closed).to.deep.equal({ code: 'IDLE' });
-      });
-
-      async function otherLinkCarriesAFrame() {
-        const server = make();
-        const heard: ReturnType<typeof listenTo>[] = [];
-        const info = (await server.listen((accepted) => heard.push(listenTo(accepted)))) as TransportInfo;
-        const other = await make().dial(info, { signal });
-        other.send(Buffer.from('x'));
-        other.close();
-        await listenTo(other).closed;
-        await heard[0]?.closed;
-        expect(heard[0]?.frames).to.deep.equal(['x']);
-      }
     });
   });
 
