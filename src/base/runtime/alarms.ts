@@ -95,6 +95,11 @@ export class Alarms {
     return this.at(this.#runtime.now() + ms, ring);
   }
 
+  /** Resolves after `ms`. It never settles if the alarms are cleared before. */
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.after(ms, resolve));
+  }
+
   /** Cancels every alarm. */
   clear(): void {
     // What nobody reaches does not ring.

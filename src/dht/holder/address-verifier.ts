@@ -1,5 +1,5 @@
-// Whether a node that announces is where its contact says. The address in a HELLO is a claim, which counts once the node has answered
-// there. Nodes that this node has dialled have done so; all others are asked at their address, once an hour.
+// Verifies by dial-back that an announcing node is reachable at the addresses in its HELLO. A node that this
+// node has dialled needs no dial-back. A proof lasts one hour.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -12,7 +12,6 @@ import type { OwnNode } from '../own-node.js';
 import type { Peers } from '../peers.js';
 import type { Routing } from '../routing/routing.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface AddressVerifierParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'> };
   readonly alarms: Alarms;
@@ -22,85 +21,87 @@ export interface AddressVerifierParts {
 }
 
 /**
- * `proved`: the node has answered at all its addresses that this node may dial. `unasked`: there is none, so that its word is
- * taken. `silent`: it does not answer. `busy`: there is no time to ask.
+ * - `proved`: the peer has answered at every address that this node may dial.
+ * - `undiallable`: this node can dial none of the addresses, and trusts them.
+ * - `silent`: the peer has not answered.
+ * - `busy`: this node had no capacity for the dial-back.
  */
-export type AddressStatus = 'proved' | 'unasked' | 'silent' | 'busy';
+export type AddressStatus = 'proved' | 'undiallable' | 'silent' | 'busy';
 
-interface Finding {
-  readonly whereabouts: AddressStatus;
+interface Result {
+  readonly status: AddressStatus;
   readonly until: number;
 }
 
-/** For so long a node that did not answer is not asked again over the same session. */
-const FOUND_MS = 10_000;
+/** How long the result of a dial-back is cached for the session. */
+const RESULT_MS = 10_000;
 
-/** A node under load may miss a deadline, and so may this one. */
+/** The dial-back is retried, since either node may miss a deadline under load. */
 const ATTEMPTS = 3;
 const PAUSE_MS = 1_000;
-const NOT_YET: ReadonlySet<AddressStatus> = new Set(['silent', 'busy']);
+const RETRIED: ReadonlySet<AddressStatus> = new Set(['silent', 'busy']);
 
-/** Codes for addresses that this node never dials. */
-const BEYOND: ReadonlySet<string> = new Set(['ERR_NO_TRANSPORT_FOR', 'ERR_HOSTNAME_NOT_ALLOWED']);
+/** The error codes for addresses that this node never dials. */
+const UNDIALLABLE: ReadonlySet<string> = new Set(['ERR_NO_TRANSPORT_FOR', 'ERR_HOSTNAME_NOT_ALLOWED']);
 
 export class AddressVerifier {
   readonly #parts: AddressVerifierParts;
-  readonly #findings = new WeakMap<Session, Finding>();
+  readonly #results = new WeakMap<Session, Result>();
 
   constructor(parts: AddressVerifierParts) {
     this.#parts = parts;
   }
 
-  /** Where the peer of the session is, as far as that is known. */
-  whereabouts(session: Session): AddressStatus | undefined {
+  /** `undefined` if the peer needs a dial-back. */
+  statusOf(session: Session): AddressStatus | undefined {
     const peer = session.peer as EncodedContact;
     const { routing, self } = this.#parts;
     let areProved: boolean | undefined;
-    // Without a list of them: this is asked with each contact that a node announces.
+    // Allocates no filtered list, since this runs for each announced contact.
     for (const address of addressesOf(peer))
       if (self.hasTransport(address.type) && areProved !== false)
         areProved = routing.hasAnsweredAt(address, peer);
-    if (areProved === undefined) return 'unasked';
+    if (areProved === undefined) return 'undiallable';
     if (areProved) return 'proved';
-    const finding = this.#findings.get(session);
-    return finding !== undefined && this.#parts.options.runtime.now() < finding.until
-      ? finding.whereabouts
+    const result = this.#results.get(session);
+    return result !== undefined && this.#parts.options.runtime.now() < result.until
+      ? result.status
       : undefined;
   }
 
-  /** Whether the peer was asked at its address over this session, and has not answered. */
+  /** Whether the last dial-back for this session has failed. */
   isSilent(session: Session): boolean {
-    return this.#findings.get(session)?.whereabouts === 'silent' && this.whereabouts(session) !== 'proved';
+    return this.#results.get(session)?.status === 'silent' && this.statusOf(session) !== 'proved';
   }
 
-  /** Asks the peer at its addresses, more than once where it is slow and its session lasts. Does not reject. */
-  async ask(session: Session): Promise<void> {
-    let whereabouts = await this.#ask(session);
-    for (let i = 1; i < ATTEMPTS && NOT_YET.has(whereabouts) && session.endedBy === undefined; i++) {
-      await new Promise<void>((resolve) => this.#parts.alarms.after(PAUSE_MS, resolve));
-      whereabouts = await this.#ask(session);
+  /** Dials the peer back, with retries while its session lasts. Never rejects. */
+  async verify(session: Session): Promise<void> {
+    let status = await this.#dialBack(session);
+    for (let i = 1; i < ATTEMPTS && RETRIED.has(status) && session.endedBy === undefined; i++) {
+      await this.#parts.alarms.sleep(PAUSE_MS);
+      status = await this.#dialBack(session);
     }
-    this.#findings.set(session, { whereabouts, until: this.#parts.options.runtime.now() + FOUND_MS });
+    this.#results.set(session, { status, until: this.#parts.options.runtime.now() + RESULT_MS });
   }
 
-  async #ask({ peer, isAddressProved }: Session): Promise<AddressStatus> {
+  async #dialBack({ peer, isAddressProved }: Session): Promise<AddressStatus> {
     const { routing, self } = this.#parts;
     const contact = peer as EncodedContact;
     const asked = routing.askAtAddress(contact, isAddressProved);
     if (asked === undefined) return 'busy';
-    const fault = await asked;
-    if (fault instanceof DisgoverError) {
-      if (fault.code === 'ERR_BUSY') return 'busy';
-      return BEYOND.has(fault.code) ? 'unasked' : 'silent';
+    const error = await asked;
+    if (error instanceof DisgoverError) {
+      if (error.code === 'ERR_BUSY') return 'busy';
+      return UNDIALLABLE.has(error.code) ? 'undiallable' : 'silent';
     }
-    // One address has answered. The others are as good as that one, unless nobody is there.
+    // One address has answered. Each of the others must answer too, if this node may dial it.
     const others = addressesOf(contact).filter(
       (address) => self.hasTransport(address.type) && !routing.hasAnsweredAt(address, contact),
     );
-    const faults = await Promise.all(
+    const errors = await Promise.all(
       others.map((address) => this.#parts.peers.pingAt(address, contact).catch((reason) => reason)),
     );
     const isSilent = (reason: unknown) => reason instanceof DisgoverError && !wasNotDialled(reason);
-    return faults.some(isSilent) ? 'silent' : 'proved';
+    return errors.some(isSilent) ? 'silent' : 'proved';
   }
 }

@@ -1,4 +1,4 @@
-// Takes over what other holders hand to this node. Their word is not enough: each contact is held once its host has confirmed it.
+// Receives replicas from other holders, and stores each one only after its host has confirmed it.
 
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -14,7 +14,7 @@ import { CLAIM_HASH_BYTES, type Claim, type HandedOver } from '../../base/wire/m
 import { wasNotDialled } from '../../net/session/dial-policy.js';
 
 export interface Confirmation {
-  /** For each claim, whether the host announces it; empty where the host does not understand claims. */
+  /** For each claim, whether the host has registered it. Empty if the host does not support claims. */
   readonly confirmed: readonly boolean[];
   /** The host's own contact. */
   readonly host: EncodedContact;
@@ -25,9 +25,9 @@ export interface Confirmation {
 export interface HandOverReceiverParts {
   readonly now: () => number;
   readonly alarms: Alarms;
-  /** Whether this node should hold the contact, and does not. */
+  /** Whether this node should hold the contact but does not yet. */
   readonly isWanted: (contact: EncodedContact) => boolean;
-  /** Hears of each wanted contact, also of a merge that has no host to ask. */
+  /** Called for each wanted contact, including a merged set that has no host to ask. */
   readonly onOffered?: (contact: EncodedContact) => void;
   /** Asks the host at these addresses. @throws as a request. */
   readonly confirm: (addresses: readonly TransportInfo[], claims: readonly Claim[]) => Promise<Confirmation>;
@@ -39,41 +39,41 @@ interface Waiting {
   readonly until: number;
 }
 
-/** What is said to be at one address. */
+/** The replicas that name the same addresses. */
 interface Host {
   readonly addresses: readonly TransportInfo[];
   readonly waiting: Map<ContactId, Waiting>;
   attempts: number;
 }
 
-/** A host that is busy or cut off is asked again, after twice as long each time: for two minutes and a half in all. */
+/** A busy or unreachable host is retried with exponential backoff, for two and a half minutes in all. */
 const ATTEMPTS = 6;
 const FIRST_PAUSE_MS = 5_000;
-/** One of the places for hosts that are asked is taken for at least so long: other nodes cannot make this one knock at more doors. */
-const MIN_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
+/** Each host occupies a slot for at least this long. That limits the rate of dials that peers can cause. */
+const MIN_SLOT_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
 
 export class HandOverReceiver {
   readonly #parts: HandOverReceiverParts;
   // Bounded by limits.handedBytes.
   readonly #hosts = new LazyMap<string, Host>();
-  // Hosts that are to be asked, in order. Bounded likewise.
+  // The queue of hosts to ask. Bounded likewise.
   readonly #due = new Set<Host>();
   #bytes = 0;
-  #asked = 0;
+  #running = 0;
   #isClosed = false;
 
   constructor(parts: HandOverReceiverParts) {
     this.#parts = parts;
   }
 
-  /** How many contacts wait. */
+  /** The number of unconfirmed replicas. */
   get size(): number {
     let size = 0;
     for (const { waiting } of this.#hosts.values()) size += waiting.size;
     return size;
   }
 
-  /** What has no room is left to its hosts, and so is what nobody can be asked for at its address. */
+  /** Ignores replicas beyond the memory limit or without an address. The next republish brings them. */
   take(handedOver: readonly HandedOver[]): void {
     for (const { contact, ttlSeconds } of handedOver) {
       const addresses = addressesOf(contact);
@@ -104,56 +104,46 @@ export class HandOverReceiver {
 
   #run(): void {
     for (const host of this.#due) {
-      if (this.#isClosed || this.#asked >= limits.claimsAtOnce) return;
+      if (this.#isClosed || this.#running >= limits.claimsAtOnce) return;
       this.#due.delete(host);
       void this.#ask(host);
     }
   }
 
   async #ask(host: Host): Promise<void> {
-    this.#asked++;
-    const [isDone] = await Promise.all([this.#confirm(host), this.#pause(MIN_MS)]);
-    this.#asked--;
+    this.#running++;
+    const [isDone] = await Promise.all([this.#confirm(host), this.#parts.alarms.sleep(MIN_SLOT_MS)]);
+    this.#running--;
     if (this.#isClosed) return;
-    // More may have been handed over in the meantime.
+    // More replicas may have arrived meanwhile.
     if (isDone && host.waiting.size > 0) this.#due.add(host);
     else if (isDone || ++host.attempts === ATTEMPTS) this.#drop(host);
-    else this.#parts.alarms.after(FIRST_PAUSE_MS * 2 ** (host.attempts - 1), () => this.#askAgain(host));
+    else this.#parts.alarms.after(FIRST_PAUSE_MS * 2 ** (host.attempts - 1), () => this.#retry(host));
     this.#run();
   }
 
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#parts.alarms.after(ms, resolve));
-  }
-
-  #askAgain(host: Host): void {
+  #retry(host: Host): void {
     this.#due.add(host);
     this.#run();
   }
 
-  /** Resolves to whether there is nothing left to ask the host. */
+  /** Resolves to false if the host has to be asked again later. */
   async #confirm(host: Host): Promise<boolean> {
     const { confirm, hold, now } = this.#parts;
     const bytesOf = ({ contact }: Waiting) => 1 + contact.idBytes.length + CLAIM_HASH_BYTES;
     try {
       while (host.waiting.size > 0 && !this.#isClosed) {
         const [asked = []] = batchesOf(limits.partsBytes, host.waiting.values(), bytesOf);
-        const {
-          confirmed,
-          host: peer,
-          afterMark,
-        } = await confirm(
-          host.addresses,
-          asked.map(({ contact }) => claimOf(contact)),
-        );
+        const claims = asked.map(({ contact }) => claimOf(contact));
+        const { confirmed, host: peer, afterMark } = await confirm(host.addresses, claims);
         for (const [i, { contact, until }] of asked.entries()) {
           this.#forget(host, contact.id);
           if (confirmed[i]) hold(contact, until - now(), peer, afterMark);
         }
       }
       return true;
-    } catch (fault) {
-      if (!(fault instanceof DisgoverError && wasNotDialled(fault))) return false;
+    } catch (error) {
+      if (!(error instanceof DisgoverError && wasNotDialled(error))) return false;
       for (const id of host.waiting.keys()) this.#forget(host, id);
       return true;
     }

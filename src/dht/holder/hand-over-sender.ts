@@ -1,5 +1,5 @@
-// Hands on what this node holds: to nodes that have joined, and to those that take the place of nodes that are gone (Maymounkov, Mazières
-// 2002, §2.5). Otherwise a contact has a copy less with each holder that goes, until its host announces it again.
+// Sends replicas to nodes that have joined, and to nodes that replace departed holders (Maymounkov and
+// Mazières 2002, §2.5). Otherwise each departure would cost a replica until the next republish.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
@@ -10,51 +10,50 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { batchesOf } from '../../base/wire/frames.js';
 import type { HandedOver } from '../../base/wire/messages.js';
-import { type HeldContact, lifetimeMsOf } from '../contacts/held-contacts.js';
+import type { RpcClient } from '../../net/rpc/client.js';
+import type { Contacts } from '../contacts/contacts.js';
+import { lifetimeMsOf } from '../contacts/held-contacts.js';
+import type { ResolvedOptions } from '../options.js';
+import type { OwnNode } from '../own-node.js';
+import type { Routing } from '../routing/routing.js';
 import { type Changes, newHoldersOf } from './new-holders.js';
 
 export interface HandOverSenderParts {
-  readonly now: () => number;
   readonly alarms: Alarms;
-  readonly own: () => EncodedContact;
-  readonly k: number;
-  /** The verified nodes closest to a key, closest first. */
-  readonly closest: (key: Key, count: number) => readonly EncodedContact[];
-  /** Whether the node is verified. */
-  readonly isKnown: (node: EncodedContact) => boolean;
-  /** What is held for others, and for how long. May change while it is gone through. */
-  readonly held: () => Iterable<HeldContact>;
-  /** @throws as a request. */
-  readonly tell: (node: EncodedContact, handedOver: readonly HandedOver[]) => Promise<unknown>;
+  readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
+  readonly self: Pick<OwnNode, 'contact'>;
+  readonly routing: Pick<Routing, 'closest' | 'known'>;
+  readonly contacts: Pick<Contacts, 'held'>;
+  readonly client: Pick<RpcClient, 'findNode'>;
 }
 
-/** Changes within this time are dealt with together: nodes come in crowds, and are verified meanwhile. */
+/** Changes within this time are handled together. Meanwhile the newcomers' addresses get verified. */
 const GATHER_MS = 2_000;
-/** For so long after it has joined, a node may still be taking over what it is to hold. */
+/** For this long after joining, a node may still be receiving its replicas. */
 const SETTLING_MS = 10_000;
-/** A node that joins again and again is served once in this time. */
+/** A node that joins repeatedly gets replicas only once in this time. */
 const SERVED_MS = 30_000;
-/** How many of the nodes closest to a newcomer look through what they hold. The first of them has nearly all that the newcomer needs. */
+/** This many nodes closest to a newcomer scan their replicas for it. The closest has nearly all it needs. */
 const SERVING = 3;
 /**
- * So many holders hand over each part of a set. One of them may be dead, or lack parts itself. A newcomer that
- * lacks a contact is passed over by finds, but one that lacks a part answers with an incomplete set.
+ * This many holders send each part of a set, since one may be dead or lack parts. Sets need the redundancy: a
+ * lookup skips a holder without the contact, but accepts an incomplete set.
  */
 const SERVING_PARTS = 3;
-/** Of how many nodes around this one, in multiples of k, it matters that they go: further ones hardly ever hold the same contacts. */
+/** Only departures among the AROUND * k closest nodes matter. Others hardly share replicas with this node. */
 const AROUND = 3;
-/** With less than this share of its lifetime left, a contact is about to be renewed, or its host has failed to do so. */
+/** A replica with less than this share of its lifetime left is not sent: its republish is due or late. */
 const MIN_LEFT = 0.5;
-/** Contacts that are looked at in one turn of the event loop. */
+/** Replicas that are scanned in one turn of the event loop. */
 const SLICE = 256;
-/** Before each contact: its remaining time, and its length. */
+/** The bytes before each contact in a frame: its remaining lifetime and its length. */
 const HEAD_BYTES = 6;
 
 export class HandOverSender {
   readonly #parts: HandOverSenderParts;
-  // When nodes joined that have done so lately. Bounded by limits.changesRemembered: later ones are left to the hosts.
+  // The times of recent joins. Bounded by limits.changesRemembered; further newcomers wait for a republish.
   readonly #joinedAt = new LazyMap<ContactId, number>();
-  // Those of them that are still to be served. Bounded likewise.
+  // The newcomers that have yet to get their replicas. Bounded likewise.
   readonly #unserved = new LazyMap<ContactId, EncodedContact>();
   // Bounded by limits.changesRemembered.
   readonly #gone = new LazyMap<ContactId, EncodedContact>();
@@ -66,19 +65,17 @@ export class HandOverSender {
     this.#parts = parts;
   }
 
-  /** The node says that it is joining. */
   joined(node: EncodedContact): void {
     if (this.#joinedAt.has(node.id) || this.#joinedAt.size >= limits.changesRemembered) return;
-    this.#joinedAt.set(node.id, this.#parts.now());
+    this.#joinedAt.set(node.id, this.#parts.options.runtime.now());
     this.#unserved.set(node.id, node);
     this.#runSoon();
   }
 
-  /** The node has left the table. */
   left(node: EncodedContact): void {
-    const { own, k } = this.#parts;
+    const { self, options } = this.#parts;
     if (this.#gone.size >= limits.changesRemembered) return;
-    if (!this.#isAmongClosest(node.key, own().key, AROUND * k)) return;
+    if (!this.#isAmongClosest(node.key, self.contact.key, AROUND * options.k)) return;
     this.#gone.set(node.id, node);
     this.#runSoon();
   }
@@ -102,22 +99,24 @@ export class HandOverSender {
     if (this.#unserved.size + this.#gone.size > 0) this.#runSoon();
   }
 
-  /** `undefined` where they are for other nodes to deal with. */
+  /** Returns `undefined` if no change concerns this node. */
   #takeChanges(): Changes | undefined {
-    const { now, own, isKnown } = this.#parts;
+    const { options, self, routing } = this.#parts;
+    const now = options.runtime.now();
+    const isKnown = (node: EncodedContact) => routing.known(node) !== undefined;
     const settling = new Set<ContactId>();
     for (const [id, at] of this.#joinedAt) {
-      if (now() - at >= SERVED_MS) this.#joinedAt.delete(id);
-      if (now() - at < SETTLING_MS) settling.add(id);
+      if (now - at >= SERVED_MS) this.#joinedAt.delete(id);
+      if (now - at < SETTLING_MS) settling.add(id);
       else this.#unserved.delete(id);
     }
-    // The others have not answered at their address yet.
+    // Newcomers whose address is not verified yet wait for the next run.
     const joined = [...this.#unserved.values()].filter(isKnown);
     for (const { id } of joined) this.#unserved.delete(id);
     const gone = [...this.#gone.values()].filter((node) => !isKnown(node)).map(({ key }) => key);
     this.#gone.clear();
-    // The newcomer itself is known, too.
-    const isServing = joined.some(({ key }) => this.#isAmongClosest(own().key, key, SERVING + 1));
+    // The routing table includes the newcomer itself, hence + 1.
+    const isServing = joined.some(({ key }) => this.#isAmongClosest(self.contact.key, key, SERVING + 1));
     return isServing || gone.length > 0
       ? { joined: new Set(joined.map(({ id }) => id)), settling, gone }
       : undefined;
@@ -125,45 +124,48 @@ export class HandOverSender {
 
   /** Whether fewer than `count` known nodes are closer to the target than `key`. */
   #isAmongClosest(key: Key, target: Key, count: number): boolean {
-    const furthest = this.#parts.closest(target, count)[count - 1];
+    const furthest = this.#parts.routing.closest(target, count)[count - 1];
     return furthest === undefined || compareDistance(target, key, furthest.key) < 0;
   }
 
   async #handOver(changes: Changes): Promise<void> {
-    const { own, k, closest, held, alarms } = this.#parts;
+    const { self, routing, contacts, alarms } = this.#parts;
+    const { k } = this.#parts.options;
     // Bounded by k nodes and SLICE contacts for each.
     const lists = new Map<EncodedContact, HandedOver[]>();
-    let looked = 0;
-    for (const { contact, ttlMs, isPart } of held()) {
-      const isRenewed = ttlMs >= MIN_LEFT * lifetimeMsOf(contact);
+    let scanned = 0;
+    for (const { contact, ttlMs, isPart } of contacts.held.entries()) {
+      const isFresh = ttlMs >= MIN_LEFT * lifetimeMsOf(contact);
       const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000) };
       const servers = isPart ? SERVING_PARTS : 1;
-      const holders = isRenewed
-        ? newHoldersOf(contact, own(), closest(contact.key, k), k, changes, servers)
+      const holders = isFresh
+        ? newHoldersOf(contact, self.contact, routing.closest(contact.key, k), k, changes, servers)
         : [];
       for (const node of holders) lists.set(node, [...(lists.get(node) ?? []), handedOver]);
       contact.forgetParsed();
-      if (++looked % SLICE > 0) continue;
-      await this.#tell(lists);
-      await new Promise<void>((resolve) => void alarms.after(0, resolve));
+      if (++scanned % SLICE > 0) continue;
+      await this.#send(lists);
+      await alarms.sleep(0);
       if (this.#isClosed) return;
     }
-    await this.#tell(lists);
+    await this.#send(lists);
   }
 
-  /** Empties the lists. A node that does not answer is left to the hosts. */
-  async #tell(lists: Map<EncodedContact, readonly HandedOver[]>): Promise<void> {
-    const tellOne = async ([node, list]: [EncodedContact, readonly HandedOver[]]) => {
+  /** Sends the lists and empties them. */
+  async #send(lists: Map<EncodedContact, readonly HandedOver[]>): Promise<void> {
+    const sendTo = async ([node, list]: [EncodedContact, readonly HandedOver[]]) => {
       const bytesOf = ({ contact }: HandedOver) => HEAD_BYTES + contact.bytes.length;
+      // A request for the node's own id keeps other nodes out of its answer.
+      const query = { target: { id: node.idBytes }, exactWillDo: true };
       try {
         for (const handedOver of batchesOf(limits.partsBytes, list, bytesOf))
-          await this.#parts.tell(node, handedOver);
+          await this.#parts.client.findNode(node, { ...query, handedOver });
       } catch {
-        // It is slow, or gone as well.
+        // The node is slow or gone. The next republish makes up for it.
       }
     };
-    const told = Promise.all(Array.from(lists, tellOne));
+    const sent = Promise.all(Array.from(lists, sendTo));
     lists.clear();
-    await told;
+    await sent;
   }
 }

@@ -1,7 +1,7 @@
-// What holders hand to each other, so that contacts outlive the nodes that hold them. The hosts have the last word on it.
+// Hand-over moves replicas to new holders when nodes join and leave, so that contacts survive churn. A holder
+// stores a handed-over replica only after the contact's host has confirmed it.
 
 import { contactIdOfBytes } from '../../base/id/contact-id.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import { isClaimOf } from '../../base/wire/claims.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Claim, HandedOver } from '../../base/wire/messages.js';
@@ -9,18 +9,15 @@ import type { RpcClient } from '../../net/rpc/client.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Known } from '../contacts/held-contacts.js';
-import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import { HandOverReceiver } from './hand-over-receiver.js';
-import { HandOverSender } from './hand-over-sender.js';
+import { HandOverSender, type HandOverSenderParts } from './hand-over-sender.js';
 import { SetCompletion, type SetCompletionParts } from './set-completion.js';
 import { StaleReplicas } from './stale-replicas.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
-export interface HandOverParts extends SetCompletionParts {
-  readonly alarms: Alarms;
-  readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
+/** The constructor may use only the parts that `Engine` has already created. */
+export interface HandOverParts extends HandOverSenderParts, SetCompletionParts {
   readonly self: Pick<OwnNode, 'contact' | 'canDial'>;
   readonly routing: Pick<Routing, 'closest' | 'isTooFarToHold' | 'known' | 'size'>;
   readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'handedOver'>;
@@ -28,11 +25,11 @@ export interface HandOverParts extends SetCompletionParts {
   readonly pool: Pick<SessionPool, 'get'>;
 }
 
-/** What a holder that closes may take to tell its neighbours. */
+/** How long a closing node may take to connect to its neighbours. */
 const GOODBYE_MS = 1_500;
-/** How many neighbours are told, also where k is smaller: a table that is full of the dead isolates the nodes that join through it. */
-const GREETED = 20;
-/** A node that closes earlier, and holds nothing, has come to ask something. */
+/** The neighbours that learn of a close. More than a small k: dead nodes in tables isolate newcomers. */
+const GOODBYE_NODES = 20;
+/** A node that closes within this time and holds nothing was only a short-lived client. */
 const VISIT_MS = 30_000;
 
 export class HandOver {
@@ -49,25 +46,14 @@ export class HandOver {
     const now = () => options.runtime.now();
     this.#startedAt = now();
     this.#sets = new SetCompletion(parts);
-    this.#sender = new HandOverSender({
-      now,
-      alarms,
-      k: options.k,
-      own: () => self.contact,
-      closest: (key, count) => parts.routing.closest(key, count),
-      isKnown: (node) => parts.routing.known(node) !== undefined,
-      held: () => parts.contacts.held.entries(),
-      // Asked for itself, a node names no others.
-      tell: (node, handedOver) =>
-        parts.client.findNode(node, { target: { id: node.idBytes }, exactWillDo: true, handedOver }),
-    });
+    this.#sender = new HandOverSender(parts);
     this.#staleReplicas = new StaleReplicas({
       alarms,
       k: options.k,
       own: self.contact.key,
       held: parts.contacts.held,
       nodes: () => parts.routing.closest(self.contact.key, parts.routing.size),
-      onReturned: (lapsed) => this.#takeAgain(lapsed),
+      onReturned: (stale) => this.#reconfirm(stale),
     });
     this.#receiver = new HandOverReceiver({
       now,
@@ -89,28 +75,28 @@ export class HandOver {
     });
   }
 
-  /** How many contacts wait until their hosts have confirmed them. */
+  /** The number of replicas that wait for their host's confirmation. */
   get unconfirmed(): number {
     return this.#receiver.size;
   }
 
-  /** The node says that it is joining. */
+  /** The node has said that it is joining the network. */
   joined(node: EncodedContact): void {
     this.#sender.joined(node);
   }
 
-  /** The node has left the table. */
+  /** The node has left the routing table. */
   left(node: EncodedContact): void {
     this.#sender.left(node);
     this.#staleReplicas.reviewSoon();
   }
 
-  /** A node has entered the table, or nodes in it may have stopped or begun to answer. */
+  /** A node has entered the routing table, or its nodes may have stopped or resumed answering. */
   onNodesChanged(): void {
     this.#staleReplicas.reviewSoon();
   }
 
-  /** Whether this node looks like a holder of the contact, and has only a lapsed copy. Then the host is asked soon. */
+  /** Whether this node is among the k closest but has only a stale replica. If so, it asks the host soon. */
   isInDoubt(contact: EncodedContact): boolean {
     const { contacts, routing } = this.#parts;
     if (!contacts.held.hasLapsed(contact.id) || routing.isTooFarToHold(contact.key)) return false;
@@ -118,29 +104,29 @@ export class HandOver {
     return true;
   }
 
-  /** Another node says that this one is to hold these. */
+  /** Receives replicas from another holder. */
   take(handedOver: readonly HandedOver[]): void {
     this.#receiver.take(handedOver);
   }
 
-  /** Whether this node announces what another one was handed as its contact. */
+  /** Whether the claim matches a registration of this node. New holders ask before they store a replica. */
   isAnnounced(claim: Claim): boolean {
     const own = this.#parts.contacts.registrations.own(contactIdOfBytes(claim.id));
     return own !== undefined && isClaimOf(claim, own);
   }
 
   /**
-   * Opens sessions with the neighbours, which hear by them that the node closes: otherwise they would take it for a holder until they ask it.
-   * `undefined` where that is not worth it: for a visitor, and where there is nobody to be told of this node. Does not reject.
+   * Opens sessions to the neighbours before closing, so that they learn of the close and stop counting this
+   * node as a holder. Returns `undefined` if that is unnecessary. The promise never rejects.
    */
   greetNeighbours(): Promise<void> | undefined {
     const { alarms, options, self, routing, contacts, client, pool } = this.#parts;
     const isVisitor = contacts.held.size === 0 && options.runtime.now() - this.#startedAt < VISIT_MS;
     if (isVisitor || routing.size < 2) return undefined;
-    const neighbours = routing.closest(self.contact.key, GREETED);
-    const unheard = neighbours.filter((node) => pool.get(node) === undefined);
-    if (unheard.length === 0) return undefined;
-    const greeted = Promise.allSettled(unheard.map((node) => client.ping(node, node.idBytes)));
+    const neighbours = routing.closest(self.contact.key, GOODBYE_NODES);
+    const unconnected = neighbours.filter((node) => pool.get(node) === undefined);
+    if (unconnected.length === 0) return undefined;
+    const greeted = Promise.allSettled(unconnected.map((node) => client.ping(node, node.idBytes)));
     return new Promise((resolve) => {
       void greeted.then(() => resolve());
       alarms.after(GOODBYE_MS, resolve);
@@ -153,8 +139,8 @@ export class HandOver {
     this.#receiver.close();
   }
 
-  /** Holds the contact again once its host has confirmed it. A contact whose host this node cannot dial stays in doubt. */
-  #takeAgain({ contact, ttlMs }: Known): void {
+  /** Asks the host to confirm a stale replica. The replica stays stale if this node cannot dial the host. */
+  #reconfirm({ contact, ttlMs }: Known): void {
     const { self, contacts } = this.#parts;
     if (!self.canDial(contact)) return;
     contacts.held.drop(contact);

@@ -1,4 +1,5 @@
-// This node as a holder: what other nodes announce and withdraw here. It is observed once the sender has answered at its address.
+// Stores and removes replicas when other nodes announce and withdraw contacts. The contacts of a new sender
+// wait until a dial-back has verified its address.
 
 import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -13,7 +14,6 @@ import type { Reports } from '../reports.js';
 import { reachOf } from '../routing/reach.js';
 import { AddressVerifier, type AddressVerifierParts } from './address-verifier.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface HolderParts extends AddressVerifierParts {
   readonly tickBudget: TickBudget;
   readonly contacts: Contacts;
@@ -23,83 +23,77 @@ export interface HolderParts extends AddressVerifierParts {
 
 type How = 'announced' | 'withdrawn';
 
-/** A sender that is being asked at its address. */
-interface Asked {
+/** The different contact that was held for the id before, or the reason for a refusal. */
+type Outcome = EncodedContact | Refusal | undefined;
+
+/** A running dial-back to a sender. */
+interface DialBack {
   readonly done: Promise<void>;
-  /** One of its requests has waited for that: the others are answered at once. */
+  /** Only the sender's first request waits for the dial-back. Later requests are answered at once. */
   hasWaited: boolean;
-  /** What it has said since it was answered. */
+  /** The announces and withdrawals that wait for the result. */
   readonly waiting: (readonly [How, EncodedContact, afterMark: number | undefined])[];
 }
 
-/** A request is answered within this, so that its sender does not take the node for dead. What it says counts later. */
+/** A request waits at most this long for a dial-back, so that its sender does not take this node for dead. */
 const ANSWER_MS = 250;
 
 export class Holder {
   readonly #parts: HolderParts;
-  readonly #senders: AddressVerifier;
+  readonly #verifier: AddressVerifier;
   // Bounded by limits.verifications and limits.claimsAtOnce.
-  readonly #asked = new Map<Session, Asked>();
-  // Of all contacts that wait. Bounded by limits.announcedWaitingBytes.
+  readonly #dialBacks = new Map<Session, DialBack>();
+  // The size of all waiting contacts. Bounded by limits.announcedWaitingBytes.
   #waitingBytes = 0;
 
   constructor(parts: HolderParts) {
     this.#parts = parts;
-    this.#senders = new AddressVerifier(parts);
+    this.#verifier = new AddressVerifier(parts);
   }
 
-  /** Resolves when the request can be judged, or has to be answered. `undefined` where that is now. */
+  /** Resolves when the dial-back has ended, or after ANSWER_MS. `undefined` if the request need not wait. */
   ready({ announced, withdrawn }: FindNode, session: Session): Promise<void> | undefined {
     if (announced.length + withdrawn.length === 0) return undefined;
     const { contacts } = this.#parts;
     const { id } = session.peer as EncodedContact;
-    // A node may withdraw what it has announced itself, wherever it is now.
+    // A node may withdraw its own announces without a dial-back.
     const isForeign = (contact: EncodedContact) => {
       const announcer = contacts.held.announcerOf(contact.id);
       return announcer !== undefined && announcer !== id;
     };
     if (announced.length === 0 && !withdrawn.some(isForeign)) return undefined;
-    if (!this.#asked.has(session) && this.#senders.whereabouts(session) !== undefined) return undefined;
-    const asked = this.#asked.get(session) ?? this.#ask(session);
-    if (asked.hasWaited) return undefined;
-    asked.hasWaited = true;
-    return this.#within(ANSWER_MS, asked.done);
+    if (!this.#dialBacks.has(session) && this.#verifier.statusOf(session) !== undefined) return undefined;
+    const dialBack = this.#dialBacks.get(session) ?? this.#startDialBack(session);
+    if (dialBack.hasWaited) return undefined;
+    dialBack.hasWaited = true;
+    return this.#within(ANSWER_MS, dialBack.done);
   }
 
-  /** Whether the sender did not answer at its address when it was last asked there: nothing that it announces is held. */
+  /** Whether the sender's last dial-back has failed. Its announces are then dropped. */
   isUnreached(session: Session): boolean {
-    return this.#senders.isSilent(session);
+    return this.#verifier.isSilent(session);
   }
 
-  /** What stood here before, where it was another contact; or why it is refused. */
-  announced(
-    contact: EncodedContact,
-    session: Session,
-    afterMark?: number,
-  ): EncodedContact | Refusal | undefined {
-    const asked = this.#asked.get(session);
-    if (asked !== undefined) return this.#wait(asked, 'announced', contact, afterMark);
-    return this.#announced(contact, session, afterMark);
+  announced(contact: EncodedContact, session: Session, afterMark?: number): Outcome {
+    const dialBack = this.#dialBacks.get(session);
+    if (dialBack !== undefined) return this.#defer(dialBack, 'announced', contact, afterMark);
+    return this.#store(contact, session, afterMark);
   }
 
-  #announced(
-    contact: EncodedContact,
-    session: Session,
-    afterMark?: number,
-  ): EncodedContact | Refusal | undefined {
+  withdrawn(contact: EncodedContact, session: Session): Refusal | undefined {
+    const dialBack = this.#dialBacks.get(session);
+    if (dialBack !== undefined) return this.#defer(dialBack, 'withdrawn', contact);
+    return this.#remove(contact, session);
+  }
+
+  #store(contact: EncodedContact, session: Session, afterMark?: number): Outcome {
     const observed = this.#observe('announced', contact, session, afterMark);
     if (observed instanceof Refusal) return this.#refused(observed, session);
     if (!observed.isEcho) this.#parts.relayService.announced(contact, session);
     return observed.before?.id === contact.id ? observed.before : undefined;
   }
 
-  /** Nothing, or why it is refused. */
-  withdrawn(contact: EncodedContact, session: Session): Refusal | undefined {
-    const asked = this.#asked.get(session);
-    return asked === undefined ? this.#withdrawn(contact, session) : this.#wait(asked, 'withdrawn', contact);
-  }
-
-  #withdrawn(contact: EncodedContact, session: Session): Refusal | undefined {
+  #remove(contact: EncodedContact, session: Session): Refusal | undefined {
     const observed = this.#observe('withdrawn', contact, session);
     if (observed instanceof Refusal) return observed;
     this.#parts.relayService.withdrawn(contact, session);
@@ -107,58 +101,53 @@ export class Holder {
   }
 
   #observe(how: How, contact: EncodedContact, session: Session, afterMark?: number): Observed | Refusal {
-    const whereabouts = this.#senders.whereabouts(session);
+    const status = this.#verifier.statusOf(session);
     return this.#parts.contacts[how](contact, {
       from: session.peer as EncodedContact,
-      isAddressProved: whereabouts === 'proved',
-      isAddressTaken: whereabouts === 'unasked',
+      isAddressProved: status === 'proved',
+      isAddressTaken: status === 'undiallable',
       reach: reachOf(session),
       afterMark,
     });
   }
 
-  /** A sender that does not answer at its address is told nothing: it would take this node for one that does not work. */
+  /** A failed dial-back is only logged: after an error answer, the sender would take this node for broken. */
   #refused(refusal: Refusal, session: Session): Refusal | undefined {
     if (refusal.code !== 'DIAL_FAILED') return refusal;
-    if (this.#senders.whereabouts(session) === 'busy')
-      return new Refusal('RATE_LIMITED', 'too many senders to be asked at their address');
+    if (this.#verifier.statusOf(session) === 'busy')
+      return new Refusal('RATE_LIMITED', 'too many sender addresses are being verified');
     this.#parts.reports.refused(session.remote, refusal);
     return undefined;
   }
 
-  #ask(session: Session): Asked {
-    const done = this.#senders.ask(session).then(() => this.#judge(session));
-    const asked: Asked = { done, hasWaited: false, waiting: [] };
-    this.#asked.set(session, asked);
-    return asked;
+  #startDialBack(session: Session): DialBack {
+    const done = this.#verifier.verify(session).then(() => this.#applyWaiting(session));
+    const dialBack: DialBack = { done, hasWaited: false, waiting: [] };
+    this.#dialBacks.set(session, dialBack);
+    return dialBack;
   }
 
-  /** In the order in which it was said, a part at a time. */
-  async #judge(session: Session): Promise<void> {
-    const { waiting } = this.#asked.get(session) as Asked;
+  /** Applies the waiting contacts in their order of arrival, one batch at a time. */
+  async #applyWaiting(session: Session): Promise<void> {
+    const { waiting } = this.#dialBacks.get(session) as DialBack;
     while (waiting.length > 0) {
       await this.#parts.tickBudget.next();
       for (const [how, contact, afterMark] of waiting.splice(0, limits.contactsInPart)) {
         this.#waitingBytes -= contact.bytes.length;
         const outcome =
-          how === 'announced'
-            ? this.#announced(contact, session, afterMark)
-            : this.#withdrawn(contact, session);
+          how === 'announced' ? this.#store(contact, session, afterMark) : this.#remove(contact, session);
         if (outcome instanceof Refusal) this.#parts.reports.refused(session.remote, outcome);
         contact.forgetParsed();
       }
     }
-    this.#asked.delete(session);
+    this.#dialBacks.delete(session);
   }
 
-  #wait(asked: Asked, how: How, contact: EncodedContact, afterMark?: number): Refusal | undefined {
+  #defer(dialBack: DialBack, how: How, contact: EncodedContact, afterMark?: number): Refusal | undefined {
     if (this.#waitingBytes + contact.bytes.length > limits.announcedWaitingBytes)
-      return new Refusal(
-        'RATE_LIMITED',
-        'too many contacts of senders that are being asked at their address',
-      );
+      return new Refusal('RATE_LIMITED', 'too many contacts wait for address verification');
     this.#waitingBytes += contact.bytes.length;
-    asked.waiting.push([how, contact, afterMark]);
+    dialBack.waiting.push([how, contact, afterMark]);
     return undefined;
   }
 

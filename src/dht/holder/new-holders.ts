@@ -1,4 +1,4 @@
-// Which nodes are to hold a contact since the last changes of the network, and which of the former holders hands it to them. Pure.
+// A pure function that finds the new holders of a contact after churn, and their senders.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -7,22 +7,21 @@ import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** What has changed among the nodes that this one knows. */
+/** Recent changes of the routing table. */
 export interface Changes {
   /** Nodes that have joined, and hold nothing yet. */
   readonly joined: ReadonlySet<ContactId>;
-  /** Nodes that joined a little earlier: they may still be taking over what they were handed. */
+  /** Nodes that joined a little earlier and may still be receiving their replicas. */
   readonly settling: ReadonlySet<ContactId>;
   /** The keys of nodes that are gone. */
   readonly gone: readonly Key[];
 }
 
 /**
- * The nodes to which `own` hands a contact that it holds. Of the k closest nodes to its key, those that were not among them before are
- * new; each is served by one former holder, the closest to the new node: so one or two nodes serve a newcomer, not k. The contact's host
- * does not count as a holder: it does not go through what it has registered for this.
- * `others`: the closest other nodes, closest first, k of them where there are so many. `servers`: so many
- * former holders serve each new one instead.
+ * The new holders to which this node, `own`, has to send the contact. A new holder is among the k closest
+ * nodes now and was not before. Only the `servers` former holders closest to it send the contact, instead of
+ * all k. The contact's host never sends, since it does not scan its registrations for hand-over.
+ * `others`: up to k other nodes closest to the contact, closest first.
  */
 export function newHoldersOf(
   contact: EncodedContact,
@@ -35,23 +34,23 @@ export function newHoldersOf(
   const { key } = contact;
   const furthest = others[k - 1];
   const isHolder = furthest === undefined || compareDistance(key, own.key, furthest.key) < 0;
-  const isConcerned =
+  const isAffected =
     others.some(({ id }) => joined.has(id)) ||
     gone.some((former) => furthest === undefined || compareDistance(key, former, furthest.key) < 0);
-  if (!isHolder || !isConcerned) return [];
+  if (!isHolder || !isAffected) return [];
   const holders = closestOf(key, [own, ...others], k);
   const former: EncodedContact[] = [];
-  const isNew: EncodedContact[] = [];
-  // Of the nodes that were there before, how many are closer.
+  const added: EncodedContact[] = [];
+  // The number of closer nodes that were present before the changes.
   let before = 0;
   for (const holder of holders) {
     const goneCloser = gone.filter((other) => compareDistance(key, other, holder.key) < 0).length;
     const hasJoined = joined.has(holder.id);
-    if (hasJoined || before + goneCloser >= k) isNew.push(holder);
+    if (hasJoined || before + goneCloser >= k) added.push(holder);
     else if (!settling.has(holder.id)) former.push(holder);
     if (!hasJoined) before++;
   }
-  if (isNew.length === 0) return [];
+  if (added.length === 0) return [];
   const serving = former.filter((node) => !haveSameAddresses(node, contact));
-  return isNew.filter((node) => closestOf(node.key, serving, servers).includes(own));
+  return added.filter((node) => closestOf(node.key, serving, servers).includes(own));
 }

@@ -1,5 +1,5 @@
-// A set without leases keeps the members of hosts that have ended, and no host confirms those. So a new holder
-// looks the set up at other holders, once it has a part from a host. The find adds to the held set.
+// Completes a handed-over set. A set without leases keeps the members of dead hosts, which no host confirms.
+// So once a host has confirmed one part, the new holder finds the set at other holders and merges the result.
 
 import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -16,12 +16,12 @@ export interface SetCompletionParts {
   readonly finder: Pick<Finder, 'find'>;
 }
 
-/** This node and three others, which may be new holders, too. */
+/** The answers that the find needs: this node's and three others, since those may be new holders too. */
 const AGREE = 4;
 
 export class SetCompletion {
   readonly #parts: SetCompletionParts;
-  // The sets that were handed over, and whether each is to be looked up now. The others wait for a first part.
+  // The handed-over sets. The value becomes true when a first part is confirmed, and the find is due.
   readonly #offered = new LatestMap<ContactId, boolean>(limits.setsToComplete);
   #isRunning = false;
 
@@ -46,13 +46,13 @@ export class SetCompletion {
     if (!this.#isRunning) void this.#run();
   }
 
-  /** One find at a time, so that those of the application have room. */
+  /** Runs one find at a time, to leave capacity for the application's finds. */
   async #run(): Promise<void> {
     this.#isRunning = true;
     for (const [id, isDue] of this.#offered) {
       if (!isDue) continue;
       this.#offered.delete(id);
-      // A set that cannot be looked up now has the members of its living hosts.
+      // If the find fails, the set keeps only the members of live hosts.
       await this.#parts.finder.find(id, { agree: AGREE }).catch(() => {});
     }
     this.#isRunning = false;

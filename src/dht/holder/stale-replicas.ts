@@ -1,5 +1,6 @@
-// A holder that has k closer nodes hears of no more changes: its copy has lapsed. When those nodes leave, it looks like a holder again. So
-// lapsed copies are marked, and count again once their hosts have confirmed them.
+// A replica becomes stale when k closer nodes have joined, because its holder no longer gets updates. If
+// those nodes leave, lookups reach the holder again. So stale replicas are marked as lapsed, and are served
+// only after their host has confirmed them.
 
 import type { Key } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
@@ -13,14 +14,14 @@ export interface StaleReplicasParts {
   readonly held: Pick<HeldContacts, 'size' | 'review'>;
   /** All verified nodes. */
   readonly nodes: () => readonly { readonly key: Key }[];
-  /** This node is a holder of the lapsed contact again. */
-  readonly onReturned: (lapsed: Known) => void;
+  /** This node is again among the k closest to a stale replica. */
+  readonly onReturned: (stale: Known) => void;
 }
 
-/** Changes of the table within this time share one pass over all that is held. */
+/** Changes of the routing table within this time share one pass over all replicas. */
 const GATHER_MS = 500;
-/** Contacts that are taken again after one pass. */
-const AT_ONCE = 256;
+/** The most replicas that one pass reports to `onReturned`. */
+const MAX_PER_PASS = 256;
 
 export class StaleReplicas {
   readonly #parts: StaleReplicasParts;
@@ -31,7 +32,7 @@ export class StaleReplicas {
     this.#parts = parts;
   }
 
-  /** The nodes may have changed. */
+  /** Call this when the routing table may have changed. */
   reviewSoon(): void {
     const { alarms, held } = this.#parts;
     if (!this.#isClosed && held.size > 0) this.#alarm ??= alarms.after(GATHER_MS, () => this.#review());
@@ -46,18 +47,19 @@ export class StaleReplicas {
     const { k, own, held, nodes, onReturned } = this.#parts;
     this.#alarm = undefined;
     const closer = closerCounter(own, nodes());
-    const returned = held.review((distance) => closer(distance) >= k, AT_ONCE);
-    for (const lapsed of returned) onReturned(lapsed);
-    if (returned.length >= AT_ONCE) this.reviewSoon();
+    const returned = held.review((distance) => closer(distance) >= k, MAX_PER_PASS);
+    for (const stale of returned) onReturned(stale);
+    if (returned.length >= MAX_PER_PASS) this.reviewSoon();
   }
 }
 
 /**
- * Counts the nodes that are closer to a key than `own`, by the first 31 bits of the key's distance from `own`. A node is closer where that
- * distance has the bit in which the node first differs from `own`. So 50,000 contacts cost no hash, and no pass over the table each.
+ * Returns a function that counts the nodes closer to a key than `own`. Its argument is the first 31 bits of
+ * the key's XOR distance from `own`. A node is closer if the distance has a 1 at the first bit in which the
+ * node differs from `own`. So a replica costs neither a hash nor a pass over the routing table.
  */
 function closerCounter(own: Key, nodes: readonly { readonly key: Key }[]): (distance: number) => number {
-  // By the number of first bits that they share with `own`.
+  // The number of nodes for each length of the prefix shared with `own`.
   const counts: number[] = [];
   for (const { key } of nodes) {
     const shared = Math.clz32(prefixOf(key) ^ prefixOf(own));

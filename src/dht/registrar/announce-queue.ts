@@ -8,6 +8,7 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope, type Waiter } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import type { AckLevel, OnSwept } from './publish/acks.js';
 import type { Publisher } from './publish/publisher.js';
 import { KeyOrder } from './sweep/key-order.js';
@@ -40,10 +41,7 @@ interface Sending {
   readonly stop: AbortScope;
 }
 
-/**
- * A sweep first waits GATHER_MS for more ids. It waits again as long as GATHER_GROWTH ids arrive in that
- * time.
- */
+/** A sweep waits GATHER_MS for more ids, and again each time that GATHER_GROWTH ids have arrived. */
 const GATHER_MS = 50;
 const GATHER_GROWTH = 1_000;
 
@@ -225,8 +223,7 @@ async function forEachInSlices<Item>(
   let count = 0;
   for (const item of items) {
     run(item);
-    if (++count % limits.sweepRegionIds > 0) continue;
-    await new Promise<void>((resolve) => void runtime.setTimer(0, resolve));
+    if (++count % limits.sweepRegionIds === 0) await sleep(runtime, 0);
   }
 }
 

@@ -19,10 +19,7 @@ export interface AnnouncerParts {
   readonly registrations: Pick<LocalRegistrations, 'has' | 'lifetimeMs'>;
 }
 
-/**
- * `republishAll` waits a random time up to this, so that the nodes of a healed network do not all start at
- * once.
- */
+/** The longest random delay of `republishAll`. It spreads the load when a whole network recovers. */
 const SPREAD_MS = 10_000;
 
 /** The minimum interval of `republishThrottled` for one id. */
@@ -95,19 +92,17 @@ export class Announcer {
   /** Republishes every registration. The holders' answers also reveal rivals that this node has missed. */
   republishAll(): void {
     if (this.#isClosed || this.#schedule.size === 0) return;
-    this.#republishAllAlarm ??= this.#parts.alarms.after(
-      jittered(this.#parts.runtime, SPREAD_MS / 2, 1),
-      () => {
-        this.#republishAllAlarm = undefined;
-        // Ids that are republished meanwhile rejoin the schedule at its end. The count keeps them out.
-        let left = this.size;
-        this.#enqueueInBatches(() => {
-          const ids = this.#schedule.takeAny(Math.min(left, BATCH_SIZE));
-          left -= ids.length;
-          return ids;
-        });
-      },
-    );
+    const { alarms, runtime } = this.#parts;
+    this.#republishAllAlarm ??= alarms.after(jittered(runtime, SPREAD_MS / 2, 1), () => {
+      this.#republishAllAlarm = undefined;
+      // Republished ids rejoin the schedule. Counting down keeps them from being taken twice.
+      let left = this.size;
+      this.#enqueueInBatches(() => {
+        const ids = this.#schedule.takeAny(Math.min(left, BATCH_SIZE));
+        left -= ids.length;
+        return ids;
+      });
+    });
   }
 
   /** A node has entered the routing table. */

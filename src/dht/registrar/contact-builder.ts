@@ -1,5 +1,4 @@
-// Builds the contact that is registered: the application's fields, this node's address, and the arbiter's
-// version fields.
+// Builds a contact from the application's fields, this node's address, and the arbiter's version fields.
 
 import type { Contact, GivenContact } from '../../base/contracts/contact.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
@@ -35,8 +34,7 @@ export class ContactBuilder {
 
   /**
    * Validates and encodes the argument of `register`. It adds a missing id and drops the address, so a found
-   * contact can be passed in to take over its entity.
-   * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, and the other codes of invalid contacts.
+   * contact can be passed in to take over its entity. @throws `ERR_BAD_CONTACT`, `ERR_BAD_ID` and the like.
    */
   read(contact: unknown): EncodedContact {
     const { self, reports } = this.#parts;
@@ -109,9 +107,7 @@ export class ContactBuilder {
     }
   }
 
-  /**
-   * The id of the name, or a random id. An invalid name only causes a warning, since it may be plain data.
-   */
+  /** The id of the name, or a random id. An invalid name only causes a warning: it may be plain data. */
   #idFor(name: string | undefined): ContactId {
     const { options, reports } = this.#parts;
     const id = name === undefined ? undefined : idOfName(name);

@@ -36,7 +36,7 @@ export interface RepublishScheduleParts {
 export class RepublishSchedule {
   readonly #parts: RepublishScheduleParts;
   // One list per period. The index says how often limits.republishMs is halved. Bounded by the registrations.
-  readonly #lists: (DueList<ContactId> | undefined)[];
+  readonly #lists: (DueList<ContactId> | undefined)[] = [];
   // Ids that no holder has acknowledged. Bounded by the registrations.
   readonly #retries: DueList<ContactId>;
   // All of the lists above.
@@ -49,12 +49,10 @@ export class RepublishSchedule {
   #alarmAt = Number.POSITIVE_INFINITY;
 
   constructor(parts: RepublishScheduleParts) {
-    const { runtime } = parts;
     this.#parts = parts;
-    const normal = new DueList<ContactId>(runtime.now());
-    this.#lists = [normal];
-    this.#retries = new DueList(runtime.now());
-    this.#all = [this.#retries, normal];
+    this.#retries = new DueList(parts.runtime.now());
+    this.#all = [this.#retries];
+    this.#listOf(0);
   }
 
   get size(): number {
@@ -112,13 +110,12 @@ export class RepublishSchedule {
 
   /** One alarm serves all ids. It is set to the earliest due time. */
   #setAlarm(): void {
-    const soonest = this.#isFull
-      ? this.#parts.runtime.now()
-      : Math.min(...this.#all.map((list) => list.soonest));
+    const { runtime, alarms } = this.#parts;
+    const soonest = this.#isFull ? runtime.now() : Math.min(...this.#all.map((list) => list.soonest));
     if (soonest >= this.#alarmAt) return;
     this.#alarm?.cancel();
     this.#alarmAt = soonest;
-    this.#alarm = this.#parts.alarms.at(soonest, () => {
+    this.#alarm = alarms.at(soonest, () => {
       this.#alarmAt = Number.POSITIVE_INFINITY;
       this.#parts.onDue(this.#takeDue());
       this.#setAlarm();

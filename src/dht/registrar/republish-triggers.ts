@@ -21,7 +21,7 @@ interface RepublishTriggersParts {
   readonly relayed: Pick<RelayedEntities, 'ids' | 'isOutdated'>;
 }
 
-/** This node counts as cut off when this many nodes (or all known ones) fail, with no answer for this long. */
+/** This node is cut off if this many nodes (or all known ones) fail, and none answers for this long. */
 const CUT_OFF_NODES = 3;
 const CUT_OFF_MS = 10_000;
 

@@ -3,6 +3,7 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { AnnounceQueue, type AnnounceQueueParts, type Caller } from './announce-queue.js';
 import type { AckLevel } from './publish/acks.js';
@@ -80,7 +81,7 @@ export class Withdrawals {
       if (batch.push(id) < BATCH_SIZE) continue;
       this.#queue.add(batch);
       batch = [];
-      await new Promise<void>((resolve) => void this.#parts.runtime.setTimer(0, resolve));
+      await sleep(this.#parts.runtime, 0);
       if (this.#shutdown === undefined) return;
     }
     this.#queue.add(batch);

@@ -31,7 +31,7 @@ export function registerVersion(parts: CallParts, contact: EncodedContact, call:
   announcer.announce(id, call, withdrawals.forget(id));
 }
 
-/** Announces per call. Each may discover a still newer rival at other holders. */
+/** The most announces in one call. Each may discover a still newer rival at other holders. */
 const ATTEMPTS = 3;
 
 export class RegisterCall extends Call<Contact> implements Registering {

@@ -1,5 +1,4 @@
-// One call of `unregister`. It ends the registration, then waits until the withdrawal was sent to the
-// holders.
+// One call of `unregister`. It ends the registration, then waits until the withdrawal was sent.
 
 import { DisgoverError, Refusal } from '../../../base/errors.js';
 import { contactIdOf, isIdAlone } from '../../../base/id/contact-id.js';
@@ -8,7 +7,7 @@ import { copyOfPlain } from '../../contact-input.js';
 import type { Caller } from '../announce-queue.js';
 import { Call, type CallParts } from './call.js';
 
-/** `unregister`: the arbiter may keep a known contact instead. `release`: the registration ends in any case. */
+/** With `unregister`, the arbiter may keep a known contact. With `release`, the registration always ends. */
 type Ending = 'unregister' | 'release';
 
 /**

@@ -7,6 +7,7 @@ import {
   isContactRefused,
   RequestRefused,
 } from '../../../base/errors.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
 import { keyOf } from '../../../base/id/key.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -21,15 +22,12 @@ import { Answers, type AnswersParts, CONFLICT_CODES } from './answers.js';
 export interface AnnounceParts extends AnswersParts {
   readonly lookupRunner: LookupRunner;
   /** Sends our contact to the former host of its id. Never rejects. */
-  readonly notifyHost: (
-    host: TransportInfo,
-    query: NodesQuery,
-    signal: Abortable | undefined,
-  ) => Promise<void>;
+  readonly notifyHost: (host: TransportInfo, query: NodesQuery, signal?: Abortable) => Promise<void>;
 }
 
 /** The parts needed to send to holders without handling their answers. */
 type Parts = Pick<AnnounceParts, 'contacts' | 'lookupRunner'>;
+type Options = Pick<RunOptions, 'signal'>;
 
 /** The most former hosts that one announce notifies. */
 const MAX_FORMER_HOSTS = 8;
@@ -46,10 +44,9 @@ export function announceQuery(announced: readonly EncodedContact[]) {
 export async function announce(
   own: EncodedContact,
   parts: AnnounceParts,
-  options: Pick<RunOptions, 'signal'> = {},
+  options: Options = {},
 ): Promise<AckLevel> {
   const query = announceQuery([own]);
-  // Bounded by MAX_FORMER_HOSTS.
   const formerHosts = new Map<string, TransportInfo>();
   const answers = new Answers(parts, (_own, host) => {
     if (formerHosts.size < MAX_FORMER_HOSTS) formerHosts.set(JSON.stringify(host), host);
@@ -63,9 +60,8 @@ export async function announce(
   if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
     await lookUpUntil(query, parts, options, (nodes, from) => answers.handleExact(own, nodes, from));
   for (const [code, holder] of refusedBy) parts.onNotHeld(own, holder, code);
-  await Promise.all(
-    Array.from(formerHosts.values(), (host) => parts.notifyHost(host, query, options.signal)),
-  );
+  const { signal } = options;
+  await Promise.all(Array.from(formerHosts.values(), (host) => parts.notifyHost(host, query, signal)));
   return ackLevel;
 }
 
@@ -83,11 +79,7 @@ export function withdrawalFanout(k: number): number {
 }
 
 /** Sends a withdrawal to the holders. @throws as `announce`. */
-export function withdraw(
-  own: EncodedContact,
-  parts: Parts,
-  options: Pick<RunOptions, 'signal'> = {},
-): Promise<AckLevel> {
+export function withdraw(own: EncodedContact, parts: Parts, options: Options = {}): Promise<AckLevel> {
   const query = { target: { id: own.idBytes }, withdrawn: [own] };
   const count = withdrawalFanout(parts.lookupRunner.k);
   return sendToHolders(query, parts, { ...options, count }, () => {});
@@ -97,7 +89,7 @@ export function withdraw(
 async function lookUpUntil(
   { target }: NodesQuery,
   { lookupRunner }: Parts,
-  options: Pick<RunOptions, 'signal'>,
+  options: Options,
   isDone: (nodes: Nodes, from: EncodedContact) => boolean,
 ): Promise<void> {
   try {
@@ -118,11 +110,8 @@ async function sendToHolders(
   onNodes: (nodes: Nodes, from: EncodedContact) => void,
   onRefused: (holder: EncodedContact, refusal: RequestRefused) => void = () => {},
 ): Promise<AckLevel> {
-  const acks = new AckCounter(
-    keyOf(query.target.id),
-    lookupRunner.k,
-    (id) => contacts.hosted(id) !== undefined,
-  );
+  const isOwn = (id: ContactId) => contacts.hosted(id) !== undefined;
+  const acks = new AckCounter(keyOf(query.target.id), lookupRunner.k, isOwn);
   const onNamed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
   try {
     for await (const step of converge(lookupRunner, query, { ...options, onNamed })) {
@@ -131,17 +120,17 @@ async function sendToHolders(
         onNodes(step.nodes, contact);
         acks.add([contact, ...step.nodes.contacts]);
       } else {
-        const { error: fault } = step;
-        if (fault instanceof RequestRefused) onRefused(contact, fault);
-        else if (wasNotDialled(fault)) acks.exclude(contact);
-        if (!isContactRefused(fault)) continue;
+        const { error } = step;
+        if (error instanceof RequestRefused) onRefused(contact, error);
+        else if (wasNotDialled(error)) acks.exclude(contact);
+        if (!isContactRefused(error)) continue;
       }
       acks.ack(contact);
     }
-  } catch (fault) {
+  } catch (error) {
     // The lookup fails if all nodes refuse the contact, but here a refusal counts as an ack.
-    const hasAck = acks.ackLevel !== 'none' && (fault as DisgoverError).code === 'ERR_NO_NODES';
-    if (!hasAck) throw fault;
+    const hasAck = acks.ackLevel !== 'none' && (error as DisgoverError).code === 'ERR_NO_NODES';
+    if (!hasAck) throw error;
   }
   return acks.ackLevel;
 }

@@ -65,9 +65,7 @@ export class Answers {
       if (!here.includes(JSON.stringify(host))) this.#onFormerHost(own, host);
   }
 
-  /**
-   * Reports an invalid contact. An older version, or a contact of another owner, is not the holder's error.
-   */
+  /** Reports an invalid contact, unless it is only an older version or has another owner. */
   #check(observed: Observed | Refusal, from: EncodedContact): void {
     const isInvalid = observed instanceof Refusal && !CONFLICT_CODES.has(observed.code);
     if (isInvalid) this.#parts.onBadAnswer(from, observed);

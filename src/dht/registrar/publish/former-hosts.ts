@@ -16,7 +16,7 @@ export interface FormerHostsParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Resolves to whether the host has answered. Never rejects. */
-  readonly send: (host: TransportInfo, query: NodesQuery, signal: Abortable | undefined) => Promise<boolean>;
+  readonly send: (host: TransportInfo, query: NodesQuery, signal?: Abortable) => Promise<boolean>;
   /** Our registration of the id, unless it has ended or was displaced. */
   readonly current: (id: ContactId) => EncodedContact | undefined;
 }
@@ -66,9 +66,7 @@ export class FormerHosts {
     this.#silent.clear();
   }
 
-  /**
-   * Gives up after one republish period. A host that returns later learns of the move when it republishes.
-   */
+  /** Gives up after one republish period. The host then learns of the move from its own republish. */
   #retryLater(address: string, silent: Silent): void {
     const silentMs = this.#parts.now() - silent.since;
     if (silentMs > limits.republishMs) return void this.#silent.delete(address);
@@ -79,7 +77,7 @@ export class FormerHosts {
   async #retry(address: string, silent: Silent): Promise<void> {
     const current = Array.from(silent.ids, (id) => this.#parts.current(id));
     for (const announced of framesOf(current.filter((contact) => contact !== undefined))) {
-      const hasAnswered = await this.#parts.send(silent.host, announceQuery(announced), undefined);
+      const hasAnswered = await this.#parts.send(silent.host, announceQuery(announced));
       if (this.#isClosed) return;
       if (!hasAnswered) return this.#retryLater(address, silent);
       for (const contact of announced) silent.ids.delete(contact.id);

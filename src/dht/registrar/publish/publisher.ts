@@ -1,5 +1,5 @@
-// Sends announces and withdrawals, for one id by a lookup and for many ids by a sweep. They go to the holders,
-// to the relays of a dial-only node, and to the former host of an entity that has moved here.
+// Sends announces and withdrawals: one id by a lookup, many ids by a sweep. They go to the holders, to the
+// relays of a dial-only node, and to the former host of an entity that has moved here.
 
 import { DisgoverError, isContactRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -146,7 +146,7 @@ export class Publisher {
     this.#formerHosts.close();
   }
 
-  /** Replaces an outdated contact. It announces the old version first, to learn whether the entity has moved. */
+  /** Renews an outdated contact. Announcing the old version first shows whether the entity has moved. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
     const { contacts, reports } = this.#parts;
     await this.#relays.ready();

@@ -1,6 +1,8 @@
 // Sorts the ids of a sweep by key, in 8 bytes per id. Each bucket is sorted when the sweep reaches it, since
 // sorting a million ids at once would block the event loop.
 
+import { lowerBound } from './region.js';
+
 /** A double holds a 32-bit key prefix and a 20-bit index. */
 const MAX_ITEMS = 2 ** 20;
 /** One bucket for each value of a key's first byte. */
@@ -45,14 +47,7 @@ export class KeyOrder {
     const bucket = bucketOf(prefix);
     if (bucket >= BUCKETS) return this.size;
     this.#sort(bucket);
-    let low = this.#starts[bucket] as number;
-    let high = this.#starts[bucket + 1] as number;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#order[middle] as number) < prefix * MAX_ITEMS) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return lowerBound(this.#order, prefix * MAX_ITEMS, this.#starts[bucket], this.#starts[bucket + 1]);
   }
 
   #at(position: number): number {

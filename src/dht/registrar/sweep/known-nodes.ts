@@ -78,7 +78,7 @@ export class KnownNodes {
     this.#sweptShare += shareOf(region);
   }
 
-  /** Whether enough of the region's nodes are known. Keys are uniform, so the density so far predicts them. */
+  /** Whether enough of the region's nodes are known, judged by the node density of the finished regions. */
   covers(region: Region): boolean {
     const nodes = this.in(region).length;
     if (this.#sweptShare === 0 || nodes === 0) return false;

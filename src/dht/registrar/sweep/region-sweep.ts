@@ -1,6 +1,5 @@
 // A pure state machine that decides which keys of a region go to which node. The sweep calls `next` after
-// each round of requests. When `next` returns nothing, the k closest known nodes of every key have answered
-// and have named no closer node.
+// each round. It is done when the k closest known nodes of every key have answered and named no closer one.
 
 import { closestOf } from '../../../base/id/closest-list.js';
 import type { ContactId } from '../../../base/id/contact-id.js';

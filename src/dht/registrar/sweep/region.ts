@@ -13,7 +13,7 @@ export interface Region {
 
 /** The region of all keys that share the first `bits` bits of a prefix. */
 export function regionOf(prefix: number, bits: number): Region {
-  const size = sizeOf(bits);
+  const size = 2 ** (PREFIX_BITS - bits);
   const first = prefix - (prefix % size);
   return { bits, first, last: first + size - 1 };
 }
@@ -38,21 +38,15 @@ export function positionsIn(
   { first, last }: Region,
   prefixes: readonly number[],
 ): [from: number, to: number] {
-  return [positionOf(first, prefixes), positionOf(last + 1, prefixes)];
+  return [lowerBound(prefixes, first), lowerBound(prefixes, last + 1)];
 }
 
-/** Binary search for the first position whose prefix is at least `prefix`. */
-function positionOf(prefix: number, prefixes: readonly number[]): number {
-  let low = 0;
-  let high = prefixes.length;
+/** Binary search for the first position in [low, high) whose value is at least `min`. */
+export function lowerBound(sorted: ArrayLike<number>, min: number, low = 0, high = sorted.length): number {
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((prefixes[middle] as number) < prefix) low = middle + 1;
+    if ((sorted[middle] as number) < min) low = middle + 1;
     else high = middle;
   }
   return low;
-}
-
-function sizeOf(bits: number): number {
-  return 2 ** (PREFIX_BITS - bits);
 }

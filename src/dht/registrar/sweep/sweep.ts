@@ -51,9 +51,7 @@ export interface SweepTask {
   readonly onSwept: (ids: readonly ContactId[], ackLevel: AckLevel) => Promise<void>;
 }
 
-/**
- * A large sweep runs in several arcs of the key space at once, since each region waits for its slowest node.
- */
+/** A large sweep covers several arcs of the key space at once, as each region waits for its slowest node. */
 const ARCS = 4;
 const IDS_IN_ARC = 256;
 
@@ -82,9 +80,7 @@ export class Sweep {
   readonly #signal: Abortable;
   readonly #holderCount: number;
   readonly #semaphore = new Semaphore(limits.sweepFrames, limits.requestsInFlight, 'announces');
-  /**
-   * A region has up to a thousand ids for each of k nodes, which is too much for one turn of the event loop.
-   */
+  /** Time slices: a region with a thousand ids for each of k nodes would block the event loop. */
   readonly #inSlice: InSlice;
 
   constructor(task: SweepTask, parts: SweepParts, signal: Abortable) {
@@ -115,10 +111,7 @@ export class Sweep {
   }
 
   #pause(ms = 0): Promise<void> {
-    return abortable(
-      new Promise<void>((resolve) => void this.#parts.alarms.after(ms, resolve)),
-      this.#signal,
-    );
+    return abortable(this.#parts.alarms.sleep(ms), this.#signal);
   }
 
   async #sweepArc(order: KeyOrder, start: number, end: number): Promise<void> {
@@ -145,9 +138,7 @@ export class Sweep {
     }
   }
 
-  /**
-   * Runs a lookup if too few nodes around the key are known. Resolves to false if the lookup finds no node.
-   */
+  /** Runs a lookup if too few nodes around the key are known. Resolves to false if it finds no node. */
   async #discover(key: Key, known: KnownNodes): Promise<boolean> {
     const { lookupRunner, count } = this.#parts;
     const region = known.regionAround(prefixOf(key), this.#holderCount);

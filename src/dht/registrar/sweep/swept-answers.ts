@@ -1,6 +1,5 @@
-// Handles the holders' answers during a sweep. An answer for many ids names previous contacts, but does not
-// say whether the holder has kept them. If the arbiter cannot settle that, the holder is asked again for the
-// single id.
+// Handles the holders' answers during a sweep. Such an answer names previous contacts, but not whether the
+// holder has kept them. If that is in doubt, the holder is asked again for the single id.
 
 import type { TransportInfo } from '../../../base/contracts/transport.js';
 import { Refusal } from '../../../base/errors.js';
