@@ -68,7 +68,7 @@ describe('HandOverReceiver', () => {
     expect(receiver.size).to.equal(0);
   });
 
-  it('drops what is of a host that it may not dial', async () => {
+  it('drops the replicas of a host that it may not dial', async () => {
     const { runtime, asked, receiver } = world(() => new DisgoverError('NO_TRANSPORT_FOR', 'a page'));
     receiver.take(hostedAt(host, 3));
     await runtime.advance(MINUTE);

@@ -42,7 +42,7 @@ function handedBy({ live, joined = [], settling = [], gone = [], host, servers }
 }
 
 describe('newHoldersOf', () => {
-  it('names nobody where nothing has changed near the key', () => {
+  it('names no node if nothing has changed near the key', () => {
     expect(handedBy({ live: [1, 2, 3, 4] })).to.deep.equal([]);
     expect(handedBy({ live: [1, 2, 3, 4, 7], joined: [7] })).to.deep.equal([]);
     expect(handedBy({ live: [1, 2, 3, 4], gone: [7] })).to.deep.equal([]);

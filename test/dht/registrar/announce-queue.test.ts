@@ -12,9 +12,9 @@ import { idOf } from '../../support/ids.js';
 const MANY = 100;
 const SWEEP_MS = 1_000;
 
-const join = (turns: AnnounceQueue, id: ContactId) => whenDone((caller) => turns.join(id, caller));
+const join = (queue: AnnounceQueue, id: ContactId) => whenDone((caller) => queue.join(id, caller));
 
-class Telling {
+class Fixture {
   readonly runtime = new VirtualRuntime();
   readonly told: ContactId[] = [];
   readonly sweeps: (readonly ContactId[])[] = [];
@@ -24,7 +24,7 @@ class Telling {
   /** Whether sweeps are given up before their end. */
   isGivenUp = false;
   hasNodes = true;
-  readonly turns = new AnnounceQueue({
+  readonly queue = new AnnounceQueue({
     runtime: this.runtime,
     alarms: new Alarms(this.runtime),
     send: async (id) => {
@@ -50,60 +50,60 @@ class Telling {
   readonly ids = Array.from({ length: MANY }, (_, i) => idOf(`entity-${i}`));
 
   joinAll(): Promise<unknown> {
-    return Promise.all(this.ids.map((id) => join(this.turns, id)));
+    return Promise.all(this.ids.map((id) => join(this.queue, id)));
   }
 }
 
 describe('AnnounceQueue', () => {
-  it('sweeps all that are called for together, and settles their callers', async () => {
-    const telling = new Telling();
-    await telling.runtime.run(telling.joinAll());
-    expect(telling.sweeps).to.deep.equal([telling.ids]);
-    expect(telling.told).to.deep.equal([]);
+  it('sweeps ids that are enqueued together, and settles their callers', async () => {
+    const fixture = new Fixture();
+    await fixture.runtime.run(fixture.joinAll());
+    expect(fixture.sweeps).to.deep.equal([fixture.ids]);
+    expect(fixture.told).to.deep.equal([]);
   });
 
-  it('sweeps all that is added one by one in one go', async () => {
-    const telling = new Telling();
-    for (const id of telling.ids) telling.turns.add([id]);
-    await telling.runtime.advance(SWEEP_MS);
-    expect([telling.sweeps, telling.told]).to.deep.equal([[telling.ids], []]);
+  it('sweeps ids that are added one by one in one loop', async () => {
+    const fixture = new Fixture();
+    for (const id of fixture.ids) fixture.queue.add([id]);
+    await fixture.runtime.advance(SWEEP_MS);
+    expect([fixture.sweeps, fixture.told]).to.deep.equal([[fixture.ids], []]);
   });
 
-  it('waits for more as long as they come by the thousand', async () => {
-    const telling = new Telling();
+  it('delays a sweep while thousands of ids keep arriving', async () => {
+    const fixture = new Fixture();
     for (let i = 0; i < 5; i++) {
-      telling.turns.add(Array.from({ length: 2_000 }, (_, j) => idOf(`entity-${i}-${j}`)));
-      await telling.runtime.advance(40);
+      fixture.queue.add(Array.from({ length: 2_000 }, (_, j) => idOf(`entity-${i}-${j}`)));
+      await fixture.runtime.advance(40);
     }
-    await telling.runtime.advance(SWEEP_MS);
-    expect(telling.sweeps.map(({ length }) => length)).to.deep.equal([10_000]);
+    await fixture.runtime.advance(SWEEP_MS);
+    expect(fixture.sweeps.map(({ length }) => length)).to.deep.equal([10_000]);
   });
 
-  it('says of each whether it was heard', async () => {
-    const telling = new Telling();
-    await telling.runtime.run(telling.joinAll());
-    const unheard = telling.sweeps[0]?.[1];
-    expect(telling.done.filter(([, ackLevel]) => ackLevel !== 'enough')).to.deep.equal([[unheard, 'none']]);
-    expect(telling.done.map(([id]) => id)).to.have.members(telling.ids);
+  it('reports the ack level of each id', async () => {
+    const fixture = new Fixture();
+    await fixture.runtime.run(fixture.joinAll());
+    const unheard = fixture.sweeps[0]?.[1];
+    expect(fixture.done.filter(([, ackLevel]) => ackLevel !== 'enough')).to.deep.equal([[unheard, 'none']]);
+    expect(fixture.done.map(([id]) => id)).to.have.members(fixture.ids);
   });
 
-  it('tells one that comes meanwhile at once, and many in a sweep of their own', async () => {
-    const telling = new Telling();
-    void telling.joinAll();
-    await telling.runtime.advance(SWEEP_MS / 2);
-    const startMs = telling.runtime.now();
-    await telling.runtime.run(join(telling.turns, idOf('one')));
-    expect(telling.runtime.now() - startMs).to.equal(10);
-    telling.turns.add(Array.from({ length: MANY }, (_, i) => idOf(`more-${i}`)));
-    await telling.runtime.advance(3 * SWEEP_MS);
-    expect(telling.sweeps.map(({ length }) => length)).to.deep.equal([MANY, MANY]);
+  it('sends a single id at once during a sweep, and many ids in the next sweep', async () => {
+    const fixture = new Fixture();
+    void fixture.joinAll();
+    await fixture.runtime.advance(SWEEP_MS / 2);
+    const startMs = fixture.runtime.now();
+    await fixture.runtime.run(join(fixture.queue, idOf('one')));
+    expect(fixture.runtime.now() - startMs).to.equal(10);
+    fixture.queue.add(Array.from({ length: MANY }, (_, i) => idOf(`more-${i}`)));
+    await fixture.runtime.advance(3 * SWEEP_MS);
+    expect(fixture.sweeps.map(({ length }) => length)).to.deep.equal([MANY, MANY]);
   });
 
-  context('when what is told of an id is outdated', () => {
-    it('ends it, and settles the callers that wait', async () => {
+  context('when an id is forgotten', () => {
+    it('aborts its announce, and settles its callers', async () => {
       const runtime = new VirtualRuntime();
       let told = 0;
-      const turns = new AnnounceQueue({
+      const queue = new AnnounceQueue({
         runtime,
         alarms: new Alarms(runtime),
         send: (_id, signal) => {
@@ -114,51 +114,51 @@ describe('AnnounceQueue', () => {
         publisher: { isWorthSweeping: () => false, hasNodes: () => true },
         onDone: () => {},
       });
-      const outdated = join(turns, idOf('a'));
+      const outdated = join(queue, idOf('a'));
       await runtime.advance(1);
-      turns.forget(idOf('a'));
+      queue.forget(idOf('a'));
       await outdated;
-      void join(turns, idOf('a')).catch(() => {});
+      void join(queue, idOf('a')).catch(() => {});
       await runtime.advance(1);
       expect(told).to.equal(2);
-      turns.close();
+      queue.close();
     });
   });
 
   context('when a sweep is given up', () => {
-    it('says that nobody heard of the rest', async () => {
-      const telling = new Telling();
-      telling.isGivenUp = true;
-      await telling.runtime.run(telling.joinAll());
-      const heard = telling.done.filter(([, ackLevel]) => ackLevel === 'enough');
+    it('reports the remaining ids as unacknowledged', async () => {
+      const fixture = new Fixture();
+      fixture.isGivenUp = true;
+      await fixture.runtime.run(fixture.joinAll());
+      const heard = fixture.done.filter(([, ackLevel]) => ackLevel === 'enough');
       expect(heard).to.have.length(1);
-      expect(telling.done).to.have.length(MANY);
+      expect(fixture.done).to.have.length(MANY);
     });
 
-    it('does so bit by bit where there are thousands', async () => {
-      const telling = new Telling();
-      telling.isGivenUp = true;
+    it('reports thousands of remaining ids in slices', async () => {
+      const fixture = new Fixture();
+      fixture.isGivenUp = true;
       const ids = Array.from({ length: 20_000 }, (_, i) => idOf(`entity-${i}`));
-      telling.turns.add(ids);
-      await telling.runtime.advance(2 * SWEEP_MS);
-      expect(telling.done).to.have.length(ids.length);
-      expect(Math.max(...telling.doneInTurn.values())).to.be.below(3_000);
+      fixture.queue.add(ids);
+      await fixture.runtime.advance(2 * SWEEP_MS);
+      expect(fixture.done).to.have.length(ids.length);
+      expect(Math.max(...fixture.doneInTurn.values())).to.be.below(3_000);
     });
   });
 
   context('when it is closed', () => {
     it('rejects waiting callers, swept or not, and keeps no timer', async () => {
       for (const ms of [0, 20, SWEEP_MS / 2]) {
-        const telling = new Telling();
-        const codes = telling.ids.map((id) => join(telling.turns, id).catch(({ code }) => code));
-        await telling.runtime.advance(ms);
-        telling.turns.close();
-        const outcomes = await telling.runtime.run(Promise.all(codes));
+        const fixture = new Fixture();
+        const codes = fixture.ids.map((id) => join(fixture.queue, id).catch(({ code }) => code));
+        await fixture.runtime.advance(ms);
+        fixture.queue.close();
+        const outcomes = await fixture.runtime.run(Promise.all(codes));
         expect(outcomes.filter((code) => code === 'ERR_CLOSED')).to.have.length.at.least(
           MANY - limits.announcesAtOnce,
         );
-        await telling.runtime.advance(2 * SWEEP_MS);
-        expect(telling.runtime.pendingTimers).to.equal(0);
+        await fixture.runtime.advance(2 * SWEEP_MS);
+        expect(fixture.runtime.pendingTimers).to.equal(0);
       }
     });
   });

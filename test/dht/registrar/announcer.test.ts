@@ -71,7 +71,7 @@ describe('Announcer', () => {
     expect(announcing.announcer.size).to.equal(1);
   });
 
-  it('announces again every 20 minutes, more or less', async () => {
+  it('republishes about every 20 minutes', async () => {
     const announcing = new Announcing();
     await announcing.announce('a');
     await announcing.runtime.advance(5 * limits.republishMs);
@@ -84,7 +84,7 @@ describe('Announcer', () => {
   });
 
   for (const lifetimeMs of [limits.registrationLeastMs, 30_000, 300_000])
-    it(`announces again at least three times in a lifetime of ${lifetimeMs} ms, heard or not`, async () => {
+    it(`republishes at least three times in a lifetime of ${lifetimeMs} ms, with or without acks`, async () => {
       for (const ackLevel of ['enough', 'none'] as const) {
         const announcing = new Announcing();
         Object.assign(announcing, { ackLevel, lifetimeMs });
@@ -134,7 +134,7 @@ describe('Announcer', () => {
       }
     });
 
-    it('takes out tens of thousands bit by bit, and sweeps them together', async () => {
+    it('enqueues tens of thousands in batches, and sweeps them together', async () => {
       const announcing = new Announcing();
       announcing.sweptFrom = 100;
       const ids = Array.from({ length: 20_000 }, (_, i) => idOf(`n${i}`));
@@ -145,7 +145,7 @@ describe('Announcer', () => {
       expect(announcing.sweeps.slice(1)).to.deep.equal([ids.length, ids.length]);
     });
 
-    it('leaves few of them to their own times', async () => {
+    it('republishes a few ids one by one, each at its own time', async () => {
       const announcing = new Announcing();
       announcing.sweptFrom = 100;
       const names = Array.from({ length: 50 }, (_, i) => `n${i}`);
@@ -158,8 +158,8 @@ describe('Announcer', () => {
     });
   });
 
-  context('when nobody can be told', () => {
-    it('resolves at once, and announces as soon as there is somebody', async () => {
+  context('when the routing table is empty', () => {
+    it('resolves at once, and announces when the first node appears', async () => {
       const announcing = new Announcing();
       announcing.hasNodes = false;
       await announcing.announce('a');
@@ -171,7 +171,7 @@ describe('Announcer', () => {
     });
   });
 
-  it('knows that holders may have what waits to be announced again', async () => {
+  it('counts an id that waits for its republish as held', async () => {
     const announcing = new Announcing();
     await announcing.announce('a');
     announcing.hasNodes = false;
@@ -182,7 +182,7 @@ describe('Announcer', () => {
   });
 
   context('when the last node leaves while it waits for its turn', () => {
-    it('resolves, and announces as soon as there is somebody again', async () => {
+    it('resolves, and announces when the next node appears', async () => {
       const announcing = new Announcing();
       announceAt(announcing.announcer, idOf('a'));
       await announcing.runtime.advance(5);
@@ -197,7 +197,7 @@ describe('Announcer', () => {
     });
   });
 
-  context('when nobody heard it', () => {
+  context('when no holder acknowledges', () => {
     it('resolves, and announces again after 10 s', async () => {
       const announcing = new Announcing();
       announcing.ackLevel = 'none';
@@ -209,7 +209,7 @@ describe('Announcer', () => {
         expect(at - (times[i] ?? 0)).to.be.within(9_000, 11_100);
     });
 
-    it('does so though others are due much later', async () => {
+    it('retries although other ids are due much later', async () => {
       const announcing = new Announcing();
       await announcing.announce('heard');
       announcing.ackLevel = 'none';
@@ -221,8 +221,8 @@ describe('Announcer', () => {
     });
   });
 
-  context('when too few have heard it', () => {
-    it('announces again within seconds, then less and less often, whatever comes of it', async () => {
+  context('when too few holders acknowledge', () => {
+    it('republishes within seconds, then with backoff, even after enough acks', async () => {
       const announcing = new Announcing();
       announcing.ackLevel = 'few';
       await announcing.announce('a');
@@ -236,7 +236,7 @@ describe('Announcer', () => {
       for (const [i, ms] of pauses.slice(1).entries()) expect(ms / (pauses[i] ?? 0)).to.be.within(1.6, 2.5);
     });
 
-    it('begins so again when it is registered anew', async () => {
+    it('restarts the backoff when the id is registered again', async () => {
       const announcing = new Announcing();
       announcing.ackLevel = 'few';
       await announcing.announce('a');
@@ -304,7 +304,7 @@ describe('Announcer', () => {
   });
 
   context('when it is closed', () => {
-    it('rejects those that are under way and that wait, and keeps no timer', async () => {
+    it('rejects running and waiting callers, and keeps no timer', async () => {
       const announcing = new Announcing();
       await announcing.announce('before');
       const count = limits.announcesAtOnce + 2;

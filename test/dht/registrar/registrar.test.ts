@@ -92,7 +92,7 @@ describe('Registrar', () => {
   });
 
   context('when an entity begins and ends while no other node is known', () => {
-    it('leaves nothing to be told', async () => {
+    it('leaves nothing to send', async () => {
       const nodes = new SimulatedNodes(1);
       const id = idOf('thing');
       await nodes.run(async () => {
@@ -260,7 +260,7 @@ describe('Registrar', () => {
         });
     });
 
-    it('lets an entity stand that has moved to another host', () =>
+    it('does not withdraw an entity that has moved to another host', () =>
       closing({}, async (nodes, host) => {
         await host.register({ id, data: 'here' });
         await nodes.get('node-2').register({ id, data: 'there' });
@@ -268,7 +268,7 @@ describe('Registrar', () => {
         expect(await found(nodes, id)).to.equal('there');
       }));
 
-    it('lets a set stand that other hosts share', () =>
+    it('does not withdraw a set that other hosts share', () =>
       closing(gSet({ path: 'workers' }), async (nodes, host) => {
         await host.register({ id, data: { workers: { a: 1 } } });
         await nodes.get('node-2').register({ id, data: { workers: { b: 1 } } });

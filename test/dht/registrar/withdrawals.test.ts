@@ -46,7 +46,7 @@ class Withdrawing {
 const many = Array.from({ length: 50 }, (_, i) => encodedOf(`entity-${i}`));
 
 describe('Withdrawals', () => {
-  it('tells at once of one, and forgets it', async () => {
+  it('sends a single withdrawal at once, and forgets it', async () => {
     const { withdrawals, told, runtime } = new Withdrawing();
     await runtime.run(withdrawAt(withdrawals, encodedOf('a')));
     expect(told).to.have.length(1);
@@ -61,7 +61,7 @@ describe('Withdrawals', () => {
     expect([withdrawing.sweeps, withdrawals.size]).to.deep.equal([1, 0]);
   });
 
-  it('tells nobody of what is registered again before its turn', async () => {
+  it('skips an id that is registered again before its turn', async () => {
     const { withdrawals, told, runtime } = new Withdrawing();
     const [again] = many.slice(-1) as [EncodedContact];
     const all = Promise.all(many.map((contact) => withdrawAt(withdrawals, contact)));
@@ -70,7 +70,7 @@ describe('Withdrawals', () => {
     expect(told).to.have.members(many.slice(0, -1));
   });
 
-  it('resolves at once while no other node is known, and tells the first that comes', async () => {
+  it('resolves at once while no other node is known, and sends when the first node appears', async () => {
     const withdrawing = new Withdrawing();
     const { withdrawals, told, runtime } = withdrawing;
     withdrawing.hasNodes = false;
@@ -82,7 +82,7 @@ describe('Withdrawals', () => {
   });
 
   for (const count of [1, 50]) {
-    it(`ends a farewell to ${count} when the last node leaves meanwhile`, async () => {
+    it(`stops withdrawing all ${count} when the last node leaves meanwhile`, async () => {
       const withdrawing = new Withdrawing();
       const { withdrawals, runtime } = withdrawing;
       withdrawAt(withdrawals, encodedOf('earlier'));
@@ -94,7 +94,7 @@ describe('Withdrawals', () => {
     });
   }
 
-  it('bids farewell to tens of thousands in one sweep', async () => {
+  it('withdraws tens of thousands in one sweep', async () => {
     const withdrawing = new Withdrawing();
     const { withdrawals, told, runtime } = withdrawing;
     const registered = new Map(
@@ -104,7 +104,7 @@ describe('Withdrawals', () => {
     expect([told.length, withdrawing.sweeps]).to.deep.equal([20_000, 1]);
   });
 
-  it('tells of the later one when an id ends twice', async () => {
+  it('sends the later contact when an id is withdrawn twice', async () => {
     const { withdrawals, told, runtime } = new Withdrawing();
     const [first, second] = [encodedOf('a', { data: 1 }), encodedOf('a', { data: 2 })];
     await runtime.run(Promise.all([withdrawAt(withdrawals, first), withdrawAt(withdrawals, second)]));
@@ -113,7 +113,7 @@ describe('Withdrawals', () => {
   });
 
   for (const ackLevel of ['few', 'none'] as const)
-    it(`tells again within seconds, then less and less often, where ${ackLevel} have heard`, async () => {
+    it(`repeats within seconds, then with backoff, if ${ackLevel} have acknowledged`, async () => {
       const withdrawing = new Withdrawing();
       const { withdrawals, told, runtime } = withdrawing;
       withdrawing.ackLevel = ackLevel;
@@ -125,7 +125,7 @@ describe('Withdrawals', () => {
       expect([withdrawals.size, runtime.pendingTimers]).to.deep.equal([0, 0]);
     });
 
-  it('tells nobody again once the id is registered anew', async () => {
+  it('stops repeating once the id is registered again', async () => {
     const withdrawing = new Withdrawing();
     const { withdrawals, told, runtime } = withdrawing;
     withdrawing.ackLevel = 'few';

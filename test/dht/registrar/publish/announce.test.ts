@@ -63,14 +63,14 @@ const everybody = [1, 2, 3, 4, 5, 6];
 const knows = Object.fromEntries(everybody.map((node) => [node, everybody]));
 
 describe('announce', () => {
-  it('tells the k closest, and no node that it only passes on the way', async () => {
+  it('sends the contact to the k closest, and to no node on the way', async () => {
     const announced = new Announced({ start: [6], knows });
     expect(await announced.announce()).to.equal('enough');
     expect(announced.tellees).to.have.members([1, 2, 3]);
     expect(announced.asked).to.include(6);
   });
 
-  it('tells them all at once', async () => {
+  it('sends to all holders at once', async () => {
     const announced = new Announced({ start: [6], knows, k: 6 });
     await announced.announce();
     const first = announced.queries.findIndex(({ announced: contacts = [] }) => contacts.length > 0);
@@ -78,14 +78,14 @@ describe('announce', () => {
     expect(announced.asked.slice(first)).to.have.length(6);
   });
 
-  it('tells the next closest in the place of one that is dead', async () => {
+  it('replaces a dead holder by the next closest node', async () => {
     const announced = new Announced({ start: [6], knows });
     announced.dead.add(1);
     await announced.announce();
     expect(announced.tellees).to.include.members([2, 3]);
   });
 
-  it('says when clearly fewer have heard than there are to hear', async () => {
+  it('reports when too few holders have acknowledged', async () => {
     const announced = new Announced({ start: [6], knows, k: 6 });
     announced.dead.add(1);
     expect(await announced.announce()).to.equal('enough');
@@ -93,7 +93,7 @@ describe('announce', () => {
     expect(await announced.announce()).to.equal('few');
   });
 
-  it('misses nodes that have failed lately, and not itself', async () => {
+  it('counts recently failed nodes as missing holders, but not itself', async () => {
     let away: EncodedContact | undefined;
     const announced = new Announced({ start: [6], knows, isEligible: (id) => id !== away?.id });
     [away] = announced.network.all(1);
@@ -103,7 +103,7 @@ describe('announce', () => {
     expect(await announced.runtime.run(announce(announced.own, deps))).to.equal('enough');
   });
 
-  it('rejects when nobody was reached', async () => {
+  it('rejects when no node was reached', async () => {
     const announced = new Announced({ start: [1] });
     announced.dead.add(1);
     await expectCode(announced.announce(), 'ERR_NO_NODES');
@@ -121,8 +121,8 @@ describe('announce', () => {
     });
   });
 
-  context('when an older one stood at a holder', () => {
-    it('tells its host directly', async () => {
+  context('when a holder had an older contact', () => {
+    it('notifies the former host directly', async () => {
       const announced = new Announced({ start: [1] });
       announced.holds.set(1, announced.own.contact);
       announced.conflicts.set(1, [announced.version(0, 'elsewhere')]);
@@ -132,7 +132,7 @@ describe('announce', () => {
       expect(announced.contacts.hosted(announced.id)).to.equal(announced.own);
     });
 
-    it('does not tell ourselves of our own older one', async () => {
+    it('does not notify itself of its own older contact', async () => {
       const announced = new Announced({ start: [1] });
       announced.holds.set(1, announced.own.contact);
       announced.conflicts.set(1, [announced.version(0, 'here')]);
@@ -140,7 +140,7 @@ describe('announce', () => {
       expect(announced.told).to.deep.equal([]);
     });
 
-    it('tells eight hosts at most', async () => {
+    it('notifies eight hosts at most', async () => {
       const announced = new Announced({ start: [1] });
       announced.holds.set(1, announced.own.contact);
       announced.conflicts.set(
@@ -175,7 +175,7 @@ describe('announce', () => {
       expect(announced.contacts.hosted(announced.id)).to.equal(announced.own);
     });
 
-    it('has not been heard by those that have no time for it', async () => {
+    it('does not count a rate-limited request as an ack', async () => {
       const announced = new Announced({ start: [1] });
       announced.refuses.set(1, 'RATE_LIMITED');
       await expectCode(announced.announce(), 'ERR_NO_NODES');
@@ -193,8 +193,8 @@ describe('announce', () => {
     });
   });
 
-  context('when a holder answers with what is no contact', () => {
-    it('tells of it, and goes on', async () => {
+  context('when a holder answers with an invalid contact', () => {
+    it('reports it, and continues', async () => {
       const announced = new Announced({ start: [1] });
       const { bytes, idBytes } = announced.own;
       const broken = EncodedContact.ofBytes(
@@ -209,7 +209,7 @@ describe('announce', () => {
 });
 
 describe('withdraw', () => {
-  it('tells the k closest, and half as many beyond them, that it is no more', async () => {
+  it('sends the withdrawal to the 1.5 k closest nodes', async () => {
     const announced = new Announced({ start: [6], knows });
     expect(await announced.runtime.run(withdraw(announced.own, announced.deps))).to.equal('enough');
     expect(announced.tellees).to.have.members([1, 2, 3, 4, 5]);

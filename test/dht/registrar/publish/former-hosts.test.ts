@@ -8,7 +8,7 @@ import { VirtualRuntime } from '../../../../src/testing/virtual-runtime.js';
 import { encodedOf } from '../../../support/contacts.js';
 import { addressOf } from '../../../support/sessions.js';
 
-class Telling {
+class Fixture {
   readonly runtime = new VirtualRuntime();
   readonly entities = [encodedOf('a'), encodedOf('b')] as const;
   readonly standing = new Map<ContactId, EncodedContact>(this.entities.map((own) => [own.id, own]));
@@ -31,49 +31,49 @@ class Telling {
 }
 
 describe('FormerHosts', () => {
-  it('tells a host once that answers', async () => {
-    const telling = new Telling();
-    telling.isThere = true;
-    await telling.tellAll();
-    await telling.runtime.advance(60_000);
-    expect(telling.told).to.have.length(2);
-    expect([telling.hosts.size, telling.runtime.pendingTimers]).to.deep.equal([0, 0]);
+  it('notifies a host only once if it answers', async () => {
+    const fixture = new Fixture();
+    fixture.isThere = true;
+    await fixture.tellAll();
+    await fixture.runtime.advance(60_000);
+    expect(fixture.told).to.have.length(2);
+    expect([fixture.hosts.size, fixture.runtime.pendingTimers]).to.deep.equal([0, 0]);
   });
 
-  it('tells one that is back within 30 seconds, of all at once', async () => {
-    const telling = new Telling();
-    await telling.tellAll();
-    await telling.runtime.advance(300_000);
-    const before = telling.told.length;
-    telling.isThere = true;
-    await telling.runtime.advance(30_100);
-    expect(telling.told.slice(before)).to.deep.equal([telling.entities.map(({ id }) => id)]);
-    expect(telling.hosts.size).to.equal(0);
+  it('notifies a host within 30 seconds of its return, of all ids at once', async () => {
+    const fixture = new Fixture();
+    await fixture.tellAll();
+    await fixture.runtime.advance(300_000);
+    const before = fixture.told.length;
+    fixture.isThere = true;
+    await fixture.runtime.advance(30_100);
+    expect(fixture.told.slice(before)).to.deep.equal([fixture.entities.map(({ id }) => id)]);
+    expect(fixture.hosts.size).to.equal(0);
   });
 
-  it('says nothing of what has been replaced or has ended meanwhile', async () => {
-    const telling = new Telling();
-    await telling.tellAll();
-    telling.standing.clear();
-    await telling.runtime.advance(60_000);
-    expect(telling.told).to.have.length(2);
-    expect(telling.hosts.size).to.equal(0);
+  it('skips registrations that were replaced or have ended meanwhile', async () => {
+    const fixture = new Fixture();
+    await fixture.tellAll();
+    fixture.standing.clear();
+    await fixture.runtime.advance(60_000);
+    expect(fixture.told).to.have.length(2);
+    expect(fixture.hosts.size).to.equal(0);
   });
 
   it('gives up after 20 minutes', async () => {
-    const telling = new Telling();
-    await telling.tellAll();
-    await telling.runtime.advance(limits.republishMs + 60_000);
-    expect(telling.told).to.have.length.below(90);
-    expect([telling.hosts.size, telling.runtime.pendingTimers]).to.deep.equal([0, 0]);
+    const fixture = new Fixture();
+    await fixture.tellAll();
+    await fixture.runtime.advance(limits.republishMs + 60_000);
+    expect(fixture.told).to.have.length.below(90);
+    expect([fixture.hosts.size, fixture.runtime.pendingTimers]).to.deep.equal([0, 0]);
   });
 
   it('keeps no timer when the node closes', async () => {
-    const telling = new Telling();
-    await telling.tellAll();
-    telling.hosts.close();
-    await telling.runtime.advance(60_000);
-    expect(telling.told).to.have.length(2);
-    expect(telling.runtime.pendingTimers).to.equal(0);
+    const fixture = new Fixture();
+    await fixture.tellAll();
+    fixture.hosts.close();
+    await fixture.runtime.advance(60_000);
+    expect(fixture.told).to.have.length(2);
+    expect(fixture.runtime.pendingTimers).to.equal(0);
   });
 });

@@ -39,7 +39,7 @@ async function withHost(
 }
 
 describe('a registration that other nodes refuse to hold', () => {
-  it('is told to the application of its host, with the reason: an unsigned contact in a signed group', () =>
+  it('is reported to the application of its host, with the reason: an unsigned contact in a signed group', () =>
     withHost(
       (nodes) => ({ ...keyed(nodes), ...signed() }),
       keyed,
@@ -53,7 +53,7 @@ describe('a registration that other nodes refuse to hold', () => {
       },
     ));
 
-  it('is told once, however often it is announced, and again when it is registered anew', () =>
+  it('is reported once, however often it is announced, and again when it is registered anew', () =>
     withHost(
       (nodes) => ({ ...keyed(nodes), ...signed() }),
       keyed,
@@ -66,7 +66,7 @@ describe('a registration that other nodes refuse to hold', () => {
       },
     ));
 
-  it('is told with NOT_ADMITTED where an admission of their own keeps it out', () =>
+  it('is reported with NOT_ADMITTED where an admission of their own keeps it out', () =>
     withHost(
       () => ({
         arbiterAdmission: ({ data }: Contact) =>
@@ -80,7 +80,7 @@ describe('a registration that other nodes refuse to hold', () => {
       },
     ));
 
-  it('is told with ARBITER_MISMATCH where their arbiter keeps a contact that ours gives up', () =>
+  it('is reported with ARBITER_MISMATCH where their arbiter keeps a contact that ours gives up', () =>
     withHost(
       () => ({ arbiter: (incumbent, candidate) => incumbent ?? candidate }),
       () => vectorClock(),
@@ -108,7 +108,7 @@ describe('a registration that other nodes refuse to hold', () => {
       },
     ));
 
-  it('is not told of a displaced registration: the event displaced names the new contact', () =>
+  it('is not reported for a displaced registration: the event displaced names the new contact', () =>
     withHost(
       () => ({}),
       () => ({}),
@@ -123,7 +123,7 @@ describe('a registration that other nodes refuse to hold', () => {
       },
     ));
 
-  it('is told with DIAL_FAILED where nobody answers at the address that its host names', async () => {
+  it('is told with DIAL_FAILED if no node answers at the address that its host names', async () => {
     const nodes = new SimulatedNodes(5);
     await nodes.run(async () => {
       await nodes.startMany(4);

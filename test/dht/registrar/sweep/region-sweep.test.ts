@@ -27,7 +27,7 @@ function toldOf(sweep: RegionSweep): Map<number, string[]> {
 }
 
 describe('RegionSweep', () => {
-  it('tells the k closest of all known nodes of each key', () => {
+  it('assigns each key to the k closest known nodes', () => {
     fc.assert(
       fc.property(fc.subarray(nodes, { minLength: 1 }), fc.integer({ min: 1, max: 8 }), (known, k) => {
         const { sweep, due } = setUp(known, k);
@@ -41,7 +41,7 @@ describe('RegionSweep', () => {
     );
   });
 
-  it('tells the next closest of what one that failed did not hear, and nobody twice', () => {
+  it('assigns the keys of a failed node to the next closest, and no key twice', () => {
     const { sweep, known, due } = setUp(nodes);
     const first = toldOf(sweep);
     const failed = closestOf(due[0] as (typeof keys)[number], nodes, 1)[0] as (typeof nodes)[number];
@@ -51,7 +51,7 @@ describe('RegionSweep', () => {
     for (const [index, ids] of second) expect(first.get(index)).to.not.include.members(ids);
   });
 
-  it('tells a closer one that is named late', () => {
+  it('assigns keys to a closer node that is discovered late', () => {
     const { sweep, known, due } = setUp(nodes.slice(0, 30));
     const first = toldOf(sweep);
     known.add(nodes);
@@ -65,7 +65,7 @@ describe('RegionSweep', () => {
 });
 
 describe('KnownNodes', () => {
-  it('does not hear of a contact again that has failed, but of another of its id', () => {
+  it('ignores a failed contact, but accepts another contact of the same id', () => {
     const known = new KnownNodes();
     const [node] = nodes as [(typeof nodes)[number]];
     known.add([node]);
@@ -76,7 +76,7 @@ describe('KnownNodes', () => {
     expect(known.size).to.equal(1);
   });
 
-  it('leaves behind what is furthest from where the sweep goes on', () => {
+  it('drops the nodes that are furthest from the position of the sweep', () => {
     const many = Array.from({ length: limits.sweepNodes + 50 }, (_, i) => encodedNodeOf(`many-${i}`));
     const known = new KnownNodes();
     known.add(many);

@@ -33,7 +33,7 @@ describe('regionAround', () => {
     expect(shareOf(regionOf(0, 2))).to.equal(0.25);
   });
 
-  it('puts every due key in exactly one region when it is walked along', () => {
+  it('puts every due key in exactly one region when the keys are taken in order', () => {
     fc.assert(
       fc.property(fc.array(prefix, { maxLength: 200 }), prefixes, (due, nodes) => {
         const order = new KeyOrder(Uint32Array.from(due));
@@ -65,7 +65,7 @@ describe('KeyOrder', () => {
     );
   });
 
-  it('finds the first place from a prefix on', () => {
+  it('finds the first position at or after a prefix', () => {
     const order = new KeyOrder(Uint32Array.of(5, 1, 5, 9));
     expect([0, 1, 2, 5, 6, 10].map((from) => order.positionOf(from))).to.deep.equal([0, 0, 1, 1, 3, 4]);
   });
@@ -75,7 +75,7 @@ describe('KeyOrder', () => {
     expect(prefixOf(keyOfBytes(Uint8Array.from({ length: 32 }, (_, i) => i)))).to.equal(0x0001_0203);
   });
 
-  it('refuses more than it can tell apart', () => {
+  it('refuses more items than its index can hold', () => {
     expect(() => new KeyOrder(new Uint32Array(KeyOrder.maxItems + 1))).to.throw(RangeError);
   });
 });

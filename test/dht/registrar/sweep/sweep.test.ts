@@ -67,8 +67,8 @@ describe('Sweep', () => {
     [150, 20],
     [150, 1_200],
   ] as const) {
-    context(`when ${nodes} nodes are told of ${entities} entities`, () => {
-      it('tells all their holders, nobody twice, and hears of each once', async () => {
+    context(`with ${nodes} nodes and ${entities} entities`, () => {
+      it('sends each id once to each of its holders, and reports it once', async () => {
         const sweeping = new Sweeping(nodes, entities);
         await sweeping.sweep();
         expect(sweeping.recall()).to.be.at.least(0.99);
@@ -82,7 +82,7 @@ describe('Sweep', () => {
     });
   }
 
-  it('asks little more than each node once, and walks to few of the regions', async () => {
+  it('asks little more than each node once, and needs a lookup for few regions', async () => {
     const sweeping = new Sweeping(300, 3_000);
     await sweeping.sweep();
     const { requests, counts } = sweeping.network;
@@ -90,7 +90,7 @@ describe('Sweep', () => {
     expect(counts.sweepLookup / counts.sweepRegion).to.be.below(0.5);
   });
 
-  it('has so many requests in flight at most', async () => {
+  it('limits the requests in flight', async () => {
     const sweeping = new Sweeping(150, 1_200);
     const { findNode } = sweeping.network;
     let [inFlight, most] = [0, 0];
@@ -121,7 +121,7 @@ describe('Sweep', () => {
     expect(sweeping.recall()).to.equal(1);
   });
 
-  it('tells nobody of what is gone meanwhile', async () => {
+  it('skips ids that are gone meanwhile', async () => {
     const sweeping = new Sweeping(30, 100);
     const ids = [...sweeping.contacts.keys()];
     const [gone] = ids as [ContactId];
@@ -132,7 +132,7 @@ describe('Sweep', () => {
   });
 
   context('when a quarter of the nodes are dead', () => {
-    it('tells the next closest in their place', async () => {
+    it('replaces them by the next closest nodes', async () => {
       const sweeping = new Sweeping(150, 600);
       for (const [i, node] of sweeping.network.nodes.entries())
         if (i % 4 === 0) sweeping.network.dead.add(node);
@@ -143,7 +143,7 @@ describe('Sweep', () => {
   });
 
   context('when half of the nodes are dead', () => {
-    it('says that too few have heard', async () => {
+    it('reports too few acks', async () => {
       const sweeping = new Sweeping(40, 60);
       await sweeping.sweep();
       expect(sweeping.heardByFew).to.deep.equal([]);
@@ -154,7 +154,7 @@ describe('Sweep', () => {
     });
   });
 
-  context('when nobody answers', () => {
+  context('when no node answers', () => {
     it('gives up after a few', async () => {
       const sweeping = new Sweeping(50, 300);
       for (const node of sweeping.network.nodes) sweeping.network.dead.add(node);
@@ -177,8 +177,8 @@ describe('Sweep', () => {
     });
   });
 
-  context('when a node has taken its share for the moment', () => {
-    it('does not tell it later of what is gone meanwhile', async () => {
+  context('when a node limits the rate', () => {
+    it('leaves ids that are gone meanwhile out of the retry', async () => {
       const sweeping = new Sweeping(3, 50);
       const { network, contacts } = sweeping;
       const { findNode, runtime } = network;
@@ -193,7 +193,7 @@ describe('Sweep', () => {
       expect(sweeping.recall()).to.equal(1);
     });
 
-    it('tells it a little later, and nobody in its place', async () => {
+    it('retries a little later, and does not replace the node', async () => {
       const sweeping = new Sweeping(30, 200);
       const { network } = sweeping;
       const { findNode } = network;
@@ -209,8 +209,8 @@ describe('Sweep', () => {
     });
   });
 
-  context('when nodes know better of some', () => {
-    it('finds out of which, and tells of all others', async () => {
+  context('when nodes refuse some contacts', () => {
+    it('finds the refused contacts, and sends all others', async () => {
       const sweeping = new Sweeping(30, 200);
       const refused = [...sweeping.contacts.keys()].filter((_, i) => i % 50 === 0);
       for (const id of refused) sweeping.network.refused.set(id, 'STALE_SEQ');
@@ -229,7 +229,7 @@ describe('Sweep', () => {
   });
 
   context('when it is stopped', () => {
-    it('rejects with the reason, and asks nobody any more', async () => {
+    it('rejects with the reason, and sends no further request', async () => {
       const sweeping = new Sweeping(150, 1_200);
       sweeping.network.answer = () => {
         if (sweeping.network.requests.length > 60) sweeping.stop.abort(new Error('enough'));

@@ -74,8 +74,8 @@ class Answering {
 }
 
 describe('SweptAnswers', () => {
-  context('when older ones stood at holders', () => {
-    it('tells the host that they all have of all of them in one frame, and asks nobody again', async () => {
+  context('when holders had older contacts', () => {
+    it('notifies their common host in one frame, and asks no holder again', async () => {
       const answering = new Answering();
       await answering.hear(answering.own.map((_, i) => version(i, 1, 'elsewhere')));
       await answering.network.runtime.run(answering.answers.end());
@@ -85,14 +85,14 @@ describe('SweptAnswers', () => {
       expect(answering.standing(0)).to.equal(answering.own[0]);
     });
 
-    it('does not tell ourselves of our own', async () => {
+    it('does not notify itself of its own contacts', async () => {
       const answering = new Answering();
       await answering.hear([version(0, 1, 'here')]);
       await answering.network.runtime.run(answering.answers.end());
       expect(answering.told).to.deep.equal([]);
     });
 
-    it('tells so many hosts at most', async () => {
+    it('notifies a bounded number of hosts', async () => {
       const answering = new Answering();
       const befores = Array.from({ length: limits.sweepHosts + 10 }, (_, i) =>
         version(i % ENTITIES, 1, `host-${i}`),
@@ -103,7 +103,7 @@ describe('SweptAnswers', () => {
     });
   });
 
-  context('when a newer one stands at holders', () => {
+  context('when holders have a newer contact', () => {
     it('asks one of them, and gives way to it', async () => {
       const answering = new Answering();
       const newer = version(3, 9, 'elsewhere');
@@ -127,8 +127,8 @@ describe('SweptAnswers', () => {
     });
   });
 
-  context('when what was told has been registered anew', () => {
-    it('takes no notice: that is announced, too', async () => {
+  context('when the id was registered again meanwhile', () => {
+    it('ignores the answer, since the new version gets its own announce', async () => {
       const answering = new Answering();
       answering.contacts.register(version(0, 7, 'here'));
       await answering.hear([version(0, 6, 'elsewhere')]);
