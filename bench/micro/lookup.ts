@@ -33,7 +33,7 @@ function lookUp({ target, answers, start }: ReturnType<typeof networkOf>) {
     const move = lookup.next(now);
     if (move.type === 'end') return lookup;
     if (move.type === 'ask') {
-      lookup.asked(move.peer, now, now + 1_000);
+      lookup.asked(move.peer, now + 1_000);
       asked.push(move.peer);
       continue;
     }

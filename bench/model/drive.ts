@@ -31,7 +31,7 @@ export function driveToEnd(lookup: LookupMachine, { ask, roundTrip, late, onAnsw
     if (move.type === 'end') return now;
     if (move.type === 'ask') {
       const named = ask(move.peer.contact);
-      lookup.asked(move.peer, now, now + late);
+      lookup.asked(move.peer, now + late);
       arrivals.push({ at: now + roundTrip(named !== undefined), peer: move.peer, named });
       continue;
     }

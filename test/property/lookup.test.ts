@@ -74,7 +74,7 @@ function drive(
     const move = lookup.next(now);
     if (move.type === 'end') return { reason: move.reason, asked, answered };
     if (move.type === 'ask') {
-      lookup.asked(move.peer, now, now + 10);
+      lookup.asked(move.peer, now + 10);
       inFlight.push(move.peer);
       asked.push(network.distanceOf(move.peer.contact));
       expect(inFlight.filter(({ lateAt }) => lateAt > now).length).to.be.at.most(mostAwaited);

@@ -74,10 +74,10 @@ export class DisjointLookup implements LookupMachine {
     return { type: 'end', reason: this.requests < this.#options.maxRequests ? 'closest' : 'requests' };
   }
 
-  asked(peer: LookupPeer, now: number, lateAt: number): void {
+  asked(peer: LookupPeer, lateAt: number): void {
     const { id } = peer.contact;
     this.#used.set(id, [...(this.#used.get(id) ?? []), peer]);
-    this.#pathOf.get(peer)?.asked(peer, now, lateAt);
+    this.#pathOf.get(peer)?.asked(peer, lateAt);
   }
 
   answered(peer: LookupPeer, contacts: Iterable<EncodedContact>): boolean {
@@ -98,7 +98,7 @@ export class DisjointLookup implements LookupMachine {
       const move = path.next(now);
       const used = move.type === 'ask' ? this.#usedLike(move.peer.contact) : undefined;
       if (move.type !== 'ask' || used === undefined) return move;
-      path.asked(move.peer, now, now);
+      path.asked(move.peer, now);
       // It is not there: another address that this path was told may be the right one.
       if (used.state === 'failed') path.failed(move.peer, false);
       else {

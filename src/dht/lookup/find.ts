@@ -7,25 +7,20 @@ import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Extensions } from '../../net/extensions.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Reports } from '../reports.js';
 import type { Quarantine } from '../routing/quarantine.js';
-import { Votes } from './dispute.js';
-import { heardOfFormerHolder } from './former-holders.js';
+import { type ContactRules, FindTally, type Reply } from './find-tally.js';
+import type { LookupEnd } from './lookup.js';
 import type { LookupRunner, RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
 import { SingleFlight } from './single-flight.js';
 import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
-import { type VerifyOptions, type VerifyParts, verifyWithHost } from './verify-with-host.js';
-
-/** So many holders have to repeat what is registered here before a find believes that nothing has changed. */
-const ECHOES = 3;
-
-/** So many holders are asked for a set at least: one that has begun to hold it a moment ago may not have heard of all its hosts. */
-const HOLDERS_OF_SET = 3;
+import { type HostCheck, type VerifyParts, verifyWithHost } from './verify-with-host.js';
 
 /**
  * So many of the k closest nodes have to deny an id, where they are more. A host announces an entity again within seconds when a quarter of them has
@@ -59,22 +54,22 @@ interface SearchOptions extends Omit<FindOptions, 'signal'> {
   readonly onBehalf: boolean;
 }
 
-/** What one answer of a lookup says of the id. */
-interface Heard {
-  /** The contact of the id after this answer. */
-  readonly found?: EncodedContact | undefined;
-  /** The contact in the answer, if this node remembers that it was withdrawn. */
-  readonly withdrawn?: EncodedContact;
-}
-
-const NOTHING: Heard = Object.freeze({});
+const NOTHING: Reply = Object.freeze({});
 
 export class Finder {
   readonly #parts: FinderParts;
+  readonly #rules: ContactRules;
   readonly #searches = new SingleFlight<EncodedContact | undefined>();
 
   constructor(parts: FinderParts) {
     this.#parts = parts;
+    this.#rules = {
+      isShared: (contact) => parts.contacts.isShared(contact),
+      isMerged: (contact) => parts.arbitration.isOfSeveral(contact),
+      isFresh: (contact) => this.#ifFresh(contact) !== undefined,
+      isUnlisted: (contact) =>
+        parts.extensions.covers(parts.self.contact.id) && !parts.extensions.find(contact.id)?.equals(contact),
+    };
   }
 
   /** Walks under way. */
@@ -162,7 +157,7 @@ export class Finder {
     let last: { readonly step: QueryStep; readonly contact: EncodedContact } | undefined;
     let revived: typeof last;
     const isFound = (step: QueryStep): boolean => {
-      const { found, withdrawn } = this.#heardIn(step, id);
+      const { found, withdrawn } = this.#replyIn(step, id);
       if (withdrawn !== undefined) revived ??= { step, contact: withdrawn };
       if (found !== undefined) last = { step, contact: found };
       return found !== undefined;
@@ -176,11 +171,8 @@ export class Finder {
       for (let next = await steps.next(); ; next = await steps.next()) {
         if (next.done) return (next.value ?? 'found') as LookupOutcome; // where nobody is, the walk has thrown
         if (revived?.step === next.value) {
-          const hosted = await this.#verify(revived.contact, {
-            deadline,
-            signal: options.signal,
-            ifSilent: 'drop',
-          });
+          const check = { contact: revived.contact, ifSilent: 'drop' } as const;
+          const hosted = await this.#verify(check, deadline, options.signal);
           if (hosted !== undefined) {
             yield stepOf(next.value, key, hosted.contact);
             return 'found';
@@ -194,91 +186,54 @@ export class Finder {
     }
   }
 
-  async #search(
-    id: ContactId,
-    agree: number,
-    options: RunOptions & { readonly signal: Abortable },
-  ): Promise<EncodedContact | undefined> {
-    const { arbitration, contacts, lookupRunner } = this.#parts;
+  /** Runs the lookup, and asks the host if the replies leave a doubt. */
+  async #search(id: ContactId, agree: number, options: RunOptions): Promise<EncodedContact | undefined> {
+    const { contacts, lookupRunner } = this.#parts;
     const own = contacts.registrations.own(id);
-    const exact = this.#ifUsable(contacts.exact(id)?.contact);
-    const vouched = exact === undefined || this.#mayBeOutdated(exact) ? undefined : exact;
-    const stored = vouched ?? own;
-    let isSet = stored !== undefined && contacts.isShared(stored);
-    let standing = agree > 1 || own !== undefined || isSet ? stored : undefined;
-    let agreed = vouched !== undefined && (agree > 1 || isSet) ? 1 : 0;
-    let echoes = 0;
-    let isSure = true;
-    // The word of nodes that may have missed later changes.
-    let doubtful = standing === undefined ? exact : undefined;
-    // A holder has it, and this node remembers its withdrawal: its host may have registered it again.
-    let revived: EncodedContact | undefined;
-    const votes = new Votes();
-    const { signal } = options;
+    const local = this.#ifUsable(contacts.exact(id)?.contact);
+    const isLocalStale = local !== undefined && this.#mayBeOutdated(local);
+    const onBehalf = options.onBehalf === true;
+    const tally = new FindTally(this.#rules, { agree, onBehalf, own, local, isLocalStale });
     const deadline = this.#deadlineOf(options);
-    const visit = (step: QueryStep): boolean => {
-      if (isUnsure(step, options)) isSure = false;
-      const { found, withdrawn } = this.#heardIn(step, id, standing);
-      votes.add(step, (found ?? withdrawn) !== undefined);
-      revived ??= withdrawn;
-      if (found === undefined) {
-        doubtful ??= this.#ifUsable(heardOfFormerHolder(step, id, contacts));
-        return false;
-      }
-      standing = found;
-      isSet ||= contacts.isShared(found);
-      if (agree === 1 && !isSet && own?.equals(found)) return ++echoes === ECHOES;
-      return ++agreed >= (isSet ? Math.max(agree, HOLDERS_OF_SET) : agree);
-    };
+    const visit = (step: QueryStep) => tally.add(step, this.#replyIn(step, id, tally.current));
+    let end: LookupEnd | undefined;
     try {
-      const end = await lookupRunner.run({ target: { id: bytesOfContactId(id) } }, options, visit);
-      if (standing !== undefined && this.#ifFresh(standing) === undefined)
-        [doubtful, standing] = [standing, undefined];
-      // No single host speaks for a set.
-      if (standing && own === undefined && !isSet) {
-        const ifRefused = this.#isUnlisted(standing) ? 'drop' : 'keep';
-        if ((ifRefused === 'drop' || votes.dispute(standing)) && !arbitration.isOfSeveral(standing)) {
-          const soon = Math.min(deadline, this.#deadlineOf({ timeoutMs: HOST_MS }));
-          return await this.#verify(standing, { deadline: soon, signal, ifSilent: 'keep', ifRefused });
-        }
-      }
-      if (standing === undefined && revived !== undefined) {
-        const isUndisputed = !votes.dispute(revived);
-        standing = await this.#verify(revived, { deadline, signal, ifSilent: 'drop', isUndisputed });
-      }
-      if (standing === undefined && doubtful !== undefined)
-        standing = await this.#verify(doubtful, { deadline, signal, ifSilent: 'drop' });
-      if (standing === undefined && isSure && end === 'closest') contacts.cache.missed(id);
-      return standing;
+      end = await lookupRunner.run({ target: { id: bytesOfContactId(id) } }, options, visit);
     } catch (error) {
-      // Fewer than were wanted have answered, or only we ourselves: what is known is better than nothing.
-      const isShort = error instanceof DisgoverError && INCOMPLETE.has(error.code);
-      if (standing === undefined || !isShort) throw error;
-      return standing;
+      // Too few holders have answered. The best contact so far is better than an error.
+      if (tally.current && error instanceof DisgoverError && INCOMPLETE.has(error.code)) return tally.current;
+      throw error;
     }
+    const verdict = tally.verdict(end);
+    if (verdict.type === 'found') return verdict.contact;
+    for (const check of verdict.type === 'ask-host' ? verdict.checks : []) {
+      const confirmed = await this.#verify(check, deadline, options.signal);
+      if (confirmed !== undefined) return confirmed;
+    }
+    if (verdict.isConclusive) contacts.cache.missed(id);
+    return undefined;
   }
 
   #deadlineOf({ timeoutMs = limits.lookupMs }: RunOptions): number {
     return this.#parts.options.runtime.now() + timeoutMs;
   }
 
-  async #verify(contact: EncodedContact, options: VerifyOptions): Promise<EncodedContact | undefined> {
-    return this.#ifUsable(await verifyWithHost(contact, this.#parts, options));
+  async #verify(check: HostCheck, deadline: number, signal?: Abortable): Promise<EncodedContact | undefined> {
+    const leftMs = deadline - this.#parts.options.runtime.now();
+    const ms = check.ifSilent === 'keep' ? Math.min(leftMs, HOST_MS) : leftMs;
+    return this.#ifUsable(await verifyWithHost(check, this.#parts, ms, signal));
   }
 
   /** `earlier`: the contact after the answers before this one. */
-  #heardIn(step: QueryStep, id: ContactId, earlier?: EncodedContact): Heard {
+  #replyIn(step: QueryStep, id: ContactId, earlier?: EncodedContact): Reply {
     if (step.type === 'failed' || step.nodes.exact === undefined) return NOTHING;
     const { contact, ttlSeconds } = step.nodes.exact;
     const { contacts, reports } = this.#parts;
-    if (this.#ifUsable(contact) === undefined || heardOfFormerHolder(step, id, contacts)) return NOTHING;
+    if (this.#ifUsable(contact) === undefined) return NOTHING;
+    if (contact.id === id && this.#isFromFormerHolder(step, contact, ttlSeconds)) return { stale: contact };
     const observed =
       contact.id === id
-        ? contacts.found(contact, {
-            ttlMs: ttlSeconds * 1_000,
-            from: step.peer.contact,
-            earlier,
-          })
+        ? contacts.found(contact, { ttlMs: ttlSeconds * 1_000, from: step.peer.contact, earlier })
         : new Refusal('ID_MISMATCH', `asked ${id} got ${contact.id}`);
     if (observed instanceof Refusal) {
       reports.refused(step.peer.contact.id, observed);
@@ -289,10 +244,13 @@ export class Finder {
       : { found: this.#ifUsable(observed.current) };
   }
 
-  /** Whether a complete list lacks the contact. It may be left from a member that has another address now. */
-  #isUnlisted(contact: EncodedContact): boolean {
-    const { extensions, self } = this.#parts;
-    return extensions.covers(self.contact.id) && !extensions.find(contact.id)?.equals(contact);
+  /**
+   * A former holder is no longer among the k closest, or answers with a TTL of 0 until it has asked the host.
+   * A reply from the host itself always counts. So does a set, which only its holders have in full.
+   */
+  #isFromFormerHolder({ peer, isOnBehalf }: QueryStep, contact: EncodedContact, ttlSeconds: number): boolean {
+    if (isOnBehalf || (peer.isHolder && ttlSeconds !== 0) || contact.parse() instanceof Refusal) return false;
+    return !haveSameAddresses(contact, peer.contact) && !this.#parts.contacts.isShared(contact);
   }
 
   /** Whether the contact is left from an earlier time as its holder. */
@@ -315,10 +273,4 @@ export class Finder {
     if (contact === undefined || contacts.staleness(contact) === 'ended') return undefined;
     return unreachable.holdsContact(contact, options.runtime.now()) ? undefined : contact;
   }
-}
-
-/** Whether there are nodes that might know more than was asked for. */
-function isUnsure(step: QueryStep, { onBehalf }: RunOptions): boolean {
-  if (step.type === 'failed') return step.isOnBehalf === true;
-  return step.nodes.beyond === true && !onBehalf;
 }

@@ -34,7 +34,6 @@ export class LookupPeer {
   exactWillDo = false;
   /** Whether it is one of the k closest that were known when it answered. */
   isHolder = true;
-  askedAt = 0;
   lateAt = 0;
   /** How it can be dialled; known where that matters. */
   kinds: readonly string[] | undefined;

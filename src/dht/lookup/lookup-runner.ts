@@ -6,7 +6,7 @@ import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import { type Abortable, AbortScope, abortable, onAbort } from '../../base/runtime/abort.js';
+import { type Abortable, type AbortScope, abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { addressesOf } from '../../base/wire/addresses.js';
@@ -147,41 +147,37 @@ export class LookupRunner {
   async run(query: NodesQuery, options: RunOptions, visit: Visit): Promise<LookupEnd | undefined> {
     if (this.#closed !== undefined) throw this.#closed;
     options.signal?.throwIfAborted();
-    const { timeoutMs = limits.lookupMs } = options;
-    const stop = new AbortScope();
-    const removeAbort = onAbort(options.signal, () => stop.abort(options.signal?.reason));
+    const { timeoutMs: ms = limits.lookupMs, signal } = options;
     const target = 'key' in query.target ? query.target.key : keyOf(query.target.id);
     let lookup = this.#lookup(target, options);
-    const alarm = this.#parts.alarms.after(timeoutMs, () => {
-      const detail = `${timeoutMs} ms, ${lookup.requests} asked, ${lookup.answers} answered`;
-      stop.abort(new DisgoverError('LOOKUP_TIMEOUT', detail));
-    });
-    this.#running.add(stop);
-    let leave = () => {};
-    const release = () => {
-      leave();
-      this.#running.delete(stop);
-      alarm.cancel();
-      removeAbort();
-    };
-    // Release at once on abort: the caller may never ask for the next step.
-    stop.add({ onAbort: release });
-    try {
-      leave = await this.#slots.acquire(stop);
-      lookup.hear(options.start ?? (await this.#start(target, stop)));
-      this.#parts.routing.lookedUp(target);
-      let end = await this.#follow(lookup, query, target, options, stop, visit);
-      if (end === 'no-nodes' && options.start === undefined) {
-        // Dials from before the network came back fail after it has: each node is dialled once more.
-        lookup = this.#lookup(target, options);
-        lookup.hear(await this.#start(target, stop));
-        end = await this.#follow(lookup, query, target, options, stop, visit);
+    const reason = () =>
+      new DisgoverError('LOOKUP_TIMEOUT', `${ms} ms, ${lookup.requests} asked, ${lookup.answers} answered`);
+    return await withTimeout({ timers: this.#parts.alarms, ms, signal, reason }, async (stop) => {
+      this.#running.add(stop);
+      let leave = () => {};
+      const release = () => {
+        leave();
+        this.#running.delete(stop);
+      };
+      // Release at once on abort: the caller may never ask for the next step.
+      stop.add({ onAbort: release });
+      try {
+        leave = await this.#slots.acquire(stop);
+        lookup.hear(options.start ?? (await this.#start(target, stop)));
+        this.#parts.routing.lookedUp(target);
+        let end = await this.#follow(lookup, query, target, options, stop, visit);
+        if (end === 'no-nodes' && options.start === undefined) {
+          // Dials that began during an outage fail even after it is over, so each node gets a second try.
+          lookup = this.#lookup(target, options);
+          lookup.hear(await this.#start(target, stop));
+          end = await this.#follow(lookup, query, target, options, stop, visit);
+        }
+        if (end === 'no-nodes') throw this.#noNodes(`${lookup.requests} asked, none answered`);
+        return end;
+      } finally {
+        release();
       }
-      if (end === 'no-nodes') throw this.#noNodes(`${lookup.requests} asked, none answered`);
-      return end;
-    } finally {
-      release();
-    }
+    });
   }
 
   close(reason: DisgoverError): void {

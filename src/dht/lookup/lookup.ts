@@ -126,10 +126,9 @@ export class Lookup {
   }
 
   /** The request that `next` wanted has left. `lateAt`: when the peer is slower than its usual. */
-  asked(peer: LookupPeer, now: number, lateAt: number): void {
+  asked(peer: LookupPeer, lateAt: number): void {
     if (peer.state !== 'heard') return;
     peer.state = 'asked';
-    peer.askedAt = now;
     peer.lateAt = lateAt;
     // A node that others have named is asked for its neighbours, too: our table knows few nodes there.
     peer.exactWillDo = peer.isLikely && peer.toldBy === undefined && !this.#hasDenied;
@@ -271,7 +270,7 @@ export class Lookup {
       if (isLikely) likely++;
     }
     if (!this.#hasDenied && likely > 0) return false;
-    return awaited < this.#most();
+    return awaited < (this.#isBurst() ? this.#options.k : this.#options.alpha);
   }
 
   /** Whether the `count` closest have all answered. */
@@ -309,12 +308,6 @@ export class Lookup {
 
   #quota(count = this.#options.k): ClosestQuota {
     return new ClosestQuota(count, this.#options.kindsOf);
-  }
-
-  /** Most requests in flight now. */
-  #most(): number {
-    const { k, alpha } = this.#options;
-    return this.#isBurst() ? k : alpha;
   }
 
   #isBurst(): boolean {

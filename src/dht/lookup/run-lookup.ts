@@ -16,7 +16,7 @@ import type { LookupPeer } from './lookup-peer.js';
 /** What a driver needs of a lookup: one list, or several disjoint ones. */
 export interface LookupMachine {
   next(now: number): LookupMove;
-  asked(peer: LookupPeer, now: number, lateAt: number): void;
+  asked(peer: LookupPeer, lateAt: number): void;
   answered(
     peer: LookupPeer,
     contacts: Iterable<EncodedContact>,
@@ -158,7 +158,7 @@ class Driver implements Waiter {
   #ask(peer: LookupPeer): void {
     const { now, lateMs, findNode } = this.#parts;
     const sentAt = now();
-    this.#lookup.asked(peer, sentAt, sentAt + lateMs(peer.contact.id));
+    this.#lookup.asked(peer, sentAt + lateMs(peer.contact.id));
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
       (error) => this.#arrive({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),

@@ -1,7 +1,7 @@
 // Asks the host of a contact that may be outdated.
 
 import { DisgoverError, isRefused, Refusal } from '../../base/errors.js';
-import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
+import { type Abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
@@ -14,10 +14,8 @@ export interface VerifyParts {
   askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined>;
 }
 
-export interface VerifyOptions {
-  /** In the time of `runtime.now()`. */
-  readonly deadline: number;
-  readonly signal: Abortable | undefined;
+export interface HostCheck {
+  readonly contact: EncodedContact;
   /** What becomes of the contact if its host does not answer. It stays if this node may not dial the host. */
   readonly ifSilent: 'keep' | 'drop';
   /** The same, if nothing listens at its address. Default: `ifSilent`. */
@@ -28,31 +26,28 @@ export interface VerifyOptions {
 
 /** The current contact; `undefined` if the host no longer has it. @throws the signal's reason. */
 export async function verifyWithHost(
-  contact: EncodedContact,
+  { contact, ifSilent, ifRefused = ifSilent, isUndisputed = false }: HostCheck,
   parts: VerifyParts,
-  { deadline, signal, ifSilent, ifRefused = ifSilent, isUndisputed = false }: VerifyOptions,
+  ms: number,
+  signal: Abortable | undefined,
 ): Promise<EncodedContact | undefined> {
   const { alarms, contacts } = parts;
   const unverified = ifSilent === 'keep' ? contact : undefined;
   contacts.cache.delete(contact.id);
-  const asking = new AbortScope();
-  const stop = () => asking.abort(new DisgoverError('TIMEOUT', 'the find waits no longer for the host'));
-  const alarm = alarms.at(deadline, stop);
-  const forget = onAbort(signal, stop);
+  const reason = () => new DisgoverError('TIMEOUT', 'the host did not answer within the time of the find');
   const { tombstones } = contacts.held;
   const { mark } = tombstones;
   let current: EncodedContact | undefined = contact;
   try {
-    current = await parts.askHost(contact, asking);
+    current = await withTimeout({ timers: alarms, ms, signal, reason }, (stop) =>
+      parts.askHost(contact, stop),
+    );
     if (current !== undefined && !(current.parse() instanceof Refusal)) tombstones.lift(current, mark);
   } catch (error) {
     signal?.throwIfAborted();
     if (ifRefused === 'drop' && isRefused(error)) return undefined;
     if (!(error instanceof DisgoverError && wasNotDialled(error))) return unverified;
     if (isUndisputed) tombstones.lift(contact, mark);
-  } finally {
-    alarm.cancel();
-    forget();
   }
   if (!current?.equals(contact) && contacts.staleness(contact) !== undefined) contacts.drop(contact);
   const observed = current && contacts.pinged(current);

@@ -36,7 +36,7 @@ class ManualLookup {
   ask(): number[] {
     const asked: number[] = [];
     for (let move = this.lookup.next(this.now); move.type === 'ask'; move = this.lookup.next(this.now)) {
-      this.lookup.asked(move.peer, this.now, this.now + 100);
+      this.lookup.asked(move.peer, this.now + 100);
       const distance = this.network.distanceOf(move.peer.contact);
       this.peers.set(distance, move.peer);
       asked.push(distance);
@@ -118,7 +118,7 @@ describe('DisjointLookup', () => {
       const asked: unknown[] = [];
       for (let move = lookup.next(0); move.type === 'ask'; move = lookup.next(0)) {
         const { peer } = move;
-        lookup.asked(peer, 0, 100);
+        lookup.asked(peer, 100);
         const i = asked.push(hostOf(peer)) - 1;
         if (i < 2) lookup.answered(peer, [at(told[i] as string)]);
         else if (hostOf(peer) === there) lookup.answered(peer, []);

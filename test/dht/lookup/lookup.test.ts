@@ -54,7 +54,7 @@ class ManualLookup {
   ask(lateMs = 100): number[] {
     const asked: number[] = [];
     for (let move = this.lookup.next(this.now); move.type === 'ask'; move = this.lookup.next(this.now)) {
-      this.lookup.asked(move.peer, this.now, this.now + lateMs);
+      this.lookup.asked(move.peer, this.now + lateMs);
       const distance = this.network.distanceOf(move.peer.contact);
       this.peers.set(distance, move.peer);
       asked.push(distance);
@@ -442,7 +442,7 @@ describe('Lookup', () => {
       const peers: LookupPeer[] = [];
       const ask = (now: number) => {
         for (let move = lookup.next(now); move.type === 'ask'; move = lookup.next(now)) {
-          lookup.asked(move.peer, now, now + 100);
+          lookup.asked(move.peer, now + 100);
           peers.push(move.peer);
           askedAt.push(String(addressesOf(move.peer.contact)[0]?.host));
         }
@@ -603,8 +603,8 @@ describe('Lookup', () => {
       if (move.type !== 'ask') return expect.fail('nobody to ask');
       expect(manual.lookup.answered(move.peer, manual.network.all(0))).to.equal(false);
       expect(manual.lookup.failed(move.peer)).to.equal(false);
-      manual.lookup.asked(move.peer, 0, 10);
-      manual.lookup.asked(move.peer, 5, 20);
+      manual.lookup.asked(move.peer, 10);
+      manual.lookup.asked(move.peer, 20);
       expect([manual.lookup.requests, move.peer.lateAt]).to.deep.equal([1, 10]);
     });
   });
