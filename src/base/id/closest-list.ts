@@ -1,55 +1,65 @@
-// A bounded list sorted by distance to one target. The only sorter.
+// The k closest items to a target by XOR distance, as a bounded sorted list.
 
 import { compareDistance } from './distance.js';
 import type { Key } from './key.js';
+import { prefixOf } from './prefix.js';
 
 export class ClosestList<Item extends { readonly key: Key }> {
   readonly #target: Key;
+  readonly #prefix: number;
+  readonly #capacity: number;
   // Bounded by `capacity`.
   readonly #items: Item[] = [];
-  readonly #capacity: number;
+  // The first 32 bits of each item's distance. They decide nearly every comparison (bench: `routing-table`).
+  readonly #distances: number[] = [];
 
   constructor(target: Key, capacity: number) {
     this.#target = target;
+    this.#prefix = prefixOf(target);
     this.#capacity = capacity;
   }
 
-  /** Closest first. Not a copy: do not change it. */
+  /** Closest first. This is not a copy: do not change it. */
   get items(): readonly Item[] {
     return this.#items;
   }
 
   /**
-   * Puts the item in its place. Returns what has no place (any more): the item pushed out at the far end, `item` itself when
-   * it is too far or when an item of the same key is there, or `undefined` when nothing had to go.
+   * Inserts the item. Returns the furthest item if it was pushed out, or `item` itself if it is too far or its
+   * key is already in the list. A caller that has stored the `prefix` of the key can pass it.
    */
-  add(item: Item): Item | undefined {
-    const at = this.#placeOf(item.key);
-    const there = this.#items[at];
-    if (there !== undefined && compareDistance(this.#target, there.key, item.key) === 0) return item;
-    if (at >= this.#capacity) return item;
-    this.#items.splice(at, 0, item);
-    return this.#items.length > this.#capacity ? this.#items.pop() : undefined;
+  add(item: Item, prefix = prefixOf(item.key)): Item | undefined {
+    const items = this.#items;
+    const distances = this.#distances;
+    const distance = (prefix ^ this.#prefix) >>> 0;
+    const isFull = items.length >= this.#capacity;
+    if (isFull && distance > (distances[items.length - 1] ?? -1)) return item;
+    let at = items.length;
+    while (at > 0 && this.#compare(at - 1, item.key, distance) > 0) at--;
+    if (at >= this.#capacity || (at > 0 && this.#compare(at - 1, item.key, distance) === 0)) return item;
+    const dropped = isFull ? items[items.length - 1] : undefined;
+    for (let to = isFull ? items.length - 1 : items.length; to > at; to--) {
+      items[to] = items[to - 1] as Item;
+      distances[to] = distances[to - 1] as number;
+    }
+    items[at] = item;
+    distances[at] = distance;
+    return dropped;
   }
 
   remove(key: Key): boolean {
-    const at = this.#placeOf(key);
-    const there = this.#items[at];
-    if (there === undefined || compareDistance(this.#target, there.key, key) !== 0) return false;
+    const distance = (prefixOf(key) ^ this.#prefix) >>> 0;
+    const at = this.#items.findIndex((_, index) => this.#compare(index, key, distance) === 0);
+    if (at < 0) return false;
     this.#items.splice(at, 1);
+    this.#distances.splice(at, 1);
     return true;
   }
 
-  /** The first index whose item is not closer than `key`. */
-  #placeOf(key: Key): number {
-    let low = 0;
-    let high = this.#items.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (compareDistance(this.#target, (this.#items[middle] as Item).key, key) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+  /** Positive if the item at `index` is further from the target than `key`, 0 if it has that key. */
+  #compare(index: number, key: Key, distance: number): number {
+    const difference = (this.#distances[index] as number) - distance;
+    return difference || compareDistance(this.#target, (this.#items[index] as Item).key, key);
   }
 }
 

@@ -3,6 +3,7 @@
 // the distances of `k-bucket` are doubles, in which two keys can be equally far.
 
 import KBucket from 'k-bucket';
+import { ClosestList } from '../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { bucketIndex, compareDistance } from '../../base/id/distance.js';
 import { type Key, keyOf } from '../../base/id/key.js';
@@ -149,12 +150,12 @@ export class RoutingTable {
     { doubtful = false, reach }: ClosestOptions = {},
   ): readonly TableEntry[] {
     const filter = this.#filterOf(reach);
-    const closest = new Closest(target, count);
+    const closest = new ClosestList<TableEntry>(target, count);
     for (const entry of this.#entries) {
       if (entry.failures > 0 && !doubtful) continue;
-      if (filter === undefined || isWithin(filter, entry.contact)) closest.add(entry);
+      if (filter === undefined || isWithin(filter, entry.contact)) closest.add(entry, entry.prefix);
     }
-    return closest.entries;
+    return closest.items;
   }
 
   /** Whether so many entries are closer to a key than another one is. */
@@ -241,43 +242,5 @@ export class RoutingTable {
     const last = this.#entries.pop() as TableEntry;
     if (last !== entry) this.#entries[this.#entries.indexOf(entry)] = last;
     this.#kinds.remove(entry.contact);
-  }
-}
-
-/** The entries closest to a target, in their order. */
-class Closest {
-  readonly entries: TableEntry[] = [];
-  // By their first bits, which nearly always decide, so that nothing else of an entry is read.
-  readonly #distances: number[] = [];
-  readonly #target: Key;
-  readonly #prefix: number;
-  readonly #count: number;
-
-  constructor(target: Key, count: number) {
-    this.#target = target;
-    this.#prefix = prefixOf(target);
-    this.#count = count;
-  }
-
-  add(entry: TableEntry): void {
-    const { entries } = this;
-    const distance = (entry.prefix ^ this.#prefix) >>> 0;
-    let at = entries.length;
-    if (at === this.#count) {
-      if (!this.#isCloser(entry, distance, at - 1)) return;
-      at--;
-    }
-    for (; at > 0 && this.#isCloser(entry, distance, at - 1); at--) {
-      entries[at] = entries[at - 1] as TableEntry;
-      this.#distances[at] = this.#distances[at - 1] as number;
-    }
-    entries[at] = entry;
-    this.#distances[at] = distance;
-  }
-
-  #isCloser(entry: TableEntry, distance: number, than: number): boolean {
-    const other = this.#distances[than] as number;
-    if (distance !== other) return distance < other;
-    return compareDistance(this.#target, entry.key, (this.entries[than] as TableEntry).key) < 0;
   }
 }
