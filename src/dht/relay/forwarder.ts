@@ -7,7 +7,10 @@ import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
-import { OnwardShares } from './onward-shares.js';
+import { TokenBuckets } from '../../net/session/token-buckets.js';
+
+/** The rate limit of each host. It goes by id, so a host that reconnects gets no new tokens. */
+const RATE = { atOnce: limits.onwardPerHostPerMinute, perSecond: limits.onwardPerHostPerMinute / 60 };
 
 export interface ForwarderParts {
   readonly now: () => number;
@@ -38,7 +41,7 @@ export class Forwarder {
   readonly #parts: ForwarderParts;
   // Hosts of which something waits, also after their sessions have ended; the one served last is last. Bounded by limits.onwardWaiting.
   readonly #hosts = new LazyMap<Session, Host>();
-  readonly #shares: OnwardShares;
+  readonly #buckets: TokenBuckets;
   // What the holders are being told: the latest of each id. Bounded by limits.onwardAtOnce.
   readonly #inFlight = new LazyMap<ContactId, Update>();
   // What waits at all of them. Bounded by limits.onwardWaiting: the host with most gives up its oldest.
@@ -49,7 +52,7 @@ export class Forwarder {
 
   constructor(parts: ForwarderParts) {
     this.#parts = parts;
-    this.#shares = new OnwardShares(parts.randomBytes);
+    this.#buckets = new TokenBuckets(parts.randomBytes, limits.onwardShares);
   }
 
   get size(): number {
@@ -63,7 +66,7 @@ export class Forwarder {
 
   /** How many shares are remembered. */
   get shares(): number {
-    return this.#shares.size;
+    return this.#buckets.size;
   }
 
   /** The host at the other end of the session has said so of what it hosts. What the holders are being told already is not told again. */
@@ -102,12 +105,10 @@ export class Forwarder {
       if (this.#running >= limits.onwardAtOnce) return;
       const [update] = host.waiting.values();
       if (update === undefined) continue;
-      const readyAt = this.#shares.readyAt(host.slot);
-      if (readyAt > now) {
-        soonest = Math.min(soonest, readyAt);
+      if (!this.#buckets.take(host.slot, 1, RATE, now)) {
+        soonest = Math.min(soonest, this.#buckets.readyAt(host.slot, RATE));
         continue;
       }
-      this.#shares.use(host.slot, now);
       this.#drop(session, update.contact.id);
       if (this.#hosts.delete(session)) this.#hosts.set(session, host);
       void this.#send(update);
@@ -139,7 +140,7 @@ export class Forwarder {
   }
 
   #newHost({ peer }: Session): Host {
-    return { waiting: new Map(), slot: this.#shares.slotOf((peer as EncodedContact).id) };
+    return { waiting: new Map(), slot: this.#buckets.slotOf((peer as EncodedContact).id) };
   }
 
   #drop(session: Session, id: ContactId): void {

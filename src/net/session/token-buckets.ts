@@ -16,8 +16,8 @@ export class TokenBuckets {
   readonly #fullAt = new Map<number, number>();
   readonly #slots: SaltedSlots;
 
-  constructor(randomBytes: (count: number) => Uint8Array) {
-    this.#slots = new SaltedSlots(limits.tokenBuckets, randomBytes);
+  constructor(randomBytes: (count: number) => Uint8Array, slots: number = limits.tokenBuckets) {
+    this.#slots = new SaltedSlots(slots, randomBytes);
   }
 
   get size(): number {
@@ -38,6 +38,11 @@ export class TokenBuckets {
     this.#fullAt.set(slot, fullAt);
     this.#dropFull(now);
     return true;
+  }
+
+  /** The time from which the bucket has a token. */
+  readyAt(slot: number, { atOnce, perSecond }: Allowance): number {
+    return (this.#fullAt.get(slot) ?? 0) - (1_000 * (atOnce - 1)) / perSecond;
   }
 
   #dropFull(now: number): void {

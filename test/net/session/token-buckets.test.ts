@@ -26,12 +26,26 @@ describe('TokenBuckets', () => {
     }
   });
 
+  it('say from when an empty bucket has a token again', () => {
+    const some = buckets();
+    some.take(0, allowance.atOnce, allowance, 0);
+    const at = some.readyAt(0, allowance);
+    expect([some.take(0, 1, allowance, at - 1), some.take(0, 1, allowance, at)]).to.deep.equal([false, true]);
+  });
+
   it('take nothing where there is not enough', () => {
     const some = buckets();
     const slot = some.slotOf('a');
     expect(some.take(slot, 11, allowance, 0)).to.equal(false);
     expect(some.take(slot, 10, allowance, 0)).to.equal(true);
     expect(some.take(slot, 1, allowance, 0)).to.equal(false);
+  });
+
+  it('say from when an empty bucket has a token again', () => {
+    const some = buckets();
+    some.take(0, allowance.atOnce, allowance, 0);
+    const at = some.readyAt(0, allowance);
+    expect([some.take(0, 1, allowance, at - 1), some.take(0, 1, allowance, at)]).to.deep.equal([false, true]);
   });
 
   it('take nothing where nothing is allowed', () => {
