@@ -119,13 +119,8 @@ export class Bootstrap implements BootstrapView {
   setSeeds(seeds: readonly Seed[]): void {
     const { runtime, transports } = this.#parts.options;
     const names = transports.map(({ name }) => name);
-    this.#join.offer(
-      OPTION,
-      shuffled(
-        runtime,
-        seeds.map((seed) => resolveSeed(seed, names)),
-      ),
-    );
+    const targets = seeds.map((seed) => resolveSeed(seed, names));
+    this.#join.offer(OPTION, shuffled(runtime, targets));
   }
 
   retry({ signal }: CallOptions = NO_OPTIONS): Promise<void> {

@@ -49,13 +49,12 @@ const systemHints: Readonly<Record<string, string>> = {
 };
 
 export function explain({ join, sources, expected, isKnown, clockShiftMs }: ExplainInput): BootstrapReport {
-  const all = join.seeds.all;
   const hint = hintOf(join, sources.length > 0, expected);
   return {
     state: join.state,
     ...(hint !== undefined && { hint }),
     sources: sources.map((source) => sourceReport(source, clockShiftMs)),
-    seeds: all.map((seed) => seedReport(seed, isKnown(seed.target, seed.id), clockShiftMs)),
+    seeds: join.seeds.all.map((seed) => seedReport(seed, isKnown(seed.target, seed.id), clockShiftMs)),
   };
 }
 

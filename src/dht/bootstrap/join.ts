@@ -63,7 +63,7 @@ const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED'])
 
 export class Join {
   readonly #parts: JoinParts;
-  readonly #seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
+  readonly seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
   /** Whether a seed has answered that is no fallback. */
   #isAnswered = false;
   #state: JoinState = 'joining';
@@ -94,15 +94,11 @@ export class Join {
     return this.#lastFault;
   }
 
-  get seeds(): SeedList {
-    return this.#seeds;
-  }
-
   /** The seeds as `by` names them now. A node that has not joined asks new ones at once. */
   offer(by: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
     const nextAt = this.#parts.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
-    if (this.#seeds.offer(by, targets, nextAt)) this.#changedAt = this.#now;
+    if (this.seeds.offer(by, targets, nextAt)) this.#changedAt = this.#now;
     this.#askDue();
   }
 
@@ -111,7 +107,7 @@ export class Join {
     if (this.#isClosed) return;
     if (this.#round === undefined) {
       this.#round = newRound(this.#now + limits.handshakeMs);
-      for (const seed of this.#seeds.others) seed.nextAt = Math.min(seed.nextAt, this.#now);
+      for (const seed of this.seeds.others) seed.nextAt = Math.min(seed.nextAt, this.#now);
       if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#startMs);
       this.#isStarted = true;
       this.#askDue();
@@ -121,7 +117,7 @@ export class Join {
 
   /** Asks all seeds beside each other, and waits for each. */
   async askAll(signal?: Abortable): Promise<void> {
-    await abortable(Promise.all(this.#seeds.others.map((seed) => this.#ask(seed))), signal);
+    await abortable(Promise.all(this.seeds.others.map((seed) => this.#ask(seed))), signal);
   }
 
   /** What is known of sources has changed. */
@@ -141,7 +137,7 @@ export class Join {
     if (isAlone) this.#hasRunSelfLookup = false;
     // Full jitter, so that a thousand nodes that lost one seed do not come back together.
     const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
-    for (const seed of this.#seeds.others)
+    for (const seed of this.seeds.others)
       if (isAlone || seed.id === id) seed.nextAt = Math.min(seed.nextAt, retryAt);
     this.#askDue();
   }
@@ -165,7 +161,7 @@ export class Join {
   get #startMs(): number {
     const { expected } = this.#parts;
     if (expected !== undefined) return Math.min(expected * START_MS_PER_NODE, MAX_START_MS);
-    return this.#seeds.others.length > 1 ? START_MS : 0;
+    return this.seeds.others.length > 1 ? START_MS : 0;
   }
 
   #randomTimeWithin(ms: number): number {
@@ -176,7 +172,7 @@ export class Join {
   #askDue(): void {
     this.#askAlarm?.cancel();
     for (;;) {
-      const seed = this.#isClosed || !this.#isStarted ? undefined : this.#seeds.next(this.#now);
+      const seed = this.#isClosed || !this.#isStarted ? undefined : this.seeds.next(this.#now);
       if (seed === undefined) break;
       const at = Math.max(seed.nextAt, this.#headStartUntil);
       if (at > this.#now) {
@@ -209,8 +205,8 @@ export class Join {
       seed.nextAt = this.#parts.hasNodes()
         ? this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS
         : this.#retryAt(seed);
-    } catch (fault) {
-      this.#failed(seed, asDisgoverError(fault));
+    } catch (error) {
+      this.#failed(seed, asDisgoverError(error));
     }
     seed.isAsked = false;
     this.#round?.tried.add(seed);
@@ -221,7 +217,7 @@ export class Join {
   /** A seed may have restarted with another key. It may also be a stranger, so its address alone is the last resort. */
   #targetOf({ target, fault }: KnownSeed, fallback: Fallback | undefined): DialTarget {
     const isReplaced = fault?.fault === 'ID_MISMATCH' && fallback === undefined;
-    return isReplaced && this.#seeds.others.every(({ failures }) => failures > 0)
+    return isReplaced && this.seeds.others.every(({ failures }) => failures > 0)
       ? addressesOf(target)
       : target;
   }
@@ -262,7 +258,7 @@ export class Join {
     if (this.#parts.hasNodes()) {
       // Our own seed has come into the table as it answered: home is walked to first.
       if (this.#pendingSelfLookup !== undefined && !this.#wasJoined) return;
-      const asked = this.#seeds.others.filter(({ isAsked }) => isAsked);
+      const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
       const waitUntil = Math.max(0, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
       if (!this.#hasRunSelfLookup && waitUntil > this.#now) return this.#updateStateAt(waitUntil);
       return this.#joined();
@@ -276,7 +272,7 @@ export class Join {
 
   /** A round waits once for each seed. The retries of many silent seeds overlap, and would keep it open. */
   #isUndecided({ until, tried }: ReturnType<typeof newRound>): boolean {
-    const untried = this.#seeds.others.filter((seed) => !tried.has(seed));
+    const untried = this.seeds.others.filter((seed) => !tried.has(seed));
     if (untried.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
     if (this.#parts.sources().waitedFor === 0 || until <= this.#now) return false;
     this.#updateStateAt(until);
@@ -292,14 +288,14 @@ export class Join {
 
   /** There is no hurry any more with those that were not asked yet. */
   #spread(): void {
-    for (const seed of this.#seeds.others)
+    for (const seed of this.seeds.others)
       if (seed.triedAt === undefined) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
   }
 
   /** `alone` without `expect` when no other node is named; with it, once as many nodes are named, and none of them answers. */
   #stateWithoutNodes(): JoinState {
     const { expected, sources } = this.#parts;
-    const { others, otherNodes } = this.#seeds;
+    const { others, otherNodes } = this.seeds;
     const { waitedFor, areHealthy } = sources();
     if (expected === undefined || this.#wasJoined)
       return otherNodes === 0 && waitedFor === 0 && areHealthy ? 'alone' : 'isolated';

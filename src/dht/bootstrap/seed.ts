@@ -45,10 +45,7 @@ function targetOf(seed: Seed, type: string): DialTarget {
   if (typeof seed !== 'object' || seed === null) {
     throw new DisgoverError('BAD_SEED', `expected an address or a contact, got ${typeName(seed)}`);
   }
-  const addresses = (Array.isArray(seed.transport) ? seed.transport : [seed.transport]) as (
-    | TransportInfo
-    | undefined
-  )[];
+  const addresses: readonly (TransportInfo | undefined)[] = [seed.transport].flat();
   const [first] = addresses;
   if (typeof first !== 'object' || first === null)
     throw new DisgoverError('BAD_SEED', 'a seed needs a transport: { transport: { host, port } }');

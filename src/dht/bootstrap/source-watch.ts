@@ -22,17 +22,20 @@ export interface SourceWatchParts {
 }
 
 export class SourceWatch {
+  /** The number of seeds in the last update. Absent before the first update. */
+  seeds: number | undefined;
+  updatedAt: number | undefined;
+  /** What to check if the source names no seeds. */
+  hint: string | undefined;
+  /** Why the last read failed, and when the next one starts. */
+  fault: DisgoverError | undefined;
+  nextTryAt: number | undefined;
+  /** The unusable parts of the last update. Bounded by limits.seedsPerSource. */
+  faults: readonly DisgoverError[] = [];
   readonly #parts: SourceWatchParts;
   readonly #abort = new AbortController();
   #pause: { readonly alarm: Alarm; readonly end: () => void } | undefined;
   #failures = 0;
-  #seeds: number | undefined;
-  #updatedAt: number | undefined;
-  #fault: DisgoverError | undefined;
-  // Bounded by limits.seedsPerSource.
-  #faults: readonly DisgoverError[] = [];
-  #hint: string | undefined;
-  #nextTryAt: number | undefined;
   #ended: Promise<void> = Promise.resolve();
 
   constructor(parts: SourceWatchParts) {
@@ -47,38 +50,9 @@ export class SourceWatch {
     return this.#parts.source.fallback;
   }
 
-  /** How many seeds it has named last; absent before it has. */
-  get seeds(): number | undefined {
-    return this.#seeds;
-  }
-
-  get updatedAt(): number | undefined {
-    return this.#updatedAt;
-  }
-
-  /** Why it failed, when it was asked last. */
-  get fault(): DisgoverError | undefined {
-    return this.#fault;
-  }
-
   /** Whether an empty list can be believed. A source that fails does not know whether there are other nodes. */
   get isHealthy(): boolean {
-    return this.#fault === undefined && (this.#faults.length === 0 || this.#seeds !== 0);
-  }
-
-  /** What of its last word could not be used. */
-  get faults(): readonly DisgoverError[] {
-    return this.#faults;
-  }
-
-  /** What to check when the source names no seeds. */
-  get hint(): string | undefined {
-    return this.#hint;
-  }
-
-  /** When it is asked again, where it has failed. */
-  get nextTryAt(): number | undefined {
-    return this.#nextTryAt;
+    return this.fault === undefined && (this.faults.length === 0 || this.seeds !== 0);
   }
 
   /** Reads until it is closed. */
@@ -98,7 +72,7 @@ export class SourceWatch {
     const { signal } = this.#abort;
     while (!signal.aborted) {
       const startedAt = context.runtime.now();
-      this.#nextTryAt = undefined;
+      this.nextTryAt = undefined;
       try {
         for await (const update of source.seeds(signal, context)) {
           if (signal.aborted) return;
@@ -107,11 +81,11 @@ export class SourceWatch {
         }
         // It has said all that it will.
         return;
-      } catch (fault) {
+      } catch (error) {
         if (signal.aborted) return;
         // One that went well for a while is not one that fails again and again.
         if (context.runtime.now() - startedAt > MAX_BACKOFF_MS) this.#failures = 0;
-        await this.#failed(asDisgoverError(fault));
+        await this.#failed(asDisgoverError(error));
       }
     }
   }
@@ -133,15 +107,15 @@ export class SourceWatch {
     for (const seed of update.seeds.slice(0, limits.seedsPerSource)) {
       try {
         targets.push(resolveSeed(seed, transports));
-      } catch (fault) {
-        faults.push(asDisgoverError(fault));
+      } catch (error) {
+        faults.push(asDisgoverError(error));
       }
     }
-    this.#faults = faults;
-    this.#hint = targets.length === 0 ? update.hint : undefined;
-    this.#fault = undefined;
-    this.#seeds = targets.length;
-    this.#updatedAt = context.runtime.now();
+    this.faults = faults;
+    this.hint = targets.length === 0 ? update.hint : undefined;
+    this.fault = undefined;
+    this.seeds = targets.length;
+    this.updatedAt = context.runtime.now();
     for (const fault of faults) onFault(this, fault);
     onSeeds(this, targets);
   }
@@ -149,8 +123,8 @@ export class SourceWatch {
   async #failed(fault: DisgoverError): Promise<void> {
     const { context, onFault } = this.#parts;
     const ms = backoffMs(context.runtime, ++this.#failures);
-    this.#fault = fault;
-    this.#nextTryAt = context.runtime.now() + ms;
+    this.fault = fault;
+    this.nextTryAt = context.runtime.now() + ms;
     onFault(this, fault);
     await this.#wait(ms);
   }

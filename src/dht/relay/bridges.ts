@@ -5,14 +5,14 @@ import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { isBridging, type Reach } from '../routing/reach.js';
 
 export class Bridges {
   readonly #own: Reach;
   // Bounded by limits.bridges: the one not met for longest goes.
-  readonly #met = new LazyMap<ContactId, EncodedContact>();
+  readonly #met = new LatestMap<ContactId, EncodedContact>(limits.bridges);
 
   /** `own`: the transports of this node. */
   constructor(own: Reach) {
@@ -36,11 +36,8 @@ export class Bridges {
 
   /** A node has answered at its address. */
   met(contact: EncodedContact): void {
-    this.#met.delete(contact.id);
-    if (!isBridging(this.#own, contact)) return;
-    this.#met.set(contact.id, contact);
-    const [oldest] = this.#met.keys();
-    if (this.#met.size > limits.bridges && oldest !== undefined) this.#met.delete(oldest);
+    if (isBridging(this.#own, contact)) this.#met.set(contact.id, contact);
+    else this.#met.delete(contact.id);
   }
 
   /** It did not answer. */

@@ -5,6 +5,7 @@ import type { TransportInfo } from '../../base/contracts/transport.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -44,7 +45,7 @@ export class Relays {
   // Bounded by limits.relays.
   readonly #relays = new LazyMap<ContactId, Relay>();
   // Relays that have failed, with the time until which they are passed over. Bounded by limits.relaysFailed, oldest first.
-  readonly #failed = new LazyMap<ContactId, number>();
+  readonly #failed = new LatestMap<ContactId, number>(limits.relaysFailed);
   #addresses: readonly TransportInfo[] = [];
   #check: Promise<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
@@ -170,10 +171,7 @@ export class Relays {
   }
 
   #fail(id: ContactId): void {
-    this.#failed.delete(id);
     this.#failed.set(id, this.#parts.now() + limits.relayKeepAliveMs);
-    const [oldest] = this.#failed.keys();
-    if (this.#failed.size > limits.relaysFailed && oldest !== undefined) this.#failed.delete(oldest);
   }
 
   /** While there are none at all, the last ones stand: they may come back. */

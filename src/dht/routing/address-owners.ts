@@ -2,6 +2,7 @@
 // the place of the former one.
 
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 interface Owner {
@@ -11,7 +12,7 @@ interface Owner {
 
 export class AddressOwners {
   // By the key of the address. Bounded by limits.residents: the address that was heard from longest ago goes.
-  readonly #byAddress = new Map<string, Owner>();
+  readonly #byAddress = new LatestMap<string, Owner>(limits.residents);
 
   get size(): number {
     return this.#byAddress.size;
@@ -20,10 +21,7 @@ export class AddressOwners {
   /** The node has answered at the address. Returns the contact of the other node that had answered there before. */
   answered(address: string, contact: EncodedContact, now: number): EncodedContact | undefined {
     const former = this.#byAddress.get(address)?.contact;
-    this.#byAddress.delete(address);
     this.#byAddress.set(address, { contact, answeredAt: now });
-    const [oldest] = this.#byAddress.keys();
-    if (this.#byAddress.size > limits.residents && oldest !== undefined) this.#byAddress.delete(oldest);
     return former?.id === contact.id ? undefined : former;
   }
 

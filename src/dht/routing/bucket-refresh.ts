@@ -74,8 +74,7 @@ export class BucketRefresh {
   }
 
   health(): RoutingHealth {
-    const { table, own, runtime } = this.#parts;
-    return healthReport(table, own, this.#state, runtime.now());
+    return healthReport(this.#parts.table, this.#state, this.#parts.runtime.now());
   }
 
   close(): void {

@@ -1,9 +1,7 @@
 // How well the table is filled, as a value.
 
-import { bucketIndex } from '../../base/id/distance.js';
-import type { Key } from '../../base/id/key.js';
 import type { RefreshState } from './refresh-state.js';
-import type { RoutingTable } from './routing-table.js';
+import type { RoutingTable, TableEntry } from './routing-table.js';
 
 export interface BucketHealth {
   /** The highest bit in which its keys differ from ours: 255 holds half of the key space. */
@@ -26,42 +24,26 @@ export interface RoutingHealth {
   readonly gaps: readonly number[];
 }
 
-export function healthReport(
-  table: RoutingTable,
-  own: Key,
-  refresh: RefreshState,
-  now: number,
-): RoutingHealth {
-  const buckets = new Map<number, { size: number; doubtful: number; verifiedAt: number }>();
-  let doubtful = 0;
-  for (const entry of table.entries()) {
-    const index = bucketIndex(own, entry.key) as number;
-    const bucket = buckets.get(index) ?? { size: 0, doubtful: 0, verifiedAt: 0 };
-    bucket.size++;
-    bucket.verifiedAt = Math.max(bucket.verifiedAt, entry.verifiedAt);
-    if (entry.failures > 0) {
-      bucket.doubtful++;
-      doubtful++;
-    }
-    buckets.set(index, bucket);
-  }
-  const indexes = [...buckets.keys()].sort((a, b) => b - a);
-  const nearest = indexes.at(-1) ?? 256;
+export function healthReport(table: RoutingTable, refresh: RefreshState, now: number): RoutingHealth {
+  const all = [...table.entries()];
+  const indexes = [...new Set(all.map(({ bucket }) => bucket))].sort((a, b) => b - a);
   const gaps: number[] = [];
-  for (let index = 255; index > nearest; index--) if (!buckets.has(index)) gaps.push(index);
-  return {
-    size: table.size,
-    doubtful,
-    gaps,
-    buckets: indexes.map((index) => {
-      const { size, doubtful, verifiedAt } = buckets.get(index) as {
-        size: number;
-        doubtful: number;
-        verifiedAt: number;
-      };
-      const lookedUpAt = refresh.lookedUpAt(index);
-      const lookedUp = lookedUpAt === undefined ? {} : { walkedMsAgo: now - lookedUpAt };
-      return { index, size, doubtful, verifiedMsAgo: now - verifiedAt, ...lookedUp };
-    }),
-  };
+  for (let index = 255; index > (indexes.at(-1) ?? 256); index--)
+    if (!indexes.includes(index)) gaps.push(index);
+  const buckets = indexes.map((index) => {
+    const entries = all.filter(({ bucket }) => bucket === index);
+    const lookedUpAt = refresh.lookedUpAt(index);
+    return {
+      index,
+      size: entries.length,
+      doubtful: countDoubtful(entries),
+      verifiedMsAgo: now - Math.max(...entries.map(({ verifiedAt }) => verifiedAt)),
+      ...(lookedUpAt !== undefined && { walkedMsAgo: now - lookedUpAt }),
+    };
+  });
+  return { size: table.size, doubtful: countDoubtful(all), gaps, buckets };
+}
+
+function countDoubtful(entries: readonly TableEntry[]): number {
+  return entries.filter(({ failures }) => failures > 0).length;
 }

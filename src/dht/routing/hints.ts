@@ -5,6 +5,7 @@
 // XOR with the target's own cell is 0, 1, 2 and so on. All is in typed arrays, so that 28,000 hints are a dozen objects.
 
 import { type Key, keyBytes } from '../../base/id/key.js';
+import { prefixOf } from '../../base/id/prefix.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { contactIn } from '../../base/wire/contact-interner.js';
@@ -29,9 +30,6 @@ const NONE = -1;
 const NO_INT32 = new Int32Array(0);
 const NO_UINT32 = new Uint32Array(0);
 const NO_UINT8 = new Uint8Array(0);
-
-/** Which share a hint counts for, when nobody told it: it has answered. */
-type Referrer = Key | undefined;
 
 export class Hints {
   readonly #maxSize: number;
@@ -88,16 +86,17 @@ export class Hints {
   /** It has failed, or has a place in the table. */
   forget(key: Key): void {
     if (this.#size === 0) return;
-    const at = this.#find(highOf(key), lowOf(key));
+    const at = this.#find(prefixOf(key), lowOf(key));
     if (at !== NONE) this.#remove(at);
   }
 
   /** The `count` closest, closest first, of those closer than `bar`. */
   closest(target: Key, count: number, now: number, bar?: Key): readonly EncodedContact[] {
     if (this.#size === 0) return [];
-    const high = highOf(target);
+    const high = prefixOf(target);
     const low = lowOf(target);
-    const limit = bar === undefined ? Number.POSITIVE_INFINITY : distance(high, low, highOf(bar), lowOf(bar));
+    const limit =
+      bar === undefined ? Number.POSITIVE_INFINITY : distance(high, low, prefixOf(bar), lowOf(bar));
     const seconds = Math.floor(now / 1_000);
     const own = this.#cellOf(high);
     const places: number[] = [];
@@ -128,16 +127,20 @@ export class Hints {
     return places.map((at) => this.#contactAt(at));
   }
 
-  #put(contact: EncodedContact, referrer: Referrer, now: number): void {
+  #put(contact: EncodedContact, referrer: Key | undefined, now: number): void {
     const { bytes, key } = contact;
     if (bytes.length > CONTACT_BYTES || this.#maxSize === 0) return;
-    const high = highOf(key);
+    const high = prefixOf(key);
     const low = lowOf(key);
     const seconds = Math.floor(now / 1_000);
     const known = this.#size === 0 ? NONE : this.#find(high, low);
     if (known !== NONE) {
       const isNewer = referrer === undefined || this.#isStale(known, seconds);
-      if (!isNewer) return this.#hearAgain(known, seconds);
+      if (!isNewer) {
+        // A repeated mention renews an unverified hint. Only an answer renews a verified one.
+        if (this.#isVerified[known] === 0) this.#seenAt[known] = seconds;
+        return;
+      }
       this.#remove(known);
     }
     const share = referrer === undefined ? 0 : (referrer[keyBytes - 1] as number);
@@ -159,11 +162,6 @@ export class Hints {
 
   get #maxPerShare(): number {
     return Math.max(MIN_SHARE, this.#maxSize / SHARE_OF_ALL);
-  }
-
-  /** That others name it again keeps it from ageing; that it has answered is not renewed by that. */
-  #hearAgain(at: number, seconds: number): void {
-    if (this.#isVerified[at] === 0) this.#seenAt[at] = seconds;
   }
 
   /** Whether there is a place now: a new one, that of a stale or crowded hint, or none. */
@@ -286,15 +284,8 @@ function grown<Of extends Uint8Array | Uint32Array>(from: Of, to: Of): Of {
   return to;
 }
 
-function highOf(key: Key): number {
-  return wordOf(key, 0);
-}
-
+/** The 32 bits of the key that follow its prefix. */
 function lowOf(key: Key): number {
-  return wordOf(key, 4);
-}
-
-function wordOf(key: Key, at: number): number {
-  const first = ((key[at] as number) << 24) | ((key[at + 1] as number) << 16);
-  return (first | ((key[at + 2] as number) << 8) | (key[at + 3] as number)) >>> 0;
+  const first = ((key[4] as number) << 24) | ((key[5] as number) << 16);
+  return (first | ((key[6] as number) << 8) | (key[7] as number)) >>> 0;
 }

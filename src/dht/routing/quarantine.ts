@@ -2,7 +2,7 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 interface Failed {
@@ -13,7 +13,7 @@ interface Failed {
 
 export class Quarantine {
   // Bounded by limits.quarantined: the one that failed longest ago goes.
-  readonly #failed = new LazyMap<ContactId, Failed>();
+  readonly #failed = new LatestMap<ContactId, Failed>(limits.quarantined);
   readonly #decayMs: number;
 
   /** `decayMs`: each such time without a failure halves the next backoff. */
@@ -40,10 +40,7 @@ export class Quarantine {
     const forgiven = isInARow ? Math.floor(Math.max(now - before.until, 0) / this.#decayMs) : 0;
     const strikes = isInARow ? Math.max(before.strikes - forgiven, 0) + 1 : 1;
     const ms = Math.min(firstMs * 2 ** (strikes - 1), limits.quarantineLastMs);
-    this.#failed.delete(id);
     this.#failed.set(id, { strikes, until: now + ms, contact });
-    const [oldest] = this.#failed.keys();
-    if (this.#failed.size > limits.quarantined && oldest !== undefined) this.#failed.delete(oldest);
   }
 
   /** The id has answered: its failures are forgotten. */

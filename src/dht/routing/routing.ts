@@ -311,11 +311,7 @@ export class Routing implements CheckedTable {
   }
 
   /** Only hints closer than the nodes that a walk asks first anyway: those nodes have answered, and a hint may be wrong. */
-  #hintsFor(
-    target: Key,
-    verified: readonly EncodedContact[],
-    reach: Reach | undefined,
-  ): readonly EncodedContact[] {
+  #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#parts.runtime.now();
     const bar = verified[FIRST_ASKED - 1]?.key;
     return this.#hints
@@ -359,14 +355,7 @@ export class Routing implements CheckedTable {
   }
 
   /** How much each collection holds. */
-  sizes(): {
-    readonly table: number;
-    readonly replacements: number;
-    readonly quarantine: number;
-    readonly verifications: number;
-    readonly hints: number;
-    readonly residents: number;
-  } {
+  sizes() {
     return {
       table: this.#table.size,
       replacements: this.#replacements.size,

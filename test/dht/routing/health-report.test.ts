@@ -20,7 +20,7 @@ describe('healthReport', () => {
     }
     const refresh = new RefreshState(own);
     refresh.lookedUp(keyAtDistance(own, 1n << 5n), 40);
-    const report = healthReport(table, own, refresh, 100);
+    const report = healthReport(table, refresh, 100);
     expect(report.buckets).to.deep.equal([
       { index: 255, size: 1, doubtful: 0, verifiedMsAgo: 96 },
       { index: 5, size: 1, doubtful: 0, verifiedMsAgo: 97, walkedMsAgo: 60 },
