@@ -230,7 +230,6 @@ const SEED_BYTES = 32;
 const ARBITER_NAME_LENGTH = 64;
 
 const LOGGER = ['debug', 'info', 'warn', 'error'] as const;
-const METRICS = ['increment'] as const;
 
 const silent: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
 const uncounted: Metrics = Object.freeze({ increment() {} });
@@ -248,16 +247,12 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
   const { k = limits.contactsInReply, concurrency = Math.min(3, k), group = 'default', seeds = [] } = options;
   checkInteger('k', k, 1, limits.contactsInReply);
   checkInteger('concurrency', concurrency, 1, k);
-  const { hintBytes = isPage ? 0 : limits.hintBytes } = options;
+  const { hintBytes = isPage ? 0 : limits.hintBytes, withdrawOnClose = true, logger, metrics } = options;
   checkInteger('hintBytes', hintBytes, 0, limits.hintBytesMost);
-  const { withdrawOnClose = true } = options;
-  if (typeof withdrawOnClose !== 'boolean')
-    throw badOption(`withdrawOnClose must be a boolean, got ${typeName(withdrawOnClose)}`);
-  if (options.admit !== undefined && typeof options.admit !== 'function')
-    throw badOption(`admit must be a function, got ${typeName(options.admit)}`);
-  if (typeof group !== 'string' || group === '' || utf8(group).length > limits.groupBytes) {
+  checkType('withdrawOnClose', withdrawOnClose, 'boolean');
+  checkType('admit', options.admit, 'function');
+  if (typeof group !== 'string' || group === '' || utf8(group).length > limits.groupBytes)
     throw badOption(`group must be a name of 1..${limits.groupBytes} bytes`);
-  }
   if (options.expect !== undefined) checkInteger('expect', options.expect, 1, limits.expectedNodes);
   return {
     transports,
@@ -275,34 +270,25 @@ export function resolveOptions(options: DisgoverOptions): ResolvedOptions {
     data: options.data,
     ...checkArbiter(options),
     dial: checkDial(options.dial),
-    hasLogger: options.logger !== undefined,
-    logger:
-      options.logger === undefined ? silent : guarded(checkMethods('logger', options.logger, LOGGER), LOGGER),
-    metrics:
-      options.metrics === undefined
-        ? uncounted
-        : guarded(checkMethods('metrics', options.metrics, METRICS), [
-            ...METRICS,
-            ...(typeof options.metrics.timing === 'function' ? (['timing'] as const) : []),
-          ]),
+    hasLogger: logger !== undefined,
+    logger: logger === undefined ? silent : guarded(checkMethods('logger', logger, LOGGER), LOGGER),
+    metrics: metrics === undefined ? uncounted : checkMetrics(metrics),
   };
 }
 
 function checkKnown(name: string): void {
   if (KNOWN.some((known) => known === name)) return;
-  throw badOption(`${unknownName('option', name, KNOWN)}${placeOf(name)}`);
+  let hint = OF_TRANSPORTS.has(name) ? `; ${name} is an option of the transport: tcp({ ${name} })` : '';
+  if (name === 'signal') hint = '; signal is passed after the options: start(options, { signal })';
+  throw badOption(`${unknownName('option', name, KNOWN)}${hint}`);
 }
 
-/** Where an option stands that is none of a node's. */
-function placeOf(name: string): string {
-  if (name === 'signal') return '; signal is passed after the options: start(options, { signal })';
-  return OF_TRANSPORTS.has(name) ? `; ${name} is an option of the transport: tcp({ ${name} })` : '';
+function checkMetrics(metrics: Metrics): Metrics {
+  checkMethods('metrics', metrics, ['increment']);
+  return guarded(metrics, typeof metrics.timing === 'function' ? ['increment', 'timing'] : ['increment']);
 }
 
-function checkSeeds(
-  seeds: unknown,
-  transports: readonly Transport[],
-): Pick<ResolvedOptions, 'seeds' | 'sources'> {
+function checkSeeds(seeds: unknown, transports: readonly Transport[]) {
   const names = transports.map(({ name }) => name);
   const all = checkArray('seeds', seeds) as NonNullable<DisgoverOptions['seeds']>;
   return {
@@ -315,12 +301,8 @@ function isSource(seed: Seed | BootstrapSource): seed is BootstrapSource {
   return typeof Object(seed).seeds === 'function';
 }
 
-function resolveIdentity(
-  { id, identity, requireIdentity = false }: DisgoverOptions,
-  runtime: Runtime,
-): Pick<ResolvedOptions, 'id' | 'identity' | 'requireIdentity'> {
-  if (typeof requireIdentity !== 'boolean')
-    throw badOption(`requireIdentity must be a boolean, got ${typeName(requireIdentity)}`);
+function resolveIdentity({ id, identity, requireIdentity = false }: DisgoverOptions, runtime: Runtime) {
+  checkType('requireIdentity', requireIdentity, 'boolean');
   if (identity !== undefined && !(identity instanceof Identity))
     throw badOption(`identity must be an Identity, got ${typeName(identity)}`);
   if (id === undefined) {
@@ -329,9 +311,9 @@ function resolveIdentity(
   }
   const own = parseContactId(id);
   if (identity !== undefined && identity.id !== own)
-    throw badOption(`id is not that of identity, which is ${identity.id}`);
+    throw badOption(`id differs from the id of identity, which is ${identity.id}`);
   if (identity === undefined && requireIdentity)
-    throw new DisgoverError('KEY_REQUIRED', 'an id without a key, where requireIdentity is set');
+    throw new DisgoverError('KEY_REQUIRED', 'requireIdentity is set, but id has no identity');
   return { id: own, identity, requireIdentity };
 }
 
@@ -350,21 +332,12 @@ function guarded<Value extends object>(value: Value, methods: readonly (string &
   return Object.fromEntries(calls) as Value;
 }
 
-function checkArbiter({
-  arbiter,
-  arbiterDefaults,
-  arbiterAdmission,
-  arbiterParts,
-  arbiterName,
-}: DisgoverOptions): Pick<
-  ResolvedOptions,
-  'arbiter' | 'arbiterDefaults' | 'arbiterAdmission' | 'arbiterParts' | 'arbiterText'
-> {
+function checkArbiter(options: DisgoverOptions) {
+  const { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts, arbiterName } = options;
   const functions = { arbiter, arbiterDefaults, arbiterAdmission, arbiterParts };
-  for (const [name, value] of Object.entries(functions)) {
-    if (value !== undefined && typeof value !== 'function')
-      throw badOption(`${name} must be a function, got ${typeName(value)}${spreadHint(name, value)}`);
-  }
+  if (typeof arbiter === 'object' && typeof Object(arbiter).arbiter === 'function')
+    throw badOption(`arbiter must be a function, got ${typeName(arbiter)}: spread it, ...vectorClock()`);
+  for (const [name, value] of Object.entries(functions)) checkType(name, value, 'function');
   if (arbiterName !== undefined && !isArbiterName(arbiterName))
     throw badOption(`arbiterName must be a text of 1..${ARBITER_NAME_LENGTH} characters`);
   const standard = vectorClock();
@@ -392,16 +365,10 @@ function synchronous(arbiterDefaults: ArbiterDefaults): ArbiterDefaults {
   };
 }
 
-/** An arbiter of this package comes with both of its functions. */
-function spreadHint(name: string, value: unknown): string {
-  const isWhole = name === 'arbiter' && typeof Object(value).arbiter === 'function';
-  return isWhole ? ': spread it, ...vectorClock()' : '';
-}
-
 function checkDial(dial: DialOption = {}): DialRules {
   checkOptionNames('dial', dial, DIAL);
   const { allow, deny, names = false, ports = [] } = dial;
-  if (typeof names !== 'boolean') throw badOption(`dial.names must be a boolean, got ${typeName(names)}`);
+  checkType('dial.names', names, 'boolean');
   for (const port of checkArray('dial.ports', ports))
     if (!isPort(port)) throw badOption(`dial.ports must be integers 1..65535, got ${quote(String(port))}`);
   return {
@@ -428,9 +395,8 @@ function checkArray(name: string, value: unknown): readonly unknown[] {
 
 function checkTransports(transport: DisgoverOptions['transport']): readonly Transport[] {
   const transports: readonly Transport[] = Array.isArray(transport) ? transport : [transport];
-  if (transports.length === 0 || transports.length > limits.addressesInContact) {
+  if (transports.length === 0 || transports.length > limits.addressesInContact)
     throw badOption(`1..${limits.addressesInContact} transports, got ${transports.length}`);
-  }
   for (const one of transports) {
     if (typeof one === 'function')
       throw badOption('transport must be an object, got function: call it, tcp()');
@@ -450,16 +416,20 @@ function checkMethods<Value extends object>(
 ): Value {
   if (typeof value !== 'object' || value === null)
     throw badOption(`${name} must be an object, got ${typeName(value)}`);
-  for (const method of methods) {
+  for (const method of methods)
     if (typeof value[method] !== 'function') throw badOption(`${name} lacks ${method}()`);
-  }
   return value;
 }
 
-function checkInteger(name: string, value: unknown, least: number, most: number): void {
-  if (!Number.isInteger(value) || (value as number) < least || (value as number) > most) {
-    throw badOption(`${name} must be an integer ${least}..${most}, got ${shown(value)}`);
-  }
+/** `undefined` passes. */
+function checkType(name: string, value: unknown, type: 'boolean' | 'function'): void {
+  if (value !== undefined && typeof value !== type)
+    throw badOption(`${name} must be a ${type}, got ${typeName(value)}`);
+}
+
+function checkInteger(name: string, value: unknown, min: number, max: number): void {
+  if (!Number.isInteger(value) || (value as number) < min || (value as number) > max)
+    throw badOption(`${name} must be an integer ${min}..${max}, got ${shown(value)}`);
 }
 
 function badOption(detail: string): DisgoverError {

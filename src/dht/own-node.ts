@@ -96,9 +96,7 @@ export class OwnNode {
     const context = { now: wallClock(runtime), known: known?.draft(), identity, ...more };
     const filled: unknown = arbiterDefaults(contact, context);
     if (typeof filled === 'object' && filled !== null) return EncodedContact.from(filled);
-    throw new DisgoverError(
-      'BAD_CONTACT',
-      `arbiterDefaults must return the contact, got ${typeName(filled)}`,
-    );
+    const got = typeName(filled);
+    throw new DisgoverError('BAD_CONTACT', `arbiterDefaults must return the contact, got ${got}`);
   }
 }

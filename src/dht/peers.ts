@@ -10,7 +10,7 @@ import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { haveSameAddresses } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
-import type { FindNode, Pong } from '../base/wire/messages.js';
+import type { FindNode, Nodes, Pong } from '../base/wire/messages.js';
 import type { RpcClient } from '../net/rpc/client.js';
 import type { DialTarget } from '../net/session/dial-policy.js';
 import { type DialPolicy, wasNotDialled } from '../net/session/dial-policy.js';
@@ -150,8 +150,7 @@ export class Peers {
   async pingAddress(contact: EncodedContact): Promise<EncodedContact> {
     const { dialPolicy, client, routing } = this.#parts;
     const isGiven = dialPolicy.isGiven(contact);
-    const pong = await client.pingAt(contact);
-    if (pong.contact?.id !== contact.id) throw new DisgoverError('ID_MISMATCH', 'another node answers there');
+    const pong = checkId(contact, await client.pingAt(contact));
     // The table may have the node by its own word: it is dialled there all the same.
     const known = routing.known(contact);
     if (isGiven && known !== undefined && haveSameAddresses(known, contact)) dialPolicy.trust(known);
@@ -160,8 +159,7 @@ export class Peers {
 
   /** Asks for the contact's id at one of its addresses. @throws as `pingAddress`. */
   async pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> {
-    const pong = await this.#parts.client.ping([address], contact.idBytes, UPKEEP);
-    if (pong.contact?.id !== contact.id) throw new DisgoverError('ID_MISMATCH', 'another node answers there');
+    checkId(contact, await this.#parts.client.ping([address], contact.idBytes, UPKEEP));
   }
 
   /** The nodes that a node names, for the table. @throws as a request. */
@@ -189,10 +187,8 @@ export class Peers {
       if (!isOurs) throw new DisgoverError('CLUSTER_MISMATCH', 'the node has joined another cluster');
     }
     const query = { target: { key: self.contact.key } };
-    const { named, session } = await client.findNode(seed, query, {}, ({ contacts }, session) => ({
-      named: contacts,
-      session,
-    }));
+    const read = ({ contacts }: Nodes, session: Session) => ({ named: contacts, session });
+    const { named, session } = await client.findNode(seed, query, {}, read);
     const peer = session.peer as EncodedContact;
     // Or else it is nobody to start from: another seed may be.
     if (session.reachedAt.length === 0) await this.pingAddress(peer);
@@ -212,10 +208,8 @@ export class Peers {
   async selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<void> {
     const { self, options, lookupRunner } = this.#parts;
     const { key } = self.contact;
-    const start = [
-      ...named.filter((contact) => lookupRunner.isEligible(contact)),
-      ...this.start(key, options.k),
-    ];
+    const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
+    const start = [...eligible, ...this.start(key, options.k)];
     try {
       // These sessions stay until they are idle: a node that closes soon says goodbye over them.
       await lookupRunner.run({ target: { key }, isJoining }, { start, burst: true }, (step) => {
@@ -236,6 +230,11 @@ export class Peers {
         routing.verify(contact);
     }
   }
+}
+
+function checkId({ id }: EncodedContact, pong: Pong): Pong {
+  if (pong.contact?.id === id) return pong;
+  throw new DisgoverError('ID_MISMATCH', 'another node answers there');
 }
 
 /** The node's own contact as its PONG has it; the contact that was asked where that names another address, which is only a claim. */

@@ -30,8 +30,8 @@ const toldToProcess = new Set<string>();
 
 /** What a refusal by a holder means, where this node can do something about it. */
 const reasonsOfRefusal: Partial<Record<FaultCode, string>> = {
-  DIAL_FAILED: 'nobody answers at the address that this node names; see the option `advertise`',
-  ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
+  DIAL_FAILED: 'this node does not answer at its advertised address; see the option `advertise`',
+  ARBITER_MISMATCH: 'its arbiter keeps another contact; start all nodes with the same arbiter',
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
@@ -101,7 +101,7 @@ export class Reports {
   registrationRefused(event: DisgoverEvents['registrationRefused']): void {
     const { id, code } = event;
     this.count('registrationRefused', code);
-    const why = reasonsOfRefusal[code] ?? 'docs/ERRORS.md has the code';
+    const why = reasonsOfRefusal[code] ?? 'see docs/ERRORS.md';
     const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${why}`;
     const fields = { ...event, detail };
     // An id that belongs to somebody else is no fault of a node.
@@ -128,15 +128,15 @@ export class Reports {
       fault === undefined
         ? 'no source names another node'
         : `no seed lets this node in, last: ${fault.message}`;
-    const detail = `${why}; nobody finds what is registered here. node.bootstrap.explain() tells about each seed`;
+    const detail = `${why}; other nodes cannot find its registrations. See node.bootstrap.explain()`;
     const warning = new DisgoverError('NO_NODES', detail);
-    this.#warn(warning, { state: 'isolated', code: warning.fault, detail }, 'nobody is reached');
+    this.#warn(warning, { state: 'isolated', code: warning.fault, detail }, 'no node is reachable');
   }
 
   /** The peer decides by another arbiter than this node. Both as HELLO has them. */
   otherArbiter(peer: EncodedContact, own: string, other: string): void {
     const [here, there] = [own, other].map(readable);
-    const detail = `a node of the group decides by ${there}, this one by ${here}: start all with the same arbiter`;
+    const detail = `a peer uses the arbiter ${there}, this node ${here}: start all nodes with the same one`;
     const warning = new DisgoverError('ARBITER_MISMATCH', detail);
     this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
   }
@@ -145,7 +145,7 @@ export class Reports {
   fault(cause: unknown): void {
     const isOfHook = cause instanceof DisgoverError && cause.code === 'ERR_NOT_ADMITTED';
     this.count('fault', isOfHook ? cause.fault : undefined);
-    this.#logger.error({ cause }, isOfHook ? 'fault of the hook admit' : 'fault of our own');
+    this.#logger.error({ cause }, isOfHook ? 'the admit hook failed' : 'internal error');
     const warning = asDisgoverError(cause);
     if (this.warnings.add(warning) && !this.#hasLogger) warnProcess(warning);
   }

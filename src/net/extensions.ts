@@ -79,7 +79,7 @@ export class Extensions {
 
   /** Whether the contacts of `find` have passed the arbiter's admission already. */
   get areVetted(): boolean {
-    return [...this.#attached].every(({ find, vet }) => find === undefined || typeof vet === 'function');
+    return this.#attached.every(({ find, vet }) => find === undefined || typeof vet === 'function');
   }
 
   vet(copy: EncodedContact): Staleness | undefined {
@@ -92,9 +92,7 @@ export class Extensions {
   }
 
   covers(node: ContactId): boolean {
-    return [...this.#attached].some((extension) =>
-      this.#guard(extension.tag, () => extension.covers?.(node)),
-    );
+    return this.#attached.some((extension) => this.#guard(extension.tag, () => extension.covers?.(node)));
   }
 
   #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
@@ -234,7 +232,8 @@ export class Extensions {
 
   #isWithin(room: number, tag: number, bytes: Uint8Array): boolean {
     if (bytes instanceof Uint8Array && bytes.length <= room) return true;
-    const said = bytes instanceof Uint8Array ? `${bytes.length} B > ${room} B` : 'what is no Uint8Array';
+    const said =
+      bytes instanceof Uint8Array ? `${bytes.length} B > ${room} B` : 'something other than a Uint8Array';
     this.#failed(tag, `returned ${said}`);
     return false;
   }

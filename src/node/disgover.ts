@@ -51,7 +51,7 @@ export class Disgover {
 
   private constructor(engine: Engine) {
     if (!(engine instanceof Engine))
-      throw new DisgoverError('BAD_OPTION', 'a node is not made by new: await Disgover.start(options)');
+      throw new DisgoverError('BAD_OPTION', 'do not call new Disgover(); use await Disgover.start(options)');
     this.#engine = engine;
   }
 
@@ -152,11 +152,8 @@ export class Disgover {
    */
   async find<Data = unknown>(id: IdInput, options: FindOptions = {}): Promise<Contact<Data> | undefined> {
     this.#check(checkFind('find', options).signal);
-    const {
-      reports,
-      finder,
-      options: { runtime },
-    } = this.#engine;
+    const { reports, finder } = this.#engine;
+    const { runtime } = this.#engine.options;
     const from = reports.isTimed ? runtime.now() : undefined;
     try {
       const found = await abortable(finder.find(contactIdOf(id), options), this.#closed);
@@ -303,11 +300,10 @@ export class Disgover {
     name: Name,
     listener: (event: DisgoverEvents[Name]) => void,
   ): () => void {
-    if (!eventNames.includes(name))
-      throw new DisgoverError(
-        'BAD_OPTION',
-        unknownName('event', typeof name === 'string' ? name : typeName(name), eventNames),
-      );
+    if (!eventNames.includes(name)) {
+      const given = typeof name === 'string' ? name : typeName(name);
+      throw new DisgoverError('BAD_OPTION', unknownName('event', given, eventNames));
+    }
     if (typeof listener !== 'function')
       throw new DisgoverError('BAD_OPTION', `listener must be a function, got ${typeName(listener)}`);
     return this.#engine.reports.events.on(name, listener);

@@ -27,11 +27,11 @@ import type { Reports } from '../dht/reports.js';
 import { reachOf } from '../dht/routing/reach.js';
 import type { Routing } from '../dht/routing/routing.js';
 import type { Extensions } from '../net/extensions.js';
-import { makeReceive, type ReceiveParts } from '../net/rpc/receive.js';
+import { type ReceiveParts, Receiver } from '../net/rpc/receive.js';
 import type { HandshakeContext } from '../net/session/handshake.js';
 import type { PeerKeyCache } from '../net/session/peer-key-cache.js';
 import type { RateLimiter } from '../net/session/rate-limiter.js';
-import { RoundTrip, ToldRoundTrip } from '../net/session/round-trip.js';
+import { RoundTrip } from '../net/session/round-trip.js';
 import type { SeenNonces } from '../net/session/seen-nonces.js';
 import type { Session, SessionHost } from '../net/session/session.js';
 
@@ -63,7 +63,7 @@ export class Inbound implements SessionHost, ReceiveParts {
   readonly extensions: Extensions;
   readonly handshake: HandshakeContext;
   readonly roundTrip: RoundTrip;
-  readonly onFrame = makeReceive(this);
+  readonly #receiver = new Receiver(this);
   readonly #parts: InboundParts;
 
   constructor(parts: InboundParts) {
@@ -75,9 +75,7 @@ export class Inbound implements SessionHost, ReceiveParts {
     this.alarms = alarms;
     this.admit = options.admit;
     this.extensions = extensions;
-    this.roundTrip = reports.isTimed
-      ? new ToldRoundTrip((ms) => reports.took('request', ms))
-      : new RoundTrip();
+    this.roundTrip = new RoundTrip(reports.isTimed ? (ms) => reports.took('request', ms) : undefined);
     this.handshake = {
       own: () => self.contact,
       group: options.group,
@@ -103,6 +101,10 @@ export class Inbound implements SessionHost, ReceiveParts {
   onOpen(session: Session): void {
     if (!session.isGuest) this.#parts.peers.onSession(session);
     this.extensions.opened(session);
+  }
+
+  onFrame(session: Session, frame: Uint8Array): void {
+    this.#receiver.receive(session, frame);
   }
 
   onMember(session: Session): void {

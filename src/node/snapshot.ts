@@ -26,25 +26,9 @@ export interface Snapshot {
 const BUCKETS = 256;
 const MAX_UNCONFIRMED = Math.floor(limits.handedBytes / limits.heldEntryOverheadBytes);
 
-export function snapshotOf({
-  self,
-  bootstrap,
-  routing,
-  bridges,
-  contacts,
-  pool,
-  dialPolicy,
-  lookupRunner,
-  unreachable,
-  registrar,
-  relayService,
-  peerKeys,
-  seenNonces,
-  handOver,
-  rateLimiter,
-  options,
-  reports,
-}: Engine): Snapshot {
+export function snapshotOf(engine: Engine): Snapshot {
+  const { self, bootstrap, routing, bridges, contacts, pool, dialPolicy, lookupRunner, unreachable } = engine;
+  const { registrar, relayService, peerKeys, seenNonces, handOver, rateLimiter, options, reports } = engine;
   const { finds, relayed, onward } = relayService.sizes();
   const { relays, relaysFailed, relayedEntities, republications, withdrawals } = registrar.sizes();
   const { table, replacements, quarantine, verifications, hints, residents } = routing.sizes();

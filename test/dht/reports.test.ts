@@ -47,11 +47,11 @@ describe('Reports', () => {
   });
 
   const faults: readonly [string, unknown, string, object | undefined][] = [
-    ['a bug as one of our own', new TypeError('x'), 'fault of our own', undefined],
+    ['a bug as one of our own', new TypeError('x'), 'internal error', undefined],
     [
       'what the hook admit throws as that of the hook',
       new DisgoverError('NOT_ADMITTED', 'admit threw: x'),
-      'fault of the hook admit',
+      'the admit hook failed',
       { code: 'NOT_ADMITTED' },
     ],
   ];

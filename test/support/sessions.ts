@@ -1,4 +1,4 @@
-// Two or more pools of sessions on the simulated network, with the one door of rpc behind each, and nothing else of a node.
+// Two or more pools of sessions on the simulated network, with a Receiver behind each, and nothing else of a node.
 
 import type { Link, LinkHandlers, TransportInfo } from '../../src/base/contracts/transport.js';
 import type { Refusal } from '../../src/base/errors.js';
@@ -9,7 +9,7 @@ import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
 import type { Message, Nodes, Pong } from '../../src/base/wire/messages.js';
-import { makeReceive, type ReceiveParts } from '../../src/net/rpc/receive.js';
+import { type ReceiveParts, Receiver } from '../../src/net/rpc/receive.js';
 import { GroupSecrets, type SecretRing } from '../../src/net/session/group-secrets.js';
 import { PeerKeyCache } from '../../src/net/session/peer-key-cache.js';
 import { RoundTrip } from '../../src/net/session/round-trip.js';
@@ -120,6 +120,7 @@ export class SessionPeer {
       onRefused: (_session, refusal) => this.refusals.push(refusal),
       ...receive,
     };
+    const receiver = new Receiver(deps);
     this.pool = new SessionPool([this.#transport], {
       now: () => runtime.now(),
       alarms: new Alarms(runtime),
@@ -142,7 +143,7 @@ export class SessionPeer {
       onClosed: (session) => this.closed.push(session),
       onRefused: (_session, refusal) => this.refusals.push(refusal),
       onFault: (fault) => this.faults.push(fault),
-      onFrame: makeReceive(deps),
+      onFrame: (session, frame) => receiver.receive(session, frame),
     });
   }
 

@@ -80,13 +80,9 @@ export class Arbitration {
     try {
       return this.#parts?.(contact.contact) === true;
     } catch (cause) {
-      this.#onFault({
-        code: 'ARBITER_THREW',
-        detail: quoteThrown(cause),
-        incumbent: undefined,
-        candidate: contact.contact,
-        cause,
-      });
+      const detail = quoteThrown(cause);
+      const candidate = contact.contact;
+      this.#onFault({ code: 'ARBITER_THREW', detail, incumbent: undefined, candidate, cause });
       return false;
     }
   }
@@ -96,15 +92,8 @@ export class Arbitration {
    * `other` are emptied, an arbiter that merges brings back what `own` has in them.
    */
   isMerged(own: EncodedContact, other: EncodedContact): boolean {
-    const { data, ...rest } = other.draft();
-    if (typeof data !== 'object' || data === null) return false;
-    try {
-      const probe = EncodedContact.from({ ...rest, data: withoutLists(data) });
-      const result = readResult(this.#arbiter(own.draft(), probe.draft()), probe);
-      return result instanceof EncodedContact && !result.equals(probe) && !result.equals(own);
-    } catch {
-      return false; // the contact is none that the arbiter has to understand
-    }
+    const emptied = filterLists(other.draft(), () => false);
+    return emptied !== undefined && this.#merges(own, emptied);
   }
 
   /**
@@ -112,17 +101,18 @@ export class Arbitration {
    * cut in two. It must parse.
    */
   isOfSeveral(contact: EncodedContact): boolean {
-    const { data, ...rest } = contact.draft();
-    if (typeof data !== 'object' || data === null) return false;
+    const draft = contact.draft();
+    const [even, odd] = [0, 1].map((half) => filterLists(draft, (i) => i % 2 === half));
+    return even !== undefined && odd !== undefined && !even.equals(odd) && this.#merges(even, odd);
+  }
+
+  /** Whether the arbiter makes a third contact of the two. */
+  #merges(a: EncodedContact, b: EncodedContact): boolean {
     try {
-      const [first, second] = [0, 1].map((part) =>
-        EncodedContact.from({ ...rest, data: halfOf(data, part) }),
-      );
-      if (first === undefined || second === undefined || first.equals(second)) return false;
-      const result = readResult(this.#arbiter(first.draft(), second.draft()), first);
-      return result instanceof EncodedContact && !result.equals(first) && !result.equals(second);
+      const result = readResult(this.#arbiter(a.draft(), b.draft()), b);
+      return result instanceof EncodedContact && !result.equals(a) && !result.equals(b);
     } catch {
-      return false; // the contact is none that the arbiter has to understand
+      return false; // the arbiter need not understand a probe
     }
   }
 
@@ -141,37 +131,25 @@ export class Arbitration {
       this.#faultsInARow = 0;
       this.#pausedUntil = this.#now() + PAUSE_MS;
     }
-    this.#onFault({
-      code,
-      detail,
-      incumbent: incumbent?.contact,
-      candidate: candidate.contact,
-      ...(cause !== undefined && { cause }),
-    });
+    const thrown = cause !== undefined && { cause };
+    this.#onFault({ code, detail, incumbent: incumbent?.contact, candidate: candidate.contact, ...thrown });
     return incumbent ?? candidate;
   }
 }
 
-function withoutLists(data: object): unknown {
-  if (Array.isArray(data)) return [];
-  const entries = Object.entries(data).map(([name, value]) => {
-    if (typeof value !== 'object' || value === null) return [name, value];
-    return [name, Array.isArray(value) ? [] : {}];
-  });
-  return Object.fromEntries(entries);
-}
-
-/** Every second item of each list, from the first (`part` 0) or the second on. */
-function halfOf(data: object, part: number): unknown {
-  const half = (list: readonly unknown[]) => list.filter((_, i) => i % 2 === part);
-  if (Array.isArray(data)) return half(data);
-  return Object.fromEntries(
-    Object.entries(data).map(([name, value]) => {
-      if (Array.isArray(value)) return [name, half(value)];
-      if (typeof value !== 'object' || value === null) return [name, value];
-      return [name, Object.fromEntries(half(Object.entries(value)) as [string, unknown][])];
-    }),
-  );
+/** Filters the arrays and objects at the top of `data` by index. `undefined` if `data` is no object. */
+function filterLists({ data, ...rest }: Contact, keeps: (i: number) => boolean): EncodedContact | undefined {
+  if (typeof data !== 'object' || data === null) return undefined;
+  const filter = (value: unknown) => {
+    if (Array.isArray(value)) return value.filter((_, i) => keeps(i));
+    if (typeof value !== 'object' || value === null) return value;
+    return Object.fromEntries(Object.entries(value).filter((_, i) => keeps(i)));
+  };
+  const filtered = Array.isArray(data)
+    ? filter(data)
+    : Object.fromEntries(Object.entries(data).map(([name, value]) => [name, filter(value)]));
+  const encoded = EncodedContact.encode({ ...rest, data: filtered });
+  return encoded instanceof Refusal ? undefined : encoded;
 }
 
 /** Reading it may run code of the arbiter: a getter, the trap of a Proxy. */
@@ -179,7 +157,7 @@ function readResult(result: unknown, candidate: EncodedContact): EncodedContact 
   try {
     return encodeResult(result, candidate);
   } catch (cause) {
-    return new Refusal('ARBITER_BAD_RESULT', `what it returned cannot be read: ${quoteThrown(cause)}`);
+    return new Refusal('ARBITER_BAD_RESULT', `its result cannot be read: ${quoteThrown(cause)}`);
   }
 }
 
@@ -189,9 +167,8 @@ function encodeResult(result: unknown, candidate: EncodedContact): EncodedContac
     (result as Promise<unknown>).then(undefined, () => {});
     return new Refusal('ARBITER_BAD_RESULT', 'got a promise: an arbiter decides at once');
   }
-  if (typeof result !== 'object' || result === null) {
+  if (typeof result !== 'object' || result === null)
     return new Refusal('ARBITER_BAD_RESULT', `expected a contact, got ${typeName(result)}`);
-  }
   const encoded = EncodedContact.encode(result);
   if (encoded instanceof Refusal)
     return new Refusal('ARBITER_BAD_RESULT', `${encoded.code}: ${encoded.detail}`);

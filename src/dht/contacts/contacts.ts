@@ -275,12 +275,12 @@ export class Contacts implements ContactStores {
 
   #notAdmitted({ code }: Refusal, known: EncodedContact, contact: EncodedContact): void {
     // Two owners claim the id, and this node cannot tell which of them is right.
-    if (code === 'ID_KEY_MISMATCH') {
-      const incumbent = known.contact;
-      const conflict = { incumbent, candidate: contact.contact, standing: incumbent };
-      this.#parts.reports.happened('conflict', conflict);
-    }
+    if (code === 'ID_KEY_MISMATCH') this.#reportConflict(known, contact);
     known.forgetParsed();
+  }
+
+  #reportConflict({ contact: incumbent }: EncodedContact, { contact: candidate }: EncodedContact): void {
+    this.#parts.reports.happened('conflict', { incumbent, candidate, standing: incumbent });
   }
 
   /** Another node repeats a held contact: that does not extend its lifetime. */
@@ -294,8 +294,7 @@ export class Contacts implements ContactStores {
   #aboutOurselves(contact: EncodedContact): Observed {
     const own = this.#parts.self.contact;
     if (own.equals(contact)) return { current: own };
-    const conflict = { incumbent: own.contact, candidate: contact.contact, standing: own.contact };
-    this.#parts.reports.happened('conflict', conflict);
+    this.#reportConflict(own, contact);
     return { current: own, before: own };
   }
 }

@@ -1,12 +1,12 @@
 // Nodes that are known to be dead. Until a node answers at their addresses again, nobody is told what they have hosted.
 
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { placeOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export class DeadHosts {
-  // Bounded by limits.deadHosts: the one that died longest ago goes.
-  readonly #places = new Set<string>();
+  readonly #places = new LatestMap<string, true>(limits.deadHosts);
 
   get size(): number {
     return this.#places.size;
@@ -15,11 +15,7 @@ export class DeadHosts {
   add(node: EncodedContact): void {
     const place = placeOf(node);
     // Contacts without an address do not name their host.
-    if (place === '') return;
-    this.#places.delete(place);
-    this.#places.add(place);
-    const [oldest] = this.#places;
-    if (this.#places.size > limits.deadHosts && oldest !== undefined) this.#places.delete(oldest);
+    if (place !== '') this.#places.set(place, true);
   }
 
   /** A node has answered at the addresses. */

@@ -106,15 +106,12 @@ export class LocalRegistrations {
   ttlMs(id: ContactId): number {
     const override = this.#overrideOf(id);
     if (override !== undefined) return override.until - this.#now();
-    return 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Number.POSITIVE_INFINITY);
+    return 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Infinity);
   }
 
   /** Milliseconds for which holders keep the registration after each announce. */
   lifetimeMs(id: ContactId): number {
-    return Math.min(
-      limits.registrationMs,
-      1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Number.POSITIVE_INFINITY),
-    );
+    return Math.min(limits.registrationMs, 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Infinity));
   }
 
   /** Registers, or registers anew. `current`: the current contact. `ttlMs`: how long it counts, if it is not `own`. */
@@ -180,10 +177,10 @@ export class LocalRegistrations {
   delete(id: ContactId): boolean {
     this.#overrides.delete(id);
     this.#parts.delete(id);
-    const hasEnded = this.#own.delete(id);
-    if (hasEnded) this.#ended.add(id, this.#firstNumber + ++this.#changes);
-    if (hasEnded) this.#tell(id);
-    return hasEnded;
+    if (!this.#own.delete(id)) return false;
+    this.#ended.add(id, this.#firstNumber + ++this.#changes);
+    this.#tell(id);
+    return true;
   }
 
   #change(own: EncodedContact): void {
@@ -194,7 +191,7 @@ export class LocalRegistrations {
 
   #tell(id: ContactId, contact?: EncodedContact): void {
     if (this.#listeners.size === 0) return;
-    const change = { number: this.#firstNumber + this.#changes, id, ...(contact && { contact }) };
+    const change = { number: this.number, id, ...(contact && { contact }) };
     for (const listener of this.#listeners) listener(change);
   }
 

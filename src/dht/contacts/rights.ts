@@ -39,7 +39,7 @@ export function foreign(contact: EncodedContact, { from }: Sender): Refusal | un
   if (contact.contact.transport === undefined || isAt(contact, from)) return undefined;
   if (from.contact.transport === undefined && isRelayedOnly(contact)) return undefined;
   if (isRelayFor(contact, from)) return undefined;
-  return new Refusal('FOREIGN_TRANSPORT', `${contact.id} is hosted elsewhere than at ${from.id}`);
+  return new Refusal('FOREIGN_TRANSPORT', `${contact.id} is not hosted at ${from.id}`);
 }
 
 /**

@@ -178,13 +178,9 @@ export class SharedContacts implements ContactRules {
   /** Ends the part that a host has announced from an earlier address. A relay announces those of other nodes. */
   #dropFormer(part: EncodedContact, host: ContactId): void {
     const { held } = this.#stores;
+    if (isRelayedOnly(part)) return;
     for (const { contact, announcer } of held.partsOf(part.id))
-      if (
-        announcer === host &&
-        !isRelayedOnly(contact) &&
-        !isRelayedOnly(part) &&
-        !haveSameAddresses(contact, part)
-      )
+      if (announcer === host && !isRelayedOnly(contact) && !haveSameAddresses(contact, part))
         held.drop(contact);
   }
 

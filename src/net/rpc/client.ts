@@ -49,7 +49,7 @@ export class RpcClient {
     { signal, once, visit }: RequestOptions = NO_OPTIONS,
     read: (pong: Pong, session: Session) => Result = asItIs,
   ): Promise<Result> {
-    return this.#ask(target, { type: 'ping', id }, { signal, once, visit, events: this.#events }, read);
+    return this.#ask(target, pingOf(id), { signal, once, visit, events: this.#events }, read);
   }
 
   /**
@@ -62,7 +62,7 @@ export class RpcClient {
       onFailed: (_contact, fault, askedAt) => this.#events.onFailed(contact.addresses, fault, askedAt),
     };
     const options = { once: true, atAddress: true, events };
-    return this.#ask<Pong, Pong>(contact, { type: 'ping', id: contact.idBytes }, options, asItIs);
+    return this.#ask<Pong, Pong>(contact, pingOf(contact.idBytes), options, asItIs);
   }
 
   /**
@@ -75,7 +75,7 @@ export class RpcClient {
     { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
   ): Promise<Pong> {
     const further = { signal, furtherMs: limits.requestFirstMs };
-    return this.#ask<Pong, Pong>(relay, { type: 'ping', id }, further, asItIs);
+    return this.#ask<Pong, Pong>(relay, pingOf(id), further, asItIs);
   }
 
   /** Asks a host which of the claims are true. `own`: the id of this node, which the host cannot have. `read` and @throws as `ping`. */
@@ -86,7 +86,7 @@ export class RpcClient {
     read: (pong: Pong, session: Session) => Result,
   ): Promise<Result> {
     const options = { once: true, visit: true, events: this.#events };
-    return this.#ask(host, { type: 'ping', id: own, claims }, options, read);
+    return this.#ask(host, pingOf(own, claims), options, read);
   }
 
   /**
@@ -104,13 +104,10 @@ export class RpcClient {
       const at = extra?.findIndex(([other]) => other === tag) ?? -1;
       return at < 0 ? undefined : (extra as Part[]).splice(at, 1)[0]?.[1];
     };
-    // No claim to confirm: the answer leaves out the contact, which is longer than all the rest.
-    return this.#ask(
-      peer,
-      { type: 'ping', id: peer.idBytes, claims: [], extra },
-      { signal, anew, visit, once: visit, trustsCaller: true, events: visit ? undefined : this.#events },
-      read,
-    );
+    const events = visit ? undefined : this.#events;
+    const options = { signal, anew, visit, once: visit, trustsCaller: true, events };
+    // With an empty list of claims the PONG omits the contact, which is most of its size.
+    return this.#ask(peer, pingOf(peer.idBytes, [], extra), options, read);
   }
 
   /** Asks for the nodes closest to a target, and for the target itself. `read` and @throws as `ping`. */
@@ -120,20 +117,7 @@ export class RpcClient {
     { signal, once }: RequestOptions = NO_OPTIONS,
     read: (nodes: Nodes, session: Session) => Result = asItIs,
   ): Promise<Result> {
-    const { target: wanted, announced = NONE, withdrawn = NONE, exactWillDo = false } = query;
-    const { isJoining = false, handedOver, afterMark } = query;
-    const type = 'findNode';
-    const asked = {
-      type,
-      target: wanted,
-      announced,
-      withdrawn,
-      exactWillDo,
-      isJoining,
-      handedOver,
-      afterMark,
-    } as const;
-    return this.#ask(target, asked, { signal, once, events: this.#events }, read);
+    return this.#ask(target, findNodeOf(query, false), { signal, once, events: this.#events }, read);
   }
 
   /** Asks a node to look for an id on our behalf. It counts neither for nor against the node. @throws as `ping`. */
@@ -142,9 +126,8 @@ export class RpcClient {
     target: Target,
     { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
   ): Promise<Nodes> {
-    const asked = { type: 'findNode', target, announced: NONE, withdrawn: NONE, onBehalf: true } as const;
     const further = { signal, furtherMs: limits.onBehalfMs };
-    return this.#ask<Nodes, Nodes>(bridge, asked, further, asItIs);
+    return this.#ask<Nodes, Nodes>(bridge, findNodeOf({ target }, true), further, asItIs);
   }
 
   #ask<Answer extends Pong | Nodes, Result>(
@@ -157,4 +140,23 @@ export class RpcClient {
       new TargetQuestion(this.#pool, target, asked, options, read, resolve, reject).start();
     });
   }
+}
+
+function pingOf(id: Uint8Array, claims?: readonly Claim[], extra?: readonly Part[]): Asked {
+  return { type: 'ping', requestId: 0, id, claims, extra };
+}
+
+function findNodeOf(query: NodesQuery, onBehalf: boolean): Asked {
+  return {
+    type: 'findNode',
+    requestId: 0,
+    target: query.target,
+    announced: query.announced ?? NONE,
+    withdrawn: query.withdrawn ?? NONE,
+    onBehalf,
+    exactWillDo: query.exactWillDo ?? false,
+    isJoining: query.isJoining ?? false,
+    handedOver: query.handedOver,
+    afterMark: query.afterMark,
+  };
 }

@@ -4,14 +4,14 @@ import { DisgoverError, isContactRefused, RequestRefused } from '../../base/erro
 import { limits } from '../../base/limits.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { FindNode, Nodes, Ping, Pong, Request } from '../../base/wire/messages.js';
+import type { Nodes, Pong, Request } from '../../base/wire/messages.js';
 import type { DialTarget } from '../session/dial-policy.js';
 import type { PendingOptions, Question } from '../session/pending-requests.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';
 
-/** The request but for its id. */
-export type Asked = Omit<Ping, 'requestId'> | Omit<FindNode, 'requestId'>;
+/** A request whose id is set each time it is sent. */
+export type Asked = Request & { requestId: number };
 
 export interface ClientEvents {
   /** The target has answered, over the session. */
@@ -50,13 +50,8 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
   readonly expects: Answer['type'];
   readonly signal: Abortable | undefined;
   readonly furtherMs: number;
-  readonly #once: boolean;
-  readonly #atAddress: boolean;
-  readonly #anew: boolean;
-  readonly #isVisit: boolean;
-  readonly #trustsCaller: boolean;
+  readonly #options: AskOptions;
   readonly #pool: SessionPool;
-  readonly #events: ClientEvents | undefined;
   readonly #target: DialTarget;
   readonly #asked: Asked;
   readonly #read: (answer: Answer, session: Session) => Result;
@@ -78,17 +73,11 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     resolve: (result: Result) => void,
     reject: (reason: unknown) => void,
   ) {
-    const { signal, furtherMs = 0, once = false, atAddress = false, events } = options;
     this.expects = (asked.type === 'ping' ? 'pong' : 'nodes') as Answer['type'];
-    this.signal = signal;
-    this.furtherMs = furtherMs;
-    this.#once = once;
-    this.#atAddress = atAddress;
-    this.#anew = options.anew ?? false;
-    this.#isVisit = options.visit ?? false;
-    this.#trustsCaller = options.trustsCaller ?? false;
+    this.signal = options.signal;
+    this.furtherMs = options.furtherMs ?? 0;
+    this.#options = options;
     this.#pool = pool;
-    this.#events = events;
     this.#target = target;
     this.#asked = asked;
     this.#read = read;
@@ -99,40 +88,24 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
 
   /** Asks over the open session, or dials. */
   start(): void {
-    if (this.#anew) return void this.#dial();
-    const session = this.#openSession() ?? (this.#isVisit ? this.#pool.visitTo(this.#target) : undefined);
+    const { anew, visit } = this.#options;
+    if (anew) return void this.#dial();
+    const session = this.#openSession() ?? (visit ? this.#pool.visitTo(this.#target) : undefined);
     this.#isReused = session !== undefined;
     if (session === undefined) void this.#dial();
     else this.#askOver(session);
   }
 
   #openSession(): Session | undefined {
-    if (this.#atAddress) return this.#pool.getAt(this.#target as EncodedContact);
-    if (this.#trustsCaller) return this.#pool.withProcess(this.#target as EncodedContact);
+    if (this.#options.atAddress) return this.#pool.getAt(this.#target as EncodedContact);
+    if (this.#options.trustsCaller) return this.#pool.withProcess(this.#target as EncodedContact);
     return this.#pool.get(this.#target);
   }
 
   message(requestId: number): Request {
     this.#heardAt = this.#session?.lastUsedAt ?? 0;
-    const { type } = this.#asked;
-    if (type === 'ping') {
-      const { id, claims, extra } = this.#asked;
-      return { type, requestId, id, claims, extra };
-    }
-    const { target, announced, withdrawn, onBehalf = false, exactWillDo = false } = this.#asked;
-    const { isJoining = false, handedOver, afterMark } = this.#asked;
-    return {
-      type,
-      requestId,
-      target,
-      announced,
-      withdrawn,
-      onBehalf,
-      exactWillDo,
-      isJoining,
-      handedOver,
-      afterMark,
-    };
+    this.#asked.requestId = requestId;
+    return this.#asked;
   }
 
   onAnswer(answer: Answer): void {
@@ -141,12 +114,12 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     if (session.isGuest && !(this.#asked.type === 'ping' && this.#asked.claims?.length === 0))
       return this.#fail(new DisgoverError('GUEST', 'the peer is only a guest at this node'));
     try {
-      this.#events?.onAnswered(this.#target, session);
+      this.#options.events?.onAnswered(this.#target, session);
       this.#resolve(this.#read(answer, session));
     } catch (fault) {
       this.#reject(fault);
     }
-    if (this.#once && !this.#isReused) this.#session?.closeAfterOne();
+    if (this.#options.once && !this.#isReused) this.#session?.closeAfterOne();
   }
 
   onFailure(reason: unknown): void {
@@ -172,7 +145,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     this.#isReused = false;
     this.#session = undefined;
     try {
-      this.#askOver(await this.#pool.dial(this.#target, this.signal, mostMs, this.#isVisit));
+      this.#askOver(await this.#pool.dial(this.#target, this.signal, mostMs, this.#options.visit));
     } catch (fault) {
       this.#fail(fault);
     }
@@ -184,7 +157,8 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
   }
 
   #fail(reason: unknown): void {
-    if (this.#events !== undefined && this.#counts(reason)) this.#tell(this.#events, reason);
+    const { events } = this.#options;
+    if (events !== undefined && this.#counts(reason)) this.#report(events, reason);
     this.#reject(reason);
   }
 
@@ -194,7 +168,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     return reason.code !== 'ERR_CLOSED' && reason.code !== 'ERR_BUSY';
   }
 
-  #tell(events: ClientEvents, fault: DisgoverError): void {
+  #report(events: ClientEvents, fault: DisgoverError): void {
     // A node in good health may refuse a contact, or be busy.
     const isBusy = fault instanceof RequestRefused && fault.code === 'ERR_RATE_LIMITED';
     if (isBusy || isContactRefused(fault)) events.onAnswered(this.#target, this.#session as Session);

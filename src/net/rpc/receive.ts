@@ -27,149 +27,123 @@ export interface ReceiveParts extends PingParts, FindNodeParts {
   onFault(fault: unknown): void;
 }
 
-export type Receive = (session: Session, frame: Uint8Array) => void;
+type Extra = readonly Part[] | undefined;
 
-export function makeReceive(deps: ReceiveParts): Receive {
-  // Of the frame at hand, what is for extensions.
-  let extra: Part[] | undefined;
-  // A visitor may ask an extension that it does not have itself.
-  let isVisitor = false;
-  const onUnknownPart = (tag: number, bytes: Uint8Array) => {
-    if (!isVisitor && !deps.extensions?.has(tag)) return deps.onUnknownPart();
-    extra ??= [];
-    extra.push([tag, bytes.slice()]);
-  };
-  return (session, frame) => {
-    extra = undefined;
-    isVisitor = session.isVisit && session.isDialled;
-    const message = decode(frame, onUnknownPart);
-    const parts = session.isProved ? extra : undefined;
+export class Receiver {
+  readonly #parts: ReceiveParts;
+  /** The extension parts of the frame that is being decoded. */
+  #extra: Part[] | undefined;
+  /** Whether that frame came on a visit that we dialled. A visitor may ask an extension that it lacks. */
+  #isVisitor = false;
+
+  constructor(parts: ReceiveParts) {
+    this.#parts = parts;
+  }
+
+  receive(session: Session, frame: Uint8Array): void {
+    this.#extra = undefined;
+    this.#isVisitor = session.isVisit && session.isDialled;
+    const message = decode(frame, this.#onUnknownPart);
+    const extra = session.isProved ? this.#extra : undefined;
     switch (message.type) {
       case 'ping':
       case 'findNode':
-        return onRequest(session, message, parts, deps);
+        return this.#onRequest(session, message, extra);
       case 'pong':
       case 'nodes':
       case 'error':
-        return onReply(session, message, parts, deps);
+        return this.#onReply(session, message, extra);
       case 'proof':
-        return refuseSession(session, new Refusal('BAD_FRAME', 'a PROOF that nobody waits for'), deps);
+        return session.refuse('BAD_FRAME', 'an unexpected PROOF');
       case 'hello':
-        return refuseSession(session, new Refusal('UNEXPECTED_HELLO', 'a second HELLO'), deps);
+        return session.refuse('UNEXPECTED_HELLO', 'a second HELLO');
       case 'close':
         return session.endByPeer(message.code);
       case 'bad':
-        return onBadFrame(session, message, deps);
+        return this.#onBadFrame(session, message);
     }
+  }
+
+  readonly #onUnknownPart = (tag: number, bytes: Uint8Array): void => {
+    if (!this.#isVisitor && !this.#parts.extensions?.has(tag)) return this.#parts.onUnknownPart();
+    this.#extra ??= [];
+    this.#extra.push([tag, bytes.slice()]);
   };
-}
 
-function onRequest(
-  session: Session,
-  request: Request,
-  parts: readonly Part[] | undefined,
-  deps: ReceiveParts,
-): void {
-  const { requestId } = request;
-  if (requestId <= session.lastRequestId) {
-    const refusal = new Refusal('BAD_REQUEST_ID', `${requestId} after ${session.lastRequestId}`);
-    return refuseRequest(session, requestId, refusal, deps);
+  #onRequest(session: Session, request: Request, extra: Extra): void {
+    const parts = this.#parts;
+    const { requestId: id, type } = request;
+    if (id <= session.lastRequestId)
+      return this.#refuse(session, id, new Refusal('BAD_REQUEST_ID', `${id} after ${session.lastRequestId}`));
+    session.lastRequestId = id;
+    const isWrite = type === 'findNode' && isAnnouncing(request);
+    if (isWrite && !session.isProved)
+      return this.#refuse(session, id, new Refusal('PROOF_REQUIRED', 'an announce before PROOF'));
+    // An unproved peer needs no rate limit: its session ends after a few frames.
+    const excess = session.isProved ? parts.excess(request, session) : undefined;
+    if (excess !== undefined) return void this.#answerLater(session, id, excess, undefined);
+    if (session.isGuest && (isWrite || !session.isReader)) {
+      if (type === 'ping' && extra !== undefined)
+        return this.#answer(session, id, { type: 'pong', requestId: id }, extra);
+      const detail = session.isReader ? 'a reader cannot register' : 'a guest may only ask extensions';
+      return this.#refuse(session, id, new Refusal('GUEST', detail));
+    }
+    try {
+      const reply =
+        type === 'ping' ? answerPing(request, session, parts) : answerFindNode(request, session, parts);
+      if (reply instanceof Promise) void this.#answerLater(session, id, reply, extra);
+      else this.#answer(session, id, reply, extra);
+    } catch (error) {
+      this.#fail(session, id, error);
+    }
   }
-  session.lastRequestId = requestId;
-  if (!session.isProved && request.type === 'findNode' && isAnnouncing(request)) {
-    const refusal = new Refusal('PROOF_REQUIRED', 'what a stranger announces');
-    return refuseRequest(session, requestId, refusal, deps);
+
+  /** If the session has ended meanwhile, `Session.send` drops the reply. */
+  async #answerLater(session: Session, requestId: number, reply: Promise<Reply | Refusal>, extra: Extra) {
+    try {
+      this.#answer(session, requestId, await reply, extra);
+    } catch (error) {
+      this.#fail(session, requestId, error);
+    }
   }
-  // A stranger ends after a few frames.
-  const excess = session.isProved ? deps.excess(request, session) : undefined;
-  if (excess !== undefined) return void answerLater(session, requestId, excess, undefined, deps);
-  const isRead = session.isReader && (request.type === 'ping' || !isAnnouncing(request));
-  if (session.isGuest && !isRead) {
-    const isForExtensions = request.type === 'ping' && parts !== undefined;
-    const refusal = new Refusal(
-      'GUEST',
-      session.isReader ? 'a reader cannot register' : 'a guest asks extensions alone',
-    );
-    return answer(session, requestId, isForExtensions ? { type: 'pong', requestId } : refusal, parts, deps);
+
+  #answer(session: Session, requestId: number, reply: Reply | Refusal, extra: Extra): void {
+    if (reply instanceof Refusal) this.#refuse(session, requestId, reply);
+    else if (extra === undefined) session.send(reply);
+    else this.#parts.extensions?.answer(session, reply, extra);
   }
-  try {
-    const reply =
-      request.type === 'ping' ? answerPing(request, session, deps) : answerFindNode(request, session, deps);
-    if (reply instanceof Promise) void answerLater(session, requestId, reply, parts, deps);
-    else answer(session, requestId, reply, parts, deps);
-  } catch (fault) {
-    onFault(session, requestId, fault, deps);
+
+  #refuse(session: Session, requestId: number, refusal: Refusal): void {
+    this.#parts.onRefused(session, refusal);
+    // Errors of our own arbiter are not disclosed to the peer.
+    const code = refusal.code.startsWith('ARBITER') ? 'INTERNAL' : refusal.code;
+    session.send({ type: 'error', requestId, code });
   }
-}
 
-/** What is for a session that has ended meanwhile goes nowhere. */
-async function answerLater(
-  session: Session,
-  requestId: number,
-  reply: Promise<Reply | Refusal>,
-  parts: readonly Part[] | undefined,
-  deps: ReceiveParts,
-): Promise<void> {
-  try {
-    answer(session, requestId, await reply, parts, deps);
-  } catch (fault) {
-    onFault(session, requestId, fault, deps);
+  #fail(session: Session, requestId: number, error: unknown): void {
+    this.#parts.onFault(error);
+    session.send({ type: 'error', requestId, code: 'INTERNAL' });
   }
-}
 
-function answer(
-  session: Session,
-  requestId: number,
-  reply: Reply | Refusal,
-  parts: readonly Part[] | undefined,
-  deps: ReceiveParts,
-): void {
-  if (reply instanceof Refusal) refuseRequest(session, requestId, reply, deps);
-  else if (parts === undefined) session.send(reply);
-  else deps.extensions?.answer(session, reply, parts);
-}
+  #onReply(session: Session, reply: Reply, extra: Extra): void {
+    const whole = extra === undefined || reply.type === 'error' ? reply : { ...reply, extra };
+    if (!session.pending.settle(whole)) return this.#onUnsolicited(session, reply.requestId);
+    // `askExtension` has already removed its own part from `extra`.
+    if (extra !== undefined) this.#parts.extensions?.hear(session, extra);
+  }
 
-function onFault(session: Session, requestId: number, fault: unknown, deps: ReceiveParts): void {
-  deps.onFault(fault);
-  session.send({ type: 'error', requestId, code: 'INTERNAL' });
-}
+  #onBadFrame(session: Session, { of, code, detail, requestId }: BadFrame): void {
+    if (of === 'other' || requestId === undefined) return session.refuse(code, detail);
+    const refusal = new Refusal(code, detail);
+    if (of === 'request') return this.#refuse(session, requestId, refusal);
+    this.#parts.onRefused(session, refusal);
+    if (!session.pending.fail(requestId, DisgoverError.from(refusal)))
+      this.#onUnsolicited(session, requestId);
+  }
 
-function onReply(
-  session: Session,
-  reply: Reply,
-  parts: readonly Part[] | undefined,
-  deps: ReceiveParts,
-): void {
-  const isAwaited = session.pending.settle(
-    parts === undefined || reply.type === 'error' ? reply : { ...reply, extra: parts },
-  );
-  if (!isAwaited) return onUnsolicited(session, reply.requestId, deps);
-  // Without what the question itself has taken.
-  if (parts !== undefined) deps.extensions?.hear(session, parts);
-}
-
-function onBadFrame(session: Session, { of, code, detail, requestId }: BadFrame, deps: ReceiveParts): void {
-  const refusal = new Refusal(code, detail);
-  if (of === 'other' || requestId === undefined) return refuseSession(session, refusal, deps);
-  if (of === 'request') return refuseRequest(session, requestId, refusal, deps);
-  deps.onRefused(session, refusal);
-  if (!session.pending.fail(requestId, DisgoverError.from(refusal))) onUnsolicited(session, requestId, deps);
-}
-
-function onUnsolicited(session: Session, requestId: number, deps: ReceiveParts): void {
-  const refusal = new Refusal('UNSOLICITED_REPLY', `nobody waits for ${requestId}`);
-  if (++session.unsolicitedReplies > limits.unsolicitedReplies) return refuseSession(session, refusal, deps);
-  deps.onRefused(session, refusal);
-}
-
-function refuseRequest(session: Session, requestId: number, refusal: Refusal, deps: ReceiveParts): void {
-  deps.onRefused(session, refusal);
-  // What our own arbiter does wrong is for us to know.
-  const code = refusal.code.startsWith('ARBITER') ? 'INTERNAL' : refusal.code;
-  session.send({ type: 'error', requestId, code });
-}
-
-function refuseSession(session: Session, refusal: Refusal, deps: ReceiveParts): void {
-  deps.onRefused(session, refusal);
-  session.close(refusal.code, refusal.detail);
+  #onUnsolicited(session: Session, requestId: number): void {
+    const detail = `no request has the id ${requestId}`;
+    if (++session.unsolicitedReplies > limits.unsolicitedReplies) session.refuse('UNSOLICITED_REPLY', detail);
+    else this.#parts.onRefused(session, new Refusal('UNSOLICITED_REPLY', detail));
+  }
 }

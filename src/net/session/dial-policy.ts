@@ -10,6 +10,7 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import type { DialGuard, TransportInfo } from '../../base/contracts/transport.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { DialRate } from './dial-rate.js';
@@ -68,8 +69,8 @@ export class DialPolicy {
   readonly #rules: DialRules;
   // What the application named itself: the objects, so that nobody else can name the same (a node that was found, see isGiven).
   readonly #given = new WeakSet<DialTarget>();
-  // Where seeds were found. Bounded by limits.ownAddresses, oldest first: a name may lead elsewhere each time.
-  readonly #homes = new Set<Home>();
+  // The networks of the seeds. Bounded, because a seed's name may resolve to another network each time.
+  readonly #homes = new LatestMap<Home, true>(limits.ownAddresses);
   readonly #addresses: DialRate;
   readonly #prefixes: DialRate;
 
@@ -78,16 +79,9 @@ export class DialPolicy {
     const randomBytes = (count: number) => runtime.randomBytes(count);
     this.#parts = parts;
     this.#rules = dial;
-    this.#addresses = new DialRate({
-      most: limits.dialsPerAddressPerMinute,
-      windowMs: MINUTE_MS,
-      randomBytes,
-    });
-    this.#prefixes = new DialRate({
-      most: limits.dialsPerPrefixPerSecond * PREFIX_WINDOW_S,
-      windowMs: PREFIX_WINDOW_S * 1_000,
-      randomBytes,
-    });
+    this.#addresses = new DialRate(limits.dialsPerAddressPerMinute, MINUTE_MS, randomBytes);
+    const dialsPerPrefix = limits.dialsPerPrefixPerSecond * PREFIX_WINDOW_S;
+    this.#prefixes = new DialRate(dialsPerPrefix, PREFIX_WINDOW_S * 1_000, randomBytes);
   }
 
   /** How much is remembered of strangers that were dialled. */
@@ -123,9 +117,10 @@ export class DialPolicy {
       },
       checkAddress: (text, port) => {
         const found = new Destination(text, port);
-        if (found.isIn(this.#rules.deny)) throw found.deniedByUs();
+        if (found.isIn(this.#rules.deny))
+          throw new DisgoverError('DIAL_DENIED', `by dial.deny: ${endpoint(found.text, port)}`);
         // Wherever a seed is, its neighbours are too. A name is known to lead there once it has been resolved.
-        if (isSeed && HOMES.has(found.range.scope)) this.#rememberHome(found.home);
+        if (isSeed && HOMES.has(found.range.scope)) this.#homes.set(found.home, true);
         if (!isGiven && !isSeed) this.#checkPlace(found);
         if (!isGiven && !this.#isTrusted(target, found)) this.#checkRate(found);
       },
@@ -157,13 +152,6 @@ export class DialPolicy {
     return this.#own.some(
       ({ host = '' }) => isLiteral(host) && new Destination(host, FIRST_FREE_PORT).home === home,
     );
-  }
-
-  #rememberHome(home: Home): void {
-    const [oldest] = this.#homes;
-    if (this.#homes.size >= limits.ownAddresses && oldest !== undefined && !this.#homes.has(home))
-      this.#homes.delete(oldest);
-    this.#homes.add(home);
   }
 
   /** Whether this node has no reason to trust a peer at the host. */
@@ -231,9 +219,5 @@ class Destination {
   denied(why: string): DisgoverError {
     const where = endpoint(this.text, this.port);
     return new DisgoverError('DIAL_DENIED', `${why}: ${where} (allow it by the option \`dial\`)`);
-  }
-
-  deniedByUs(): DisgoverError {
-    return new DisgoverError('DIAL_DENIED', `by dial.deny: ${endpoint(this.text, this.port)}`);
   }
 }

@@ -4,23 +4,18 @@ import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { SaltedSlots } from './salted-slots.js';
 
-export interface DialRateOptions {
-  /** How often a place may be gone to within the window. */
-  readonly most: number;
-  readonly windowMs: number;
-  readonly randomBytes: (count: number) => Uint8Array;
-}
-
 /** Places that happen to share a slot are gone to less often, never more. */
 export class DialRate {
-  readonly #options: DialRateOptions;
+  readonly #maxDials: number;
+  readonly #windowMs: number;
   // When each slot was gone to, within its window. Bounded by limits.dialPrefixes, and each list by options.most.
   readonly #slots = new LazyMap<number, number[]>();
   readonly #places: SaltedSlots;
 
-  constructor(options: DialRateOptions) {
-    this.#options = options;
-    this.#places = new SaltedSlots(limits.dialPrefixes, options.randomBytes);
+  constructor(maxDials: number, windowMs: number, randomBytes: (count: number) => Uint8Array) {
+    this.#maxDials = maxDials;
+    this.#windowMs = windowMs;
+    this.#places = new SaltedSlots(limits.dialPrefixes, randomBytes);
   }
 
   get size(): number {
@@ -29,7 +24,7 @@ export class DialRate {
 
   /** Whether the place was gone to as often as it may be. */
   isSpent(place: string, now: number): boolean {
-    return this.#recent(this.#places.of(place), now).length >= this.#options.most;
+    return this.#recent(this.#places.of(place), now).length >= this.#maxDials;
   }
 
   count(place: string, now: number): void {
@@ -38,7 +33,6 @@ export class DialRate {
   }
 
   #recent(slot: number, now: number): readonly number[] {
-    const moments = this.#slots.get(slot) ?? [];
-    return moments.filter((moment) => moment > now - this.#options.windowMs);
+    return (this.#slots.get(slot) ?? []).filter((time) => time > now - this.#windowMs);
   }
 }

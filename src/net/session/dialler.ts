@@ -6,6 +6,7 @@ import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -55,8 +56,7 @@ export class Dialler {
   readonly #dials = new Map<string, Dial>();
   // A dial counts once, however many addresses it tries beside each other: at most limits.addressesInContact.
   readonly #turns = new Semaphore(limits.dials, limits.requestsInFlight, 'dials');
-  // Addresses that turned out to be ours. Bounded by limits.ownAddresses, oldest first.
-  readonly #ownAddresses = new Set<string>();
+  readonly #ownAddresses = new LatestMap<string, true>(limits.ownAddresses);
   #closed: DisgoverError | undefined;
 
   constructor(parts: DiallerParts) {
@@ -86,10 +86,7 @@ export class Dialler {
 
   /** The address has turned out to be our own: it is not dialled again. */
   rememberOwn(address: TransportInfo): void {
-    const [oldest] = this.#ownAddresses;
-    if (this.#ownAddresses.size >= limits.ownAddresses && oldest !== undefined)
-      this.#ownAddresses.delete(oldest);
-    this.#ownAddresses.add(addressKey(address));
+    this.#ownAddresses.set(addressKey(address), true);
   }
 
   /** Ends every dial. */

@@ -32,11 +32,9 @@ export class GroupSecrets {
       const wanted = `${SECRET_BYTES} bytes, their base64, or a list of these, [] for none`;
       throw new DisgoverError('BAD_OPTION', `secret: ${wanted}; got ${typeName(given)}`);
     }
-    if (given.length > limits.secrets)
-      throw new DisgoverError(
-        'BAD_OPTION',
-        `secret: at most ${limits.secrets} in a list, got ${given.length}`,
-      );
+    const { length } = given;
+    if (length > limits.secrets)
+      throw new DisgoverError('BAD_OPTION', `secret: at most ${limits.secrets} in a list, got ${length}`);
     this.#ring = given.map((secret) => (secret === null ? null : bytesOfSecret(secret)));
   }
 

@@ -125,12 +125,11 @@ export class Handshake {
     if (!this.announcesProof) return undefined;
     const ofIdentity = identity && (this.#keyed() ?? this.#signed(identity));
     const secret = this.#prove?.(this.#message('group', this.#side));
-    const proof: Proof = {
+    return encode({
       type: 'proof',
       ...(ofIdentity && { identity: ofIdentity }),
       ...(secret && { secret }),
-    };
-    return encode(proof).slice();
+    }).slice();
   }
 
   /** Takes the peer's PROOF: afterwards its id and its group are proved. */
@@ -158,7 +157,7 @@ export class Handshake {
   }
 
   #judgeIdentity({ identity }: Proof): Refusal | undefined {
-    const { key, exchangeKey, contact } = (this.#peer as { hello: Hello }).hello;
+    const { key, exchangeKey, contact } = this.#peerHello;
     if (key === undefined) return identity && new Refusal('BAD_SIGNATURE', 'a proof without a key');
     if (identity === undefined) return new Refusal('BAD_SIGNATURE', 'a key without its proof');
     const message = this.#message('identity', this.#otherSide);
@@ -173,22 +172,19 @@ export class Handshake {
       remembered !== undefined && exchangeKey !== undefined && equalBytes(remembered, exchangeKey);
     const secret = isKnown ? this.#context.peerKeys.secretWith(contact.id, exchangeKey) : undefined;
     if (secret !== undefined && isSameSecret(keyedHash(secret, message), identity.bytes)) return undefined;
-    return new Refusal(
-      'BAD_SIGNATURE',
-      isKnown ? 'a wrong keyed proof' : 'a keyed proof that was not offered',
-    );
+    const detail = isKnown ? 'a wrong keyed proof' : 'a keyed proof that was not offered';
+    return new Refusal('BAD_SIGNATURE', detail);
   }
 
   #judgeSecret({ secret }: Proof): Refusal | undefined {
-    const isGiven =
-      (this.#peer as { hello: Hello }).hello.provesSecret === (secret !== undefined || undefined);
+    const isGiven = this.#peerHello.provesSecret === (secret !== undefined || undefined);
     const isOurs = this.#context.secrets.accepts(secret, this.#message('group', this.#otherSide));
-    return isGiven && isOurs ? undefined : new Refusal('BAD_SECRET', 'the peer has another, or none');
+    return isGiven && isOurs ? undefined : new Refusal('BAD_SECRET', 'the peer has another secret, or none');
   }
 
   /** Where the peer remembers our exchange key, a hash is proof enough. */
   #keyed(): Proof['identity'] {
-    const { remembered, exchangeKey, contact } = (this.#peer as { hello: Hello }).hello;
+    const { remembered, exchangeKey, contact } = this.#peerHello;
     const { peerKeys } = this.#context;
     if (remembered === undefined || exchangeKey === undefined) return undefined;
     if (!equalBytes(remembered, peerKeys.exchangeKey)) return undefined;
@@ -201,6 +197,10 @@ export class Handshake {
     return { how: 'signed', bytes: identity.sign(this.#message('identity', this.#side)) };
   }
 
+  get #peerHello(): Hello {
+    return this.#peer?.hello as Hello;
+  }
+
   get #otherSide(): Side {
     return this.#side === 'dialler' ? 'dialled' : 'dialler';
   }
@@ -208,11 +208,7 @@ export class Handshake {
   /** What is proved: for what purpose, by which side, over which two HELLOs. */
   #message(purpose: 'identity' | 'group', side: Side): Uint8Array {
     this.#transcript ??= this.#hashHellos();
-    const label = utf8(`disgover 1 ${purpose} ${side}\n`);
-    const message = new Uint8Array(label.length + this.#transcript.length);
-    message.set(label);
-    message.set(this.#transcript, label.length);
-    return message;
+    return Uint8Array.of(...utf8(`disgover 1 ${purpose} ${side}\n`), ...this.#transcript);
   }
 
   /** SHA-256 over the HELLO of the dialler and that of the dialled, each behind its length (u32, big-endian). */

@@ -51,24 +51,19 @@ export function makeHello(
 export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   const { own, group, dialledId } = side;
   const { min, max } = protocolVersions;
-  if (hello.minVersion > max || hello.maxVersion < min) {
-    return new Refusal(
-      'VERSION_MISMATCH',
-      `we speak ${min}..${max}, peer ${hello.minVersion}..${hello.maxVersion}`,
-    );
-  }
+  const { minVersion, maxVersion } = hello;
+  if (minVersion > max || maxVersion < min)
+    return new Refusal('VERSION_MISMATCH', `we speak ${min}..${max}, peer ${minVersion}..${maxVersion}`);
   if (hello.group !== group)
-    return new Refusal('GROUP_MISMATCH', `the peer is of group ${quote(hello.group)}`);
+    return new Refusal('GROUP_MISMATCH', `the peer belongs to group ${quote(hello.group)}`);
   if (!side.mayBeTwin && equalBytes(hello.contact.idBytes, own.idBytes))
     return new Refusal('SELF_CONNECT', 'it is this node itself, or another with its key');
   const contact = hello.contact.parse();
   if (contact instanceof Refusal) return contact.within('HELLO');
-  if (dialledId !== undefined && hello.contact.id !== dialledId) {
+  if (dialledId !== undefined && hello.contact.id !== dialledId)
     return new Refusal('ID_MISMATCH', `dialled ${dialledId}, got ${hello.contact.id}`);
-  }
-  if (hello.expectedId !== undefined && !equalBytes(hello.expectedId, own.idBytes)) {
+  if (hello.expectedId !== undefined && !equalBytes(hello.expectedId, own.idBytes))
     return new Refusal('ID_MISMATCH', `the peer expected another id than ${own.id}`);
-  }
   return judgeProofParts(hello, side);
 }
 
@@ -76,10 +71,9 @@ function judgeProofParts(
   { key, contact, provesSecret }: Hello,
   { requiresIdentity, requiresSecret }: HelloSide,
 ): Refusal | undefined {
-  if (key !== undefined && idOfKey(key) !== contact.id) {
+  if (key !== undefined && idOfKey(key) !== contact.id)
     return new Refusal('ID_KEY_MISMATCH', `${contact.id} is not the id of the key`);
-  }
   if (requiresIdentity && key === undefined) return new Refusal('KEY_REQUIRED', 'the peer has no key');
-  if (requiresSecret && !provesSecret) return new Refusal('BAD_SECRET', 'the peer proves none');
+  if (requiresSecret && !provesSecret) return new Refusal('BAD_SECRET', 'the peer proves no secret');
   return undefined;
 }

@@ -5,6 +5,7 @@ import { agreeOn, exchangeKeyOf, keyedHash, type PrivateKey } from '#platform';
 import { binaryText, bytesOfBinaryText, utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 
 const LABEL = utf8('disgover 1 acquaintance\n');
 
@@ -18,8 +19,7 @@ interface PeerKeys {
 export class PeerKeyCache {
   readonly #seed: () => Uint8Array;
   #key: PrivateKey | undefined;
-  // The peer met last is last. Bounded by limits.acquaintances.
-  readonly #known = new Map<ContactId, PeerKeys>();
+  readonly #known = new LatestMap<ContactId, PeerKeys>(limits.acquaintances);
 
   /** `seed`: 32 random bytes, asked for once, by a node that has a key to sign with. */
   constructor(seed: () => Uint8Array) {
@@ -39,10 +39,7 @@ export class PeerKeyCache {
   remember(id: ContactId, exchangeKey: Uint8Array): void {
     const text = binaryText(exchangeKey);
     const known = this.#known.get(id);
-    this.#known.delete(id);
     this.#known.set(id, known?.exchangeKey === text ? known : { exchangeKey: text, secret: undefined });
-    const [oldest] = this.#known.keys();
-    if (this.#known.size > limits.acquaintances && oldest !== undefined) this.#known.delete(oldest);
   }
 
   /** The exchange key that the peer has signed, if it has. */

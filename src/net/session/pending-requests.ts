@@ -155,15 +155,13 @@ export class PendingRequests {
 
   /** Settles the request that the reply belongs to. False when it was never asked for: then nothing changes. */
   settle(reply: Reply): boolean {
+    if (reply.type === 'error') {
+      const { code, detail } = faultOfPeer(reply.code, 'error');
+      return this.fail(reply.requestId, new RequestRefused(code, detail));
+    }
     const pending = this.#inFlight(reply.requestId);
     if (pending === undefined) return this.#isLate(reply.requestId);
     const { question } = pending;
-    if (reply.type === 'error') {
-      this.#remove(pending);
-      const { code, detail } = faultOfPeer(reply.code, 'error');
-      question.onFailure(new RequestRefused(code, detail));
-      return true;
-    }
     if (reply.type !== question.expects) return false;
     this.#remove(pending);
     if (question.furtherMs === 0) {
@@ -290,7 +288,7 @@ export class PendingRequests {
 
   #faultOf({ requestId, isCut, sentAt, deadline }: Pending): DisgoverError {
     if (requestId === UNSENT || isCut)
-      return new DisgoverError('BUSY', `${this.size} requests to one peer: this one had its turn too late`);
+      return new DisgoverError('BUSY', `${this.size} requests to one peer: this one was queued too long`);
     return new DisgoverError('TIMEOUT', `no answer in ${Math.round(deadline - sentAt)} ms`);
   }
 

@@ -103,7 +103,7 @@ export class RateLimiter {
     return new Promise((resolve) => {
       this.#parts.alarms.after(REFUSED_AFTER_MS, () => {
         session.resume();
-        resolve(new Refusal('RATE_LIMITED', `more ${what} than its share`));
+        resolve(new Refusal('RATE_LIMITED', `too many ${what}`));
       });
     });
   }

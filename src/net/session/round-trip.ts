@@ -12,9 +12,14 @@ const LATE_FLOOR_MS = 20;
 const FIRST_LATE_MS = 250;
 
 export class RoundTrip {
+  readonly #onSample: ((ms: number) => void) | undefined;
   #smoothedMs: number | undefined;
   #variationMs = 0;
   #backOff = 1;
+
+  constructor(onSample?: (ms: number) => void) {
+    this.#onSample = onSample;
+  }
 
   /** A round trip that was measured. */
   learn(ms: number): void {
@@ -26,6 +31,7 @@ export class RoundTrip {
       this.#variationMs += BETA * (Math.abs(this.#smoothedMs - ms) - this.#variationMs);
       this.#smoothedMs += ALPHA * (ms - this.#smoothedMs);
     }
+    this.#onSample?.(ms);
   }
 
   /** A request was not answered in time. The next has twice as long (§5.5): a peer that has become slower would never be heard again. */
@@ -43,30 +49,11 @@ export class RoundTrip {
   /** Milliseconds after which the peer is slower than its usual: somebody else is asked meanwhile. */
   get lateMs(): number {
     if (this.#smoothedMs === undefined) return FIRST_LATE_MS;
-    return clamp(this.#smoothedMs + K * this.#variationMs, LATE_FLOOR_MS, limits.requestFirstMs);
+    return Math.min(Math.max(this.#smoothedMs + K * this.#variationMs, LATE_FLOOR_MS), limits.requestFirstMs);
   }
 
   /** The smoothed round trip, once there is one. */
   get ms(): number | undefined {
     return this.#smoothedMs;
   }
-}
-
-/** One that also tells each round trip. */
-export class ToldRoundTrip extends RoundTrip {
-  readonly #tell: (ms: number) => void;
-
-  constructor(tell: (ms: number) => void) {
-    super();
-    this.#tell = tell;
-  }
-
-  override learn(ms: number): void {
-    super.learn(ms);
-    this.#tell(ms);
-  }
-}
-
-function clamp(value: number, low: number, high: number): number {
-  return Math.min(Math.max(value, low), high);
 }

@@ -23,11 +23,7 @@ export class SaltedSlots {
   /** From 0 to `count` - 1. */
   of(name: string): number {
     this.#salt ??= this.#randomBytes(SALT_BYTES);
-    const text = utf8(name);
-    const salted = new Uint8Array(SALT_BYTES + text.length);
-    salted.set(this.#salt);
-    salted.set(text, SALT_BYTES);
-    const digest = sha256(salted);
+    const digest = sha256(Uint8Array.of(...this.#salt, ...utf8(name)));
     return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % this.#count;
   }
 }

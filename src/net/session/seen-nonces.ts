@@ -2,10 +2,10 @@
 
 import { binaryText } from '../../base/id/bytes.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 
 export class SeenNonces {
-  // Bounded by limits.noncesRemembered, oldest first.
-  readonly #seen = new Set<string>();
+  readonly #seen = new LatestMap<string, true>(limits.noncesRemembered);
 
   get size(): number {
     return this.#seen.size;
@@ -15,13 +15,7 @@ export class SeenNonces {
   add(nonce: Uint8Array): boolean {
     const text = binaryText(nonce);
     if (this.#seen.has(text)) return false;
-    this.#seen.add(text);
-    if (this.#seen.size > limits.noncesRemembered) this.#dropOldest();
+    this.#seen.set(text, true);
     return true;
-  }
-
-  #dropOldest(): void {
-    const [oldest] = this.#seen;
-    if (oldest !== undefined) this.#seen.delete(oldest);
   }
 }

@@ -7,7 +7,7 @@ import { DisgoverError } from '../../base/errors.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
+import { type Abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
@@ -137,14 +137,13 @@ export class SessionPool {
   accept(accepted: Link, type: string): void {
     const link = new GuardedLink(accepted, this.#host.onFault);
     if (this.#isClosed) return link.close();
-    if (this.#strangers.size >= limits.unprovedSessions)
-      oldestOfMost([...this.#strangers], ({ remote }) => hostOfEndpoint(remote))?.close(
-        'TOO_MANY_SESSIONS',
-        `more than ${limits.unprovedSessions} strangers`,
-      );
+    if (this.#strangers.size >= limits.unprovedSessions) {
+      const evicted = oldestOfMost([...this.#strangers], ({ remote }) => hostOfEndpoint(remote));
+      evicted?.close('TOO_MANY_SESSIONS', `more than ${limits.unprovedSessions} unfinished handshakes`);
+    }
     const session = new Session(link, type, this.#host);
     if (this.#host.mayConnect?.(link.remote) === false)
-      return session.close('RATE_LIMITED', 'more connections than its share');
+      return session.close('RATE_LIMITED', 'too many connections');
     this.#strangers.add(session);
     this.#start(session);
   }
@@ -158,16 +157,10 @@ export class SessionPool {
    */
   async dial(target: DialTarget, signal?: Abortable, mostMs?: number, isVisit = false): Promise<Session> {
     if (mostMs === undefined) return this.#dialler.dial(target, signal, isVisit);
-    const stop = new AbortScope();
-    const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
-    const late = new DisgoverError('DIAL_FAILED', `no link in ${mostMs} ms`);
-    const alarm = this.#host.alarms.after(mostMs, () => stop.abort(late));
-    try {
-      return await this.#dialler.dial(target, stop, isVisit);
-    } finally {
-      alarm.cancel();
-      removeAbort();
-    }
+    const reason = () => new DisgoverError('DIAL_FAILED', `no link in ${mostMs} ms`);
+    return withTimeout({ timers: this.#host.alarms, ms: mostMs, signal, reason }, (scope) =>
+      this.#dialler.dial(target, scope, isVisit),
+    );
   }
 
   /** The address is our own: it is not dialled. */
@@ -191,7 +184,7 @@ export class SessionPool {
     this.#start(session);
     // No fault of the peer.
     if (session.endedBy?.code === 'TOO_MANY_SESSIONS')
-      throw new DisgoverError('BUSY', `${limits.sessions} sessions, all waited for`);
+      throw new DisgoverError('BUSY', `${limits.sessions} sessions, all with requests in flight`);
     return session;
   }
 
@@ -214,11 +207,12 @@ export class SessionPool {
     this.#sessions.delete(session);
     this.#strangers.delete(session);
     this.#forgetDial(session);
-    const { peer, dialledAddress } = session;
+    const { peer, dialledAddress: address, dialledId: id } = session;
     if (peer !== undefined && forget(this.#byId, peer.id, session)) this.#useAnother(peer.id);
-    if (dialledAddress !== undefined) forget(this.#byAddress, addressKey(dialledAddress), session);
-    if (dialledAddress !== undefined)
-      forget(this.#visits, dialKey({ address: dialledAddress, id: session.dialledId }), session);
+    if (address !== undefined) {
+      forget(this.#byAddress, addressKey(address), session);
+      forget(this.#visits, dialKey({ address, id }), session);
+    }
     if (session.claimedNonce !== undefined) this.#findOurselves(session.claimedNonce);
     host.onClosed(session);
   }

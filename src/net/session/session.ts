@@ -174,14 +174,10 @@ export class Session implements Asking {
 
   /** Starts to read; a dialler says HELLO at once, so that its first request can follow in the same write. */
   start(): void {
-    this.#handshakeAlarm = this.#host.alarms.after(limits.handshakeMs, () =>
-      this.#refuse(
-        new Refusal(
-          'HANDSHAKE_TIMEOUT',
-          `no ${this.peer === undefined ? 'HELLO' : 'PROOF'} in ${limits.handshakeMs} ms`,
-        ),
-      ),
-    );
+    this.#handshakeAlarm = this.#host.alarms.after(limits.handshakeMs, () => {
+      const missing = this.peer === undefined ? 'HELLO' : 'PROOF';
+      this.refuse('HANDSHAKE_TIMEOUT', `no ${missing} in ${limits.handshakeMs} ms`);
+    });
     if (this.isDialled) this.#sendHello();
     this.#link.open({
       onFrame: (frame) => this.#onFrame(frame),
@@ -235,9 +231,8 @@ export class Session implements Asking {
     // What extensions say is for peers that are known.
     if (this.#isStrict || (message.type === 'ping' && message.extra !== undefined)) return false;
     if (!this.isDialled) return true;
-    if (message.type === 'findNode' && isAnnouncing(message)) {
+    if (message.type === 'findNode' && isAnnouncing(message))
       return !this.#handshake.announcesProof && this.#fitsEarly(frame);
-    }
     return this.#fitsEarly(frame);
   }
 
@@ -261,8 +256,7 @@ export class Session implements Asking {
     }
     this.#stuckAlarm ??= this.#host.alarms.after(limits.linkStuckMs, () => {
       this.#stuckAlarm = undefined;
-      if (this.#link.isCongested)
-        this.#refuse(new Refusal('SLOW_READER', `nothing read in ${limits.linkStuckMs} ms`));
+      if (this.#link.isCongested) this.refuse('SLOW_READER', `nothing read in ${limits.linkStuckMs} ms`);
     });
   }
 
@@ -284,29 +278,31 @@ export class Session implements Asking {
     if (--this.#pauses === 0 && this.#endedBy === undefined) this.#link.resume();
   }
 
-  /** Ends the session; the peer is told the code and nothing else. Idempotent. */
-  close(code: FaultCode, detail: string): void {
+  /** Ends the session. The peer receives only `sentCode`, never the detail. Idempotent. */
+  close(code: FaultCode, detail: string, sentCode = code): void {
     if (this.#endedBy !== undefined) return;
-    this.send({ type: 'close', code });
+    this.send({ type: 'close', code: sentCode });
     this.#end(new Refusal(code, detail));
     this.#link.close();
   }
 
-  /**
-   * Nothing came in while an answer was due. A link may die without a word: a firewall forgets it, or the other end loses power. What was
-   * asked fails with `ERR_TIMEOUT`.
-   */
-  endSilent(): void {
+  /** Reports a protocol violation or a rejection of the peer, and ends the session. */
+  refuse(code: FaultCode, detail: string): void {
     if (this.#endedBy !== undefined) return;
-    this.send({ type: 'close', code: 'IDLE' });
-    this.#end(new Refusal('TIMEOUT', 'nothing came in while an answer was due'));
-    this.#link.close();
+    this.#host.onRefused(this, new Refusal(code, detail));
+    this.close(code, detail);
+  }
+
+  /** Ends a link that died silently (a firewall dropped it, the peer lost power). Its requests time out. */
+  endSilent(): void {
+    this.close('TIMEOUT', 'nothing came in while an answer was due', 'IDLE');
   }
 
   /** Ends a session that was opened for one request, where neither side has asked for more. */
   closeAfterOne(): void {
     const { sent, size } = this.pending;
-    if (sent === 1 && size === 0 && this.lastRequestId === 0) this.close('IDLE', 'it was for one request');
+    if (sent === 1 && size === 0 && this.lastRequestId === 0)
+      this.close('IDLE', 'its one request is answered');
   }
 
   /** The peer has said CLOSE: nothing more is said. */
@@ -329,10 +325,14 @@ export class Session implements Asking {
       else if (this.peer === undefined) this.#onFirstFrame(frame);
       else this.#onEarlyFrame(frame);
     } catch (fault) {
-      // A fault of our own that a peer has found ends its session, and never the process.
-      this.#host.onFault(fault);
-      this.close('INTERNAL', 'a fault of this node');
+      this.#fail(fault);
     }
+  }
+
+  /** A bug that a peer triggers ends only its session, never the process. */
+  #fail(error: unknown): void {
+    this.#host.onFault(error);
+    this.close('INTERNAL', 'an internal error of this node');
   }
 
   #onFirstFrame(frame: Uint8Array): void {
@@ -342,12 +342,9 @@ export class Session implements Asking {
     const message = decode(frame, isHeard ? (tag, bytes) => parts.push([tag, bytes.slice()]) : undefined);
     if (parts.length > 0) extensions?.greeted(this, parts);
     if (message.type === 'close') return this.endByPeer(message.code);
-    if (message.type === 'bad' && message.of === 'other')
-      return this.#refuse(new Refusal(message.code, message.detail));
+    if (message.type === 'bad' && message.of === 'other') return this.refuse(message.code, message.detail);
     if (message.type !== 'hello')
-      return this.#refuse(
-        new Refusal('HELLO_EXPECTED', `got ${message.type === 'bad' ? message.of : message.type}`),
-      );
+      return this.refuse('HELLO_EXPECTED', `got ${message.type === 'bad' ? message.of : message.type}`);
     this.#onHello(message, frame);
   }
 
@@ -361,7 +358,7 @@ export class Session implements Asking {
       // A node that dialled the wrong id can then say in its error which one is here.
       if (refusal.code === 'ID_MISMATCH' && !this.isDialled) this.#sendHello();
       if (refusal.code === 'SELF_CONNECT') this.claimedNonce = hello.nonce;
-      return this.#refuse(refusal);
+      return this.refuse(refusal.code, refusal.detail);
     }
     if (!this.isDialled) this.#sendHello();
     const proof = this.#handshake.makeProof();
@@ -372,28 +369,22 @@ export class Session implements Asking {
 
   /** Between HELLO and the end of the handshake. */
   #onEarlyFrame(frame: Uint8Array): void {
-    if (frame[0] === Kind.proof && this.#handshake.awaitsProof) return this.#onProof(decode(frame));
+    if (frame[0] === Kind.proof && this.#handshake.awaitsProof)
+      return this.#onProof(decode(frame) as Proof | BadFrame);
     if (frame[0] === Kind.close || frame[0] === Kind.hello) return this.#host.onFrame(this, frame);
     // The dialled side proves itself at once.
-    if (this.isDialled) return this.#refuse(new Refusal('PROOF_REQUIRED', 'another frame came before it'));
-    if (++this.#receivedEarly >= limits.framesBeforeHello) {
-      const most = limits.framesBeforeHello;
-      return this.#refuse(
-        new Refusal('HELLO_EXPECTED', `more than ${most} frames before the peer is proved`),
-      );
-    }
+    if (this.isDialled) return this.refuse('PROOF_REQUIRED', 'another frame came before PROOF');
+    const max = limits.framesBeforeHello;
+    if (++this.#receivedEarly >= max)
+      return this.refuse('HELLO_EXPECTED', `more than ${max} frames before the peer is proved`);
     // In order, also where what the group asks for is changed meanwhile.
     if (this.#isStrict || this.#unread.length > 0) this.#unread.push(frame.slice());
     else this.#host.onFrame(this, frame);
   }
 
-  #onProof(proof: Proof | Message | BadFrame): void {
-    if (proof.type !== 'proof') {
-      const { code, detail } = proof as BadFrame;
-      return this.#refuse(new Refusal(code, detail));
-    }
-    const refusal = this.#handshake.receiveProof(proof);
-    if (refusal !== undefined) this.#refuse(refusal);
+  #onProof(proof: Proof | BadFrame): void {
+    const refusal = proof.type === 'proof' ? this.#handshake.receiveProof(proof) : proof;
+    if (refusal !== undefined) this.refuse(refusal.code, refusal.detail);
     else this.#onKnown();
   }
 
@@ -404,24 +395,21 @@ export class Session implements Asking {
     const { admit, extensions } = this.#host;
     if (this.#isTwin) {
       extensions?.metTwin?.(this);
-      return this.#refuse(new Refusal('SELF_CONNECT', 'it is another process with the key of this node'));
+      return this.refuse('SELF_CONNECT', 'it is another process with the key of this node');
     }
     if (admit === undefined) return this.#admitted();
     // Nothing is read meanwhile, so that nothing has to be kept; and nothing asked, so that the peer is not late.
     this.pause();
     this.pending.hold();
     this.#handshakeAlarm = this.#host.alarms.after(limits.admitMs, () =>
-      this.#refuse(new Refusal('NOT_ADMITTED', `no decision in ${limits.admitMs} ms`)),
+      this.refuse('NOT_ADMITTED', `no decision in ${limits.admitMs} ms`),
     );
-    this.#consult(admit).catch((fault) => {
-      this.#host.onFault(fault);
-      this.close('INTERNAL', 'a fault of this node');
-    });
+    this.#consult(admit).catch((error) => this.#fail(error));
   }
 
   async #consult(admit: Admit): Promise<void> {
     let isAdmitted = false;
-    let why = 'by the hook admit';
+    let why = 'by the admit hook';
     try {
       isAdmitted = (await admit((this.peer as EncodedContact).contact, { remote: this.remote })) === true;
     } catch (cause) {
@@ -429,7 +417,7 @@ export class Session implements Asking {
       this.#host.onFault(new DisgoverError('NOT_ADMITTED', why, { cause }));
     }
     if (this.#endedBy !== undefined) return;
-    if (!isAdmitted) return this.#refuse(new Refusal('NOT_ADMITTED', why));
+    if (!isAdmitted) return this.refuse('NOT_ADMITTED', why);
     this.#handshakeAlarm?.cancel();
     this.pending.release();
     this.#admitted();
@@ -440,7 +428,7 @@ export class Session implements Asking {
   #admitted(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
     if (admission !== 'member' && admission !== 'guest' && admission !== 'reader')
-      return this.#refuse(new Refusal(admission, reasons[admission] ?? 'by an extension'));
+      return this.refuse(admission, reasons[admission] ?? 'by an extension');
     this.isGuest = admission !== 'member';
     this.isReader = admission === 'reader';
     this.#open();
@@ -450,13 +438,8 @@ export class Session implements Asking {
   judge(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
     if (admission === (this.isReader ? 'reader' : this.isGuest ? 'guest' : 'member')) return;
-    if (admission !== 'member')
-      return this.#refuse(
-        new Refusal(
-          admission === 'guest' || admission === 'reader' ? 'NOT_ADMITTED' : admission,
-          'it is no member any more',
-        ),
-      );
+    const code = admission === 'guest' || admission === 'reader' ? 'NOT_ADMITTED' : admission;
+    if (code !== 'member') return this.refuse(code, 'the peer is no longer a member');
     this.isGuest = false;
     this.isReader = false;
     this.#host.onMember(this);
@@ -502,14 +485,8 @@ export class Session implements Asking {
   /** From the first byte of a frame to the last: bytes that trickle do not extend it. */
   #onPartialFrame(): void {
     this.#frameAlarm ??= this.#host.alarms.after(limits.frameMs, () =>
-      this.#refuse(new Refusal('FRAME_TIMEOUT', `a frame took longer than ${limits.frameMs} ms`)),
+      this.refuse('FRAME_TIMEOUT', `a frame took longer than ${limits.frameMs} ms`),
     );
-  }
-
-  #refuse(refusal: Refusal): void {
-    if (this.#endedBy !== undefined) return;
-    this.#host.onRefused(this, refusal);
-    this.close(refusal.code, refusal.detail);
   }
 
   #onClose(reason: LinkCloseReason | undefined): void {

@@ -47,7 +47,7 @@ const findNode = (requestId: number, fields: Record<string, unknown> = {}): Mess
     ...fields,
   }) as Message;
 
-describe('makeReceive', () => {
+describe('Receiver', () => {
   context('when a request comes', () => {
     it('answers it, each by its own id', async () => {
       const { tell } = await greeted();

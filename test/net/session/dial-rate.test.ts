@@ -3,9 +3,9 @@ import { limits } from '../../../src/base/limits.js';
 import { DialRate } from '../../../src/net/session/dial-rate.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 
-function rate(most = 2, windowMs = 1_000): DialRate {
+function rate(maxDials = 2, windowMs = 1_000): DialRate {
   const runtime = new VirtualRuntime();
-  return new DialRate({ most, windowMs, randomBytes: (count) => runtime.randomBytes(count) });
+  return new DialRate(maxDials, windowMs, (count) => runtime.randomBytes(count));
 }
 
 describe('DialRate', () => {
@@ -38,11 +38,7 @@ describe('DialRate', () => {
   it('spreads places by a salt of its own, so that nobody can tell which share a slot', () => {
     const shared = (seed: number) => {
       const runtime = new VirtualRuntime({ seed });
-      const places = new DialRate({
-        most: 1,
-        windowMs: 1,
-        randomBytes: (count) => runtime.randomBytes(count),
-      });
+      const places = new DialRate(1, 1, (count) => runtime.randomBytes(count));
       places.count('victim', 0);
       const others = Array.from({ length: 4 * limits.dialPrefixes }, (_, i) => `other-${i}`);
       return others.filter((other) => places.isSpent(other, 0)).join();

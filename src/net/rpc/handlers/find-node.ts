@@ -7,7 +7,7 @@ import { compareDistance } from '../../../base/id/distance.js';
 import { type Key, keyOf } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { FindNode, HandedOver, Nodes, Target } from '../../../base/wire/messages.js';
+import type { FindNode, HandedOver, Nodes } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 import { type Taken, type TakeParts, takeAnnounced } from './take-announced.js';
 
@@ -42,22 +42,15 @@ export interface FindNodeParts extends TakeParts {
   handedOver(contacts: readonly HandedOver[]): void;
 }
 
-export function answerFindNode(
-  request: FindNode,
-  session: Session,
-  parts: FindNodeParts,
-): Nodes | Refusal | Promise<Nodes | Refusal> {
+type Answer = Nodes | Refusal | Promise<Nodes | Refusal>;
+
+export function answerFindNode(request: FindNode, session: Session, parts: FindNodeParts): Answer {
   const taken = takeAnnounced(request, session, parts);
   if (taken instanceof Promise) return taken.then((later) => answerWith(later, request, session, parts));
   return answerWith(taken, request, session, parts);
 }
 
-function answerWith(
-  before: Taken,
-  request: FindNode,
-  session: Session,
-  parts: FindNodeParts,
-): Nodes | Refusal | Promise<Nodes | Refusal> {
+function answerWith(before: Taken, request: FindNode, session: Session, parts: FindNodeParts): Answer {
   if (before instanceof Refusal) return before;
   const { target } = request;
   if (request.isJoining && !session.isGuest) parts.joined(session);
@@ -82,7 +75,7 @@ function nodesOf(
   exact: Exact | undefined,
   before: readonly EncodedContact[],
 ): Nodes {
-  const key = keyIn(target);
+  const key = 'id' in target ? keyOf(target.id) : target.key;
   const nearest = parts.closest(key, parts.k + 1, session);
   const others = nearest.filter(({ id }) => id !== session.peer?.id);
   // A node that was a holder once says by its closer neighbours that it is none any more. The asker may be one of them.
@@ -103,10 +96,6 @@ function nodesOf(
     ...(parts.isUnreached(session) && { unreached: true }),
     ...(mark !== undefined && { mark }),
   };
-}
-
-function keyIn(target: Target): Key {
-  return 'id' in target ? keyOf(target.id) : target.key;
 }
 
 /** As many as leave room in the frame, first ones first. */
