@@ -1,4 +1,4 @@
-// What an application imports.
+// The main entry point of the package.
 
 export type {
   CallOptions,

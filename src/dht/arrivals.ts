@@ -1,5 +1,5 @@
-// Nodes that come to this one at the same moment, and ask for their neighbours: they are each other's. None of them can be named before it has
-// answered at its address, so the answer to each waits until those that came before it are known.
+// Lets nodes that join through this one at the same time learn of each other. A node is named only after its
+// address is verified, so each self-lookup waits until the earlier joiners are verified.
 
 import { equalBytes } from '../base/id/bytes.js';
 import type { Alarms } from '../base/runtime/alarms.js';
@@ -10,23 +10,23 @@ import type { Session } from '../net/session/session.js';
 
 export interface ArrivalsParts {
   readonly alarms: Alarms;
-  /** Resolves once the nodes that are being asked at their address have answered, or have not. */
+  /** Resolves when the running address verifications have ended. */
   readonly checks: () => Promise<void>;
 }
 
-/** Addresses where nothing answers must not keep anybody waiting, and a seed answers before the next one is tried. */
+/** The longest wait. A dead address must not delay a join, nor make the joiner try its next seed. */
 const PATIENCE_MS = 200;
 
 export class Arrivals {
   readonly #parts: ArrivalsParts;
-  // Nodes that have asked for their neighbours and not proved themselves yet, with what ends the wait for them. Bounded by limits.unprovedSessions.
+  // Joiners whose handshake is not complete, each with a promise for it. Bounded by limits.unprovedSessions.
   readonly #strangers = new LazyMap<Session, { readonly known: Promise<void>; readonly end: () => void }>();
 
   constructor(parts: ArrivalsParts) {
     this.#parts = parts;
   }
 
-  /** Resolves when the node can be told of its neighbours. `undefined` where that is now. */
+  /** Resolves when a self-lookup may be answered. `undefined` for any other request. */
   ready({ target }: FindNode, session: Session): Promise<void> | undefined {
     const { key } = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, key)) return undefined;
@@ -43,7 +43,7 @@ export class Arrivals {
     });
   }
 
-  /** The node has proved itself, or has left. */
+  /** The peer has completed the handshake, or has left. */
   end(session: Session): void {
     this.#strangers.get(session)?.end();
     this.#strangers.delete(session);

@@ -1,4 +1,4 @@
-// Contacts as the application writes them. They are read by their descriptors: a getter must be refused, not run.
+// Reads the contacts that the application passes. It uses property descriptors, so getters never run.
 
 import { mayHoldProxy } from '#platform';
 import type { GivenContact } from '../base/contracts/contact.js';
@@ -16,8 +16,8 @@ export function checkObject(contact: unknown): GivenContact {
 }
 
 /**
- * The id of a contact that is to be registered; `undefined` where it has none. A promise that was not awaited, bytes or a date would
- * be registered under a random id, and never found.
+ * The id of a contact to register, or `undefined`. Rejects other objects (a promise, bytes, a date), which
+ * would get a random id and never be found.
  * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_NOT_PLAIN`.
  */
 export function givenId(contact: GivenContact): unknown {
@@ -28,7 +28,7 @@ export function givenId(contact: GivenContact): unknown {
   return id?.value ?? undefined;
 }
 
-/** The contact with the id of its `name` in the place of that, where it has no id. @throws DisgoverError `ERR_BAD_ID`. */
+/** If the contact has no id, replaces its `name` with the id of that name. @throws `ERR_BAD_ID`. */
 export function withId(contact: unknown): unknown {
   const name = nameIn(contact);
   if (name === undefined) return contact;
@@ -37,8 +37,8 @@ export function withId(contact: unknown): unknown {
 }
 
 /**
- * A copy of plain data, to be read later: the application may change its own object as soon as a call has returned. Undefined for anything
- * else, which has to be read at once. Far cheaper than reading it (bench: `memory --loop`).
+ * Copies plain data, because the application may change its object once the call returns. A copy is far
+ * cheaper than encoding (bench: `memory --loop`). Other values return `undefined`: encode them at once.
  */
 export function copyOfPlain(value: unknown): object | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
@@ -49,7 +49,7 @@ export function copyOfPlain(value: unknown): object | undefined {
   }
 }
 
-/** Finds a getter without running it, for a tenth of what a descriptor costs. */
+/** Finds a getter without running it, at a tenth of the cost of a descriptor. */
 const { __lookupGetter__: getterOf } = Object.prototype as unknown as {
   readonly __lookupGetter__: (this: object, key: string) => unknown;
 };
@@ -60,7 +60,7 @@ function copyOf(value: object, depth: number): object | undefined {
   if (depth === 0 || Object.getPrototypeOf(value) !== prototype) return undefined;
   let count = 0;
   for (const key in value) {
-    // Something undefined may have a setter.
+    // A property that reads as undefined may have only a setter.
     if (getterOf.call(value, key) !== undefined || (value as Fields)[key] === undefined) return undefined;
     count++;
   }

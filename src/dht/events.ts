@@ -1,4 +1,4 @@
-// Facts that have happened. Nothing in the engine waits for one.
+// The events of a node, and their emitter. The engine never waits for a listener.
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { FaultCode } from '../base/errors.js';
@@ -16,25 +16,23 @@ export interface RegistrationRefused {
 }
 
 export interface DisgoverEvents {
-  /** A node entered the routing table: it answered at its address. */
+  /** A node answered at its address and entered the routing table. */
   nodeAdded: { readonly contact: Contact };
-  /** A node left the routing table: it failed twice in a row, or was called unreachable. */
+  /** A node left the routing table, for example after two failures in a row or a call of `unreachable`. */
   nodeRemoved: { readonly contact: Contact };
-  /** `joining`, `joined`, `alone` or `isolated`. */
+  /** The join state changed to `joining`, `joined`, `alone` or `isolated`. */
   state: { readonly state: JoinState };
-  /** Two contacts of one id met, and the arriving one was refused or merged. */
+  /** The arbiter compared two contacts with one id, and rejected or merged the arriving one. */
   conflict: Conflict;
-  /** The owner of an id has said two things of it with the same right: its key is used twice, or was stolen. */
+  /** A key signed two different contacts with the same version. Two processes use it, or it was stolen. */
   equivocation: Equivocation;
-  /** What this node has registered has lost to a contact from elsewhere: the entity has moved. `unregister(own.id)` lets go. */
+  /** A registration of this node lost to another contact: the entity has moved. Call `unregister(own.id)`. */
   displaced: Displacement;
-  /**
-   * Another node does not hold what this node has registered. Told once for each registration and code. `holder`: the id of that node.
-   */
+  /** The node `holder` refuses a registration of this node. Emitted once per registration and code. */
   registrationRefused: RegistrationRefused;
-  /** The arbiter threw, or returned what no contact may be; the incumbent was kept. */
+  /** The arbiter threw or returned an invalid contact. The incumbent was kept. */
   arbiterFault: ArbiterFault;
-  /** A peer, or a seed, did what it must not, or has another id than it should. `remote`: its address or id. */
+  /** A peer or seed broke the protocol, was rejected or has the wrong id. `remote`: its address or id. */
   refused: { readonly remote: string; readonly code: FaultCode; readonly detail: string };
   /** A listener of one of these events threw, or returned a promise that rejected. */
   observerError: { readonly event: keyof DisgoverEvents; readonly cause: unknown };
@@ -58,15 +56,15 @@ type Listener<Name extends keyof DisgoverEvents> = (event: DisgoverEvents[Name])
 
 export class Events {
   readonly #onThrow: (event: keyof DisgoverEvents, cause: unknown) => void;
-  // Bounded by what the application adds.
+  // Bounded by the application.
   readonly #listeners = new LazyMap<keyof DisgoverEvents, Set<Listener<never>>>();
 
-  /** `onThrow`: hears of every listener that throws. */
+  /** `onThrow` is called for every listener that throws or rejects. */
   constructor(onThrow: (event: keyof DisgoverEvents, cause: unknown) => void = () => {}) {
     this.#onThrow = onThrow;
   }
 
-  /** Returns what removes the listener again. */
+  /** Returns a function that removes the listener. */
   on<Name extends keyof DisgoverEvents>(name: Name, listener: Listener<Name>): () => void {
     const listeners = this.#listeners.get(name) ?? new Set();
     this.#listeners.set(name, listeners.add(listener));
@@ -76,7 +74,7 @@ export class Events {
   emit<Name extends keyof DisgoverEvents>(name: Name, event: DisgoverEvents[Name]): void {
     const onFault = (cause: unknown) => {
       this.#onThrow(name, cause);
-      // A listener that fails to report a failing listener is not asked again.
+      // Avoid endless recursion when a listener of `observerError` throws.
       if (name !== 'observerError') this.emit('observerError', { event: name, cause });
     };
     for (const listener of [...(this.#listeners.get(name) ?? [])]) {

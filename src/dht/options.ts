@@ -1,4 +1,4 @@
-// What a node can be told, with defaults, units and trade-offs. The only place that fills and checks options.
+// The options of a node. This is the only place that validates them and fills in their defaults.
 
 import { isPage } from '#platform';
 import { type Cidr, parseCidr } from '../base/address/cidr.js';
@@ -30,138 +30,148 @@ import { GroupSecrets, type SecretRing } from '../net/session/group-secrets.js';
 import type { Admit } from '../net/session/session.js';
 import { resolveSeed } from './bootstrap/seed.js';
 
-/** Blocks are written as `10.1.0.0/16`, `2001:db8::/32`, or a single address. */
+/** Address blocks are written as `10.1.0.0/16`, `2001:db8::/32`, or a single address. */
 export interface DialOption {
-  /** Blocks that are dialled as if they were this node's own network: no range is forbidden there, and no rate limited. Default none. */
+  /** Blocks that may be dialled in any address range and without a rate limit. Default: none. */
   readonly allow?: readonly string[];
-  /** Blocks that are never dialled, seeds included; wins over all else. Default none. */
+  /** Blocks that are never dialled, not even for seeds. Overrides all other rules. Default: none. */
   readonly deny?: readonly string[];
-  /** Whether host names in contacts of other nodes are resolved and dialled. Default false. */
+  /** Whether to resolve and dial host names in the contacts of other nodes. Default: false. */
   readonly names?: boolean;
-  /** Ports below 1024 that other nodes may name. Default none: nodes are not asked to knock at a web or mail server. */
+  /** Ports below 1024 that peers may name. Default: none, so peers cannot aim it at web or mail servers. */
   readonly ports?: readonly number[];
 }
 
 export interface DisgoverOptions {
   /**
-   * How other nodes are reached: `tcp({ host, port })`. An array, at most 4: listens on each, dials through whichever a contact offers;
-   * where that is several, the first of the array first, and the next beside it when it has not answered in 250 ms.
+   * How the node listens and dials, such as `tcp({ host, port })`. With an array (at most 4) it listens on
+   * each and dials in that order. The next transport starts in parallel if one has not connected in 250 ms.
    */
   readonly transport: Transport | readonly Transport[];
 
   /**
-   * Nodes to meet first: addresses (`tcp://10.0.0.7:6742`), contacts, and sources that go on naming such, mixed; at most 16 sources. All are
-   * met in the end, and those that fail are tried again as long as the node lives. Default none: others come to this one.
+   * The nodes to join through: any mix of addresses (`tcp://10.0.0.7:6742`), contacts and up to 16 sources of
+   * seeds. Every seed is contacted eventually, and failed ones are retried as long as the node runs. Default:
+   * none; the node waits for others to join it.
    */
   readonly seeds?: readonly (Seed | BootstrapSource)[];
 
   /**
-   * How many nodes the group begins with, this one included: a node that nobody answers stays `joining` until so many are named and the
-   * list of seeds has been the same for 5 s; only then it is `alone`, a group of its own. 1 asks for that. Integer from 1 to 1024. Default:
-   * a node without others to ask is `alone` at once, and the log warns of it.
+   * The initial size of the group, including this node (1 to 1024). If no seed answers, the node stays
+   * `joining` until the seeds name that many nodes and have not changed for 5 s. Then it becomes `alone`. Use
+   * 1 for a single node. Default: a node without seeds to ask is `alone` at once, and logs a warning.
    */
   readonly expect?: number;
 
-  /** The group that the node belongs to; nodes of other groups are not talked to. 1 to 64 bytes of UTF-8, default `default`. */
+  /** The name of the group, 1 to 64 bytes of UTF-8. Nodes of other groups are refused. Default: `default`. */
   readonly group?: string;
 
   /**
-   * The node's key pair: its id is made of it, and every session proves it. Default a new one at every start, unless `id` is given.
-   * `disgover/key-file` keeps one in a file.
+   * The node's key pair. The node's id is derived from it, and every handshake proves it. `disgover/key-file`
+   * stores one in a file. Default: a new key pair at each start, unless `id` is given.
    */
   readonly identity?: Identity;
 
   /**
-   * An id for a node without a key, which cannot prove that it is its own: canonical base64 of 1 to 255 bytes, or the bytes. For
-   * networks where everybody is trusted, where it saves the signatures; refused where `requireIdentity` is set.
+   * The id of a node without a key: 1 to 255 bytes, or their canonical base64. This saves signatures, but the
+   * node cannot prove its id, so use it only in a trusted network. `requireIdentity` refuses such nodes.
    */
   readonly id?: string | Uint8Array;
 
-  /** Refuses nodes without a key. Default false. */
+  /** Refuses peers without a key. Default: false. */
   readonly requireIdentity?: boolean;
 
   /**
-   * What only members of the group know: 32 random bytes, or their base64. A node that does not prove it gets no answer. A list of at
-   * most 4 while one follows another: the first is proved, each is accepted, and `null` stands for having none. Default none.
+   * The group's shared secret: 32 random bytes, or their base64. Peers that cannot prove it are refused. To
+   * rotate it, pass a list of up to 4: the node proves the first and accepts any. `null` in the list stands
+   * for no secret. Default: none.
    */
   readonly secret?: SecretRing;
 
   /**
-   * Asked of every peer that has proved itself, before anything is stored or answered: false, a throw, or no decision in 5 s
-   * refuses it (`ERR_NOT_ADMITTED`). `remote`: the other end of its link. Default: all are admitted.
+   * Decides on each peer after the handshake, before any of its requests is handled. The peer is refused with
+   * `ERR_NOT_ADMITTED` unless the hook returns true within 5 s. Default: all peers are admitted.
    */
   readonly admit?: Admit;
 
-  /** `data` of the node's own contact, minimal: every node that knows it keeps it. Default none. */
+  /** The `data` of the node's own contact. Keep it small: every peer stores a copy. Default: none. */
   readonly data?: unknown;
 
-  /** Which of two contacts stands; spread an arbiter, `...vectorClock()`, or write the function. Default `vectorClock()`. */
+  /**
+   * Chooses between two contacts with the same id, or merges them. Spread a built-in arbiter
+   * (`...vectorClock()`) or write your own function. Default: `vectorClock()`.
+   */
   readonly arbiter?: ArbiterFunction;
 
-  /** Fills the arbiter's fields of what is registered. Default: of the default arbiter, or nothing beside an arbiter of your own. */
+  /**
+   * Fills in the arbiter's fields, such as a version, on `register`. Default: that of `vectorClock()`, or
+   * none if `arbiter` is given.
+   */
   readonly arbiterDefaults?: ArbiterDefaults;
 
   /**
-   * Looks at contacts from elsewhere before the arbiter does, and keeps out what it refuses. Comes with an arbiter that needs it, such
-   * as `...signed()`. Default: all are let in.
+   * Screens contacts from other nodes before the arbiter sees them. Arbiters that need it bring their own,
+   * such as `...signed()`. Default: all contacts are admitted.
    */
   readonly arbiterAdmission?: ArbiterAdmission;
 
   /**
-   * Which contacts are one host's part of what several hosts register under one id: those are kept apart and merged for each find, so that a
-   * part can end. Comes with `...gSet({ path, leases: true })`. Default: none.
+   * Returns true for a contact that is one host's part of a set. Parts are stored separately and merged for
+   * each find, so each can end on its own. `...gSet({ path, leases: true })` sets this. Default: no parts.
    */
   readonly arbiterParts?: ArbiterParts;
 
   /**
-   * The name that other nodes are told of an arbiter of your own, 1 to 64 characters. Give each version of the arbiter another name:
-   * nodes of a group warn when the names differ. Default: an arbiter of this package tells its name and options, any other tells none.
+   * A name for your own arbiter, 1 to 64 characters. Nodes warn when a peer's name differs, so change it with
+   * each version. Default: a built-in arbiter sends its name and options; any other sends none.
    */
   readonly arbiterName?: string;
 
   /**
-   * Which addresses the node dials for others. What peers name is dialled at public addresses (a few times a minute each), and at loopback and
-   * private ones of a range that the node itself or one of its seeds is in; at ports from 1024 up; never at link-local, metadata
-   * or multicast addresses. Seeds, and addresses passed to `ping` as text, are dialled as they are.
+   * Which addresses the node dials when a peer names them. By default it dials:
+   * - public addresses, each a few times a minute;
+   * - loopback and private addresses, if this node or one of its seeds is in the same range;
+   * - only ports from 1024 up, and no link-local, cloud metadata or multicast addresses.
+   *
+   * Only `deny` applies to seeds and to addresses that you pass to `ping`.
    */
   readonly dial?: DialOption;
 
   /**
-   * Entries of a bucket, answers to a FIND-NODE, holders of an entity. Integer from 1 to 20, default 20 (Kademlia §2.3). Less
-   * saves memory and traffic; entities are lost more easily when nodes leave. The same in all nodes of a group.
+   * The bucket size and replication factor (Kademlia §2.3), from 1 to 20. A lower value saves memory and
+   * traffic, but loses entities more easily when nodes leave. Use one value in the whole group. Default: 20.
    */
   readonly k?: number;
 
   /**
-   * Most requests in flight in one lookup (alpha). Integer from 1 to k, default 3 (Kademlia §2.3). Higher finds faster among
-   * dead nodes and wastes more requests.
+   * The maximum number of requests in flight in one lookup (alpha, Kademlia §2.3), from 1 to k. A higher
+   * value is faster when many nodes are dead, and wastes more requests. Default: 3.
    */
   readonly concurrency?: number;
 
   /**
-   * Memory for nodes that were heard of and have no place in the table: lookups that start from them take fewer hops. Bytes, default 4 MiB,
-   * which is about 28,000 nodes and is taken as they come (in a browser 0); 0 to 1 GiB, 0 remembers none. Less saves memory, at some 150 bytes a node, and
-   * costs hops in networks of more than a few hundred nodes.
+   * Bytes of memory for hints: known nodes that do not fit into the routing table. Hints save hops in
+   * networks of more than a few hundred nodes. Each takes about 150 bytes, allocated as needed. From 0 (no
+   * hints) to 1 GiB. Default: 4 MiB (about 28,000 nodes); 0 in a browser.
    */
   readonly hintBytes?: number;
 
   /**
-   * Whether `close` withdraws what the node has registered, so that it is no longer found. That takes 1.5 s at most, and no time while
-   * no other node is known. Default true. With false, registrations are found until they expire: for a host that starts again at once
-   * and registers the same.
+   * Whether `close` withdraws the node's registrations, which takes up to 1.5 s. With false they stay
+   * findable until they expire, which suits a host that restarts at once. Default: true.
    */
   readonly withdrawOnClose?: boolean;
 
   /**
-   * A `pino`, or anything with its four methods. Default none: then the process warns of faults that lose contacts, once for each cause
-   * (in browsers on the console).
+   * A `pino` logger, or any object with `debug`, `info`, `warn` and `error`. Default: none. Errors that lose
+   * contacts then become process warnings (console warnings in a browser), once for each cause.
    */
   readonly logger?: Logger;
 
-  /** Where counters go. Default nowhere. */
+  /** Receives counters and timings. Default: none. */
   readonly metrics?: Metrics;
 
-  /** Clock, timers and randomness. Default the system's; `disgover/testing` has a simulated one. */
+  /** The clock, timers and randomness. Default: the system's. `disgover/testing` has a simulated one. */
   readonly runtime?: Runtime;
 }
 
@@ -181,7 +191,7 @@ export interface ResolvedOptions {
   readonly arbiterDefaults: ArbiterDefaults;
   readonly arbiterAdmission: ArbiterAdmission | undefined;
   readonly arbiterParts: ArbiterParts | undefined;
-  /** What HELLO tells of the arbiter. */
+  /** The description of the arbiter that HELLO carries. */
   readonly arbiterText: string;
   readonly dial: DialRules;
   readonly k: number;
@@ -189,7 +199,7 @@ export interface ResolvedOptions {
   readonly hintBytes: number;
   readonly withdrawOnClose: boolean;
   readonly logger: Logger;
-  /** Whether the application has given the logger. */
+  /** Whether the application gave a logger. */
   readonly hasLogger: boolean;
   readonly metrics: Metrics;
   readonly runtime: Runtime;
@@ -223,7 +233,7 @@ const KNOWN = [
 
 const DIAL = ['allow', 'deny', 'names', 'ports'] satisfies (keyof DialOption)[];
 
-/** What users look for here, and transports have. */
+/** Options of transports that users often pass to the node by mistake. */
 const OF_TRANSPORTS: ReadonlySet<string> = new Set(['host', 'port', 'listen', 'advertise', 'tls', 'server']);
 
 const SEED_BYTES = 32;
@@ -317,7 +327,7 @@ function resolveIdentity({ id, identity, requireIdentity = false }: DisgoverOpti
   return { id: own, identity, requireIdentity };
 }
 
-/** The engine calls logger and metrics itself. What they throw, at once or later, goes no further. */
+/** Wraps the user's logger or metrics, so that their exceptions and rejections are ignored. */
 function guarded<Value extends object>(value: Value, methods: readonly (string & keyof Value)[]): Value {
   const calls = methods.map((method) => [
     method,
@@ -325,7 +335,7 @@ function guarded<Value extends object>(value: Value, methods: readonly (string &
       try {
         catchRejection((value[method] as (...args: readonly unknown[]) => unknown)(...args));
       } catch {
-        // The fault cannot be reported: what reports has failed.
+        // There is nowhere left to report this error.
       }
     },
   ]);
@@ -356,7 +366,7 @@ function isArbiterName(name: unknown): boolean {
   return typeof name === 'string' && name !== '' && name.length <= ARBITER_NAME_LENGTH;
 }
 
-/** An async function would return no contact, and its rejection would end the process. */
+/** Rejects an async function: it returns no contact, and its rejection would end the process. */
 function synchronous(arbiterDefaults: ArbiterDefaults): ArbiterDefaults {
   return (contact, context) => {
     const filled: unknown = arbiterDefaults(contact, context);

@@ -1,4 +1,4 @@
-// What a node says of itself, and what it adds to the contacts that it registers: its addresses, and the arbiter's fields.
+// The node's own contact, and the fields that it adds to registered contacts: addresses and arbiter fields.
 
 import type { RegistrationContext } from '../base/contracts/arbiter.js';
 import type { Contact } from '../base/contracts/contact.js';
@@ -11,31 +11,29 @@ import { copyOfJson } from '../base/wire/json.js';
 import type { ResolvedOptions } from './options.js';
 
 export class OwnNode {
-  /** The names of the transports that it has. */
   readonly transportNames: ReadonlySet<string>;
   readonly #options: ResolvedOptions;
   #contact: EncodedContact;
   // At most limits.addressesInContact.
   #addressKeys: ReadonlySet<string> = new Set();
 
-  /** @throws what the arbiter's defaults throw, and the codes of contacts. */
+  /** @throws the errors of `arbiterDefaults`, and contact errors. */
   constructor(options: ResolvedOptions) {
     this.#options = options;
     this.transportNames = new Set(options.transports.map(({ name }) => name));
     this.#contact = this.#make(undefined);
   }
 
-  /** With the addresses at which the node can be dialled, once it listens. */
+  /** Has the node's addresses once it listens. */
   get contact(): EncodedContact {
     return this.#contact;
   }
 
-  /** Whether others cannot dial this node: known once it listens, as far as it does. */
+  /** Whether other nodes cannot dial this one. Valid only after `listensAt`. */
   get isDialOnly(): boolean {
     return this.#contact.contact.transport === undefined;
   }
 
-  /** The node listens at these addresses. */
   listensAt(infos: readonly TransportInfo[]): void {
     if (infos.length > 0) this.#contact = this.#make(infos.length === 1 ? infos[0] : infos);
     this.#addressKeys = new Set(addressesOf(this.#contact).map(addressKey));
@@ -45,13 +43,13 @@ export class OwnNode {
     return this.transportNames.has(type);
   }
 
-  /** Whether one of the contact's addresses is of a transport that this node has. */
+  /** Whether this node has a transport for one of the contact's addresses. */
   canDial(contact: EncodedContact): boolean {
     for (const { type } of addressesOf(contact)) if (this.hasTransport(type)) return true;
     return false;
   }
 
-  /** Whether the addresses, of those that this node speaks, are its own. */
+  /** Whether the addresses are this node's own. Those of transports that it lacks are ignored. */
   isAt(addresses: readonly TransportInfo[]): boolean {
     let hasAny = false;
     for (const address of addresses) {
@@ -63,8 +61,8 @@ export class OwnNode {
   }
 
   /**
-   * The contact as it is registered: with `transport` where it was given without one, and with what the arbiter's defaults add or
-   * change. `known`: the version that it is to follow. @throws as the constructor.
+   * Completes a contact for registration: adds `transport` if it has none, then applies `arbiterDefaults`.
+   * `known`: the version that it must follow. @throws as the constructor.
    */
   fill(given: Contact, transport: Contact['transport'], known: EncodedContact | undefined): EncodedContact {
     const at = given.transport ?? transport;
@@ -72,8 +70,8 @@ export class OwnNode {
   }
 
   /**
-   * What holders are told when a registration ends: the contact as it was registered or, where contacts have to be admitted, one that
-   * says so. @throws as the constructor.
+   * The contact to send to holders when a registration ends: the registered one or, with an
+   * `arbiterAdmission`, one that is marked as a withdrawal. @throws as the constructor.
    */
   withdrawalOf(registered: EncodedContact): EncodedContact {
     if (this.#options.arbiterAdmission === undefined) return registered;
@@ -92,7 +90,7 @@ export class OwnNode {
     more: Pick<RegistrationContext, 'isWithdrawal'> = {},
   ): EncodedContact {
     const { runtime, arbiterDefaults, identity } = this.#options;
-    // Copies: the application's function may change what it gets.
+    // The user's function gets a copy, because it may change it.
     const context = { now: wallClock(runtime), known: known?.draft(), identity, ...more };
     const filled: unknown = arbiterDefaults(contact, context);
     if (typeof filled === 'object' && filled !== null) return EncodedContact.from(filled);

@@ -1,5 +1,5 @@
-// Tells the parts that keep nodes what sessions and requests show: which nodes were met, which have answered and which have not. Makes the
-// requests that serve no other purpose.
+// Connects the network layer to the routing table. It reports which peers were met, answered or failed, and
+// sends the requests that maintain the table and join the group.
 
 import type { Fallback } from '../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../base/contracts/transport.js';
@@ -26,10 +26,9 @@ import type { Bridges } from './relay/bridges.js';
 import { isBridging } from './routing/reach.js';
 import type { Routing } from './routing/routing.js';
 
-/** What keeps the table in order asks once and again in a quarter of an hour: its sessions would only stand about. */
+/** Table maintenance asks a node about once in 15 minutes, so its session closes after the reply. */
 const UPKEEP = Object.freeze({ once: true });
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface PeersParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
@@ -54,16 +53,16 @@ export class Peers {
     this.#arrivals = new Arrivals({ alarms: parts.alarms, checks: () => parts.routing.settled() });
   }
 
-  /** A dialling node is known now. A dialled one may yet refuse us: it counts once it has answered. */
+  /** A peer that dialled us counts at once. One that we dialled may refuse us, so it must answer first. */
   onSession(session: Session): void {
     if (!session.isDialled) this.#met(session);
     this.#arrivals.end(session);
   }
 
-  /** Resolves when what the request asks can be answered. `undefined` where that is now. */
+  /** Resolves when the request may be answered. `undefined` means now. */
   ready(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#parts;
-    // A node that knows k others has enough to name.
+    // With k nodes in the table, the reply is full without the concurrent joiners.
     return routing.size < options.k ? this.#arrivals.ready(request, session) : undefined;
   }
 
@@ -71,7 +70,7 @@ export class Peers {
     this.#arrivals.end(session);
     const { isProved, endedBy } = session;
     if (session.isGoodbye) this.#left(session);
-    // A node that ends a session, or closes, says so: this one was killed, or the way to it is gone.
+    // A peer sends CLOSE before it hangs up. Without one, it was killed or the network has failed.
     else if (isProved && endedBy?.code === 'LINK_LOST')
       this.#parts.routing.doubt(session.peer as EncodedContact);
   }
@@ -91,12 +90,12 @@ export class Peers {
     if (!(target instanceof EncodedContact)) return;
     const { bridges, routing } = this.#parts;
     bridges.failed(target.id);
-    // Nobody was asked, so nobody has failed.
+    // A dial that was refused locally is not a failure of the node.
     if (wasNotDialled(fault)) routing.denied(target);
     else routing.failed(target.id, target, askedAt);
   }
 
-  /** A peer without a key that has not answered at its address may say goodbye for another node: then that node is asked. */
+  /** A peer with no key and no verified address may forge another node's goodbye, so we check it. */
   #left({ peer, hasProvedKey, reachedAt }: Session): void {
     const { routing } = this.#parts;
     const contact = peer as EncodedContact;
@@ -108,7 +107,7 @@ export class Peers {
     if (session.isVisit) return;
     const { routing, dialPolicy, bridges, self } = this.#parts;
     const peer = session.peer as EncodedContact;
-    // A link shows the host that has dialled, not that the peer answers there: a claim does not move an id that is known elsewhere.
+    // An accepted link does not prove that the peer listens at its address, so it cannot move a known id.
     const isElsewhere = !session.isDialled && routing.isElsewhere(peer);
     if (isElsewhere) session.isAddressProved = false;
     if (isElsewhere || session.reachedAt.length === 0) {
@@ -118,19 +117,19 @@ export class Peers {
         routing.called(peer, session.isAddressProved, this.#isBeingAsked(peer));
       return;
     }
-    // Its newer word of itself takes the place of what the application has named.
+    // The peer's newer contact inherits the trust in the one that the application gave.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
     routing.addAt(peer, session.reachedAt);
     bridges.met(peer);
   }
 
-  /** Whether this node has dialled the peer at its address, and waits for the first answer: the peer may call for the same reason. */
+  /** Whether our first request to the peer is in flight. The peer may be dialling us because of it. */
   #isBeingAsked(peer: EncodedContact): boolean {
     const session = this.#parts.pool.getAt(peer);
     return session !== undefined && !session.hasAnswered && session.pending.size > 0;
   }
 
-  /** The nodes that a walk asks first: the closest of our table, for each transport. */
+  /** The nodes that a lookup starts from: the closest in our table, for each transport. */
   start(target: Key, count: number): readonly EncodedContact[] {
     const { options, routing } = this.#parts;
     const { transports } = options;
@@ -138,34 +137,34 @@ export class Peers {
     return transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
   }
 
-  /** Asks a node of the table whether it is there. Resolves to what it says of itself. @throws as a request. */
+  /** Checks that a node of the table is alive. Resolves to its own contact. @throws as `RpcClient.ping`. */
   async ping(contact: EncodedContact): Promise<EncodedContact> {
     return wordOf(contact, await this.#parts.client.ping(contact, contact.idBytes, UPKEEP));
   }
 
   /**
-   * Asks whether the contact's id answers at the contact's address, over a link of its own. Resolves to what the node says of itself.
-   * @throws as a request; `ERR_ID_MISMATCH`.
+   * Verifies that the contact's id answers at the contact's address. Resolves to the node's own contact.
+   * @throws as `RpcClient.ping`, or `ERR_ID_MISMATCH`.
    */
   async pingAddress(contact: EncodedContact): Promise<EncodedContact> {
     const { dialPolicy, client, routing } = this.#parts;
     const isGiven = dialPolicy.isGiven(contact);
     const pong = checkId(contact, await client.pingAt(contact));
-    // The table may have the node by its own word: it is dialled there all the same.
+    // The table may hold another object for the same node and address. That one is dialled, so trust it.
     const known = routing.known(contact);
     if (isGiven && known !== undefined && haveSameAddresses(known, contact)) dialPolicy.trust(known);
     return wordOf(contact, pong);
   }
 
-  /** Asks for the contact's id at one of its addresses. @throws as `pingAddress`. */
+  /** Verifies one address of the contact. @throws as `pingAddress`. */
   async pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> {
     checkId(contact, await this.#parts.client.ping([address], contact.idBytes, UPKEEP));
   }
 
-  /** The nodes that a node names, for the table. @throws as a request. */
+  /** Asks a node for the nodes closest to a key, to fill the table. @throws as `RpcClient.ping`. */
   findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]> {
     const { client, routing, options } = this.#parts;
-    // Of a few nodes, the same are asked again and again.
+    // In a small group the same nodes are asked repeatedly, so their sessions stay open.
     const once = routing.size >= options.k;
     return client.findNode(contact, { target: { key: target } }, { once }, ({ contacts }) => {
       this.#meetBridges(contacts);
@@ -173,10 +172,7 @@ export class Peers {
     });
   }
 
-  /**
-   * The nodes that the seed names. A seed that was dialled by a name, or at a mapped port, is known once it has answered at the address in its
-   * contact. @throws as `pingAddress`.
-   */
+  /** Asks a seed for the nodes closest to this one. @throws as `pingAddress`. */
   async askSeed(seed: DialTarget, fallback?: Fallback): Promise<SeedAnswer> {
     const { self, dialPolicy, client } = this.#parts;
     dialPolicy.trust(seed);
@@ -190,20 +186,20 @@ export class Peers {
     const read = ({ contacts }: Nodes, session: Session) => ({ named: contacts, session });
     const { named, session } = await client.findNode(seed, query, {}, read);
     const peer = session.peer as EncodedContact;
-    // Or else it is nobody to start from: another seed may be.
+    // A seed that was dialled by name or at a mapped port must also answer at the address in its contact.
     if (session.reachedAt.length === 0) await this.pingAddress(peer);
     return { id: peer.id, named };
   }
 
-  /** The peer of the open session at an address. */
+  /** The id of the peer with an open session at the target. */
   idAt(target: DialTarget): ContactId | undefined {
     const session = this.#parts.pool.get(target);
     return session?.isProved ? session.peer?.id : undefined;
   }
 
   /**
-   * Our neighbours learn of us, and we of them. `named`: by a seed, which need not be asked again for it. `isJoining`: we hold nothing yet.
-   * Does not reject.
+   * Looks up our own key, so that we and our neighbours learn of each other. `named`: the nodes from a seed's
+   * reply. `isJoining`: this node holds no contacts yet. Never rejects.
    */
   async selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<void> {
     const { self, options, lookupRunner } = this.#parts;
@@ -211,17 +207,17 @@ export class Peers {
     const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
     const start = [...eligible, ...this.start(key, options.k)];
     try {
-      // These sessions stay until they are idle: a node that closes soon says goodbye over them.
+      // These sessions stay open until idle, so a node that closes soon can say goodbye over them.
       await lookupRunner.run({ target: { key }, isJoining }, { start, burst: true }, (step) => {
         if (step.type === 'answered') this.#meetBridges(step.nodes.contacts);
         return false;
       });
     } catch {
-      // Nobody was there, or we are closing: the table is what it is.
+      // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
   }
 
-  /** The table need not have a place for nodes that speak what we do not: a few are met all the same, for finds beyond our reach. */
+  /** Verifies a few bridges (nodes with a transport that we lack), even if the table has no room for them. */
   #meetBridges(named: readonly EncodedContact[]): void {
     const { self, bridges, routing } = this.#parts;
     for (const contact of named) {
@@ -237,7 +233,7 @@ function checkId({ id }: EncodedContact, pong: Pong): Pong {
   throw new DisgoverError('ID_MISMATCH', 'another node answers there');
 }
 
-/** The node's own contact as its PONG has it; the contact that was asked where that names another address, which is only a claim. */
+/** The node's own contact from its PONG. If that has other, unverified addresses, returns `asked`. */
 function wordOf(asked: EncodedContact, { contact }: Pong): EncodedContact {
   const isWord =
     contact?.id === asked.id && !(contact.parse() instanceof Refusal) && haveSameAddresses(contact, asked);

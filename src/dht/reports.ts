@@ -1,4 +1,4 @@
-// Tells observers of the node what happens: by events, counters, the log and warnings. The engine waits for none of them.
+// Reports what happens in a node through events, metrics, the log and warnings. It never blocks the engine.
 
 import { warn } from '#platform';
 import type { Logger } from '../base/contracts/logger.js';
@@ -23,12 +23,12 @@ import { Warnings } from './warnings.js';
 
 const MAX_TOLD = 100;
 /**
- * Messages that the process has warned of, for all its nodes without a logger: a thousand nodes with one faulty arbiter warn once.
- * Bounded by MAX_TOLD: then it is emptied.
+ * The messages already emitted as process warnings, shared by all nodes without a logger. A thousand nodes
+ * with one faulty arbiter thus warn once. Cleared when it reaches MAX_WARNED.
  */
 const toldToProcess = new Set<string>();
 
-/** What a refusal by a holder means, where this node can do something about it. */
+/** Advice for the refusals of a holder that the user can fix. */
 const reasonsOfRefusal: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not answer at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all nodes with the same arbiter',
@@ -46,7 +46,7 @@ export class Reports {
   readonly #hasLogger: boolean;
   #isIsolationTold = false;
 
-  /** `hasLogger`: false where the logger only stands in for one, and warnings go to the process. */
+  /** If `hasLogger` is false, `logger` is a silent stub and warnings go to the process. */
   constructor(logger: Logger, metrics: Metrics, hasLogger = true) {
     this.#logger = logger;
     this.#metrics = metrics;
@@ -57,7 +57,7 @@ export class Reports {
     this.#metrics.increment(name, code === undefined ? undefined : { code });
   }
 
-  /** Whether anybody wants to know how long things take. */
+  /** Whether the metrics record timings. */
   get isTimed(): boolean {
     return this.#metrics.timing !== undefined;
   }
@@ -66,7 +66,7 @@ export class Reports {
     this.#metrics.timing?.(name, ms);
   }
 
-  /** An event that is counted under its own name. */
+  /** Emits an event and counts it under the same name. */
   happened<Name extends 'conflict' | 'equivocation' | 'displaced'>(
     name: Name,
     event: DisgoverEvents[Name],
@@ -86,7 +86,7 @@ export class Reports {
   }
 
   seedFailed(seed: DialTarget, { code, message }: DisgoverError): void {
-    // A guest asks again each second, until it is let in.
+    // A guest retries every second until it is admitted, which would flood the log.
     const level = code === 'ERR_GUEST' ? 'debug' : 'warn';
     this.#logger[level]({ seed: addressesOf(seed), code, detail: message }, 'seed failed');
   }
@@ -104,7 +104,7 @@ export class Reports {
     const why = reasonsOfRefusal[code] ?? 'see docs/ERRORS.md';
     const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${why}`;
     const fields = { ...event, detail };
-    // An id that belongs to somebody else is no fault of a node.
+    // An id that another owner has taken is no fault of this node, so it is only logged.
     if (TAKEN.has(code)) this.#logger.warn(fields, 'registration refused');
     else this.#warn(new DisgoverError(code, detail), fields, 'registration refused');
     this.events.emit('registrationRefused', event);
@@ -120,7 +120,7 @@ export class Reports {
     this.events.emit('arbiterFault', fault);
   }
 
-  /** The node has nobody to tell or to ask. `fault`: why the last seed failed. */
+  /** Warns once that no other node is reachable. `fault`: why the last seed failed. */
   isolated(fault: DisgoverError | undefined): void {
     if (this.#isIsolationTold) return;
     this.#isIsolationTold = true;
@@ -133,7 +133,7 @@ export class Reports {
     this.#warn(warning, { state: 'isolated', code: warning.fault, detail }, 'no node is reachable');
   }
 
-  /** The peer decides by another arbiter than this node. Both as HELLO has them. */
+  /** Warns that a peer uses another arbiter. `own` and `other` are the descriptions from HELLO. */
   otherArbiter(peer: EncodedContact, own: string, other: string): void {
     const [here, there] = [own, other].map(readable);
     const detail = `a peer uses the arbiter ${there}, this node ${here}: start all nodes with the same one`;
@@ -141,7 +141,7 @@ export class Reports {
     this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
   }
 
-  /** A bug, or a plugin or a hook of the application that breaks its contract. */
+  /** Reports a bug, or a plugin or hook that breaks its contract. */
   fault(cause: unknown): void {
     const isOfHook = cause instanceof DisgoverError && cause.code === 'ERR_NOT_ADMITTED';
     this.count('fault', isOfHook ? cause.fault : undefined);
@@ -165,7 +165,7 @@ export class Reports {
     this.#warn(new DisgoverError('LISTENER_THREW', detail, { cause }), { event, cause }, 'listener threw');
   }
 
-  /** Tells the first fault of each cause; the log has the others at its lowest level. */
+  /** Warns at the first occurrence of each cause. Repeats are logged at debug level. */
   #warn(warning: DisgoverError, fields: object, title: string): void {
     if (!this.warnings.add(warning)) this.#logger.debug(fields, title);
     else if (this.#hasLogger) this.#logger.warn(fields, title);
@@ -173,7 +173,7 @@ export class Reports {
   }
 }
 
-/** The text of an arbiter, which may come from a peer: escaped, but for the quotation marks of its options. */
+/** Escapes an arbiter description, which may come from a peer. Quotation marks stay readable. */
 function readable(text: string): string {
   return `\`${quote(text, limits.arbiterTextBytes).slice(1, -1).replaceAll('\\"', '"')}\``;
 }

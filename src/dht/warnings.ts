@@ -1,4 +1,4 @@
-// Faults by which an application loses data, or its nodes disagree. Each cause is told once, whether or not anybody listens for events.
+// Counts errors that lose data or make nodes disagree, so that each cause is reported only once.
 
 import type { DisgoverError, ErrorCode } from '../base/errors.js';
 import { limits } from '../base/limits.js';
@@ -6,21 +6,21 @@ import { LazyMap } from '../base/runtime/lazy-map.js';
 
 export interface Warning {
   readonly code: ErrorCode;
-  /** With the code, without `ERR_`, before it. */
+  /** Begins with the code, without `ERR_`. */
   readonly message: string;
   /** How often it has happened. */
   readonly count: number;
 }
 
 export class Warnings {
-  // By message. Bounded by limits.warningsOfACode: causes beyond it are told by events and counters alone.
+  // Bounded by limits.warningsOfACode for each code. Further causes appear only in events and metrics.
   readonly #byMessage = new LazyMap<string, Warning>();
 
   get all(): readonly Warning[] {
     return [...this.#byMessage.values()];
   }
 
-  /** Counts the fault, and says whether its cause is new and is to be told. */
+  /** Counts the error. Returns true if its cause is new and should be reported. */
   add({ code, message }: DisgoverError): boolean {
     const count = this.#byMessage.get(message)?.count ?? 0;
     if (count === 0 && this.#countOf(code) >= limits.warningsOfACode) return false;

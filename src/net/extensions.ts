@@ -1,4 +1,4 @@
-// The extensions of a node: puts what they say into messages, and gives them what comes. None of their faults reaches the caller.
+// Piggybacks the bytes of extensions on messages, delivers incoming bytes to them, and catches their errors.
 
 import type { Admission, Extension, SessionEnd, Staleness } from '../base/contracts/extension.js';
 import { DisgoverError, quoteThrown, Refusal } from '../base/errors.js';
@@ -11,13 +11,13 @@ import type { Session } from './session/session.js';
 
 type Carrier = Exclude<Request | Reply, { type: 'error' }>;
 
-/** Why a session ends though the link and the peer are well. */
+/** Close codes that do not indicate a failure of the link or the peer. */
 const AT_EASE: ReadonlySet<string> = new Set(['IDLE', 'TOO_MANY_SESSIONS', 'CLOSED']);
 
 export class Extensions {
-  // One a tag.
+  // At most one for each tag.
   #attached: readonly Extension[] = [];
-  // Of sessions that are not open yet, what the peer's extensions have said in HELLO.
+  // The extension parts of each peer's HELLO.
   readonly #greetings = new WeakMap<Session, readonly Part[]>();
   readonly #onFault: (fault: DisgoverError) => void;
 
@@ -40,12 +40,12 @@ export class Extensions {
     this.#attached = [...this.#attached, extension];
   }
 
-  /** Whether peers have to be admitted before anything is asked or answered. */
+  /** Whether requests and replies must wait until the peer is admitted. */
   get isStrict(): boolean {
     return this.#attached.some((extension) => extension.admit !== undefined);
   }
 
-  /** What all extensions together say of a peer that has proved itself. One that fails refuses it. */
+  /** The strictest verdict of all extensions on a proved peer. An extension that throws refuses the peer. */
   admission(session: Session): Admission {
     const { contact } = session.peer as EncodedContact;
     let admission: Admission = 'member';
@@ -68,7 +68,7 @@ export class Extensions {
     return this.#attached.some((extension) => extension.tag === tag);
   }
 
-  /** The first contact that an extension knows of the id. */
+  /** The contact from the first extension that knows the id. */
   find(id: ContactId): EncodedContact | undefined {
     return this.#ask('find', id);
   }
@@ -77,7 +77,7 @@ export class Extensions {
     return this.#ask('latest', id) ?? this.find(id);
   }
 
-  /** Whether the contacts of `find` have passed the arbiter's admission already. */
+  /** Whether the contacts that `find` returns have already passed the arbiter's admission. */
   get areVetted(): boolean {
     return this.#attached.every(({ find, vet }) => find === undefined || typeof vet === 'function');
   }
@@ -97,7 +97,7 @@ export class Extensions {
 
   #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
     for (const extension of this.#attached) {
-      // An extension that is older than `latest` may have a field of that name.
+      // An extension written before the method `latest` existed may have a field of that name.
       if (typeof extension[method] !== 'function') continue;
       const contact = this.#guard(extension.tag, () => extension[method]?.(id));
       const encoded = contact === undefined ? undefined : EncodedContact.encode(contact);
@@ -106,7 +106,7 @@ export class Extensions {
     return undefined;
   }
 
-  /** For HELLO. */
+  /** The parts for our HELLO. */
   greeting(isForTwin = false): readonly Part[] | undefined {
     return this.#collect(limits.greetingBytes, (extension) =>
       isForTwin ? extension.twinGreeting?.() : extension.greeting?.(),
@@ -127,7 +127,7 @@ export class Extensions {
     this.#greetings.set(session, parts);
   }
 
-  /** The message with what extensions have for the peer. `message.extra` is there already. */
+  /** Piggybacks the outgoing bytes of each extension that has no part in `message.extra` yet. */
   fill<Message extends Request | Reply>(message: Message, session: Session): Message {
     if (message.type === 'error') return message;
     const { extra = [] } = message as Carrier;
@@ -141,7 +141,7 @@ export class Extensions {
     return others === undefined ? message : { ...message, extra: [...extra, ...others] };
   }
 
-  /** Sends the reply once the extensions have answered what came with the request. */
+  /** Delivers the parts of a request, and sends the reply with the answers of the extensions. */
   answer(session: Session, reply: Reply, parts: readonly Part[]): void {
     if (reply.type === 'error') return session.send(reply);
     let room = roomBeside(reply);
@@ -160,12 +160,12 @@ export class Extensions {
     else send(answers as readonly (Uint8Array | undefined)[]);
   }
 
-  /** Gives the extensions what came with a reply. */
+  /** Delivers the parts of a reply. */
   hear(session: Session, parts: readonly Part[]): void {
     for (const [tag, bytes] of parts) void this.#hear(session, tag, bytes, false, 0);
   }
 
-  /** Tells of a session once it can be used. */
+  /** Notifies the extensions in a microtask, when the pool has indexed the session. */
   opened(session: Session): void {
     if (this.isEmpty) return;
     const { contact } = session.peer as EncodedContact;
@@ -182,14 +182,14 @@ export class Extensions {
     if (this.isEmpty || !session.isProved) return;
     const { contact } = session.peer as EncodedContact;
     const how = endOf(session);
-    // Behind `opened`, also where both happen at once.
+    // Also a microtask, so that `closed` always follows `opened`.
     queueMicrotask(() => {
       for (const extension of this.#attached)
         if (!shuns(extension, session)) this.#guard(extension.tag, () => extension.closed?.(contact, how));
     });
   }
 
-  /** Resolves when all have had their last word, or a second is over. `undefined` where none has one. */
+  /** Waits up to limits.lastWordMs for the `closing` hooks. `undefined` if none returns a promise. */
   closing(alarms: Alarms, isLeaving: boolean): Promise<void> | undefined {
     const words = this.#attached.map((extension) =>
       this.#guard(extension.tag, () => extension.closing?.(isLeaving)),
@@ -238,7 +238,7 @@ export class Extensions {
     return false;
   }
 
-  /** What `run` returns, or resolves to; `undefined` where it fails. */
+  /** Reports a throw or a rejection of `run`, and yields `undefined` for it. */
   #guard<Result>(tag: number, run: () => Result): Result | undefined {
     const failed = (cause: unknown) => this.#failed(tag, `threw ${quoteThrown(cause)}`, cause);
     try {
@@ -254,7 +254,7 @@ export class Extensions {
   }
 }
 
-/** How many bytes of parts a message can take beside its own. Long ones take none. */
+/** The bytes that a message has left for extension parts. A message that may be long has none. */
 function roomBeside(message: Carrier): number {
   switch (message.type) {
     case 'ping':

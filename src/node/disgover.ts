@@ -1,4 +1,4 @@
-// The public face: checks what comes in, then delegates. Nothing below repeats the checks.
+// The public API of a node. It validates arguments and delegates; the layers below do not validate again.
 
 import {
   type CallOptions,
@@ -36,16 +36,16 @@ import { HostOfExtension } from './extension-host.js';
 import { type Snapshot, snapshotOf } from './snapshot.js';
 
 declare global {
-  // Projects whose `lib` is older, and that have no types of Node, do not know it.
+  // Declared for projects with an older `lib` and without Node's types.
   interface SymbolConstructor {
     readonly asyncDispose: unique symbol;
   }
 }
 
-/** One running node. Every call may be made at any moment; after `close` they reject with `ERR_CLOSED`. */
+/** A running node. Its methods may be called at any time. After `close` they fail with `ERR_CLOSED`. */
 export class Disgover {
   readonly #engine: Engine;
-  /** Aborts when the node begins to close: calls under way end then, and not only when all is withdrawn. */
+  /** Aborts when `close` is called, so that running calls do not wait for the withdrawals. */
   readonly #closed = new AbortScope();
   #closing: Promise<void> | undefined;
 
@@ -56,10 +56,10 @@ export class Disgover {
   }
 
   /**
-   * Starts a node: listens, then joins through the seeds. Resolves when it has joined, or when no seed answered (a node that
-   * is not joined goes on trying; see `state`).
-   * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_ID`, `ERR_BAD_SEED`, `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`;
-   * the signal's reason, after everything that was started has been closed.
+   * Starts a node: it listens, then joins through the seeds. Resolves when it has joined, or when no seed has
+   * answered. In that case it keeps trying; see `state`.
+   * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_ID`, `ERR_BAD_SEED`, `ERR_ADDRESS_IN_USE`,
+   * `ERR_ADDRESS_NOT_AVAILABLE`; or the signal's reason. A failed start leaves nothing open.
    */
   static async start(options: DisgoverOptions, call: CallOptions = NO_OPTIONS): Promise<Disgover> {
     const { signal } = checkCall('start', call);
@@ -88,37 +88,39 @@ export class Disgover {
     return this.#engine.self.contact.contact;
   }
 
-  /** Whether other nodes know us: `joining`, `joined`, `alone` (a group of its own) or `isolated` (no seed answers). */
+  /** `joining`, `joined`, `alone` (the only node of its group) or `isolated` (no seed answers). */
   get state(): JoinState {
     return this.#engine.bootstrap.state;
   }
 
-  /** How the node found others, or why it did not. */
+  /** How the node joined, or why it has not: `bootstrap.explain()` reports on each seed. */
   get bootstrap(): BootstrapView {
     return this.#engine.bootstrap;
   }
 
-  /** The routing table: its size, and a report on how well it is filled. */
+  /** The number of nodes in the routing table, and a report on how well its buckets are filled. */
   get routing(): { readonly size: number; health(): RoutingHealth } {
     const { routing } = this.#engine;
     return { size: routing.size, health: () => routing.health() };
   }
 
   /**
-   * Makes an entity that this process hosts findable. Fills in a missing id (that of `name`, or else 20 random
-   * bytes, 24 where there is an `arbiterAdmission`), the arbiter's fields, and `transport`: the node's own, or that of its relays where nobody can dial it.
-   * Then tells the k holders, and tells them again every 20 minutes (more often with a short `ttlMs`, or where holders were away) until `unregister`. While no other node is known it resolves at
-   * once, and the holders are told as soon as there are any.
+   * Makes an entity of this process findable. The contact is announced to its holders (the k nodes closest to
+   * its id) and republished every 20 minutes until `unregister`; sooner with a short `ttlMs` or when holders
+   * were away. If no other node is known, the call resolves at once and the announce follows later.
    *
-   * Resolves to the contact that stands. That is another one where the arbiter prefers it. The arbiter's fields are filled so
-   * that the contact follows what is known of its id; when a holder knows a later version, they are filled once more.
+   * Missing fields are filled in:
+   * - `id`: derived from `name`, or else 20 random bytes (24 with an `arbiterAdmission`).
+   * - `transport`: this node's addresses, or its relays if it cannot be dialled.
+   * - The arbiter's fields: set to follow the latest known version, and again if a holder has a later one.
    *
-   * Of calls for one id that overlap, `unregister` included, the last one decides. A call that rejects, also because its signal
-   * aborts, takes the new registration back; a changed registration stays registered.
-   * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, the other codes of contacts, and what the arbiter's defaults throw.
+   * If `register` and `unregister` calls for one id overlap, the last call wins. A failed or aborted call
+   * undoes a new registration; a changed registration stays.
+   * @returns The current contact. It differs from the given one if the arbiter prefers another.
+   * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, other contact errors; errors of `arbiterDefaults`.
    */
   register<Data>(contact: GivenContact<Data>, options: RegisterOptions = NO_OPTIONS): Promise<Contact<Data>> {
-    // Not `async`: a loop of 300,000 calls makes a promise less for each (bench: `memory --loop`).
+    // Not `async`, which saves one promise per call (bench: `memory --loop`).
     try {
       this.#check(checkRegister(options).signal);
       return this.#engine.registrar.register(contact, options) as Promise<Contact<Data>>;
@@ -128,10 +130,11 @@ export class Disgover {
   }
 
   /**
-   * Ends a registration and withdraws it at its holders. By contact: resolves to false, and changes nothing, when the arbiter keeps
-   * what is known of the id against the contact given (a newer one stands); to true otherwise, also when nothing was registered.
-   * By id: ends the registration of this node, also when other nodes have a newer contact, and resolves to true. Use it at the
-   * old host of an entity that has moved, and to take the part of this host out of a set.
+   * Ends a registration and withdraws it from its holders.
+   * - With a contact: resolves to false and changes nothing if the arbiter prefers the known contact.
+   *   Otherwise it resolves to true, even if nothing was registered.
+   * - With an id: ends this node's registration even if a newer contact exists, and resolves to true. Use
+   *   this on the old host of an entity that has moved, or to remove this host's part from a set.
    * @throws DisgoverError as `register`.
    */
   unregister(contact: GivenContact | IdInput, options: CallOptions = NO_OPTIONS): Promise<boolean> {
@@ -145,10 +148,10 @@ export class Disgover {
   }
 
   /**
-   * The contact of an id, or `undefined` when none of the asked nodes knows it: the k closest nodes have answered, or the 64
-   * requests of a lookup are spent (`trace` tells which). The same lookup at the same time is done once.
-   * @throws DisgoverError `ERR_BAD_ID`; `ERR_NO_NODES` when nobody could be asked, which is not the same as not found;
-   * `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; or the signal's reason.
+   * Finds the contact of an id. Resolves to `undefined` if the k closest nodes do not know it, or if the
+   * lookup has used its 64 requests (`trace` shows which). Identical concurrent finds share one lookup.
+   * @throws DisgoverError `ERR_NO_NODES` if no node could be asked, which does not mean "not found";
+   * `ERR_BAD_ID`, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; or the signal's reason.
    */
   async find<Data = unknown>(id: IdInput, options: FindOptions = {}): Promise<Contact<Data> | undefined> {
     this.#check(checkFind('find', options).signal);
@@ -166,8 +169,9 @@ export class Disgover {
   }
 
   /**
-   * Walks to an id and yields each answer as it comes; ends after the first that has the contact (`found`). Asks the network
-   * even for what is known here. Leaving the loop ends the requests in flight. Returns why it ended. @throws as `find`.
+   * Runs a lookup and yields each step, up to the first reply that has the contact (`found`). It always asks
+   * the network. Leaving the loop aborts the requests in flight. The generator returns why it ended.
+   * @throws DisgoverError as `find`.
    */
   async *lookup(
     id: IdInput,
@@ -185,7 +189,7 @@ export class Disgover {
     }
   }
 
-  /** A whole lookup as one value: the steps, the hops, and why it ended. @throws as `find`. */
+  /** Runs a lookup and resolves to its steps, its hops and why it ended. @throws DisgoverError as `find`. */
   async trace(id: IdInput, options: LookupOptions = {}): Promise<LookupTrace> {
     this.#check(checkLookup('trace', options).signal);
     const target = contactIdOf(id);
@@ -194,15 +198,19 @@ export class Disgover {
   }
 
   /**
-   * By contact: asks the node at `contact.transport` whether it hosts `contact.id`, through its relays where it cannot be
-   * dialled. Resolves to the current contact as that node has it, or to `undefined` when it does not host the id. By address (`tcp://127.0.0.1:6742`): asks the node there, and
-   * resolves to its own contact. The option `dial` holds for a contact, which may have been found and then is the word of
-   * others; an address is what the application wrote down, which only `deny` forbids.
-   * @throws DisgoverError `ERR_BAD_SEED` for what is no address, `ERR_TIMEOUT`, `ERR_DIAL_FAILED`, `ERR_DIAL_DENIED`,
-   * `ERR_HOSTNAME_NOT_ALLOWED`, `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`; the signal's reason.
+   * Asks a host directly.
+   * - With a contact: asks the node at `contact.transport`, through its relays if needed. Resolves to that
+   *   node's current contact for the id, or `undefined` if it does not host the id. The option `dial` applies
+   *   in full, because the contact may come from another node.
+   * - With only an id (as bytes) or a `{ name }`: finds the contact first, then asks its host.
+   * - With an address (`tcp://127.0.0.1:6742`): resolves to the contact of the node there. Only `dial.deny`
+   *   can forbid the address.
+   * @throws DisgoverError `ERR_BAD_SEED` for an invalid address, `ERR_TIMEOUT`, `ERR_DIAL_FAILED`,
+   * `ERR_DIAL_DENIED`, `ERR_HOSTNAME_NOT_ALLOWED`, `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`; or the signal's
+   * reason.
    */
   ping(target: GivenContact | IdInput, call: CallOptions = NO_OPTIONS): Promise<Contact | undefined> {
-    // Not an async function: the promise of the request is the caller's, and no second one waits for it (bench: `rpc`).
+    // Not `async`, which saves one promise per call (bench: `rpc`).
     try {
       return this.#ping(target, checkCall('ping', call).signal);
     } catch (fault) {
@@ -240,8 +248,8 @@ export class Disgover {
   }
 
   /**
-   * Names a node: it is asked at its address, and known once it has answered. Like a seed it was written down by the application:
-   * of the option `dial`, only `deny` forbids its address. @throws DisgoverError as `register`.
+   * Pings a node in the background and adds it to the routing table if it answers. As with a seed, only
+   * `dial.deny` can forbid its address. @throws DisgoverError as `register`.
    */
   add(contact: GivenContact): void {
     this.#check(undefined);
@@ -249,9 +257,9 @@ export class Disgover {
   }
 
   /**
-   * Says that a contact which was found did not work. It leaves cache and table, and is kept out for a while (5 s, doubling each
-   * time to 10 min) so that the answers of other nodes do not bring it back at once; the next find asks the network. A contact with
-   * nothing but an id, or a name, stands for the one that this node knows.
+   * Reports that a found contact did not work. It leaves the cache and the routing table, so the next find
+   * asks the network. Replies cannot bring it back for 5 s; the time doubles with each report, up to 10 min.
+   * A contact with only an id or a name means the contact that this node knows.
    * @throws DisgoverError as `register`.
    */
   unreachable(contact: GivenContact): void {
@@ -267,9 +275,8 @@ export class Disgover {
   }
 
   /**
-   * Replaces the secrets of the group, for sessions to come; those that are open stay. `docs/ACCESS.md` has the steps by which
-   * a running group changes its secret.
-   * @throws DisgoverError `ERR_BAD_KEY`, `ERR_BAD_OPTION`; nothing has changed then.
+   * Replaces the group's secrets. Open sessions stay open. `docs/SECURITY.md` explains how to rotate one.
+   * @throws DisgoverError `ERR_BAD_KEY`, `ERR_BAD_OPTION`. The old secrets then stay.
    */
   setSecret(secret: SecretRing): void {
     this.#check(undefined);
@@ -277,8 +284,9 @@ export class Disgover {
   }
 
   /**
-   * Replaces the addresses and contacts among the option `seeds`; its sources stay. The new ones are asked at once where the node has not joined.
-   * @throws DisgoverError `ERR_BAD_SEED`; nothing has changed then.
+   * Replaces the addresses and contacts in the option `seeds`, and keeps its sources. A node that has not
+   * joined tries the new seeds at once.
+   * @throws DisgoverError `ERR_BAD_SEED`. The old seeds then stay.
    */
   setSeeds(seeds: readonly Seed[]): void {
     this.#check(undefined);
@@ -286,8 +294,8 @@ export class Disgover {
   }
 
   /**
-   * Attaches a protocol of your own, whose bytes ride on the messages between nodes. Returns what it can ask of the node.
-   * @throws DisgoverError `ERR_BAD_OPTION` for a tag that is not 64 to 127, or that another extension of the node has.
+   * Attaches your own protocol, piggybacked on the node's messages. Returns its interface to the node.
+   * @throws DisgoverError `ERR_BAD_OPTION` if the tag is outside 64 to 127, or is already in use.
    */
   extend(extension: Extension): NodeExtensionHost {
     this.#check(undefined);
@@ -295,7 +303,10 @@ export class Disgover {
     return new HostOfExtension(this.#engine, extension);
   }
 
-  /** Calls `listener` whenever the fact happens. Returns what removes it. @throws DisgoverError `ERR_BAD_OPTION` for other facts. */
+  /**
+   * Adds an event listener. Returns a function that removes it.
+   * @throws DisgoverError `ERR_BAD_OPTION` for an unknown event.
+   */
   on<Name extends keyof DisgoverEvents>(
     name: Name,
     listener: (event: DisgoverEvents[Name]) => void,
@@ -309,18 +320,18 @@ export class Disgover {
     return this.#engine.reports.events.on(name, listener);
   }
 
-  /** What the node knows and how much it keeps, as a JSON value: the nodes of its table, and each collection with its bound. */
+  /** The node's state as JSON: its routing table, the size and bound of each collection, and its warnings. */
   snapshot(): Snapshot {
     return snapshotOf(this.#engine);
   }
 
   /**
-   * Withdraws what the node has registered and tells its neighbours that it closes, in at most 1.5 seconds (option `withdrawOnClose`), then
-   * ends sessions, timers and listeners. An entity that has moved to another host, or a set that others share, stands. Calls under way reject with `ERR_CLOSED`.
-   * Idempotent, at any moment.
+   * Stops the node. It first withdraws its registrations and notifies its neighbours, for at most 1.5 s (see
+   * `withdrawOnClose`). Entities that have moved and other hosts' parts of sets stay findable. Then it ends
+   * sessions, timers and listeners. Running calls reject with `ERR_CLOSED`. Idempotent.
    */
   close(options?: CloseOptions): Promise<void> {
-    // Handlers of signals and events pass arguments of their own.
+    // `close` may be used as an event handler, so the argument can be anything.
     const { withdraw = this.#engine.options.withdrawOnClose } = Object(options) as CloseOptions;
     this.#closing ??= this.#close(withdraw !== false);
     return this.#closing;
@@ -337,9 +348,9 @@ export class Disgover {
       this.#engine.registrar.withdrawAll(withdraws),
       withdraws ? this.#engine.handOver.greetNeighbours() : undefined,
     ].filter((told) => told !== undefined);
-    // Where nobody has to be told anything, all ends in this turn.
+    // With no peer to notify, the node closes in this tick.
     if (lastWords.length > 0) {
-      // Sources of seeds may have a last word, too, and have it meanwhile.
+      // Seed sources may also need time to close, so they start now.
       void this.#engine.bootstrap.close();
       await Promise.all(lastWords);
     }
@@ -352,7 +363,7 @@ export class Disgover {
   }
 }
 
-/** Transports that a node was started with, as long as somebody has them. The node closes its own: another that fails with one would, too. */
+/** Transports that a node has taken. A second node must not use one, because each node closes its own. */
 const taken = new WeakSet<Transport>();
 
 function checkUntaken(transports: readonly Transport[]): void {

@@ -1,4 +1,4 @@
-// Which parts of the node hear of what happens: to the requests that it makes, and to the nodes in its routing table.
+// Forwards request outcomes and routing table events to the parts of the node that react to them.
 
 import type { DisgoverError } from '../base/errors.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
@@ -15,7 +15,6 @@ import type { DialTarget } from '../net/session/dial-policy.js';
 import { wasNotDialled } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface DispatcherParts {
   readonly reports: Reports;
   readonly contacts: Contacts;

@@ -1,4 +1,4 @@
-// Puts the parts of one node together: which part is told what, and nothing else. The public face is disgover.ts.
+// Creates the parts of one node and connects them. The public API is in disgover.ts.
 
 import { isPage } from '#platform';
 import type { Contact } from '../base/contracts/contact.js';
@@ -49,13 +49,13 @@ export class Engine {
   readonly reports: Reports;
   readonly self: OwnNode;
   readonly alarms: Alarms;
-  /** What others announce is taken in parts. */
+  /** Limits the batches of announced contacts that one turn of the event loop stores. */
   readonly tickBudget: TickBudget;
   readonly extensions: Extensions;
   readonly arbitration: Arbitration;
   readonly admission: Admission | undefined;
   readonly contacts: Contacts;
-  /** Contacts that the application found not to work. */
+  /** Contacts that the application reported with `unreachable`. */
   readonly unreachable = new Quarantine(limits.unreachableDecayMs);
   readonly peerKeys: PeerKeyCache;
   readonly seenNonces = new SeenNonces();
@@ -76,7 +76,7 @@ export class Engine {
   readonly #forgetMet: () => void;
   #isClosed = false;
 
-  /** Each part gets the node itself, and finds its neighbours there once all of them are made. */
+  /** Each part receives the engine as its `parts`. Its constructor may use only the parts made before it. */
   constructor(options: ResolvedOptions) {
     const { runtime, k } = options;
     const now = () => runtime.now();
@@ -88,7 +88,7 @@ export class Engine {
     const { reports, self, alarms } = this;
     this.extensions = new Extensions((fault) => reports.fault(fault));
 
-    // What is known of contacts
+    // Contacts
     const onArbiterFault = reports.arbiterFault.bind(reports);
     this.arbitration = new Arbitration(options.arbiter, now, onArbiterFault, options.arbiterParts);
     const { arbiterAdmission } = options;
@@ -104,7 +104,7 @@ export class Engine {
     this.pool = new SessionPool(options.transports, new Inbound(this), this.dialPolicy);
     this.client = new RpcClient(this.pool, dispatcher);
 
-    // Other nodes
+    // Routing
     this.peers = new Peers(this);
     this.bridges = new Bridges(self.transportNames);
     this.routing = new Routing({
@@ -122,17 +122,17 @@ export class Engine {
     this.lookupRunner = new LookupRunner(this);
     this.bootstrap = new Bootstrap(this);
 
-    // What the node does
+    // Finding, holding and registering
     this.finder = new Finder(this);
     this.holder = new Holder(this);
     this.handOver = new HandOver(this);
     this.relayService = new RelayService(this);
     this.registrar = new Registrar(this);
-    // Last: a constructor that throws has nothing to let go of.
+    // This comes last, so that a constructor that throws leaves nothing to release.
     this.#forgetMet = retainInterner();
   }
 
-  /** Listens on every transport. @throws what they throw. */
+  /** Listens on every transport. @throws the errors of the transports. */
   async listen(): Promise<void> {
     const infos: TransportInfo[] = [];
     for (const transport of this.options.transports) {
@@ -144,7 +144,7 @@ export class Engine {
     this.self.listensAt(infos);
   }
 
-  /** Whether the contact's host is this node: it is dialled here, or it is what is registered here and asked for through relays. */
+  /** Whether this node hosts the contact: it has our addresses, or is our own relayed registration. */
   isHostOf(contact: EncodedContact): boolean {
     if (this.self.canDial(contact)) return this.self.isAt(addressesOf(contact));
     const own = this.contacts.registrations.own(contact.id);
@@ -152,8 +152,8 @@ export class Engine {
   }
 
   /**
-   * Asks a node that another one, `toldBy`, has named. What a search for an entity hears of is remembered; one for a key goes where there
-   * is hardly anybody new. @throws as a request; the codes of contacts.
+   * Sends FIND-NODE to a node that `toldBy` named. Replies for an id feed the routing hints; replies for a
+   * key rarely name new nodes. @throws as `RpcClient.findNode`, or a contact error.
    */
   findNode(
     contact: EncodedContact,
@@ -161,7 +161,7 @@ export class Engine {
     options: RequestOptions,
     toldBy?: EncodedContact,
   ): Promise<Nodes> {
-    // A named contact is parsed only here, where it would be dialled.
+    // Contacts from replies are parsed lazily, just before they are dialled.
     const parsed = contact.parse();
     if (parsed instanceof Refusal) {
       this.reports.refused((toldBy ?? contact).id, parsed);
@@ -173,25 +173,25 @@ export class Engine {
     }) as Promise<Nodes>;
   }
 
-  /** Asks a node with a wider reach to look for the target. @throws as a request. */
+  /** Asks a bridge (a node with transports that we lack) to run the lookup. @throws as `RpcClient.ping`. */
   async findThrough(bridge: EncodedContact, target: Target, signal: Abortable): Promise<Nodes> {
     try {
       return await this.client.findThrough(bridge, target, { signal });
     } catch (fault) {
-      // A node that is too busy is there.
+      // A bridge that limits our rate is alive.
       const isBusy = fault instanceof DisgoverError && fault.code === 'ERR_RATE_LIMITED';
       if (!signal.aborted && !isBusy) this.bridges.failed(bridge.id);
       throw fault;
     }
   }
 
-  /** The contact as its host has it now; `undefined` where that does not host it. @throws as a ping. */
+  /** The host's current contact, or `undefined` if it does not host the id. @throws as `RpcClient.ping`. */
   async askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined> {
     if (this.isHostOf(contact)) return this.contacts.hosted(contact.id);
     return this.ask(contact, signal, (current) => current);
   }
 
-  /** What `read` makes of the contact as its host, which is another node, has it. @throws as a ping. */
+  /** Like `askHost`, for a remote host. `read` maps the result. */
   ask<Result>(
     contact: EncodedContact,
     signal: Abortable | undefined,
@@ -200,35 +200,35 @@ export class Engine {
     return askHost(contact, this, signal, read);
   }
 
-  /** The node at an address. @throws as a ping does. */
+  /** The contact of the node at an address. @throws as `RpcClient.ping`. */
   async meet(address: TransportInfo, signal: AbortSignal | undefined): Promise<Contact> {
     const own = this.self.contact;
     if (this.self.isAt([address])) return own.contact;
     this.dialPolicy.trust(address);
-    // Asked for our own id, which it cannot host: its HELLO is what is wanted.
+    // Only the peer's HELLO matters, so ask for our own id, which it cannot host.
     const peer = await this.client.ping(address, own.idBytes, { signal }, (_pong, session) => session.peer);
     return (peer as EncodedContact).contact;
   }
 
-  /** The application names a node: it is dialled where it says. */
+  /** Trusts and verifies a node that the application gave. */
   add(named: EncodedContact): void {
     const contact = named.apart();
     this.dialPolicy.trust(contact);
-    // The table may have it by its own word: that, too, is what is dialled.
+    // The table may hold another object for the same node and address. That one is dialled, so trust it.
     const known = this.routing.known(contact);
     if (known !== undefined && haveSameAddresses(known, contact)) this.dialPolicy.trust(known);
     this.routing.verify(contact);
   }
 
-  /** Ends everything: no timer, session or listener is left. Idempotent. */
+  /** Ends all timers, sessions and listeners. Idempotent. */
   async close(): Promise<void> {
     const lastWords = this.#isClosed ? undefined : this.#end();
-    // Each is closed, also where another throws.
+    // `async` closes each transport even if another throws.
     const closed = this.options.transports.map(async (transport) => transport.close());
     await Promise.all([lastWords, ...closed]);
   }
 
-  /** At once, but for sources of seeds, which may have a last word. */
+  /** Closes everything synchronously except the seed sources, whose promise it returns. */
   #end(): void | Promise<void> {
     this.#isClosed = true;
     const closed = new DisgoverError('CLOSED', 'the node is closed');

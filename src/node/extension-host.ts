@@ -1,4 +1,4 @@
-// What an attached extension can ask of its node.
+// The interface through which an attached extension uses its node.
 
 import type { Contact } from '../base/contracts/contact.js';
 import type {

@@ -1,4 +1,4 @@
-// What other nodes want of this one: their links, their sessions and their requests, and the parts of the node that see to them.
+// Forwards incoming links, session events and requests to the parts of the node that handle them.
 
 import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Refusal } from '../base/errors.js';
@@ -35,7 +35,6 @@ import { RoundTrip } from '../net/session/round-trip.js';
 import type { SeenNonces } from '../net/session/seen-nonces.js';
 import type { Session, SessionHost } from '../net/session/session.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface InboundParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
@@ -131,7 +130,7 @@ export class Inbound implements SessionHost, ReceiveParts {
     this.#parts.reports.count('unknownPart');
   }
 
-  /** A node that cannot be dialled holds nothing for others: by which arbiter it decides is its own business. */
+  /** A peer that cannot be dialled holds no contacts for others, so its arbiter does not matter. */
   #compareArbiters(peer: EncodedContact, arbiter: string): void {
     const { options, reports } = this.#parts;
     if (peer.contact.transport === undefined || !areDifferentArbiters(options.arbiterText, arbiter)) return;
@@ -160,7 +159,7 @@ export class Inbound implements SessionHost, ReceiveParts {
     const { contacts, extensions } = this.#parts;
     const exact = contacts.exact(id);
     if (exact === undefined || contacts.staleness(exact.contact) !== 'ended') return exact;
-    // Another registration may count in its place, which had lost to it when it was announced.
+    // The held contact has ended. The cluster list may know another registration that had lost to it.
     const listed = extensions.find(id);
     return listed && { contact: listed, ttlMs: Math.min(exact.ttlMs, limits.cacheMs) };
   }

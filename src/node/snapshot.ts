@@ -1,4 +1,4 @@
-// A node as a value: for a warm start, for a dashboard, and for the test that everything has a bound.
+// The state of a node as JSON: for a warm start, a dashboard, and the test that all collections are bounded.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { limits } from '../base/limits.js';
@@ -9,17 +9,17 @@ import type { Engine } from './engine.js';
 export interface CollectionSize {
   readonly name: string;
   readonly size: number;
-  /** What it can hold at most; absent where the application itself decides how much there is. */
+  /** The maximum size. Absent if the application determines the size. */
   readonly cap?: number;
 }
 
 export interface Snapshot {
   readonly contact: Contact;
   readonly state: JoinState;
-  /** The nodes of the routing table: seeds for the next start, to be verified again. */
+  /** The nodes of the routing table. They can be the seeds of the next start. */
   readonly nodes: readonly Contact[];
   readonly collections: readonly CollectionSize[];
-  /** Faults by which contacts are lost or nodes disagree, each cause once: at most 8 of one code. */
+  /** Errors that lose contacts or make nodes disagree. Each cause appears once, at most 8 for each code. */
   readonly warnings: readonly Warning[];
 }
 
@@ -36,7 +36,7 @@ export function snapshotOf(engine: Engine): Snapshot {
     contact: self.contact.contact,
     state: bootstrap.state,
     nodes: [...routing.contacts()].map(({ contact }) => contact),
-    // Programs read the names: a collection keeps its own.
+    // The names are public: programs read them.
     collections: [
       { name: 'table', size: table, cap: BUCKETS * options.k },
       { name: 'replacements', size: replacements, cap: BUCKETS * limits.replacementsPerBucket },

@@ -1,4 +1,4 @@
-// The guard round the arbiter's admission: what a contact from elsewhere passes before it meets what is known.
+// Calls the user's `arbiterAdmission` safely. It screens each remote contact before the arbiter sees it.
 
 import type { AdmissionContext, ArbiterAdmission, Verdict } from '../../base/contracts/arbiter.js';
 import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
@@ -20,9 +20,9 @@ export class Admission {
     this.#onFault = onFault;
   }
 
-  /** What the admission says of the candidate, which must parse. A fault of the admission keeps the candidate out. */
+  /** The candidate must parse. It is refused if the user's function throws or returns no verdict. */
   ask(candidate: EncodedContact, { known, ...circumstances }: Circumstances): Verdict | Refusal {
-    // Copies: the application's function may change what it gets.
+    // The user's function gets copies, because it may change them.
     const context = { ...circumstances, now: this.#now(), known: known?.draft() };
     const fault = (code: FaultCode, detail: string, cause?: unknown): Refusal => {
       const incumbent = known?.contact;
@@ -39,13 +39,13 @@ export class Admission {
     } catch (cause) {
       return fault('ARBITER_THREW', quoteThrown(cause), cause);
     }
-    // Its outcome is of no use, its rejection must not end the process.
+    // An unhandled rejection would end the process.
     if (verdict instanceof Promise) verdict.catch(() => {});
     return fault('ARBITER_BAD_RESULT', `expected a verdict or a Refusal, got ${typeName(verdict)}`);
   }
 }
 
-/** A copy: what was returned may have getters, or change. */
+/** Copies the verdict, because the returned object may have getters or change later. */
 function readVerdict(value: unknown): Verdict | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const { isVouched, isEquivocal = false, isEcho = false } = value as Partial<Verdict>;

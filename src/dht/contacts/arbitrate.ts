@@ -1,4 +1,4 @@
-// The guard round the user's arbiter. Even a faulty arbiter yields a valid contact, and cannot change the contacts that the engine keeps.
+// Calls the user's arbiter safely. A faulty one still yields a valid contact and cannot change stored ones.
 
 import { descriptionOf } from '../../base/arbiter/described.js';
 import type { ArbiterFunction, ArbiterParts } from '../../base/contracts/arbiter.js';
@@ -16,7 +16,7 @@ export interface ArbiterFault {
   readonly cause?: unknown;
 }
 
-/** After so many faults in a row the arbiter is not asked for a while: the incumbent stands. */
+/** A circuit breaker: after this many faults in a row, the arbiter is skipped and the incumbent wins. */
 const FAULTS_ALLOWED = 100;
 const PAUSE_MS = 60_000;
 
@@ -24,7 +24,7 @@ export class Arbitration {
   readonly #arbiter: ArbiterFunction;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
-  /** Whether the arbiter is known to leave contacts as they are: then it needs no copies (bench: `micro arbiters`). */
+  /** Built-in arbiters do not change their arguments, so they need no copies (bench: `micro arbiters`). */
   readonly #onlyReads: boolean;
   readonly #parts: ArbiterParts | undefined;
   #faultsInARow = 0;
@@ -44,8 +44,8 @@ export class Arbitration {
   }
 
   /**
-   * Returns the contact to keep: `incumbent` itself, `candidate` itself, or a new contact that merges both. Both must parse. A fault of the
-   * arbiter keeps the incumbent, or the candidate where there is none.
+   * Returns the contact to keep: `incumbent`, `candidate`, or a new merge of both. Both must parse. If the
+   * arbiter fails, the incumbent wins, or the candidate if there is no incumbent.
    */
   decide(incumbent: EncodedContact | undefined, candidate: EncodedContact): EncodedContact {
     if (this.#now() < this.#pausedUntil) return incumbent ?? candidate;
@@ -62,20 +62,20 @@ export class Arbitration {
       if (result === arriving) return this.#sound(incumbent?.equals(candidate) ? incumbent : candidate);
       if (incumbent !== undefined && result === before) return this.#sound(incumbent);
     }
-    // A copy that the arbiter returns may have changed: what it says decides, not which of the two it is.
+    // The arbiter may have changed the copy that it returns, so compare content and not identity.
     const merged = readResult(result, candidate);
     if (merged instanceof Refusal) return this.#fault(merged, incumbent, candidate);
     if (incumbent?.equals(merged)) return this.#sound(incumbent);
     return this.#sound(candidate.equals(merged) ? candidate : merged);
   }
 
-  /** Whether the arbiter keeps `stored`, unchanged, against `contact`: then `unregister` fails. */
+  /** Whether the arbiter prefers `stored`, unchanged, to `contact`. If so, `unregister(contact)` fails. */
   keeps(stored: EncodedContact, contact: EncodedContact): boolean {
     if (stored.equals(contact)) return false;
     return this.decide(stored, contact) === stored;
   }
 
-  /** Whether the contact is one host's part of what several share. It must parse. */
+  /** Whether the contact is one host's part of a set. It must parse. */
   isPart(contact: EncodedContact): boolean {
     try {
       return this.#parts?.(contact.contact) === true;
@@ -88,8 +88,8 @@ export class Arbitration {
   }
 
   /**
-   * Whether `other` stands because `own` is a part of it, as of a set that several hosts share, and not in its place. Where the lists of
-   * `other` are emptied, an arbiter that merges brings back what `own` has in them.
+   * Whether `other` includes `own`, as a set does, instead of replacing it. The probe empties the lists of
+   * `other`: an arbiter that merges puts the items of `own` back.
    */
   isMerged(own: EncodedContact, other: EncodedContact): boolean {
     const emptied = filterLists(other.draft(), () => false);
@@ -97,8 +97,8 @@ export class Arbitration {
   }
 
   /**
-   * Whether the contact is a merge of what several hosts have registered, as a set is: the arbiter puts its lists together again where they are
-   * cut in two. It must parse.
+   * Whether the contact merges the registrations of several hosts, as a set does. It must parse. The probe
+   * splits its lists in two: an arbiter that merges joins the halves.
    */
   isOfSeveral(contact: EncodedContact): boolean {
     const draft = contact.draft();
@@ -152,7 +152,7 @@ function filterLists({ data, ...rest }: Contact, keeps: (i: number) => boolean):
   return encoded instanceof Refusal ? undefined : encoded;
 }
 
-/** Reading it may run code of the arbiter: a getter, the trap of a Proxy. */
+/** Reading the result may run the user's code: a getter, or the trap of a Proxy. */
 function readResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
   try {
     return encodeResult(result, candidate);
@@ -163,7 +163,7 @@ function readResult(result: unknown, candidate: EncodedContact): EncodedContact 
 
 function encodeResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
   if (typeof (result as { then?: unknown } | null | undefined)?.then === 'function') {
-    // Its outcome is of no use, its rejection must not end the process.
+    // An unhandled rejection would end the process.
     (result as Promise<unknown>).then(undefined, () => {});
     return new Refusal('ARBITER_BAD_RESULT', 'got a promise: an arbiter decides at once');
   }

@@ -1,10 +1,10 @@
-// Conflicts between two contacts of one id, as events report them.
+// The events about two contacts with one id.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Arbitration } from './arbitrate.js';
 
-/** Two contacts of one id met, and the arbiter did not return the arriving one. */
+/** The arbiter compared two contacts with one id, and did not choose the arriving one. */
 export interface Conflict {
   readonly incumbent: Contact;
   readonly candidate: Contact;
@@ -18,7 +18,7 @@ export interface Equivocation {
   readonly candidate: Contact;
 }
 
-/** A registration of this node has lost to a contact from elsewhere: the entity has moved, or another node claims it. */
+/** A registration of this node lost to another node's contact: the entity has moved, or is claimed twice. */
 export interface Displacement {
   readonly own: Contact;
   readonly standing: Contact;

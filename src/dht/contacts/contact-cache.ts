@@ -1,4 +1,4 @@
-// What finds have brought, for as long as the holder would have kept it and no longer than half a minute.
+// The cache of found contacts. An entry lives as long as its holder keeps it, up to limits.cacheMs.
 
 import { LRUCache } from 'lru-cache';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -13,14 +13,14 @@ interface Clock {
 
 export class ContactCache {
   readonly #clock: Clock;
-  // Bounded by limits.cacheEntries and limits.cacheBytes. Made when it is first wanted: it takes the memory of all its entries at
-  // once, and a node that finds nothing needs none (bench: `memory`).
+  // Bounded by limits.cacheEntries and limits.cacheBytes. Created on first use, because an LRUCache allocates
+  // all its entries at once (bench: `memory`).
   #cache: LRUCache<ContactId, EncodedContact> | undefined;
-  // Ids that the network did not know. Bounded by limits.misses; likewise.
+  // The negative cache: ids that were not found. Bounded by limits.misses, and created on first use.
   #misses: LRUCache<ContactId, true> | undefined;
 
   constructor(now: () => number) {
-    // Without a resolution of 0 it would set timers of its own.
+    // With any other resolution, LRUCache sets its own timers.
     this.#clock = { perf: { now }, ttlResolution: 0 };
   }
 
@@ -40,7 +40,7 @@ export class ContactCache {
     return this.#cache?.get(id);
   }
 
-  /** Milliseconds for which the entry will still be there. */
+  /** The remaining lifetime of the entry. */
   ttlMs(id: ContactId): number {
     return this.#cache?.getRemainingTTL(id) ?? 0;
   }
@@ -63,7 +63,7 @@ export class ContactCache {
     this.#misses?.delete(id);
   }
 
-  /** A node is gone: the next find of what it hosted asks the network, where it may be at another host by now. */
+  /** Drops the contacts of a host that is gone. Its entities may have moved. */
   forgetHost(host: EncodedContact): void {
     for (const [id, contact] of [...(this.#cache?.entries() ?? [])])
       if (haveSameAddresses(contact, host)) this.#cache?.delete(id);

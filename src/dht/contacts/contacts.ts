@@ -1,5 +1,5 @@
-// All contacts that a node knows. Each event in the life of a contact has one method here: it checks what the sender may say, then the rules
-// for the id write the result. (Nodes that have proved themselves go to the routing table, by the same arbiter.)
+// All contacts that a node knows. Each event in the life of a contact has one method, which validates the
+// contact and its sender and then applies the rules for the id. Nodes are kept in the routing table.
 
 import type { Verdict } from '../../base/contracts/arbiter.js';
 import type { Staleness } from '../../base/contracts/extension.js';
@@ -49,7 +49,7 @@ export class Contacts implements ContactStores {
     this.#shared = new SharedContacts(parts, this);
   }
 
-  // What is known
+  // Queries
 
   /** The contact of an id that this node hosts: its own, or the current one of a registration. */
   hosted(id: ContactId): EncodedContact | undefined {
@@ -65,12 +65,12 @@ export class Contacts implements ContactStores {
     return known && this.staleness(known) === 'ended' ? this.registrations.own(id) : known;
   }
 
-  /** The contact that this node can vouch for: hosted here, or held for another node. */
+  /** The contact of an id that is hosted here or held for another node. */
   exact(id: ContactId): Known | undefined {
     return this.#rulesOf(id).exact(id);
   }
 
-  /** The contact that this node knows: hosted, held or cached. */
+  /** The contact of an id that is hosted, held or cached. */
   known(id: ContactId): EncodedContact | undefined {
     return this.#rulesOf(id).known(id);
   }
@@ -82,7 +82,7 @@ export class Contacts implements ContactStores {
     return known && listed ? this.#parts.arbitration.decide(listed, known) : (known ?? listed);
   }
 
-  /** Whether extensions know better than a copy. No single host speaks for a set, so sets are not judged. */
+  /** Whether a dead host or an extension shows that the copy is stale. Sets are never stale. */
   staleness(copy: EncodedContact): Staleness | undefined {
     const { extensions, arbitration, self } = this.#parts;
     if (this.isOfDeadHost(copy)) return 'ended';
@@ -93,7 +93,7 @@ export class Contacts implements ContactStores {
     return this.registrations.own(copy.id)?.equals(copy) ? undefined : 'ended';
   }
 
-  /** The copy is outdated. */
+  /** Removes an outdated copy from all stores. */
   drop(copy: EncodedContact): void {
     this.held.drop(copy);
     if (this.cache.get(copy.id)?.equals(copy)) this.cache.delete(copy.id);
@@ -102,7 +102,7 @@ export class Contacts implements ContactStores {
       this.registrations.set(own, own, 0);
   }
 
-  /** Whether a dead node has hosted the contact, alone: what several hosts share outlives one of them. */
+  /** Whether the contact's only host is dead. A set outlives any one of its hosts. */
   isOfDeadHost(contact: EncodedContact): boolean {
     return this.deadHosts.host(contact) && !this.#parts.arbitration.isOfSeveral(contact);
   }
@@ -112,21 +112,21 @@ export class Contacts implements ContactStores {
     return this.#shared.isShared(contact);
   }
 
-  /** The contact that a find returns without asking other nodes. For a set, only one found a moment ago: its hosts come and go. */
+  /** The contact that a find returns without a lookup. A set changes often, so it must be in the cache. */
   findLocally(id: ContactId): EncodedContact | undefined {
     if (this.#shared.has(id) && this.cache.get(id) === undefined) return undefined;
     const known = this.known(id);
     return known !== undefined && this.isHeldElsewhere(known) ? this.cache.get(id) : known;
   }
 
-  /** Whether this node is neither the host of the contact nor one of its k holders. A former holder hears of no later changes. */
+  /** Whether this node is neither the host nor one of the k holders. A former holder misses later changes. */
   isHeldElsewhere(contact: EncodedContact): boolean {
     return (
       this.hosted(contact.id) === undefined && this.#parts.routing.isTooFarToHold(contact.key, undefined)
     );
   }
 
-  /** The contact that displaces our own registration: the current one, or one that was withdrawn, whichever is newer. */
+  /** The contact that displaces our registration: the newer of the current contact and the tombstone. */
   displacerOf(own: EncodedContact): EncodedContact | undefined {
     const current = this.registrations.current(own.id);
     const other = current?.equals(own) ? undefined : current;
@@ -135,12 +135,12 @@ export class Contacts implements ContactStores {
     return buried !== undefined && this.isBuriedBy(buried, other ?? own) ? buried : other;
   }
 
-  /** Whether the contact is the withdrawn one, or the arbiter prefers the withdrawn one. */
+  /** Whether the tombstone `withdrawn` blocks the contact: it is equal, or the arbiter prefers it. */
   isBuriedBy(withdrawn: EncodedContact, contact: EncodedContact): boolean {
     return this.#single.isBuriedBy(withdrawn, contact);
   }
 
-  /** The number of the last tombstone, if an announced contact is buried by a withdrawal of its own host. */
+  /** The number of the last tombstone, if the host's own withdrawal blocks one of the announced contacts. */
   markFor(announced: readonly EncodedContact[], from: ContactId): number | undefined {
     const { tombstones } = this.held;
     const isLiftable = (contact: EncodedContact) => {
@@ -151,11 +151,11 @@ export class Contacts implements ContactStores {
     return tombstones.size > 0 && announced.some(isLiftable) ? tombstones.mark : undefined;
   }
 
-  // Calls of the application. Each returns a Refusal when the contact cannot be read.
+  // Calls of the application. Each returns a Refusal if the contact does not parse.
 
   register(contact: EncodedContact): Observed | Refusal {
     const { admission, extensions } = this.#parts;
-    // The name may belong to another key, which only the list knows here.
+    // The name may belong to another key, and only the cluster list may know that.
     const listed =
       admission && !this.registrations.has(contact.id) ? extensions?.find(contact.id) : undefined;
     if (listed !== undefined) this.pinged(listed);
@@ -163,17 +163,17 @@ export class Contacts implements ContactStores {
     return this.#refused(contact) ?? this.#rulesFor(contact).register(contact);
   }
 
-  /** `withdrawal`: the contact to remember as withdrawn. Default: `contact`. */
+  /** `withdrawal`: the contact for the tombstone. Default: `contact`. */
   unregister(contact: EncodedContact, withdrawal?: EncodedContact): Observed | Refusal {
     return this.#refused(contact) ?? this.#rulesFor(contact).unregister(contact, withdrawal);
   }
 
-  /** Ends the registration `own`, also when other nodes have a newer contact. `withdrawal`: as for `unregister`. */
+  /** Ends the registration `own`, even if a newer contact exists. `withdrawal`: see `unregister`. */
   release(own: EncodedContact, withdrawal?: EncodedContact): Observed | Refusal {
     return this.#refused(own) ?? this.#rulesFor(own).release(own, withdrawal);
   }
 
-  // News from other nodes. Each returns a Refusal when the contact cannot be read, is not admitted, or is not the sender's to announce.
+  // Contacts from other nodes. Each method returns a Refusal if the contact or its sender is not accepted.
 
   /** A lookup has found the contact. */
   found(contact: EncodedContact, how: Found): Observed | Refusal {
@@ -186,17 +186,17 @@ export class Contacts implements ContactStores {
     return this.#stopped(contact, {}) ?? this.#rulesFor(contact).pinged(contact);
   }
 
-  /** A holder has the contact of an id that this node announces. */
+  /** A holder reports its contact for an id that this node announces. */
   reported(contact: EncodedContact, how: Reported): Observed | Refusal {
     return this.#stopped(contact, how) ?? this.#rulesFor(contact).reported(contact, how);
   }
 
-  /** A holder refuses our contact because this one was withdrawn. */
+  /** A holder refuses our contact, because it has a tombstone for this one. */
   buried(contact: EncodedContact, from?: EncodedContact): Observed | Refusal {
     return this.#stopped(contact, { from, isWithdrawal: true }) ?? this.#rulesFor(contact).buried(contact);
   }
 
-  /** A holder passes on a contact that it held until now. */
+  /** A holder hands over a contact that it held until now. */
   handedOver(contact: EncodedContact, how: HandedOver): Observed | Refusal {
     return this.#stopped(contact, how) ?? this.#rulesFor(contact).handedOver(contact, how);
   }
@@ -221,12 +221,12 @@ export class Contacts implements ContactStores {
     return refusal ?? this.#rulesFor(contact).withdrawn(contact, sender, isVouched);
   }
 
-  /** Another node answers at the address of `node`: the parts of sets that `node` hosted have ended. */
+  /** Another node now answers at the address of `node`. Ends the parts of sets that `node` hosted. */
   replaced(node: EncodedContact): void {
     this.held.endHost(hostOf(node, node.id), node.id);
   }
 
-  /** Drops a copy that must not win against the arriving contact. A signed copy stays: it proves the owner. */
+  /** Drops a stale copy, or it could beat the arriving contact. A signed copy stays to prove the owner. */
   #dropStale(arriving: EncodedContact): void {
     const { extensions, admission } = this.#parts;
     if (extensions?.isEmpty !== false || admission !== undefined) return;
@@ -243,20 +243,20 @@ export class Contacts implements ContactStores {
     return this.#shared.isShared(contact) ? this.#shared : this.#single;
   }
 
-  /** The result when nothing is to be written: the contact cannot be read, or is that of this node. */
+  /** The early result for a contact that does not parse or has this node's id. Otherwise `undefined`. */
   #refused(contact: EncodedContact): Observed | Refusal | undefined {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
     return contact.id === this.#parts.self.contact.id ? this.#aboutOurselves(contact) : undefined;
   }
 
-  /** The result when a contact from another node is not to be written. */
+  /** The early result for a remote contact that must not be stored. Otherwise `undefined`. */
   #stopped(contact: EncodedContact, how: From): Observed | Refusal | undefined {
     const verdict = this.#judge(contact, how);
     return isVerdict(verdict) ? undefined : verdict;
   }
 
-  /** Whether a contact from another node may go to the arbiter. `sender`: the node that announces or withdraws it. */
+  /** Runs the arbiter's admission on a remote contact. `sender`: the node that announces or withdraws it. */
   #judge(contact: EncodedContact, how: From, sender?: Sender): Verdict | Observed | Refusal {
     const refused = this.#refused(contact);
     if (refused !== undefined) return refused;
@@ -274,7 +274,7 @@ export class Contacts implements ContactStores {
   }
 
   #notAdmitted({ code }: Refusal, known: EncodedContact, contact: EncodedContact): void {
-    // Two owners claim the id, and this node cannot tell which of them is right.
+    // Two keys claim the id, and this node cannot tell which one owns it.
     if (code === 'ID_KEY_MISMATCH') this.#reportConflict(known, contact);
     known.forgetParsed();
   }
@@ -283,7 +283,7 @@ export class Contacts implements ContactStores {
     this.#parts.reports.happened('conflict', { incumbent, candidate, standing: incumbent });
   }
 
-  /** Another node repeats a held contact: that does not extend its lifetime. */
+  /** Another node repeats a held contact. That does not extend its lifetime. */
   #echoed({ id }: EncodedContact): Observed {
     const current = this.exact(id)?.contact;
     current?.forgetParsed();

@@ -1,4 +1,4 @@
-// Nodes that are known to be dead. Until a node answers at their addresses again, nobody is told what they have hosted.
+// The addresses of hosts that are known to be dead. Their contacts are hidden until a node answers there.
 
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
@@ -14,16 +14,15 @@ export class DeadHosts {
 
   add(node: EncodedContact): void {
     const place = placeOf(node);
-    // Contacts without an address do not name their host.
+    // A contact without an address does not identify a host.
     if (place !== '') this.#places.set(place, true);
   }
 
-  /** A node has answered at the addresses. */
   delete(node: EncodedContact): void {
     if (this.#places.size > 0) this.#places.delete(placeOf(node));
   }
 
-  /** Whether one of them hosts the contact. */
+  /** Whether the contact has the addresses of a dead host. */
   host(contact: EncodedContact): boolean {
     return this.#places.size > 0 && this.#places.has(placeOf(contact));
   }

@@ -1,17 +1,16 @@
-// The registrations of this host that have ended, by the numbers of these changes: for readers that have read up to a number, and want to know what
-// has changed since.
+// The change numbers of ended registrations, for readers that ask for all changes after a number.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 
 export class EndedRegistrations {
-  // In the order of their numbers.
+  // In ascending order of numbers.
   readonly #numbers = new LatestMap<ContactId, number>(limits.endedRemembered);
-  /** Some of what has ended up to here is not known any more. */
+  /** Entries up to this number may have been evicted. */
   #forgottenUpTo: number;
 
-  /** `firstNumber`: what has ended before is not known. */
+  /** Registrations that ended before `firstNumber` are unknown. */
   constructor(firstNumber: number) {
     this.#forgottenUpTo = firstNumber;
   }
@@ -24,12 +23,11 @@ export class EndedRegistrations {
     this.#forgottenUpTo = this.#numbers.set(id, number) ?? this.#forgottenUpTo;
   }
 
-  /** The id is registered again. */
   delete(id: ContactId): void {
     this.#numbers.delete(id);
   }
 
-  /** What has ended after a number, in order. Undefined where not all of that is known any more. From 0 on, nothing has to be known. */
+  /** The entries after `number`, in order. `undefined` if some were evicted, unless `number` is 0. */
   after(number: number): readonly { readonly id: ContactId; readonly number: number }[] | undefined {
     if (number > 0 && number < this.#forgottenUpTo) return undefined;
     return Array.from(this.#numbers, ([id, at]) => ({ id, number: at })).filter((end) => end.number > number);

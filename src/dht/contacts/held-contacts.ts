@@ -1,4 +1,4 @@
-// The contacts that other nodes announced to this one, until they expire.
+// The replica store: contacts that other nodes announced to this one, until they expire.
 
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -11,7 +11,7 @@ import { type Copy, type HeldPart, HeldParts, type Merge } from './held-parts.js
 import { Tombstones } from './tombstones.js';
 
 interface Stored {
-  /** The encoded contact. Its object is made on demand: it takes twice the memory, and a dozen times when parsed. */
+  /** The encoded contact. An `EncodedContact` takes twice the memory, and twelve times when parsed. */
   readonly bytes: Uint8Array;
   readonly lifetimeSeconds: number | undefined;
   readonly until: number;
@@ -21,29 +21,28 @@ interface Held extends Stored, Copy {
   /** See `HeldContacts.#distanceOf`. */
   readonly distance: number;
   /**
-   * The contacts that were merged into this one, by host. Each keeps it alive, and is handed over with it:
-   * no host confirms the merge. `undefined` when it is one host's alone. Bounded by limits.partsOfContact.
+   * The contacts that were merged into this one, by host; at most limits.partsOfContact. Each renews the
+   * merge and is handed over with it, because no host confirms a merge. `undefined` if there is one host.
    */
   readonly sources: ReadonlyMap<string, Stored> | undefined;
   /** The node that announced the contact first. */
   readonly announcer: ContactId | undefined;
 }
 
-/** A contact, and for how long it is vouched for. */
+/** A contact and its remaining lifetime. */
 export interface Known {
   readonly contact: EncodedContact;
   readonly ttlMs: number;
 }
 
-/** A contact that is held for another node. */
 export interface HeldContact extends Known {
-  /** The node that has announced it, where that is known. */
+  /** The node that announced it, if known. */
   readonly announcer?: ContactId | undefined;
   /** Whether it belongs to a set. */
   readonly isPart?: boolean;
 }
 
-/** A full store drops this share at once, the furthest keys first: a pass over all entries for each single one would cost too much. */
+/** A full store evicts this share at once, furthest keys first, because each eviction scans all entries. */
 const EVICTED_SHARE = 0.05;
 
 export class HeldContacts {
@@ -55,14 +54,14 @@ export class HeldContacts {
   readonly #isOfSeveral: (contact: EncodedContact) => boolean;
   // Bounded, together with the parts, by limits.heldEntries and limits.heldBytes.
   readonly #held = new Map<ContactId, Held>();
-  // Of ids that several hosts share.
+  // The parts of sets, by id.
   readonly #parts = new Map<ContactId, HeldParts>();
   #partCount = 0;
   #bytes = 0;
-  /** The least distance among the contacts that were dropped last for lack of room. */
+  /** The smallest distance that the last eviction dropped. */
   #edge = Number.POSITIVE_INFINITY;
 
-  /** `isOfSeveral`: whether a contact is a merge of the contacts of several hosts. */
+  /** `isOfSeveral`: whether a contact merges the contacts of several hosts. */
   constructor(own: Key, now: () => number, merge: Merge, isOfSeveral = (_contact: EncodedContact) => false) {
     this.#isOfSeveral = isOfSeveral;
     this.#own = prefixOf(own);
@@ -79,7 +78,7 @@ export class HeldContacts {
     return this.#bytes;
   }
 
-  /** The contact; or the merge of its parts, until the first of them ends. */
+  /** The held contact. For a set, the merge of its parts, with the shortest of their lifetimes. */
   get(id: ContactId): Known | undefined {
     const held = this.#held.get(id);
     const now = this.#now();
@@ -89,7 +88,7 @@ export class HeldContacts {
     return merged && { contact: merged.contact, ttlMs: merged.until - now };
   }
 
-  /** All that is held: each part by itself, and after each merge its sources. */
+  /** All live entries. The parts of a set come singly, and each merge is followed by its sources. */
   *entries(): Iterable<HeldContact> {
     const now = this.#now();
     for (const held of this.#held.values()) if (held.until > now) yield* entriesOf(held, now);
@@ -98,7 +97,7 @@ export class HeldContacts {
         if (until > now) yield { contact, ttlMs: until - now, announcer, isPart: true };
   }
 
-  /** Whether this very contact is held, by itself or as a part of a set. */
+  /** Whether exactly this contact is held, alone or as a part of a set. */
   has(contact: EncodedContact): boolean {
     const now = this.#now();
     const held = this.#held.get(contact.id);
@@ -108,13 +107,13 @@ export class HeldContacts {
     return false;
   }
 
-  /** Whether this node was none of the k closest at some time since it was told the contact, or one of its parts. */
+  /** Whether the replica may be stale: this node has been outside the k closest since it received it. */
   hasLapsed(id: ContactId): boolean {
     for (const { lapse } of this.#parts.get(id)?.values() ?? []) if (lapse !== undefined) return true;
     return this.#held.get(id)?.lapse !== undefined;
   }
 
-  /** Marks what is too far as lapsed. Returns what has lapsed and is near enough again: each once, and `most` at a time. */
+  /** Marks replicas that are too far as lapsed. Returns up to `most` that are near again, each only once. */
   review(isTooFar: (distance: number) => boolean, most: number): readonly Known[] {
     const now = this.#now();
     const returned: Known[] = [];
@@ -129,14 +128,13 @@ export class HeldContacts {
     return returned;
   }
 
-  /** The node that has announced the contact which is held of the id. */
   announcerOf(id: ContactId): ContactId | undefined {
     return this.#held.get(id)?.announcer;
   }
 
   /**
-   * Keeps what an announce has brought. `before`: what was held, `announced`: what arrived, `current`: what the arbiter made of both,
-   * `announcer`: the node that announced it, `ttlMs`: default its lifetime.
+   * Stores an announce. `before`: the held contact. `current`: the arbiter's result for `before` and
+   * `announced`. `ttlMs`: default the lifetime of the contact.
    */
   announce(
     before: EncodedContact | undefined,
@@ -150,14 +148,14 @@ export class HeldContacts {
     if (before === undefined || current === announced || (isUnchanged && announced.equals(before)))
       return this.#set(current, undefined, announcer, ttlMs);
     const host = hostOf(announced);
-    // A loser does not keep the winner alive; a part of what was merged does.
+    // A losing contact does not renew the winner, but a source of a merge renews the merge.
     if (isUnchanged && !held?.sources?.has(host) && !this.#isOfSeveral(current))
       return current.forgetParsed();
     const sources = new Map(held && (held.sources ?? [[hostOf(contactOf(held)), held]]));
     const { bytes, lifetimeSeconds } = announced;
     const until = this.#now() + (ttlMs ?? lifetimeMsOf(announced));
     sources.set(host, { bytes: keptCopyOf(bytes), lifetimeSeconds, until });
-    // It lives as long as the contact of the host that announces least often.
+    // A merge lives as long as its longest-lived source.
     if (!isUnchanged)
       current.lifetimeSeconds =
         before.lifetimeSeconds && lifetimeSeconds && Math.max(before.lifetimeSeconds, lifetimeSeconds);
@@ -172,7 +170,7 @@ export class HeldContacts {
   ): void {
     if (this.#isBeyondRoom(contact)) return;
     const before = this.#held.get(contact.id);
-    // Another node that repeats a contact does not take it over.
+    // A node that repeats a contact does not become its announcer.
     const announcer = before && contactOf(before).equals(contact) ? before.announcer : from;
     this.delete(contact.id);
     this.tombstones.forget(contact.id);
@@ -187,7 +185,7 @@ export class HeldContacts {
     this.#makeRoom();
   }
 
-  /** Replaces the contact by one that a find has brought, and leaves its time as it is: it was changed, not renewed. */
+  /** Replaces a held contact with one that a find returned. The expiry time stays. */
   replace(contact: EncodedContact): void {
     const held = this.#held.get(contact.id);
     if (held === undefined) return;
@@ -208,13 +206,12 @@ export class HeldContacts {
     return [...(this.#parts.get(id)?.values() ?? [])];
   }
 
-  /** What the host has announced of an id that others share. */
   partOf(id: ContactId, host: string): HeldPart | undefined {
     const part = this.#parts.get(id)?.get(host);
     return part !== undefined && part.until > this.#now() ? part : undefined;
   }
 
-  /** Keeps one host's part, in the place of what it has announced before. */
+  /** Stores a host's part of a set, in place of its previous part. */
   keepPart(host: string, { contact, ttlMs, announcer }: HeldContact): void {
     const { id } = contact;
     if (this.#isBeyondRoom(contact)) return;
@@ -233,13 +230,13 @@ export class HeldContacts {
     this.#changeParts(id, (parts) => parts.end(host));
   }
 
-  /** Another node is at the host's address: ends what `announcer` has announced from there. */
+  /** Ends the parts that `announcer` announced from `host`, because another node has that address now. */
   endHost(host: string, announcer: ContactId): void {
     for (const [id, parts] of this.#parts)
       if (parts.get(host)?.announcer === announcer) this.endPart(id, host);
   }
 
-  /** Forgets this contact or part, and no other of its id. A merge goes with any of its sources. */
+  /** Removes exactly this contact or part. Removing a source of a merge removes the whole merge. */
   drop(contact: EncodedContact): void {
     const held = this.#held.get(contact.id);
     if (held !== undefined && isIn(held, contact)) this.delete(contact.id);
@@ -264,7 +261,7 @@ export class HeldContacts {
     return result;
   }
 
-  /** Forgets the contact, and remembers that it was withdrawn. `by`: the node that says so. */
+  /** Removes the contact and adds a tombstone. `by`: the node that withdrew it. */
   bury(withdrawn: EncodedContact, by?: ContactId): void {
     this.delete(withdrawn.id);
     this.tombstones.add(withdrawn, undefined, by);
@@ -273,7 +270,7 @@ export class HeldContacts {
   /** Frees the memory of expired contacts. */
   dropExpired(): void {
     const now = this.#now();
-    // `forEach` allocates nothing; an iterator makes an array for each of up to 50,000 pairs.
+    // `forEach` allocates nothing; an iterator makes an array for each of up to 50,000 entries.
     this.#held.forEach(({ until }, id) => {
       if (until <= now) this.delete(id);
     });
@@ -287,18 +284,18 @@ export class HeldContacts {
     if (this.#fills(1)) this.#dropFurthest();
   }
 
-  /** Whether more than a share of the room is taken. */
+  /** Whether the store is fuller than `share` (0 to 1) of its limits. */
   #fills(share: number): boolean {
     return this.size > share * limits.heldEntries || this.#bytes > share * limits.heldBytes;
   }
 
-  /** Whether to refuse a new contact: the store is almost full, and has dropped nearer ones, so this one would soon go, too. */
+  /** Whether to skip a new contact: the store is almost full and has already evicted nearer keys. */
   #isBeyondRoom(contact: EncodedContact): boolean {
     if (this.#distanceOf(contact) < this.#edge || !this.#fills(1 - 2 * EVICTED_SHARE)) return false;
     return !this.#held.has(contact.id) && !this.#parts.has(contact.id);
   }
 
-  /** Keeps the nearest keys, so that contacts with random keys cannot push them out. */
+  /** Keeps the nearest keys, so that a flood of random keys cannot evict them. */
   #dropFurthest(): void {
     const distances = new Int32Array(this.size);
     let count = 0;
@@ -312,7 +309,7 @@ export class HeldContacts {
     this.#edge = edge;
   }
 
-  /** By callback, since an iterator makes an object for each step. */
+  /** Takes a callback, because an iterator allocates an object for each step. */
   #forEach(look: (id: ContactId, distance: number, copy: Held | HeldPart) => void): void {
     this.#held.forEach((held, id) => {
       look(id, held.distance, held);
@@ -321,7 +318,7 @@ export class HeldContacts {
       for (const part of parts.values()) look(id, this.#distanceOf(part.contact), part);
   }
 
-  /** The first 31 bits of the distance. They tell the contacts apart, and V8 stores larger numbers as objects of their own. */
+  /** The first 31 bits of the XOR distance. V8 stores larger numbers as heap objects. */
   #distanceOf({ key }: EncodedContact): number {
     return (prefixOf(key) ^ this.#own) >>> 1;
   }
@@ -331,7 +328,7 @@ function isIn(held: Held, { bytes }: EncodedContact): boolean {
   return copiesOf(held).some((stored) => equalBytes(stored.bytes, bytes));
 }
 
-/** The merge comes first: it has the address of one of its hosts, whose own contact must be the one to confirm. */
+/** The merge comes first. It shares an address with one source, and that source must be the one confirmed. */
 function entriesOf(held: Held, now: number): HeldContact[] {
   const { sources, announcer } = held;
   const isPart = sources !== undefined;
@@ -350,7 +347,7 @@ function contactOf({ bytes, lifetimeSeconds }: Stored): EncodedContact {
   return contact;
 }
 
-/** For how long an announce is believed. */
+/** How long a holder keeps a contact after an announce. */
 export function lifetimeMsOf({ lifetimeSeconds = Number.POSITIVE_INFINITY }: EncodedContact): number {
   return Math.min(limits.registrationMs, 1_000 * lifetimeSeconds);
 }

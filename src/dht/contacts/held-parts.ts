@@ -1,19 +1,18 @@
-// What several hosts have announced of one id, each a part of its own, and the arbiter's merge of those that live.
+// The held parts of one set, one for each host, and the arbiter's merge of the live ones.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** A contact or a part, as one holder has it. */
+/** A replica of a contact or of a part. */
 export interface Copy {
-  /** Set once this node was none of the k closest, until the host announces or confirms the contact. `returned`: it is one of them again. */
+  /** `away`: this node left the k closest. `returned`: it is back. An announce or confirmation clears it. */
   lapse?: 'away' | 'returned' | undefined;
 }
 
 export interface HeldPart extends Copy {
   readonly contact: EncodedContact;
   readonly until: number;
-  /** The node that has announced it. */
   readonly announcer?: ContactId | undefined;
 }
 
@@ -23,7 +22,7 @@ export class HeldParts {
   readonly #merge: Merge;
   // By host. Bounded by limits.partsOfContact.
   readonly #parts = new Map<string, HeldPart>();
-  /** Absent when a part has changed or ended since. */
+  /** The cached merge. Cleared when a part changes or ends. */
   #merged: EncodedContact | undefined;
   #bytes = 0;
 
@@ -47,7 +46,7 @@ export class HeldParts {
     return this.#parts.get(host);
   }
 
-  /** Replaces what the host has announced before. Where there are too many parts, a new host gets no place. */
+  /** Replaces the host's previous part. A new host is ignored if the set is full. */
   keep(host: string, part: HeldPart): void {
     const before = this.#parts.get(host);
     if (before === undefined && this.size >= limits.partsOfContact) return;
@@ -78,7 +77,7 @@ export class HeldParts {
     for (const [host, { until }] of this.#parts) if (until <= now) this.end(host);
   }
 
-  /** The merge of the parts that live, and when the first of them ends. */
+  /** The merge of the live parts, and when the first of them expires. */
   merged(now: number): Omit<HeldPart, 'announcer'> | undefined {
     this.dropExpired(now);
     if (this.size === 0) return undefined;
@@ -90,7 +89,7 @@ export class HeldParts {
 
   #mergeAll(): EncodedContact {
     let merged = Array.from(this.#parts.values(), ({ contact }) => contact);
-    // In pairs, so that most merges are of small sets.
+    // Merge in pairs, so that most merges are of small sets.
     while (merged.length > 1) {
       merged = merged.flatMap((contact, i) => {
         if (i % 2 === 1) return [];
@@ -103,7 +102,7 @@ export class HeldParts {
   }
 }
 
-/** The merge has the bytes of each part once more. */
+/** Counts the bytes twice, because the merge repeats them. */
 function cost(host: string, { contact }: HeldPart): number {
   return 2 * contact.bytes.length + host.length + limits.heldEntryOverheadBytes;
 }

@@ -6,31 +6,31 @@ import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { EndedRegistrations } from './ended-registrations.js';
 
-/** The current contact where it is not the registration itself: the newer one of an actor that moved, or the union of a set. */
+/** A current contact that differs from our registration: that of an entity that moved, or a merged set. */
 interface Override {
   readonly contact: EncodedContact;
-  /** When the word of other nodes expires. From then on our own registration counts again. */
+  /** When it expires. Our own registration is then current again. */
   readonly until: number;
 }
 
-/** A registration has begun, was replaced, or has ended. */
+/** A registration was added, replaced or ended. */
 export interface Change {
   readonly number: number;
   readonly id: ContactId;
-  /** Absent where it has ended. */
+  /** Absent if the registration has ended. */
   readonly contact?: EncodedContact;
 }
 
 export class LocalRegistrations {
-  // Contacts as registered here, which are announced again and again. In the order of their last changes. Bounded by the application.
+  // The contacts that are republished, in the order of their last change. Bounded by the application.
   #own = new Map<ContactId, EncodedContact>();
-  // Only for registrations with another current contact: a million others need no entry (bench: `memory`). Bounded as above.
+  // A separate map, so that the usual registration needs no extra entry (bench: `memory`). Bounded by #own.
   readonly #overrides = new Map<ContactId, Override>();
-  // Ids of sets: our registration is one part beside those of other hosts. Bounded as above.
+  // Ids for which our registration is one part of a set. Bounded by #own.
   readonly #parts = new Set<ContactId>();
   readonly #ended: EndedRegistrations;
   readonly #now: () => number;
-  /** Above all numbers of former processes of this host. */
+  /** Higher than all change numbers of this host's earlier processes. */
   #firstNumber: number;
   #changes = 0;
   // Bounded by the extensions of the node.
@@ -47,14 +47,14 @@ export class LocalRegistrations {
     return this.#own.size;
   }
 
-  /** How many ended registrations are remembered. */
+  /** The number of ended registrations that are remembered. */
   get ended(): number {
     return this.#ended.size;
   }
 
   /**
-   * The first `most` changes after the one with this number, in order; for each id only its last change. Undefined where they are no longer
-   * known: then read all again, from 0. Announcing a registration again is no change.
+   * Up to `most` changes after `number`, in order, with only the last change of each id. A republish is no
+   * change. Returns `undefined` if some are forgotten; the reader must then start again from 0.
    */
   changesAfter(number: number, most: number): readonly Change[] | undefined {
     const ended = this.#ended.after(number);
@@ -75,7 +75,7 @@ export class LocalRegistrations {
     return this.#firstNumber + this.#changes;
   }
 
-  /** Other nodes remember this number from an earlier process of this host. All further changes get higher numbers. */
+  /** Other nodes remember `number` from an earlier process of this host. Later changes get higher numbers. */
   continueAfter(number: number): void {
     if (number >= this.#firstNumber && number <= limits.rememberedNumber) this.#firstNumber = number + 1;
   }
@@ -86,7 +86,7 @@ export class LocalRegistrations {
     return () => this.#listeners.delete(listener);
   }
 
-  /** The contact that other nodes are given. */
+  /** The contact that this node gives to other nodes. */
   current(id: ContactId): EncodedContact | undefined {
     return this.#overrideOf(id)?.contact ?? this.#own.get(id);
   }
@@ -99,28 +99,25 @@ export class LocalRegistrations {
     return this.#own.get(id);
   }
 
-  /**
-   * Milliseconds for which this node vouches for the current contact. Of the registration itself that is its lifetime; `Infinity` where it
-   * has none of its own.
-   */
+  /** The remaining lifetime of the current contact. For our own, its full lifetime or `Infinity`. */
   ttlMs(id: ContactId): number {
     const override = this.#overrideOf(id);
     if (override !== undefined) return override.until - this.#now();
     return 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Infinity);
   }
 
-  /** Milliseconds for which holders keep the registration after each announce. */
+  /** How long holders keep the registration after each announce. */
   lifetimeMs(id: ContactId): number {
     return Math.min(limits.registrationMs, 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Infinity));
   }
 
-  /** Registers, or registers anew. `current`: the current contact. `ttlMs`: how long it counts, if it is not `own`. */
+  /** Adds or replaces a registration. `ttlMs`: the lifetime of `current`, if that is not `own`. */
   set(own: EncodedContact, current: EncodedContact, ttlMs: number): void {
-    // A new version made by the engine lives as long as the one before.
+    // A new version that the engine makes inherits the lifetime.
     const before = this.#own.get(own.id);
     const lifetimeSeconds = before?.lifetimeSeconds;
     if (lifetimeSeconds !== undefined) own.lifetimeSeconds ??= lifetimeSeconds;
-    // Where another contact had displaced it, listeners have taken it for moved.
+    // Listeners saw a displaced registration as moved, so its return is a change.
     const countsAgain = current === own && this.#overrides.has(own.id);
     const isChanged = countsAgain || before === undefined || !equalBytes(before.bytes, own.bytes);
     if (isChanged) this.#change(own);
@@ -132,7 +129,7 @@ export class LocalRegistrations {
     if (isChanged) this.#tell(own.id, own);
   }
 
-  /** Registers our part of a set, in place of the one before. */
+  /** Adds or replaces our part of a set. */
   setPart(own: EncodedContact): void {
     this.set(own, own, 0);
     this.#parts.add(own.id);
@@ -142,18 +139,18 @@ export class LocalRegistrations {
     return this.#parts.has(id);
   }
 
-  /** The arbiter has made `current` of the registration and a contact of another node. */
+  /** Records the arbiter's result for our registration and another node's contact. */
   learn(id: ContactId, current: EncodedContact, ttlMs: number): void {
     const own = this.#own.get(id);
     if (own !== undefined) this.set(own, current, ttlMs);
   }
 
-  /** Another node has confirmed the current contact. */
+  /** Extends the lifetime of the current contact, which another node has confirmed. */
   renew(id: ContactId, ttlMs: number): void {
     if (this.ttlMs(id) < ttlMs) this.learn(id, this.current(id) as EncodedContact, ttlMs);
   }
 
-  /** Registrations of this node count again where the host that displaced them has died. Readers of the changes are told. */
+  /** Makes registrations current again if the host that displaced them has died. Notifies the listeners. */
   restore(hasDied: (contact: EncodedContact) => boolean): void {
     for (const [id, { contact }] of [...this.#overrides]) {
       const own = this.#own.get(id);
@@ -165,7 +162,7 @@ export class LocalRegistrations {
     }
   }
 
-  /** Ends all registrations. Returns them, by their ids. */
+  /** Removes all registrations and returns them. */
   clear(): Map<ContactId, EncodedContact> {
     const own = this.#own;
     this.#own = new Map();

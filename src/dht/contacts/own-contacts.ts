@@ -1,5 +1,5 @@
-// The registrations of this node, for ids with a single contact: how the application changes them, and what becomes of them when another
-// node has a contact of the same id.
+// The rules for this node's registrations of single contacts: how the application changes them, and what
+// happens when another node has a contact with the same id.
 
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -16,7 +16,7 @@ export class OwnContacts {
     this.#stores = stores;
   }
 
-  /** `known`: the contact known before, `ttlMs`: how long that one is vouched for. */
+  /** `known`: the previously known contact. `ttlMs`: its remaining lifetime. */
   register(contact: EncodedContact, known: EncodedContact | undefined, ttlMs: number): Observed {
     const { registrations, held, cache } = this.#stores;
     const { id } = contact;
@@ -29,7 +29,7 @@ export class OwnContacts {
     return { current, ...(known && !known.equals(contact) && { before: known }) };
   }
 
-  /** Buries the registration only where no other contact has displaced it: the entity may have moved, or belong to a set. */
+  /** Adds no tombstone if another contact is current: the entity may have moved, or be a set. */
   release(own: EncodedContact, withdrawal: EncodedContact): Observed {
     const { registrations, held } = this.#stores;
     const isAlone = registrations.current(own.id)?.equals(own) ?? false;
@@ -38,19 +38,19 @@ export class OwnContacts {
     return {};
   }
 
-  /** Another node has `contact`. `current`: the result of the arbiter for `before` and `contact`. */
+  /** Handles another node's `contact`. `current`: the arbiter's result for `before` and `contact`. */
   met(contact: EncodedContact, before: EncodedContact, current: EncodedContact, ttlMs: number): void {
     if (current !== before) this.#giveWay(contact, current, ttlMs);
     else if (!this.#confirm(contact, current, ttlMs)) this.#parts.registrar.onClaimRefused(contact.id);
   }
 
-  /** Each new version of a contact meets the previous one at its holders. That is a conflict only if the previous one wins or is merged. */
+  /** A holder reports its contact, often our previous version. That matters only if it wins or is merged. */
   reported(contact: EncodedContact, ttlMs: number, isFormer: boolean): Observed {
     const { arbitration } = this.#parts;
     const before = this.#stores.registrations.current(contact.id);
     if (before === undefined) return {};
     let current = arbitration.decide(before, contact);
-    // An arbiter that always takes the later contact must see the registration as the later one.
+    // An arbiter that always picks the later arrival must see our registration as the later one.
     if (isFormer && current.equals(contact) && arbitration.decide(contact, before).equals(before))
       current = before;
     if (current !== before) this.#giveWay(contact, current, ttlMs);
@@ -58,7 +58,7 @@ export class OwnContacts {
     return { current };
   }
 
-  /** The contact was withdrawn. A registration that it had displaced counts again. */
+  /** If the withdrawn contact had displaced our registration, ours is current again. */
   withdrawn(contact: EncodedContact, own: EncodedContact, current: EncodedContact): void {
     if (this.#isEnded(current, own, contact)) this.#stores.registrations.set(own, own, limits.registrationMs);
   }
@@ -66,12 +66,12 @@ export class OwnContacts {
   /** Whether the withdrawal ends the contact that displaced our own. */
   #isEnded(current: EncodedContact, own: EncodedContact, withdrawn: EncodedContact): boolean {
     if (current.equals(withdrawn)) return true;
-    // Signed groups withdraw by a new contact; the arbiter tells whether it ends this one.
+    // A signed withdrawal is a new contact, so the arbiter decides whether it ends the current one.
     if (this.#parts.admission === undefined || current.equals(own)) return false;
     return this.#parts.arbitration.decide(current, withdrawn) === withdrawn;
   }
 
-  /** Renews the current contact if `contact` equals it, or is a part of it that another host registered. Returns whether it did. */
+  /** Renews the current contact if `contact` equals it or is a part of it. Returns whether it did. */
   #confirm(contact: EncodedContact, current: EncodedContact, ttlMs: number): boolean {
     const { registrations } = this.#stores;
     const own = registrations.own(contact.id) as EncodedContact;

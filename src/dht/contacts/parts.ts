@@ -14,14 +14,13 @@ import type { DeadHosts } from './dead-hosts.js';
 import type { HeldContacts } from './held-contacts.js';
 import type { LocalRegistrations } from './local-registrations.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface ContactsParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'> };
   readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;
-  /** Asked before the arbiter about each contact from another node. Absent: all are admitted. */
+  /** Screens each remote contact before the arbiter sees it. Default: all are admitted. */
   readonly admission?: Admission | undefined;
-  /** The list of a cluster, or another extension that knows contacts. */
+  /** The extensions that know contacts, such as the cluster list. */
   readonly extensions?: {
     readonly isEmpty: boolean;
     find(id: ContactId): EncodedContact | undefined;
@@ -35,14 +34,14 @@ export interface ContactsParts {
     happened(name: 'equivocation', equivocation: Equivocation): void;
   };
   readonly registrar: {
-    /** Another node claimed an id that is registered here, and lost. The holders should be told our contact again. */
+    /** Another node's claim to an id that is registered here has lost. Our contact should be republished. */
     onClaimRefused(id: ContactId): void;
     /** A registration has lost to the contact of another node. */
     onDisplaced(own: EncodedContact, current: EncodedContact): void;
   };
 }
 
-/** Where contacts are kept. Written by their rules alone. */
+/** The stores of contacts, which `Contacts` and its rules share. */
 export interface ContactStores {
   readonly registrations: LocalRegistrations;
   readonly held: HeldContacts;

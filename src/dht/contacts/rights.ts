@@ -13,19 +13,19 @@ import type { Reach } from '../routing/reach.js';
 /** The node that announces or withdraws a contact. */
 export interface Sender {
   readonly from: EncodedContact;
-  /** Whether the node has answered at the addresses in its contact. Default false: they are a claim. */
+  /** Whether the sender has answered at the addresses in its contact. Default false. */
   readonly isAddressProved?: boolean;
-  /** Whether this node cannot dial these addresses, and takes the sender's word for them. Default false. */
+  /** Whether this node cannot dial these addresses and accepts them unverified. Default false. */
   readonly isAddressTaken?: boolean;
-  /** What the sender can dial. Absent: the same as this node. */
+  /** The sender's transports. Default: those of this node. */
   readonly reach?: Reach;
-  /** The announce was made after the tombstones up to this number. Absent: it may be older than any. */
+  /** The announce is newer than the tombstones up to this number. If absent, it may be older than all. */
   readonly afterMark?: number | undefined;
 }
 
 /**
- * Why the sender may not announce the contact. A node announces contacts at its own address, once it has answered there, and
- * contacts without any address. A contact that names relays only comes from a node that cannot be dialled, or from one of the relays.
+ * Why the sender may not announce the contact. A node may announce contacts at its own verified address, and
+ * contacts without an address. A relayed contact must come from an undialable node or one of its relays.
  */
 export function refusalOfAnnounce(contact: EncodedContact, sender: Sender): Refusal | undefined {
   const { from, isAddressProved, isAddressTaken } = sender;
@@ -34,7 +34,7 @@ export function refusalOfAnnounce(contact: EncodedContact, sender: Sender): Refu
   return new Refusal('DIAL_FAILED', `${from.id} does not answer at its address`);
 }
 
-/** Why the contact cannot be one that the sender hosts, wherever the sender is. */
+/** Refuses a contact that the sender cannot host, even if the sender's own address is true. */
 export function foreign(contact: EncodedContact, { from }: Sender): Refusal | undefined {
   if (contact.contact.transport === undefined || isAt(contact, from)) return undefined;
   if (from.contact.transport === undefined && isRelayedOnly(contact)) return undefined;
@@ -43,8 +43,8 @@ export function foreign(contact: EncodedContact, { from }: Sender): Refusal | un
 }
 
 /**
- * Whether the sender may withdraw a contact that stands: it has announced the contact itself, is a relay of it, or has answered at its
- * address, as a host that was started anew under another id. `announcer`: the node that has announced the contact, where that is known.
+ * Whether the sender may withdraw the current contact: it announced it, is one of its relays, or has answered
+ * at its address (a host that restarted with another id).
  */
 export function mayWithdraw(
   current: EncodedContact,
@@ -60,8 +60,8 @@ export function isHostOrRelay(contact: EncodedContact, { from, isAddressProved }
 }
 
 /**
- * Tells the host of a part from others of the same id: by its address, where it has answered; by its node id, where it cannot be dialled. A
- * relay may announce the parts of several such hosts, which only their contents tell apart.
+ * A key for the host of a part: its address, or its node id if it cannot be dialled. A relay may announce
+ * parts for several hosts, so those keys also have a hash of the part.
  */
 export function hostOf(part: EncodedContact, announcer: ContactId): string {
   if (!isRelayedOnly(part)) return textOf(part.contact.transport) ?? announcer;
@@ -69,13 +69,13 @@ export function hostOf(part: EncodedContact, announcer: ContactId): string {
   return isByRelay ? `${announcer} ${base64Of(sha256(part.bytes))}` : announcer;
 }
 
-/** Whether a contact has the addresses of the node, and there are any. */
+/** Whether the contact has addresses, and they are those of the node. */
 function isAt(contact: EncodedContact, node: EncodedContact): boolean {
   const [a, b] = [contact, node].map((each) => textOf(each.contact.transport));
   return a !== undefined && a === b;
 }
 
-/** Of addresses that were parsed, and cannot change: those of a host are compared with each contact that it announces. */
+/** Caches the JSON of frozen addresses, which are compared with each contact that their host announces. */
 const texts = new WeakMap<object, string | undefined>();
 
 function textOf(transport: Contact['transport']): string | undefined {
@@ -86,7 +86,7 @@ function textOf(transport: Contact['transport']): string | undefined {
   return text;
 }
 
-/** Whether the node is one of the relays through which alone the contact's host is reached. */
+/** Whether the contact is reachable only through relays, and the node is one of them. */
 function isRelayFor(contact: EncodedContact, node: EncodedContact): boolean {
   return isRelayedOnly(contact) && relaysOf(contact).some(({ via }) => via === node.id);
 }

@@ -1,5 +1,5 @@
-// Ids that several hosts share, such as sets. What each host registers is a part, kept apart from the others; what a find gets is the
-// arbiter's merge of the parts that live. So a part can end, which no merge could take out again.
+// The rules for sets: ids that several hosts share. Each host's registration is stored as a separate part,
+// and a find returns the merge of the live parts. A part can thus end, which a stored merge cannot undo.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -10,7 +10,7 @@ import { type Known, lifetimeMsOf } from './held-contacts.js';
 import type { ContactStores, ContactsParts } from './parts.js';
 import { hostOf, mayWithdraw, type Sender } from './rights.js';
 
-/** After this time, all members have the row of a part that was announced. */
+/** Within this time after its announce, a part is in the cluster list of every member. */
 const LISTED_MS = 5_000;
 
 export class SharedContacts implements ContactRules {
@@ -27,15 +27,12 @@ export class SharedContacts implements ContactRules {
     return this.#stores.registrations.isPart(id) || this.#stores.held.hasParts(id);
   }
 
-  /** Whether the contact is a part, or has the id of parts. */
+  /** Whether the contact is a part, or has the id of a set. */
   isShared(contact: EncodedContact): boolean {
     return this.#parts.arbitration.isPart(contact) || this.has(contact.id);
   }
 
-  /**
-   * The merge of the parts that are registered and held here, until the first of them ends. Nothing where this node is none of the holders,
-   * or no longer: then it does not hear of every change.
-   */
+  /** The merge of the registered and held parts. `undefined` on a non-holder, which misses changes. */
   exact(id: ContactId): Known | undefined {
     const { registrations } = this.#stores;
     const own = registrations.own(id);
@@ -47,7 +44,7 @@ export class SharedContacts implements ContactRules {
     return { contact: this.#merge(others?.contact, own), ttlMs };
   }
 
-  /** The merge of the held parts. The list of a cluster outranks those of its members, which may have ended. */
+  /** The merge of the held parts. For a cluster member the list overrides its part, which may have ended. */
   #held(id: ContactId): Known | undefined {
     const { extensions, options } = this.#parts;
     const { held, deadHosts } = this.#stores;
@@ -67,7 +64,7 @@ export class SharedContacts implements ContactRules {
     return contact && { contact, ttlMs: all.ttlMs };
   }
 
-  /** `exact`, or else the own part, merged with the answers of holders in the cache. */
+  /** `exact` or else our own part, merged with the cached replies of holders. */
   known(id: ContactId): EncodedContact | undefined {
     const { registrations, cache } = this.#stores;
     const stored = this.exact(id)?.contact ?? registrations.own(id);
@@ -81,7 +78,7 @@ export class SharedContacts implements ContactRules {
     const host = this.#ownHost(own);
     registrations.setPart(own);
     held.tombstones.forget(id, host);
-    // Announced by this host before it was started anew.
+    // Drop the part that this host announced before a restart.
     held.endPart(id, host);
     cache.delete(id);
     return { current: this.known(id) ?? own };
@@ -110,7 +107,7 @@ export class SharedContacts implements ContactRules {
     return { current: this.#found(part, ttlMs, this.#stores.cache.get(part.id)) };
   }
 
-  /** A host answers with its own part only, which tells nothing of the others. */
+  /** A host answers only with its own part, which says nothing about the set. */
   pinged(): Observed {
     return {};
   }
@@ -121,7 +118,7 @@ export class SharedContacts implements ContactRules {
     return {};
   }
 
-  /** An earlier withdrawal does not count against a later announce of the same host. */
+  /** Ignores tombstones: a host's announce always overrides its earlier withdrawal. */
   announced(part: EncodedContact, { from, reach }: Sender): Observed {
     const { held, cache } = this.#stores;
     if (this.#parts.routing.isTooFarToHold(part.key, reach)) return {};
@@ -134,7 +131,7 @@ export class SharedContacts implements ContactRules {
     return { current: part };
   }
 
-  /** The host has confirmed that it has this part. A part that the host announced here itself keeps its own lifetime. */
+  /** The host has confirmed the part. If the same part is already held, it keeps its lifetime. */
   handedOver(part: EncodedContact, { ttlMs, announcer, from }: HandedOver): Observed {
     const { self, routing } = this.#parts;
     const { held } = this.#stores;
@@ -161,8 +158,8 @@ export class SharedContacts implements ContactRules {
   }
 
   /**
-   * A holder's answer replaces those of former lookups: a merge with them would bring back parts that have ended. `earlier`: the merge of
-   * the answers that this lookup got before. Returns the merge with the part that is registered here.
+   * Caches a holder's reply in place of the results of earlier lookups, which may contain ended parts.
+   * `earlier`: the merged replies of this lookup so far. Returns the merge with our own part.
    */
   #found(answer: EncodedContact, ttlMs: number, earlier: EncodedContact | undefined): EncodedContact {
     const { cache, registrations } = this.#stores;
@@ -175,7 +172,7 @@ export class SharedContacts implements ContactRules {
     return own === undefined ? merged : this.#merge(merged, own);
   }
 
-  /** Ends the part that a host has announced from an earlier address. A relay announces those of other nodes. */
+  /** Ends the parts that the host announced from an old address. Relayed parts belong to other hosts. */
   #dropFormer(part: EncodedContact, host: ContactId): void {
     const { held } = this.#stores;
     if (isRelayedOnly(part)) return;
@@ -184,7 +181,7 @@ export class SharedContacts implements ContactRules {
         held.drop(contact);
   }
 
-  /** The withdrawn contact of our own part, if one is remembered. */
+  /** The tombstone of our own part. */
   tombstone(own: EncodedContact): EncodedContact | undefined {
     return this.#stores.held.tombstones.of(own.id, this.#ownHost(own));
   }

@@ -1,4 +1,4 @@
-// The rules for ids with a single contact, which are all but sets. They cover registrations, contacts held for other nodes, and the cache.
+// The rules for ids with a single contact (all but sets): registrations, held replicas and the cache.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -27,7 +27,7 @@ export class SingleContacts implements ContactRules {
     const { registrations, held } = this.#stores;
     const hosted = id === self.contact.id ? self.contact : registrations.current(id);
     if (hosted === undefined) return held.get(id);
-    // Vouch for a contact from other nodes no longer than they did: otherwise two hosts could keep a dead one alive for ever.
+    // Pass on only the remaining lifetime, or two hosts could keep a dead contact alive for ever.
     return { contact: hosted, ttlMs: Math.min(limits.registrationMs, registrations.ttlMs(id)) };
   }
 
@@ -70,7 +70,7 @@ export class SingleContacts implements ContactRules {
     return this.#own.reported(contact, boundedTtl(ttlMs), isFormer);
   }
 
-  /** Holders may remember different contacts of the id: the newest counts. */
+  /** Holders may report different tombstones for the id. The newest is kept. */
   buried(contact: EncodedContact): Observed {
     const { held } = this.#stores;
     const known = held.tombstones.of(contact.id);
@@ -89,7 +89,7 @@ export class SingleContacts implements ContactRules {
       return this.#heardInPassing(contact);
     const observed = this.#meet(contact, lifetimeMsOf(contact), (current, before) => {
       held.announce(before, contact, current, from.id);
-      // Where none is held, the cache may have a newer contact, which stays.
+      // If nothing was stored, the cache may have a newer contact, which stays.
       if (held.get(id) !== undefined) cache.delete(id);
     });
     // Report the previous contact only while one is still held; alone it would mean "withdrawn".
@@ -129,7 +129,7 @@ export class SingleContacts implements ContactRules {
     const stored = kept ?? cache.get(id);
     if (stored !== undefined && this.#parts.arbitration.keeps(stored, contact)) return { current: stored };
     if (kept !== undefined && !mayEnd(kept, held.announcerOf(id))) return { current: kept };
-    // Any node can cause this, since it only makes the next find ask the network.
+    // Any node may clear the cache entry: that only makes the next find ask the network.
     cache.delete(id);
     const by = sender.from.id;
     if (kept === undefined && !isVouched) held.tombstones.add(contact, by, by);
@@ -137,7 +137,7 @@ export class SingleContacts implements ContactRules {
     return {};
   }
 
-  /** A host has restarted at a new address with the same version. The arbiter might keep the copy at the old one. */
+  /** Drops the old copy if a host restarts at a new address with the same version. That copy could win. */
   #dropRelocated(contact: EncodedContact, host: ContactId): void {
     const { held, cache } = this.#stores;
     const copy = held.announcerOf(contact.id) === host ? held.get(contact.id)?.contact : undefined;
@@ -146,14 +146,13 @@ export class SingleContacts implements ContactRules {
     cache.delete(contact.id);
   }
 
-  /** Whether the contact is the withdrawn one, or is older. */
   isBuriedBy(withdrawn: EncodedContact, contact: EncodedContact): boolean {
     return withdrawn.equals(contact) || this.#parts.arbitration.decide(withdrawn, contact) === withdrawn;
   }
 
   /**
-   * Whether this node remembers that a contact was withdrawn which another node still has. A later registration by another host may look
-   * older: after a restart, that host no longer learns from holders which version came before. Signed contacts are always in order.
+   * Whether a tombstone blocks a contact that another node still has. Unsigned contacts are blocked only at
+   * the same address: after a restart, another host's new registration may have an older version.
    */
   #isWithdrawn(contact: EncodedContact): boolean {
     const { held, registrations } = this.#stores;
@@ -163,7 +162,7 @@ export class SingleContacts implements ContactRules {
     return this.#parts.admission !== undefined || haveSameAddresses(buried, contact);
   }
 
-  /** An announce of a contact that other nodes have to hold. It only updates a contact that this node already knows. */
+  /** Handles an announce for which this node is not a holder. It only updates an already known contact. */
   #heardInPassing(contact: EncodedContact): Observed {
     const { held, cache } = this.#stores;
     const { id } = contact;
@@ -176,8 +175,8 @@ export class SingleContacts implements ContactRules {
   }
 
   /**
-   * Lets the arbiter decide between the known contact and one from another node. `ttlMs`: how long the sender vouches for it. `write` stores
-   * the result when the id is not registered here.
+   * Lets the arbiter decide between the known contact and a remote one with the lifetime `ttlMs`. `write`
+   * stores the result unless the id is registered here.
    */
   #meet(
     contact: EncodedContact,
@@ -197,7 +196,7 @@ export class SingleContacts implements ContactRules {
   }
 }
 
-/** A peer vouches for a contact no longer than an announced contact lives. */
+/** Caps a lifetime that a peer states at that of an announce. */
 function boundedTtl(ttlMs: number): number {
   return Math.min(ttlMs, limits.registrationMs);
 }

@@ -1,5 +1,5 @@
-// What was withdrawn, so that a late announce does not bring it back. Tombstones are numbered: a host
-// that repeats a number shows that it speaks after these withdrawals, and needs no version or clock for that.
+// Tombstones keep a late announce from restoring a withdrawn contact. Each has a number, its mark. A host
+// that echoes a mark proves that its announce is newer, without a version or a clock.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -11,13 +11,13 @@ interface Tombstone {
   readonly contact: EncodedContact;
   readonly until: number;
   readonly mark: number;
-  /** The node that has withdrawn the contact, if it has told this node itself. */
+  /** The node that withdrew the contact, if it sent the withdrawal here itself. */
   readonly by: ContactId | undefined;
 }
 
 export class Tombstones {
   readonly #now: () => number;
-  // By id; those that bind one host or node alone, by id and host. In order of expiry, since all live equally long.
+  // By id, or by id and host if it applies to one host. In order of expiry, since all live equally long.
   readonly #tombstones = new LatestMap<string, Tombstone>(limits.tombstones);
   #mark = 0;
 
@@ -34,7 +34,7 @@ export class Tombstones {
     return this.#mark;
   }
 
-  /** Remembers what was withdrawn for as long as it could have lived. `host`: the only host, or node, that it binds. */
+  /** The tombstone lasts as long as the contact could have. `host`: the only host or node it applies to. */
   add(withdrawn: EncodedContact, host?: string, by?: ContactId): void {
     const key = keyFor(withdrawn.id, host);
     withdrawn.forgetParsed();
@@ -43,18 +43,18 @@ export class Tombstones {
     this.#tombstones.set(key, { contact: withdrawn, until, mark: this.#mark, by });
   }
 
-  /** What was withdrawn of the id; with a `host`, also what binds that one alone. */
+  /** The withdrawn contact of the id. With `host`, also one that applies only to that host. */
   of(id: ContactId, host?: string): EncodedContact | undefined {
     return (this.#at(id) ?? (host === undefined ? undefined : this.#at(keyFor(id, host))))?.contact;
   }
 
-  /** As `of`, if the host of `contact` has withdrawn it itself. `from`: the node that announces `contact`. */
+  /** Like `of`, but only if the contact's own host withdrew it. `from`: the node that announces `contact`. */
   ownOf(contact: EncodedContact, from: ContactId): EncodedContact | undefined {
     const tombstone = this.#at(contact.id) ?? this.#at(keyFor(contact.id, from));
     return tombstone && isOwn(tombstone, contact, from) ? tombstone.contact : undefined;
   }
 
-  /** The host of `contact` has had it after `mark`: forgets its own withdrawals up to that number. */
+  /** Removes the host's own tombstones up to `mark`, because it has announced `contact` since. */
   lift(contact: EncodedContact, mark: number, from?: ContactId): void {
     for (const key of [contact.id, keyFor(contact.id, from)]) {
       const tombstone = this.#at(key);
@@ -83,7 +83,7 @@ export class Tombstones {
   }
 }
 
-/** A restarted host may have another id, another address, or both. Then only its contact identifies it. */
+/** Whether the contact's host made the tombstone. After a restart its id, its address or both may differ. */
 function isOwn({ contact: withdrawn, by }: Tombstone, contact: EncodedContact, from?: ContactId): boolean {
   return (
     (by !== undefined && by === from) ||
@@ -92,7 +92,7 @@ function isOwn({ contact: withdrawn, by }: Tombstone, contact: EncodedContact, f
   );
 }
 
-/** An id has no space in it. */
+/** Ids contain no spaces, so keys cannot collide. */
 function keyFor(id: ContactId, host: string | undefined): string {
   return host === undefined ? id : `${id} ${host}`;
 }

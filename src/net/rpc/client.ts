@@ -1,4 +1,4 @@
-// Asks a peer: over the session there is, or a new one. One promise a request.
+// The RPC client: sends PING and FIND-NODE over an existing or a new session. One promise per request.
 
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -10,24 +10,23 @@ import { type Asked, type AskOptions, type ClientEvents, TargetQuestion } from '
 
 export type RequestOptions = Pick<AskOptions, 'signal' | 'once' | 'visit'>;
 
-/** What a FIND-NODE asks, and what travels with it. */
+/** The target of a FIND-NODE, and the contacts that are piggybacked on it. */
 export interface NodesQuery {
   readonly target: Target;
   readonly announced?: readonly EncodedContact[];
   readonly withdrawn?: readonly EncodedContact[];
-  /** A node that has the exact contact need not name nodes. Default false. */
+  /** If true, a node that has the exact contact may omit the closest nodes. Default false. */
   readonly exactWillDo?: boolean | undefined;
-  /** The node is joining, and holds nothing yet. Default false. */
+  /** Whether the sender is joining and holds no contacts yet. Default false. */
   readonly isJoining?: boolean | undefined;
-  /** Contacts that the node asked should hold from now on. */
+  /** Contacts that the receiver should hold from now on. */
   readonly handedOver?: readonly HandedOver[] | undefined;
-  /** The `mark` of an earlier answer of the node asked. The announced contacts are still hosted. */
+  /** The `mark` of the receiver's earlier reply. It shows that this announce follows those tombstones. */
   readonly afterMark?: number | undefined;
 }
 
 const NONE: readonly EncodedContact[] = Object.freeze([]);
 const NO_OPTIONS: RequestOptions = Object.freeze({});
-/** Where no other is wanted, the result is the answer. */
 const asItIs = (answer: unknown) => answer as never;
 
 export class RpcClient {
@@ -40,8 +39,9 @@ export class RpcClient {
   }
 
   /**
-   * Asks whether `target` hosts the id. `read`: what is made of the answer, and of the session that it came over, where that is another.
-   * @throws DisgoverError `ERR_TIMEOUT`, `ERR_LINK_LOST`, the code of a refusal, what dialling throws, or what `read` throws.
+   * Asks whether `target` hosts the id. `read` maps the reply and its session to the result.
+   * @throws DisgoverError `ERR_TIMEOUT`, `ERR_LINK_LOST`, the peer's refusal, or errors of dialling or
+   * `read`.
    */
   ping<Result = Pong>(
     target: DialTarget,
@@ -53,8 +53,8 @@ export class RpcClient {
   }
 
   /**
-   * Asks whether the contact's node is at the contact's address. It counts for or against that address, not the node, which may be elsewhere.
-   * @throws as `ping`.
+   * Pings the node at the contact's own address. The outcome is reported for the address only, because the
+   * node may be alive elsewhere. @throws as `ping`.
    */
   pingAt(contact: EncodedContact): Promise<Pong> {
     const events: ClientEvents = {
@@ -66,8 +66,8 @@ export class RpcClient {
   }
 
   /**
-   * Asks a relay for an id whose host cannot be dialled. It counts neither for nor against the relay: the host may be the one
-   * that is slow or gone. @throws as `ping`.
+   * Pings an id through a relay. The outcome is not reported for the relay, because the host behind it may be
+   * the one that is slow or gone. @throws as `ping`.
    */
   pingThrough(
     relay: EncodedContact,
@@ -78,7 +78,7 @@ export class RpcClient {
     return this.#ask<Pong, Pong>(relay, pingOf(id), further, asItIs);
   }
 
-  /** Asks a host which of the claims are true. `own`: the id of this node, which the host cannot have. `read` and @throws as `ping`. */
+  /** Asks a host which of the claims are true. `own`: this node's id, as a filler. @throws as `ping`. */
   confirm<Result>(
     host: DialTarget,
     own: Uint8Array,
@@ -89,10 +89,7 @@ export class RpcClient {
     return this.#ask(host, pingOf(own, claims), options, read);
   }
 
-  /**
-   * Sends the bytes of an extension with a PING. Resolves to what the peer's has answered, which is taken out of the answer. @throws as
-   * `ping`.
-   */
+  /** Sends an extension's bytes in a PING and resolves to its part of the PONG. @throws as `ping`. */
   askExtension(
     peer: EncodedContact,
     tag: number,
@@ -110,7 +107,7 @@ export class RpcClient {
     return this.#ask(peer, pingOf(peer.idBytes, [], extra), options, read);
   }
 
-  /** Asks for the nodes closest to a target, and for the target itself. `read` and @throws as `ping`. */
+  /** Asks for the target and the nodes closest to it. `read` and @throws: as `ping`. */
   findNode<Result = Nodes>(
     target: DialTarget,
     query: NodesQuery,
@@ -120,7 +117,7 @@ export class RpcClient {
     return this.#ask(target, findNodeOf(query, false), { signal, once, events: this.#events }, read);
   }
 
-  /** Asks a node to look for an id on our behalf. It counts neither for nor against the node. @throws as `ping`. */
+  /** Asks a bridge to run the lookup for us. The outcome is not reported for it. @throws as `ping`. */
   findThrough(
     bridge: EncodedContact,
     target: Target,

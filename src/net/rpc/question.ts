@@ -1,4 +1,4 @@
-// One request from its first try to its answer: over an open session or a new one, and once more where a link turns out to be dead.
+// One RPC: picks or dials a session, sends the request, and retries once if a reused link was dead.
 
 import { DisgoverError, isContactRefused, RequestRefused } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -14,13 +14,12 @@ import type { SessionPool } from '../session/session-pool.js';
 export type Asked = Request & { requestId: number };
 
 export interface ClientEvents {
-  /** The target has answered, over the session. */
   onAnswered(target: DialTarget, session: Session): void;
-  /** The target did not answer: no link, no HELLO, a refusal, no reply in time. Not called for aborts. `askedAt`: when it was asked. */
+  /** The dial or the request failed. Not called for aborts. `askedAt`: when the call started. */
   onFailed(target: DialTarget, fault: DisgoverError, askedAt: number): void;
 }
 
-/** Why an open session ends though the peer may be there: it is asked again once, over a new link. */
+/** A reused session that ends with one of these codes may only be stale. The call retries on a new link. */
 const STALE: ReadonlySet<string> = new Set([
   'ERR_LINK_LOST',
   'ERR_IDLE',
@@ -29,20 +28,17 @@ const STALE: ReadonlySet<string> = new Set([
 ]);
 
 export interface AskOptions extends PendingOptions {
-  /**
-   * A session that is opened for the request ends with the answer, unless either side has asked for more meanwhile. Without one it ends
-   * as others do, when it is idle. Default false.
-   */
+  /** Closes a newly dialled session after the reply, unless either side has used it again. Default false. */
   readonly once?: boolean | undefined;
-  /** Only over a link that leads to an address of the target, which is a contact. Default over any session with its node. */
+  /** Uses only a link that we dialled at an address of the target contact. Default false. */
   readonly atAddress?: boolean | undefined;
-  /** Also over a session that the target has opened: the id that it names there is believed. Default false. */
+  /** Also uses a session that the target opened, trusting the id that it claims. Default false. */
   readonly trustsCaller?: boolean | undefined;
-  /** Over a new link, also where a session is open. Default false. */
+  /** Dials a new link even if a session is open. Default false. */
   readonly anew?: boolean | undefined;
-  /** A new link is a visit, as in `Session.isVisit`. Default false. */
+  /** Makes a new link a visit (see `Session.isVisit`). Default false. */
   readonly visit?: boolean | undefined;
-  /** Told of what counts for or against the target. */
+  /** Receives the outcomes that show whether the target is alive. */
   readonly events?: ClientEvents | undefined;
 }
 
@@ -59,9 +55,9 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
   readonly #reject: (reason: unknown) => void;
   readonly #askedAt: number;
   #session: Session | undefined;
-  /** There was a session before, which may have ended in the meantime. */
+  /** Whether the session existed before this call, so that it may be stale. */
   #isReused = false;
-  /** When the session had last heard of the peer as the request left. */
+  /** The session's `lastUsedAt` when the request was sent. */
   #heardAt = 0;
 
   constructor(
@@ -86,7 +82,6 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     this.#askedAt = pool.now();
   }
 
-  /** Asks over the open session, or dials. */
   start(): void {
     const { anew, visit } = this.#options;
     if (anew) return void this.#dial();
@@ -110,7 +105,7 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
 
   onAnswer(answer: Answer): void {
     const session = this.#session as Session;
-    // Only extensions listen to guests. Their pings ask for no claim.
+    // Only replies to extensions are accepted from a guest. Their PINGs have an empty list of claims.
     if (session.isGuest && !(this.#asked.type === 'ping' && this.#asked.claims?.length === 0))
       return this.#fail(new DisgoverError('GUEST', 'the peer is only a guest at this node'));
     try {
@@ -128,19 +123,19 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     if (code === 'ERR_TIMEOUT') this.#endSilent(session);
     const isStale = this.#isReused && session?.isProved === true && session.endedBy !== undefined;
     if (!isStale || code === undefined || !STALE.has(code)) return this.#fail(reason);
-    // Time was lost already, and the peer has answered quickly before, if it is there.
+    // A timeout has already cost time and the peer used to be fast, so the new dial gets a shorter limit.
     void this.#dial(code === 'ERR_TIMEOUT' ? limits.requestFirstMs : undefined);
   }
 
-  /** Ends the session where nothing has come since the request left. That a third node did not answer shows nothing. */
+  /** Ends the session if no frame has arrived since the request left. Forwarded requests do not count. */
   #endSilent(session: Session | undefined): void {
     if (!session?.isOpen || this.furtherMs > 0 || session.lastUsedAt !== this.#heardAt) return;
-    // Right after the handshake the peer may still be deciding whether to let us in. A new link would begin that anew.
+    // Right after the handshake the peer's `admit` hook may still run. A new link would restart it.
     const hasSpoken = session.roundTrip.ms !== undefined || session.lastRequestId > 0;
     if (hasSpoken || this.#pool.now() - this.#heardAt > limits.admitMs) session.endSilent();
   }
 
-  /** `mostMs`: how long a link may take, where it is less than usual. */
+  /** `mostMs`: a shorter time limit for opening the link. */
   async #dial(mostMs?: number): Promise<void> {
     this.#isReused = false;
     this.#session = undefined;
@@ -162,14 +157,14 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     this.#reject(reason);
   }
 
-  /** That the caller has left, or that we have no time, says nothing of the target. */
+  /** An abort or a local overload says nothing about the target. */
   #counts(reason: unknown): reason is DisgoverError {
     if (!(reason instanceof DisgoverError) || this.signal?.aborted) return false;
     return reason.code !== 'ERR_CLOSED' && reason.code !== 'ERR_BUSY';
   }
 
   #report(events: ClientEvents, fault: DisgoverError): void {
-    // A node in good health may refuse a contact, or be busy.
+    // A peer that refuses a contact or limits our rate is alive.
     const isBusy = fault instanceof RequestRefused && fault.code === 'ERR_RATE_LIMITED';
     if (isBusy || isContactRefused(fault)) events.onAnswered(this.#target, this.#session as Session);
     else events.onFailed(this.#target, fault, this.#askedAt);

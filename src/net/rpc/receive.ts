@@ -1,4 +1,4 @@
-// The one door for frames of known peers: decode, refuse or dispatch. Nothing that comes in makes it throw.
+// Decodes each frame after HELLO and refuses or dispatches it. No input makes it throw.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -16,14 +16,13 @@ import { answerFindNode, type FindNodeParts } from './handlers/find-node.js';
 import { answerPing, type PingParts } from './handlers/ping.js';
 
 export interface ReceiveParts extends PingParts, FindNodeParts {
-  /** Absent: nothing rides on messages. */
   readonly extensions?: Extensions;
-  /** Resolves to a refusal where a peer that is known asks for more than its share. `undefined` where it does not. */
+  /** The rate limiter. Returns the promise of a refusal if the peer is over its limit. */
   excess(request: Request, session: Session): Promise<Refusal> | undefined;
-  /** Something was refused: for counters and events. */
+  /** Reports a refused request or reply to metrics and events. */
   onRefused(session: Session, refusal: Refusal): void;
   onUnknownPart(): void;
-  /** A fault of our own, which the peer does not see. */
+  /** Reports a bug of this node. The peer sees only the code INTERNAL. */
   onFault(fault: unknown): void;
 }
 

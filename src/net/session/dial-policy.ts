@@ -1,6 +1,5 @@
-// Which addresses a node dials. Those that the application wrote down it dials; what peers name is dialled only where it can hurt nobody: where
-// nodes are, at ports of applications, and strangers not too often. Asked on the way to the connection, of the very address
-// that is connected to.
+// Decides which addresses a node may dial, so that peers cannot aim it at other services (SSRF) or make it
+// flood a third party. The check sees the resolved address, just before the transport connects.
 
 import { type Cidr, holds, masked } from '../../base/address/cidr.js';
 import { endpoint, isLiteral } from '../../base/address/host.js';
@@ -18,7 +17,7 @@ import { DialRate } from './dial-rate.js';
 /** A contact, or the addresses of a node whose id is not known yet (a seed, the host of an entity). */
 export type DialTarget = EncodedContact | TransportInfo | readonly TransportInfo[];
 
-/** The option `dial`, checked. */
+/** The validated option `dial`. */
 export interface DialRules {
   readonly allow: readonly Cidr[];
   readonly deny: readonly Cidr[];
@@ -26,31 +25,29 @@ export interface DialRules {
   readonly ports: ReadonlySet<number>;
 }
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface DialPolicyParts {
   readonly options: {
     readonly dial: DialRules;
-    /** Where a secret is required, all peers belong to the group: its members do not make each other flood strangers. */
+    /** If a secret is required, all peers are trusted and dials are not rate limited. */
     readonly secrets: { readonly isRequired: boolean };
     readonly runtime: Runtime;
   };
   readonly self: { readonly contact: EncodedContact };
-  /** `known`: the node of the contact's id in the table. */
+  /** `known`: the entry of the routing table that has the contact's id. */
   readonly routing: { known(contact: EncodedContact): EncodedContact | undefined };
-  /** `isSeed`: whether a seed is at the address, by its key. */
   readonly bootstrap: { isSeed(addressKey: string): boolean };
 }
 
-/** A range, or a prefix of the public one. */
+/** A network: a special address range, or a prefix of the public range. */
 type Home = Range | string;
 
 const FIRST_FREE_PORT = 1_024;
 const MINUTE_MS = 60_000;
-/** As long as a lookup: its dials to one network may come together. */
+/** The window is as long as a lookup, whose dials to one network may come in a burst. */
 const PREFIX_WINDOW_S = limits.lookupMs / 1_000;
 const PREFIX_BITS = { ipv4: 24, ipv6: 56 };
 
-/** Where nodes may be; in all but the last only if we are there ourselves, or else they are somebody's own business. */
+/** Scopes in which nodes may run. A non-public one is dialled only if this node or a seed is in its range. */
 const HOMES: ReadonlySet<Scope> = new Set(['loopback', 'private', 'reserved', 'public']);
 
 const NOT_DIALLED: ReadonlySet<string> = new Set([
@@ -59,7 +56,7 @@ const NOT_DIALLED: ReadonlySet<string> = new Set([
   'ERR_NO_TRANSPORT_FOR',
 ]);
 
-/** Whether this node did not dial at all: then no other has failed. */
+/** Whether the dial was refused locally. Such an error says nothing about the peer. */
 export function wasNotDialled({ code }: DisgoverError): boolean {
   return NOT_DIALLED.has(code);
 }
@@ -67,7 +64,7 @@ export function wasNotDialled({ code }: DisgoverError): boolean {
 export class DialPolicy {
   readonly #parts: DialPolicyParts;
   readonly #rules: DialRules;
-  // What the application named itself: the objects, so that nobody else can name the same (a node that was found, see isGiven).
+  // Targets that the application gave. Compared by object identity, so a peer cannot name the same one.
   readonly #given = new WeakSet<DialTarget>();
   // The networks of the seeds. Bounded, because a seed's name may resolve to another network each time.
   readonly #homes = new LatestMap<Home, true>(limits.ownAddresses);
@@ -84,26 +81,26 @@ export class DialPolicy {
     this.#prefixes = new DialRate(dialsPerPrefix, PREFIX_WINDOW_S * 1_000, randomBytes);
   }
 
-  /** How much is remembered of strangers that were dialled. */
+  /** The number of rate limit slots in use. */
   get size(): number {
     return this.#addresses.size + this.#prefixes.size;
   }
 
-  /** The application has written the address down: of what it says, only `deny` forbids it. */
+  /** Marks a target as given by the application. Only `dial.deny` can then forbid it. */
   trust(target: DialTarget): void {
     this.#given.add(target);
   }
 
-  /** Whether the application has named the target: the same object, or a node that it has named and that was found there. */
+  /** Whether the application gave this object, or gave a node that the table has at the same addresses. */
   isGiven(target: DialTarget): boolean {
     if (!(target instanceof EncodedContact)) return this.#given.has(target);
-    // What everybody may send is only what was named for as long as the node is known there.
+    // An interned contact may also come from a peer, so it counts only while it is in the routing table.
     if (!target.isShared && this.#given.has(target)) return true;
     const known = this.#known(target);
     return known !== undefined && this.#given.has(known);
   }
 
-  /** For a dial of one address of a target. */
+  /** The checks that a transport runs while it dials one address of the target. */
   guard(target: DialTarget, address: TransportInfo): DialGuard {
     const isGiven = this.isGiven(target);
     const isSeed = this.#parts.bootstrap.isSeed(addressKey(address));
@@ -119,7 +116,7 @@ export class DialPolicy {
         const found = new Destination(text, port);
         if (found.isIn(this.#rules.deny))
           throw new DisgoverError('DIAL_DENIED', `by dial.deny: ${endpoint(found.text, port)}`);
-        // Wherever a seed is, its neighbours are too. A name is known to lead there once it has been resolved.
+        // The network of a seed may be dialled. For a host name it is known only now, after resolving.
         if (isSeed && HOMES.has(found.range.scope)) this.#homes.set(found.home, true);
         if (!isGiven && !isSeed) this.#checkPlace(found);
         if (!isGiven && !this.#isTrusted(target, found)) this.#checkRate(found);
@@ -131,7 +128,7 @@ export class DialPolicy {
     return addressesOf(this.#parts.self.contact);
   }
 
-  /** The node of that id in the table, if it has proved that it is at the contact's addresses. */
+  /** The table entry with the contact's id, if it has the same addresses. */
   #known(contact: EncodedContact): EncodedContact | undefined {
     const entry = this.#parts.routing.known(contact);
     return entry && haveSameAddresses(entry, contact) ? entry : undefined;
@@ -154,7 +151,7 @@ export class DialPolicy {
     );
   }
 
-  /** Whether this node has no reason to trust a peer at the host. */
+  /** Whether the host is a stranger: public, outside `dial.allow`, and the group requires no secret. */
   isStranger(host: string): boolean {
     return isLiteral(host) && this.#isForeign(new Destination(host, FIRST_FREE_PORT));
   }
@@ -164,7 +161,7 @@ export class DialPolicy {
     return found.range.scope === 'public' && !found.isIn(this.#rules.allow) && !isClosedGroup;
   }
 
-  /** Limits are for strangers: they did not ask to be dialled, and may be victims. */
+  /** Only dials to strangers are rate limited: a stranger may be the victim of a forged contact. */
   #isTrusted(target: DialTarget, found: Destination): boolean {
     const isKnown = target instanceof EncodedContact && this.#known(target) !== undefined;
     return isKnown || !this.#isForeign(found);
@@ -173,7 +170,7 @@ export class DialPolicy {
   #checkRate(found: Destination): void {
     const now = this.#parts.options.runtime.now();
     const places: (readonly [DialRate, string])[] = [[this.#addresses, printIp(found.inner)]];
-    // A whole cluster may be in one network; its neighbours are strangers all the same.
+    // The own network has no limit for its prefix, because a whole cluster may be in it.
     if (!this.#isHome(found)) places.push([this.#prefixes, found.prefix]);
     for (const [rate, place] of places)
       if (rate.isSpent(place, now)) throw found.denied(`too many dials to ${place}`);
@@ -181,12 +178,12 @@ export class DialPolicy {
   }
 }
 
-/** Where a connection is about to go. */
+/** The IP address and port that a transport is about to connect to. */
 class Destination {
   readonly text: string;
   readonly port: number;
   readonly #plain: Uint8Array;
-  /** Where it ends, if the network translates it. */
+  /** The final address, after unwrapping an IPv4 address that is embedded in an IPv6 one. */
   readonly inner: Uint8Array;
   readonly range: Range;
 
@@ -201,13 +198,12 @@ class Destination {
     this.range = rangeOf(this.inner);
   }
 
-  /** Its network: what one owner usually has. */
+  /** The /24 or /56 network, which usually has one owner. */
   get prefix(): string {
     const bits = this.inner.length === 4 ? PREFIX_BITS.ipv4 : PREFIX_BITS.ipv6;
     return `${printIp(masked(this.inner, bits))}/${bits}`;
   }
 
-  /** What the node shares with others of its own network. */
   get home(): Home {
     return this.range.scope === 'public' ? this.prefix : this.range;
   }

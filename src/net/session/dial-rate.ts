@@ -1,14 +1,14 @@
-// How often something was done lately, for each of any number of places, in a table that cannot be grown from outside.
+// A sliding-window rate limiter for outgoing dials, by address or prefix. Its table has a fixed size.
 
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { SaltedSlots } from './salted-slots.js';
 
-/** Places that happen to share a slot are gone to less often, never more. */
+/** Places that share a slot share its limit, so a hash collision only makes the limit stricter. */
 export class DialRate {
   readonly #maxDials: number;
   readonly #windowMs: number;
-  // When each slot was gone to, within its window. Bounded by limits.dialPrefixes, and each list by options.most.
+  // The times of recent dials, by slot. Bounded by limits.dialPrefixes, and each list by #maxDials.
   readonly #slots = new LazyMap<number, number[]>();
   readonly #places: SaltedSlots;
 
@@ -22,7 +22,7 @@ export class DialRate {
     return this.#slots.size;
   }
 
-  /** Whether the place was gone to as often as it may be. */
+  /** Whether the place has reached its limit. */
   isSpent(place: string, now: number): boolean {
     return this.#recent(this.#places.of(place), now).length >= this.#maxDials;
   }

@@ -1,5 +1,5 @@
-// From a target to an open link: callers share a dial to the same target, dials take turns, and own addresses are never dialled. Several
-// addresses of one target race.
+// Opens a link to a target. Concurrent callers share one dial, a semaphore limits the dials in progress, and
+// the addresses of one target race. The node's own addresses are never dialled.
 
 import type { DialGuard, Link, Transport, TransportInfo } from '../../base/contracts/transport.js';
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
@@ -15,22 +15,20 @@ import { GuardedLink } from './guarded-link.js';
 import { race } from './race.js';
 import type { Dialled, Session } from './session.js';
 
-/** What `DialPolicy` says of a dial. */
+/** The methods of `DialPolicy` that the dialler uses. */
 export interface DialRulings {
-  /** Whether the application has named the target, so that other rules hold for it. */
   isGiven(target: DialTarget): boolean;
-  /** What a transport asks on its way to one of the target's addresses. */
   guard(target: DialTarget, address: TransportInfo): DialGuard;
 }
 
 export interface DiallerParts {
   readonly transports: readonly Transport[];
   readonly alarms: Alarms;
-  /** Default everything may be dialled. */
+  /** Default: every address may be dialled. */
   readonly policy?: DialRulings | undefined;
-  /** A link has thrown. */
+  /** Called when a link throws. */
   readonly onFault: (fault: unknown) => void;
-  /** Makes a session of a link: once for all callers that wait for it. */
+  /** Starts the session on a new link. Called once for all callers that share the dial. */
   readonly start: (link: Link, dialled: Dialled) => Session;
 }
 
@@ -41,20 +39,19 @@ interface Opened {
 
 interface Dial {
   readonly session: Promise<Session>;
-  /** Aborts when the dial is given up. */
   readonly stop: AbortController;
   waiters: number;
   isOver: boolean;
 }
 
-/** How long a dial waits for its turn: as long as two dials before it may take. */
+/** How long a dial may be queued: the time that two dials ahead of it may take. */
 const TURN_MS = 2 * limits.handshakeMs;
 
 export class Dialler {
   readonly #parts: DiallerParts;
-  // Dials under way and waiting for their turn. Bounded as #turns is.
+  // Running and queued dials. Bounded by #semaphore.
   readonly #dials = new Map<string, Dial>();
-  // A dial counts once, however many addresses it tries beside each other: at most limits.addressesInContact.
+  // A dial takes one permit, even while it tries several addresses (at most limits.addressesInContact).
   readonly #turns = new Semaphore(limits.dials, limits.requestsInFlight, 'dials');
   readonly #ownAddresses = new LatestMap<string, true>(limits.ownAddresses);
   #closed: DisgoverError | undefined;
@@ -63,20 +60,20 @@ export class Dialler {
     this.#parts = parts;
   }
 
-  /** As `SessionPool.dial`. */
+  /** See `SessionPool.dial`. */
   async dial(target: DialTarget, signal?: Abortable, isVisit = false): Promise<Session> {
     signal?.throwIfAborted();
-    // By the addresses, too: a dial to a former address of the node must not decide over one to its new address.
+    // The key has the addresses, so that a dial to a node's old address cannot fail one to its new address.
     const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
     const named = target instanceof EncodedContact ? `id ${target.id} ${where}` : where;
-    // What the application may dial is not denied it because a peer has named the same.
+    // A target that the application gave must not share the denied dial of one that a peer named.
     const key = this.#parts.policy?.isGiven(target) ? `given ${named}` : named;
     const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);
     dial.waiters++;
     try {
       return await abortable(dial.session, signal);
     } finally {
-      // The last caller has left: the dial ends at once, and the next caller begins a new one.
+      // The last caller has left: abort the dial. The next caller starts a new one.
       if (--dial.waiters === 0 && !dial.isOver) {
         this.#forget(key, dial);
         dial.stop.abort(signal?.reason);
@@ -84,12 +81,11 @@ export class Dialler {
     }
   }
 
-  /** The address has turned out to be our own: it is not dialled again. */
+  /** Marks an address as this node's own, so that it is not dialled again. */
   rememberOwn(address: TransportInfo): void {
     this.#ownAddresses.set(addressKey(address), true);
   }
 
-  /** Ends every dial. */
   close(reason: DisgoverError): void {
     this.#closed = reason;
     for (const { stop } of this.#dials.values()) stop.abort(reason);
@@ -129,7 +125,7 @@ export class Dialler {
     }
   }
 
-  /** Resolves to what gives the turn back. @throws DisgoverError `ERR_BUSY`, which says nothing of the target; the signal's reason. */
+  /** Resolves to the function that releases the permit. @throws `ERR_BUSY`, or the signal's reason. */
   async #turn(stop: AbortController): Promise<() => void> {
     const late = () =>
       stop.abort(new DisgoverError('BUSY', `${limits.dials} dials under way for ${TURN_MS} ms`));
@@ -141,7 +137,7 @@ export class Dialler {
     }
   }
 
-  /** All addresses together have as long as one alone has. */
+  /** All addresses share one timeout. */
   async #openLink(target: DialTarget, stop: AbortController): Promise<Opened> {
     const addresses = this.#choose(target);
     const { alarms } = this.#parts;
@@ -150,7 +146,7 @@ export class Dialler {
       stop.abort(new DisgoverError('DIAL_FAILED', `no link in ${limits.handshakeMs} ms`)),
     );
     try {
-      // Nearly always there is one, and a race of one is only slower (bench: `join`).
+      // Fast path: most targets have one address (bench: `join`).
       const [only] = addresses;
       if (addresses.length === 1 && only !== undefined) return await this.#attempt(target, only, signal);
       return await race(addresses, (address, lost) => this.#attempt(target, address, lost), {
@@ -174,7 +170,7 @@ export class Dialler {
     try {
       const opened = Promise.resolve(transport.dial(address, { signal, guard }));
       const dialled = opened.then((link) => new GuardedLink(link, onFault));
-      // A transport may overlook the signal: nobody waits for it, and what it brings too late is closed.
+      // A transport may ignore the signal. Close a link that opens after the abort.
       dialled.then(
         (link) => signal.aborted && link.close(),
         () => {},
@@ -186,7 +182,7 @@ export class Dialler {
     }
   }
 
-  /** The addresses that our transports speak, in the order of the transports, without those that are our own. */
+  /** The addresses for which we have a transport, in the order of our transports, except our own. */
   #choose(target: DialTarget): readonly TransportInfo[] {
     const addresses = addressesOf(target);
     const spoken = this.#parts.transports.flatMap(({ name }) =>
@@ -202,7 +198,7 @@ export class Dialler {
   }
 }
 
-/** One failure as it is; of several, a list of them all, under the code that they share. What was not dialled is no failure. */
+/** Combines the errors of all addresses. The code is the one that they share, or else `ERR_DIAL_FAILED`. */
 function whyAllFailed(addresses: readonly TransportInfo[], cause: AggregateError): DisgoverError {
   const faults = cause.errors.map(asDisgoverError);
   const [first] = faults as [DisgoverError];

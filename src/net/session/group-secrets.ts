@@ -1,4 +1,4 @@
-// The secrets of a group: the first is proved, each is accepted, so that one can follow another while the group runs.
+// The shared secrets of a group. A node proves the first and accepts any, which allows secret rotation.
 
 import { isSameSecret, keyedHash } from '#platform';
 import { checkNotEmpty, DisgoverError, Refusal, typeName } from '../../base/errors.js';
@@ -8,16 +8,16 @@ import { limits } from '../../base/limits.js';
 /** 32 random bytes, or their base64: `openssl rand -base64 32`. */
 export type Secret = string | Uint8Array;
 
-/** `null` stands for no secret: nodes without one are accepted as well, while a group is given its first. */
+/** A secret, or a list of secrets during a rotation. `null` in the list also accepts nodes without one. */
 export type SecretRing = Secret | readonly (Secret | null)[];
 
-/** The proof of a secret over a message: HMAC-SHA256, 32 bytes. */
+/** Computes the HMAC-SHA256 (32 bytes) of a message with a secret. */
 export type Prove = (message: Uint8Array) => Uint8Array;
 
 const SECRET_BYTES = 32;
 
 export class GroupSecrets {
-  // Bounded by limits.secrets. Private, as they must not be printed.
+  // Bounded by limits.secrets. A private field does not appear when the object is printed.
   #ring: readonly (Uint8Array | null)[] = [];
 
   /** @throws DisgoverError `ERR_BAD_KEY`, `ERR_BAD_OPTION`. */
@@ -25,7 +25,7 @@ export class GroupSecrets {
     this.replace(ring);
   }
 
-  /** From now on these count; sessions that are open stay open. @throws DisgoverError as the constructor, and changes nothing. */
+  /** Applies to later handshakes. @throws as the constructor; the old secrets then stay. */
   replace(ring: SecretRing): void {
     const given: readonly (Secret | null)[] = isOne(ring) ? [ring] : ring;
     if (!Array.isArray(given)) {
@@ -38,18 +38,18 @@ export class GroupSecrets {
     this.#ring = given.map((secret) => (secret === null ? null : bytesOfSecret(secret)));
   }
 
-  /** Whether a peer that proves none is refused. */
+  /** Whether a peer without a secret is refused. */
   get isRequired(): boolean {
     return this.#ring.length > 0 && !this.#ring.includes(null);
   }
 
-  /** What proves our secret of now; `undefined` when there is none to be proved. */
+  /** Binds the current first secret. `undefined` if there is none. */
   prover(): Prove | undefined {
     const [first] = this.#ring;
     return first ? (message) => keyedHash(first, message) : undefined;
   }
 
-  /** Whether the proof is by one of ours. As long for one secret as for another. A group without secrets asks for none. */
+  /** Whether the proof matches one of our secrets, in constant time. A node without secrets accepts all. */
   accepts(proof: Uint8Array | undefined, message: Uint8Array): boolean {
     const secrets = this.#ring.filter((secret) => secret !== null);
     if (proof === undefined) return !this.isRequired;
@@ -64,7 +64,7 @@ function isOne(ring: SecretRing): ring is Secret {
   return typeof ring === 'string' || ring instanceof Uint8Array;
 }
 
-/** Errors name the setting, and never show the secret. @throws DisgoverError `ERR_BAD_KEY`. */
+/** Errors name the option and never show the secret. @throws DisgoverError `ERR_BAD_KEY`. */
 export function bytesOfSecret(secret: unknown, name = 'secret'): Uint8Array {
   const badKey = (got: string) =>
     new DisgoverError('BAD_KEY', `${name}: need ${SECRET_BYTES} bytes, as they are or in base64, ${got}`);

@@ -1,4 +1,4 @@
-// The guard round a link of any transport. What the link throws, at once or later, ends that link and nothing else.
+// Wraps the link of any transport, so that an exception or a rejection from it ends only that link.
 
 import type { Link, LinkHandlers, TransportInfo } from '../../base/contracts/transport.js';
 import { quoteThrown } from '../../base/errors.js';
@@ -10,7 +10,7 @@ export class GuardedLink implements Link {
   #handlers: LinkHandlers | undefined;
   #hasFailed = false;
 
-  /** `onFault` gets the first fault, which ends the link. */
+  /** `onFault` receives only the first error. */
   constructor(link: Link, onFault: (fault: unknown) => void) {
     this.#link = link;
     this.#onFault = onFault;
@@ -76,7 +76,7 @@ export class GuardedLink implements Link {
     this.#onFault(fault);
     // Its socket may still be open.
     this.close();
-    // Later, as a transport does it: the session does not end within its own call.
+    // Deferred, as a transport does it, so that the session does not end inside its own call.
     queueMicrotask(() =>
       this.#handlers?.onClose({ code: 'LINK_LOST', detail: `the transport failed: ${quoteThrown(fault)}` }),
     );

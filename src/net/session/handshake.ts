@@ -1,7 +1,7 @@
-// From two HELLOs to a peer that is known: what to say, whether to believe what is said. No link, no clock, no promise.
+// The handshake as a pure state machine: it makes and verifies HELLO and PROOF, and does no I/O.
 //
-// Both HELLOs as they were sent are the transcript. A PROOF signs it, or, where both ends remember each other, hashes it with the
-// secret they share; and hashes it with the group's secret, where there is one.
+// The transcript is both HELLOs as sent. A PROOF signs it, or has an HMAC of it with the pair's cached secret
+// if the peers have met before. If the group has a secret, the PROOF also has an HMAC with that.
 
 import { isSameSecret, keyedHash, sha256 } from '#platform';
 import { Refusal } from '../../base/errors.js';
@@ -16,7 +16,7 @@ import { judgeHello, makeHello } from './hello.js';
 import type { PeerKeyCache } from './peer-key-cache.js';
 import type { SeenNonces } from './seen-nonces.js';
 
-/** What all handshakes of a node share. */
+/** State that all handshakes of a node share. */
 export interface HandshakeContext {
   readonly own: () => EncodedContact;
   readonly group: string;
@@ -27,13 +27,13 @@ export interface HandshakeContext {
   readonly secrets: GroupSecrets;
   readonly peerKeys: PeerKeyCache;
   readonly seenNonces: SeenNonces;
-  /** What HELLO tells of the node's arbiter. Absent: nothing. */
+  /** The description of the node's arbiter that HELLO carries. */
   readonly arbiter?: string | undefined;
-  /** What extensions say in HELLO. Absent: nothing. */
+  /** The parts that extensions add to HELLO. */
   readonly greeting?: (isForTwin: boolean) => readonly Part[] | undefined;
-  /** A peer that was let in has said by which arbiter it decides. */
+  /** Called with the arbiter description of an admitted peer. */
   readonly onArbiter?: (peer: EncodedContact, arbiter: string) => void;
-  /** A signature was made, or checked: what a handshake costs. */
+  /** Counts signatures, which are the main cost of a handshake. */
   readonly onSignature: (what: 'made' | 'checked') => void;
 }
 
@@ -51,14 +51,14 @@ export class Handshake {
   #isProved = false;
   #hasSigned = false;
 
-  /** `dialledId`: the id that is expected of the dialled node. */
+  /** `dialledId`: the id that the dialled node must have. */
   constructor(context: HandshakeContext, isDialler: boolean, dialledId: ContactId | undefined) {
     this.#context = context;
     this.#side = isDialler ? 'dialler' : 'dialled';
     this.#dialledId = dialledId;
   }
 
-  /** The nonce of our HELLO, once it was made. */
+  /** The nonce of our HELLO, once it is made. */
   get nonce(): Uint8Array | undefined {
     return this.#own?.hello.nonce ?? this.#nonce;
   }
@@ -69,24 +69,23 @@ export class Handshake {
     return key !== undefined || provesSecret === true;
   }
 
-  /** Whether a PROOF of the peer is still to come. */
+  /** Whether the peer has announced a PROOF that has not arrived yet. */
   get awaitsProof(): boolean {
     const { key, provesSecret } = this.#peer?.hello ?? {};
     return !this.#isProved && (key !== undefined || provesSecret === true);
   }
 
-  /** Whether the peer has proved that it has the key of its id. */
   get hasProvedKey(): boolean {
     return this.#isProved && this.#peer?.hello.key !== undefined;
   }
 
-  /** Our HELLO as a frame. The dialled side makes it after it has got the other's, which says whether it remembers this node. */
+  /** The dialled side calls this after `receiveHello`, so that it can look up the peer's cached key. */
   makeHello(isVisit = false): Uint8Array {
     const { identity, peerKeys, secrets, own, group, nonce, arbiter } = this.#context;
     const peerId = this.#peer?.hello.contact.id ?? this.#dialledId;
     const extra = this.#context.greeting?.(peerId === own().id);
     const remembered = peerId && peerKeys.exchangeKeyOf(peerId);
-    // The secret of now, also where another is put in its place before the PROOF: that must hold what HELLO has announced.
+    // Bind the secret now: PROOF must match this HELLO, even if the secret is replaced in between.
     this.#prove = secrets.prover();
     const parts = {
       ...(identity && { key: identity.publicKey, exchangeKey: peerKeys.exchangeKey }),
@@ -102,7 +101,7 @@ export class Handshake {
     return frame;
   }
 
-  /** Takes the peer's HELLO, with the bytes that it came in. `mayBeTwin`: as in `HelloSide`. */
+  /** `frame`: the raw bytes, for the transcript. `mayBeTwin`: see `HelloSide`. */
   receiveHello(hello: Hello, frame: Uint8Array, mayBeTwin = false): Refusal | undefined {
     const { own, group, secrets, requiresIdentity, peerKeys, seenNonces } = this.#context;
     const refusal = judgeHello(hello, {
@@ -119,7 +118,7 @@ export class Handshake {
     return undefined;
   }
 
-  /** Our PROOF as a frame, to be sent once both HELLOs are there; `undefined` when there is nothing to prove. */
+  /** Needs both HELLOs. Returns `undefined` if this node has neither a key nor a secret. */
   makeProof(): Uint8Array | undefined {
     const { identity } = this.#context;
     if (!this.announcesProof) return undefined;
@@ -132,7 +131,7 @@ export class Handshake {
     }).slice();
   }
 
-  /** Takes the peer's PROOF: afterwards its id and its group are proved. */
+  /** Verifies that the peer owns its id and knows the group's secret. */
   receiveProof(proof: Proof): Refusal | undefined {
     if (!this.awaitsProof) return new Refusal('BAD_FRAME', 'a PROOF that was not announced, or a second one');
     const refusal = this.#judgeIdentity(proof) ?? this.#judgeSecret(proof);
@@ -141,10 +140,7 @@ export class Handshake {
     return undefined;
   }
 
-  /**
-   * The peer was let in: what it has signed is remembered, and the HELLOs, which are longer than all else that a session keeps, are
-   * let go.
-   */
+  /** Call once the peer is admitted. Caches its signed key and frees the HELLOs, which are large. */
   finish(): void {
     const { contact, exchangeKey, arbiter } = this.#peer?.hello ?? {};
     if (this.#hasSigned && contact && exchangeKey) this.#context.peerKeys.remember(contact.id, exchangeKey);
@@ -182,7 +178,7 @@ export class Handshake {
     return isGiven && isOurs ? undefined : new Refusal('BAD_SECRET', 'the peer has another secret, or none');
   }
 
-  /** Where the peer remembers our exchange key, a hash is proof enough. */
+  /** If the peer has cached our exchange key, an HMAC replaces the signature. */
   #keyed(): Proof['identity'] {
     const { remembered, exchangeKey, contact } = this.#peerHello;
     const { peerKeys } = this.#context;
@@ -205,13 +201,13 @@ export class Handshake {
     return this.#side === 'dialler' ? 'dialled' : 'dialler';
   }
 
-  /** What is proved: for what purpose, by which side, over which two HELLOs. */
+  /** The bytes to sign. The label keeps a proof from being reused for another purpose or side. */
   #message(purpose: 'identity' | 'group', side: Side): Uint8Array {
     this.#transcript ??= this.#hashHellos();
     return Uint8Array.of(...utf8(`disgover 1 ${purpose} ${side}\n`), ...this.#transcript);
   }
 
-  /** SHA-256 over the HELLO of the dialler and that of the dialled, each behind its length (u32, big-endian). */
+  /** SHA-256 of the dialler's HELLO and then the other, each prefixed with its length (u32, big-endian). */
   #hashHellos(): Uint8Array {
     const [own, peer] = [this.#own?.frame, this.#peer?.frame] as [Uint8Array, Uint8Array];
     const hellos = this.#side === 'dialler' ? [own, peer] : [peer, own];

@@ -1,4 +1,4 @@
-// HELLO: what both ends say of themselves, and whether they may go on. Pure.
+// Builds and validates the HELLO message. Pure.
 
 import { quote, Refusal } from '../../base/errors.js';
 import { equalBytes } from '../../base/id/bytes.js';
@@ -10,23 +10,23 @@ import { type Hello, protocolVersions } from '../../base/wire/messages.js';
 export interface HelloSide {
   readonly own: EncodedContact;
   readonly group: string;
-  /** The id that we dialled; `undefined` for a seed known by address only, and when we were dialled. */
+  /** The id that we dialled. `undefined` on an accepted link, and for a seed that is only an address. */
   readonly dialledId?: ContactId | undefined;
-  /** Refuses peers without a key: all of them, or those under an id that has proved one before. */
+  /** Refuses a peer without a key. Also set for an id that has proved a key before. */
   readonly requiresIdentity?: boolean;
   /** Refuses peers that do not prove the group's secret. */
   readonly requiresSecret?: boolean;
-  /** Lets a peer with the own id go on to its proof. */
+  /** Lets a twin (another process with this node's id) continue to its PROOF. */
   readonly mayBeTwin?: boolean;
 }
 
-/** The optional parts of HELLO: what it says of the proof that follows, and of the arbiter. */
+/** The optional fields of HELLO. */
 export type HelloParts = Pick<
   Hello,
   'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit'
 >;
 
-/** Our HELLO. `nonce`: 16 fresh random bytes. */
+/** `nonce`: 16 fresh random bytes. */
 export function makeHello(
   { own, group, dialledId }: HelloSide,
   nonce: Uint8Array,
@@ -45,8 +45,8 @@ export function makeHello(
 }
 
 /**
- * Why the peer that said `hello` is not talked to, or `undefined`. Of several faults the first in this order: version, group,
- * ourselves, its contact, the id that either side expected, its key, the proofs that it must announce.
+ * Why the peer is refused, or `undefined`. The order of the checks decides which code a peer with several
+ * errors gets: version, group, own id, contact, expected ids, key, announced proofs.
  */
 export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   const { own, group, dialledId } = side;

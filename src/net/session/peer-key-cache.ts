@@ -1,5 +1,5 @@
-// Peers that have signed once, so that they need not again: each end has an exchange key (X25519, for as long as the process
-// runs), its signature covers it, and from both keys both ends come to a secret that a listener cannot know.
+// Session resumption: a peer that has signed one handshake need not sign the next. Each process has an X25519
+// exchange key, which its signature covers. Two peers derive a shared secret from their keys.
 
 import { agreeOn, exchangeKeyOf, keyedHash, type PrivateKey } from '#platform';
 import { binaryText, bytesOfBinaryText, utf8 } from '../../base/id/bytes.js';
@@ -9,10 +9,10 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 
 const LABEL = utf8('disgover 1 acquaintance\n');
 
-/** Both as `binaryText`: arrays of 32 bytes take four times the memory. */
+/** Both are stored as `binaryText`: a 32-byte array takes four times the memory. */
 interface PeerKeys {
   readonly exchangeKey: string;
-  /** Worked out when it is first wanted. */
+  /** Computed on first use. */
   secret: string | undefined;
 }
 
@@ -21,7 +21,7 @@ export class PeerKeyCache {
   #key: PrivateKey | undefined;
   readonly #known = new LatestMap<ContactId, PeerKeys>(limits.acquaintances);
 
-  /** `seed`: 32 random bytes, asked for once, by a node that has a key to sign with. */
+  /** `seed` returns 32 random bytes. It is called once, and only in a node with an identity. */
   constructor(seed: () => Uint8Array) {
     this.#seed = seed;
   }
@@ -30,25 +30,24 @@ export class PeerKeyCache {
     return this.#known.size;
   }
 
-  /** Ours, for others to remember. */
+  /** Our public exchange key. */
   get exchangeKey(): Uint8Array {
     return this.#own.publicKey;
   }
 
-  /** The peer has signed that the exchange key is its own. */
+  /** Caches an exchange key that the peer has signed. */
   remember(id: ContactId, exchangeKey: Uint8Array): void {
     const text = binaryText(exchangeKey);
     const known = this.#known.get(id);
     this.#known.set(id, known?.exchangeKey === text ? known : { exchangeKey: text, secret: undefined });
   }
 
-  /** The exchange key that the peer has signed, if it has. */
   exchangeKeyOf(id: ContactId): Uint8Array | undefined {
     const known = this.#known.get(id);
     return known && bytesOfBinaryText(known.exchangeKey);
   }
 
-  /** The secret shared with the owner of an exchange key; `undefined` for a key that leads to none. */
+  /** The secret shared with the owner of the exchange key. `undefined` for an invalid key. */
   secretWith(id: ContactId, exchangeKey: Uint8Array): Uint8Array | undefined {
     const known = this.#known.get(id);
     if (known?.exchangeKey !== binaryText(exchangeKey)) return this.#agree(exchangeKey);
@@ -70,7 +69,7 @@ export class PeerKeyCache {
   }
 }
 
-/** Both ends must name the two keys in one order. */
+/** Sorts the keys, so that both ends derive the same secret. */
 function inOrder(a: Uint8Array, b: Uint8Array): [Uint8Array, Uint8Array] {
   const at = a.findIndex((byte, i) => byte !== b[i]);
   return (a[at] ?? 0) <= (b[at] ?? 0) ? [a, b] : [b, a];

@@ -1,4 +1,4 @@
-// Request id → promise, for one session. Each settles exactly once: by its reply, its deadline, its signal, or the session's end.
+// The requests in flight on one session. Each settles once: by reply, timeout, abort or session end.
 
 import { DisgoverError, faultOfPeer, type Refusal, RequestRefused } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -9,43 +9,41 @@ import type { RoundTrip } from './round-trip.js';
 
 export interface PendingOptions {
   readonly signal?: Abortable | undefined;
-  /** Milliseconds beyond the usual: the peer has to ask another first. What its answer took says nothing of the peer. */
+  /** Extra time, because the peer asks a third node first. The round trip is then not sampled. */
   readonly furtherMs?: number;
 }
 
 type Answer = Pong | Nodes;
 
-/** Ids are u32 and strictly increase: about a day of requests at full speed. */
+/** Request ids are u32 and strictly increase. They last about a day at full speed. */
 const LAST_REQUEST_ID = 2 ** 32 - 1;
 
 /**
- * A request, and what to call with its outcome: exactly one of `onAnswer` and `onFailure` is called, once. An object and not a promise, so that
- * the caller makes one promise of all that follows (bench: `rpc`).
+ * A request with its callbacks. Exactly one of `onAnswer` and `onFailure` is called, once. Callbacks let the
+ * caller use a single promise for the whole call (bench: `rpc`).
  */
 export interface Question {
   readonly expects: Answer['type'];
   readonly signal: Abortable | undefined;
-  /** As in PendingOptions. */
   readonly furtherMs: number;
   message(requestId: number): Request;
   onAnswer(answer: Answer): void;
   onFailure(reason: unknown): void;
 }
 
-/** Of ids that were sent; those that wait for a place have none. */
+/** The id of a request that is still queued. */
 const UNSENT = 0;
 
-/** A question on its way. */
 class Pending implements Waiter {
   readonly question: Question;
   readonly #owner: PendingRequests;
   requestId = UNSENT;
   sentAt = 0;
-  /** When it fails, whether it was sent by then or not. */
+  /** When the request fails, even if it is still queued. */
   deadline = 0;
-  /** It waited for its place for so long that the peer has less than its usual time to answer. */
+  /** Whether the request was queued so long that the peer has less than its usual time to answer. */
   isCut = false;
-  /** From the call on, with all that it waits. */
+  /** The latest possible deadline, which includes the time in the queue. */
   #latest = 0;
 
   constructor(question: Question, owner: PendingRequests) {
@@ -53,13 +51,13 @@ class Pending implements Waiter {
     this.#owner = owner;
   }
 
-  /** Its time begins, or begins anew. */
+  /** Starts or restarts the timeout. */
   begin(now: number): void {
     this.#latest = now + limits.requestCeilingMs + this.question.furtherMs;
     this.deadline = this.#latest;
   }
 
-  /** `usualMs`: how long the peer may take for an answer. */
+  /** `usualMs`: the retransmission timeout (RTO) of the peer. */
   sent(now: number, usualMs: number): void {
     const deadline = now + usualMs + this.question.furtherMs;
     this.sentAt = now;
@@ -74,36 +72,35 @@ class Pending implements Waiter {
 
 /** The session that the requests belong to. */
 export interface Asking {
-  /** By which the peer is waited for. */
   readonly roundTrip: RoundTrip;
   send(request: Request): void;
-  /** The request's time or caller ran out: it need not be sent any more. */
+  /** The request has timed out or was aborted, so it need not be sent. */
   onAbandoned(requestId: number): void;
-  /** Every request id has been used: the session must end, and the next request dials again. */
+  /** All request ids are used. The session must end; the next request dials again. */
   onSpent(): void;
 }
 
-/** What all sessions of a node share. */
+/** State that all sessions of a node share. */
 export interface AskingNode {
   readonly now: () => number;
   readonly alarms: Alarms;
-  /** Of all peers. */
+  /** The estimate over all peers. */
   readonly roundTrip: RoundTrip;
 }
 
 export class PendingRequests {
   readonly #session: Asking;
   readonly #node: AskingNode;
-  // In the order of their ids, which is mostly that of the answers. Bounded by limits.requestsInFlightPerPeer. Not a Map: the tables that it
-  // leaves behind as it comes and goes keep what has settled alive for a while (bench: `rpc`).
+  // Requests in flight, by ascending id. Bounded by limits.requestsInFlightPerPeer. Not a Map, whose
+  // discarded hash tables keep settled requests alive for a while (bench: `rpc`).
   readonly #pending: Pending[] = [];
-  // Those that wait for a place among them. Bounded by limits.requestsInFlight.
+  // Queued requests. Bounded by limits.requestsInFlight.
   readonly #waiting = new Set<Pending>();
-  // How many requests were given up and not answered since: as many late replies are no fault of the peer.
+  // The number of abandoned requests without a reply. That many late replies are tolerated.
   #unanswered = 0;
   #lastId = 0;
   #isHeld = false;
-  // One for all deadlines of the session. An answer in time, the usual case, does not touch it (bench: `rpc`).
+  // One alarm serves all deadlines. A timely reply does not touch it (bench: `rpc`).
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
   #ended: Refusal | undefined;
@@ -117,16 +114,16 @@ export class PendingRequests {
     return this.#pending.length + this.#waiting.size;
   }
 
-  /** How many were sent so far. */
+  /** The number of requests sent so far. */
   get sent(): number {
     return this.#lastId;
   }
 
-  /** Asks now, or when fewer are in flight. What cannot be asked fails at once. */
+  /** Sends the request, or queues it if too many are in flight. `onFailure` may be called synchronously. */
   ask(question: Question): void {
     const { signal } = question;
     if (signal?.aborted) return question.onFailure(signal.reason);
-    // The session may have ended since the dial: there would be no answer.
+    // The session may have ended since the dial.
     if (this.#ended !== undefined) return question.onFailure(DisgoverError.from(this.#ended));
     const isFull = this.#pending.length >= limits.requestsInFlightPerPeer;
     if (isFull && this.#waiting.size >= limits.requestsInFlight)
@@ -140,7 +137,7 @@ export class PendingRequests {
     this.#watch(pending.deadline);
   }
 
-  /** The same as a promise. */
+  /** Like `ask`, with a promise. */
   request(make: (requestId: number) => Request, expects: 'pong', options: PendingOptions): Promise<Pong>;
   request(make: (requestId: number) => Request, expects: 'nodes', options: PendingOptions): Promise<Nodes>;
   request(
@@ -153,7 +150,7 @@ export class PendingRequests {
     );
   }
 
-  /** Settles the request that the reply belongs to. False when it was never asked for: then nothing changes. */
+  /** Settles the request that the reply answers. Returns false for an unsolicited reply. */
   settle(reply: Reply): boolean {
     if (reply.type === 'error') {
       const { code, detail } = faultOfPeer(reply.code, 'error');
@@ -173,13 +170,13 @@ export class PendingRequests {
     return true;
   }
 
-  /** We are not ready to ask: until `release`, the time of no request runs. */
+  /** Suspends all timeouts until `release`. */
   hold(): void {
     this.#isHeld = true;
     this.#cancelAlarm();
   }
 
-  /** What was held is asked now: its time begins. */
+  /** Restarts all timeouts. */
   release(): void {
     this.#isHeld = false;
     const now = this.#node.now();
@@ -190,7 +187,7 @@ export class PendingRequests {
     }
   }
 
-  /** Fails one request: its reply could not be read. False when it was never asked for. */
+  /** Fails one request. Returns false if the id is unsolicited. */
   fail(requestId: number, reason: DisgoverError): boolean {
     const pending = this.#inFlight(requestId);
     if (pending === undefined) return this.#isLate(requestId);
@@ -199,7 +196,7 @@ export class PendingRequests {
     return true;
   }
 
-  /** The caller has left, or the time is over. */
+  /** Fails a request that was aborted or has timed out. */
   giveUp(pending: Pending, reason: unknown): void {
     const { requestId, question } = pending;
     if (requestId !== UNSENT) {
@@ -210,7 +207,7 @@ export class PendingRequests {
     question.onFailure(reason);
   }
 
-  /** Fails all of them, and those to come: the session has ended. */
+  /** Fails all current and future requests, because the session has ended. */
   end(why: Refusal): void {
     this.#ended = why;
     this.#cancelAlarm();
@@ -238,7 +235,7 @@ export class PendingRequests {
     this.#session.send(pending.question.message(requestId));
   }
 
-  /** It is settled: nothing is kept of it, and another may have its place. */
+  /** Forgets a settled request and sends the next queued one. */
   #remove(pending: Pending): void {
     const { signal } = pending.question;
     if (signal !== undefined) unwait(signal, pending);
@@ -257,7 +254,7 @@ export class PendingRequests {
     return undefined;
   }
 
-  /** Whether the reply may belong to a request that was given up. There are no more such replies than such requests. */
+  /** Whether the reply may belong to an abandoned request. Each of those excuses one reply. */
   #isLate(requestId: number): boolean {
     if (requestId > this.#lastId || this.#unanswered === 0) return false;
     this.#unanswered--;
@@ -271,15 +268,14 @@ export class PendingRequests {
     this.#alarm = this.#node.alarms.at(deadline, () => this.#onAlarm());
   }
 
-  /** Gives up what is due, and looks at the next deadline. */
   #onAlarm(): void {
     this.#cancelAlarm();
     const now = this.#node.now();
-    // Those that wait go first, so that none of them is sent for nothing.
+    // Queued requests fail first, or they would be sent when an earlier one frees its place.
     const due = [...this.#waiting, ...this.#pending].filter(({ deadline }) => deadline <= now);
     if (due.some(isMissed)) this.#session.roundTrip.missed();
     for (const pending of due) {
-      // The first that fails may end the session, and with it all others.
+      // One failure may end the session, which fails all the others.
       if (this.#ended !== undefined) return;
       this.giveUp(pending, this.#faultOf(pending));
     }
@@ -306,7 +302,7 @@ export class PendingRequests {
   }
 }
 
-/** Whether the peer has had its time. A request for which it asks another first says nothing of the peer. */
+/** Whether the timeout counts against the peer: it had its full time, and no third node was involved. */
 function isMissed({ requestId, isCut, question }: Pending): boolean {
   return requestId !== UNSENT && !isCut && question.furtherMs === 0;
 }

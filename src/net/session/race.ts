@@ -1,5 +1,5 @@
-// Several ways to one end, begun one after the other: the next when one has failed, or when none has got there for a while. The
-// first that gets there wins (as in RFC 8305 §5).
+// Staggered parallel attempts (Happy Eyeballs, RFC 8305 §5). The next attempt starts when one fails or the
+// head start is over. The first success wins.
 
 import { DisgoverError } from '../../base/errors.js';
 import { type Abortable, onAbort } from '../../base/runtime/abort.js';
@@ -7,19 +7,19 @@ import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 
 export interface RaceOptions<Prize> {
   readonly alarms: Alarms;
-  /** How long one way is tried before the next is begun beside it. */
+  /** How long an attempt runs before the next one starts beside it. */
   readonly headStartMs: number;
   readonly signal: Abortable;
-  /** Lets go of what was won too late. */
+  /** Releases a result that arrives after the race is over. */
   readonly discard: (prize: Prize) => void;
 }
 
-/** Why those that have not won are given up. Nobody sees it, so one will do. */
+/** The abort reason of the losing attempts. It never reaches a caller, so one instance serves all. */
 const lost = new DisgoverError('CLOSED', 'another way was faster');
 
 /**
- * Resolves to what the first way brings; the signals of the others abort in the same turn. `ways`: at least one.
- * @throws the signal's reason; or AggregateError, with why each way has failed, in the order of the ways.
+ * Resolves to the first result and aborts the other attempts. `ways` must not be empty.
+ * @throws the signal's reason, or an AggregateError with one error for each of `ways`, in order.
  */
 export async function race<Way, Prize>(
   ways: readonly Way[],
@@ -40,7 +40,7 @@ export async function race<Way, Prize>(
         reject(signal.reason);
       });
       const won = (prize: Prize) => {
-        // Two may get there in the same turn.
+        // Two attempts may succeed in the same tick.
         if (running.signal.aborted) return discard(prize);
         running.abort(lost);
         resolve(prize);

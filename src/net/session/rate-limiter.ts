@@ -1,5 +1,5 @@
-// What one peer may have this node do. Strangers, which can have as many ids as they like, are told apart by where they come from; peers of
-// the same machine, network or closed group by their id, since a whole cluster may share an address.
+// The rate limiter for incoming requests and links. Strangers can make any number of ids, so they are limited
+// by address. Other peers are limited by id, because a whole cluster may share one address.
 
 import { hostOfEndpoint } from '../../base/address/host.js';
 import { subnetOf } from '../../base/address/oldest-of-most.js';
@@ -13,7 +13,6 @@ import type { DialPolicy } from './dial-policy.js';
 import type { Session } from './session.js';
 import { type Allowance, TokenBuckets } from './token-buckets.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface RateLimiterParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'randomBytes'> };
   readonly alarms: Alarms;
@@ -23,17 +22,17 @@ export interface RateLimiterParts {
 interface Standing {
   readonly isStranger: boolean;
   readonly name: string;
-  /** The slot of its requests. */
+  /** The bucket slot for requests. */
   readonly requests: number;
-  /** That of the contacts in them, once there were any. */
+  /** The bucket slot for announced contacts, computed on first use. */
   contacts: number | undefined;
 }
 
-/** In requests: what a PING takes of the processor beside a FIND-NODE, and what a search on behalf of the peer does. */
+/** CPU cost relative to one FIND-NODE: of a PING, and of a lookup on behalf of the peer. */
 const PING_COST = 0.02;
 const SEARCH_COST = 8;
 
-/** So long after the request a refusal leaves, and nothing else is read of the peer until then: or it would ask again at once, without end. */
+/** A refusal is delayed and the link paused for this long, or the peer would retry in a tight loop. */
 const REFUSED_AFTER_MS = 250;
 
 export class RateLimiter {
@@ -47,12 +46,12 @@ export class RateLimiter {
     this.#buckets = new TokenBuckets((count) => runtime.randomBytes(count));
   }
 
-  /** How many buckets are in use. */
+  /** The number of buckets in use. */
   get size(): number {
     return this.#buckets.size;
   }
 
-  /** Resolves to a refusal where the peer, which has proved itself, has asked for more than its share. `undefined` where it has not. */
+  /** Charges a proved peer for the request. Over the limit, returns the promise of a delayed refusal. */
   excess(request: Request, session: Session): Promise<Refusal> | undefined {
     const standing = this.#standingOf(session);
     const { requests, contacts } = standing.isStranger ? limits.strangerShare : limits.peerShare;
@@ -64,12 +63,12 @@ export class RateLimiter {
     return isWithin ? undefined : this.#refuse(session, count > 0 ? 'announces' : 'requests');
   }
 
-  /** Whether one more connection from there is taken. `remote`: the other end of a link. */
+  /** Whether to accept one more link from the address `remote`. */
   mayConnect(remote: string): boolean {
     return this.#mayStranger('links', remote, limits.strangerShare.links);
   }
 
-  /** Whether the node dials one more address that is not shown to be the peer's, because the peer says that it is there. */
+  /** Whether to dial one more unverified address that the peer claims as its own. */
   mayClaim({ remote }: Session): boolean {
     return this.#mayStranger('claims', remote, limits.strangerShare.claims);
   }
@@ -114,7 +113,7 @@ function costOf(request: Request): number {
   return request.onBehalf ? SEARCH_COST : 1;
 }
 
-/** What it says of contacts, and asks of them. */
+/** The number of contacts that the request announces, withdraws, hands over or asks to confirm. */
 function contactsIn(request: Request): number {
   if (request.type === 'ping') return request.claims?.length ?? 0;
   const { announced, withdrawn, handedOver = [] } = request;

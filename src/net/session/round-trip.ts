@@ -1,13 +1,13 @@
-// How long a peer usually takes, and how long to wait for it: RFC 6298 §2, with our floor and ceiling. Pure.
+// The round-trip estimator and request timeout (RTO) of RFC 6298 §2, with our own floor and ceiling. Pure.
 
 import { limits } from '../../base/limits.js';
 
 const ALPHA = 1 / 8;
 const BETA = 1 / 4;
 const K = 4;
-/** At least this is waited beyond the usual: G, the granularity of clocks. */
+/** The minimum margin above the smoothed round trip: G in the RFC, the clock granularity. */
 const GRANULARITY_MS = 100;
-/** Below this a peer is not called late: timers and the event loop are no finer. */
+/** A peer is never late sooner than this, because timers and the event loop are not more precise. */
 const LATE_FLOOR_MS = 20;
 const FIRST_LATE_MS = 250;
 
@@ -21,7 +21,7 @@ export class RoundTrip {
     this.#onSample = onSample;
   }
 
-  /** A round trip that was measured. */
+  /** Adds a measured round trip. */
   learn(ms: number): void {
     this.#backOff = 1;
     if (this.#smoothedMs === undefined) {
@@ -34,25 +34,25 @@ export class RoundTrip {
     this.#onSample?.(ms);
   }
 
-  /** A request was not answered in time. The next has twice as long (§5.5): a peer that has become slower would never be heard again. */
+  /** Exponential backoff after a timeout (§5.5), or a peer that has slowed down would always fail. */
   missed(): void {
     this.#backOff = Math.min(2 * this.#backOff, limits.requestCeilingMs / limits.requestFloorMs);
   }
 
-  /** Milliseconds after which a request has failed. */
+  /** The request timeout. */
   get deadlineMs(): number {
     if (this.#smoothedMs === undefined) return limits.requestFirstMs;
     const usualMs = this.#smoothedMs + Math.max(GRANULARITY_MS, K * this.#variationMs);
     return Math.min(this.#backOff * Math.max(usualMs, limits.requestFloorMs), limits.requestCeilingMs);
   }
 
-  /** Milliseconds after which the peer is slower than its usual: somebody else is asked meanwhile. */
+  /** After this time the peer counts as slow, and a lookup asks another node in parallel. */
   get lateMs(): number {
     if (this.#smoothedMs === undefined) return FIRST_LATE_MS;
     return Math.min(Math.max(this.#smoothedMs + K * this.#variationMs, LATE_FLOOR_MS), limits.requestFirstMs);
   }
 
-  /** The smoothed round trip, once there is one. */
+  /** The smoothed round trip. `undefined` before the first sample. */
   get ms(): number | undefined {
     return this.#smoothedMs;
   }

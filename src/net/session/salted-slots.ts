@@ -1,15 +1,11 @@
-// A slot for each of any number of names, for tables that cannot be grown from outside.
+// Hashes names to a fixed number of slots, so that peers cannot grow a table.
 
 import { sha256 } from '#platform';
 import { utf8 } from '../../base/id/bytes.js';
 
-/** As many as the digest has. */
 const SALT_BYTES = 32;
 
-/**
- * Names share slots by a salted hash: a peer that would fill the table to be forgotten finds it full already, and none can tell which names
- * share one.
- */
+/** The secret salt keeps a peer from choosing names that collide with those of others. */
 export class SaltedSlots {
   readonly #count: number;
   readonly #randomBytes: (count: number) => Uint8Array;
@@ -20,7 +16,7 @@ export class SaltedSlots {
     this.#randomBytes = randomBytes;
   }
 
-  /** From 0 to `count` - 1. */
+  /** A slot from 0 to `count` - 1. */
   of(name: string): number {
     this.#salt ??= this.#randomBytes(SALT_BYTES);
     const digest = sha256(Uint8Array.of(...this.#salt, ...utf8(name)));

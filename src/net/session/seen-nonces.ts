@@ -1,4 +1,4 @@
-// The nonces of HELLOs that came in: one that comes again was recorded. Proofs do not rest on it, since they cover a nonce of ours, too.
+// Detects a replayed HELLO by its nonce. Proofs do not depend on this, because they also cover our nonce.
 
 import { binaryText } from '../../base/id/bytes.js';
 import { limits } from '../../base/limits.js';
@@ -11,7 +11,7 @@ export class SeenNonces {
     return this.#seen.size;
   }
 
-  /** False when it was there. */
+  /** Returns false if the nonce was seen before. */
   add(nonce: Uint8Array): boolean {
     const text = binaryText(nonce);
     if (this.#seen.has(text)) return false;

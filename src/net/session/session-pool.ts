@@ -1,4 +1,4 @@
-// Dial or reuse: requests to a peer share one session, and callers that dial it at the same time share one dial.
+// The connection pool. Requests to a peer share one session; the pool evicts idle and surplus sessions.
 
 import { hostOfEndpoint } from '../../base/address/host.js';
 import { oldestOfMost } from '../../base/address/oldest-of-most.js';
@@ -18,25 +18,25 @@ import { GuardedLink } from './guarded-link.js';
 import type { RoundTrip } from './round-trip.js';
 import { type Dialled, Session, type SessionHost } from './session.js';
 
-/** The least time between two looks for idle sessions: one may live so much longer. */
+/** The minimum time between two checks for idle sessions. A session may outlive its limit by this much. */
 const IDLE_CHECK_MS = 5_000;
 
 export class SessionPool {
   readonly #host: SessionHost;
   readonly #dialler: Dialler;
-  // Every session, also those not open yet. Bounded by limits.sessions: beyond it one goes, see #makeRoomFor.
+  // All sessions, also during the handshake. Bounded by limits.sessions (see #makeRoomFor), as are the maps.
   readonly #sessions = new Set<Session>();
   // Accepted sessions whose peer has not proved its id yet. Bounded by limits.unprovedSessions.
   readonly #strangers = new Set<Session>();
-  // The session that is used for a peer whose id is known. Bounded by limits.sessions.
+  // The session to use for a peer whose id is known.
   readonly #byId = new LazyMap<ContactId, Session>();
-  // The same by the address that was dialled, for targets whose id is not known: the host of an entity. The address that a peer names
-  // itself is not enough: it would receive requests for the node at that address. Bounded as above.
+  // By dialled address, for targets without an id, such as the host of an entity. An address that a peer
+  // merely claims is not indexed, or that peer would receive requests meant for another node.
   readonly #byAddress = new LazyMap<string, Session>();
-  // Dialled sessions whose peer has not answered yet, by the id and the address that were dialled. Only requests to the same id at the
-  // same address share them: another node may answer there, or none. Bounded as above.
+  // Dialled sessions that are not open yet, by id and address. Only requests to the same id at the same
+  // address share one, because another node may answer there.
   readonly #unanswered = new LazyMap<string, Session>();
-  // Dialled visits, by the id and the address that were dialled. They are in none of the three maps above. Bounded likewise.
+  // Dialled visits (see `Session.isVisit`), by id and address. They are in none of the maps above.
   readonly #visits = new LazyMap<string, Session>();
   #idleAlarm: Alarm | undefined;
   #isClosed = false;
@@ -75,12 +75,11 @@ export class SessionPool {
     return this.#sessions.size;
   }
 
-  /** Sessions with known peers. */
+  /** Sessions whose handshake is complete. */
   *open(): Iterable<Session> {
     for (const session of this.#sessions) if (session.isOpen) yield session;
   }
 
-  /** The session to use for a peer, if there is one. */
   get(target: DialTarget): Session | undefined {
     const id = target instanceof EncodedContact ? target.id : undefined;
     const known = id && this.#byId.get(id);
@@ -93,7 +92,6 @@ export class SessionPool {
     return undefined;
   }
 
-  /** A visit to the target, if there is one. */
   visitTo(target: DialTarget): Session | undefined {
     if (this.#visits.size === 0) return undefined;
     const id = target instanceof EncodedContact ? target.id : undefined;
@@ -105,8 +103,8 @@ export class SessionPool {
   }
 
   /**
-   * As `get`, or else a session that the peer has opened: the way to a node that nobody can dial. A peer that
-   * names other addresses than the contact is another process with its id.
+   * Like `get`, but also returns a session that the peer opened: the only way to a node that cannot be
+   * dialled. A peer with the contact's id and other addresses is another process and does not match.
    */
   withProcess(contact: EncodedContact): Session | undefined {
     const known = this.get(contact);
@@ -117,7 +115,7 @@ export class SessionPool {
     return undefined;
   }
 
-  /** The same for a request that must lead to an address of the contact: a session that its node has opened shows nothing of that. */
+  /** Like `get`, but only sessions that we dialled at an address of the contact. */
   getAt({ id, addresses }: EncodedContact): Session | undefined {
     for (const address of addresses) {
       const session =
@@ -127,13 +125,13 @@ export class SessionPool {
     return undefined;
   }
 
-  /** How the peer usually answers, where it has; else how all of them together do. */
+  /** The peer's round-trip estimate or, before its first sample, the estimate over all peers. */
   roundTripOf(id: ContactId): RoundTrip {
     const known = this.#byId.get(id)?.roundTrip;
     return known?.ms === undefined ? this.#host.roundTrip : known;
   }
 
-  /** A link that the transport of that name accepted. */
+  /** Starts a session on an incoming link. `type`: the name of the transport. */
   accept(accepted: Link, type: string): void {
     const link = new GuardedLink(accepted, this.#host.onFault);
     if (this.#isClosed) return link.close();
@@ -149,11 +147,11 @@ export class SessionPool {
   }
 
   /**
-   * Opens a session, which all callers share that dial the same target meanwhile. HELLO has left when it resolves, its answer may not have
-   * come: a first request travels with it, and fails with the code of the refusal if another node answers. `mostMs`: how long the link
-   * may take, default limits.handshakeMs. `isVisit`: as in `Session`.
-   * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_DIAL_FAILED`, `ERR_SELF_CONNECT`, `ERR_BUSY`, `ERR_CLOSED`, what the
-   * transport says of the address; or the signal's reason.
+   * Opens a session, which concurrent callers for the same target share. Resolves once HELLO is sent, so the
+   * first request can travel with it; that request fails if the handshake does. `mostMs`: the time limit for
+   * opening the link, default limits.handshakeMs. `isVisit`: see `Session.isVisit`.
+   * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_DIAL_FAILED`, `ERR_SELF_CONNECT`, `ERR_BUSY`,
+   * `ERR_CLOSED`, the transport's error for the address; or the signal's reason.
    */
   async dial(target: DialTarget, signal?: Abortable, mostMs?: number, isVisit = false): Promise<Session> {
     if (mostMs === undefined) return this.#dialler.dial(target, signal, isVisit);
@@ -163,12 +161,11 @@ export class SessionPool {
     );
   }
 
-  /** The address is our own: it is not dialled. */
+  /** Marks an address as this node's own, so that it is never dialled. */
   rememberOwn(address: TransportInfo): void {
     this.#dialler.rememberOwn(address);
   }
 
-  /** Ends every session and every dial. */
   close(): void {
     this.#isClosed = true;
     this.#dialler.close(new DisgoverError('CLOSED', 'the node is closed'));
@@ -182,7 +179,7 @@ export class SessionPool {
     const index = session.isVisit ? this.#visits : this.#unanswered;
     if (!index.has(key)) index.set(key, session);
     this.#start(session);
-    // No fault of the peer.
+    // `ERR_BUSY` does not count against the peer.
     if (session.endedBy?.code === 'TOO_MANY_SESSIONS')
       throw new DisgoverError('BUSY', `${limits.sessions} sessions, all with requests in flight`);
     return session;
@@ -217,29 +214,28 @@ export class SessionPool {
     host.onClosed(session);
   }
 
-  /** The id of the peer is known: requests to it use this session, unless there is an earlier one. */
+  /** Makes an open session available for requests, unless the peer already has one. */
   #index(session: Session): void {
     const { peer, dialledId, dialledAddress, isAddressProved } = session;
     if (session.isVisit) return;
-    // A peer that came by itself, or was dialled by its address alone, may claim an id that belongs elsewhere.
+    // A peer that dialled us, or that we dialled only by address, may claim the id of another node.
     const isThePeer = isAddressProved || dialledId !== undefined;
     if (isThePeer && peer !== undefined && !this.#byId.has(peer.id)) this.#byId.set(peer.id, session);
     const key = dialledAddress && addressKey(dialledAddress);
     if (key !== undefined && !this.#byAddress.has(key)) this.#byAddress.set(key, session);
   }
 
-  /** Two nodes that have dialled each other have a second session, which saves a dial. */
+  /** Two nodes that dialled each other have a second session. Using it saves a dial. */
   #useAnother(id: ContactId): void {
     for (const session of this.#sessions) if (session.isOpen && session.peer?.id === id) this.#index(session);
   }
 
-  /** The dial has come to its end, in one way or another. */
   #forgetDial(session: Session): void {
     const { dialledAddress: address, dialledId: id } = session;
     if (address !== undefined) forget(this.#unanswered, dialKey({ address, id }), session);
   }
 
-  /** An accepted link brought a HELLO of ours: the address that its other end was dialled at is our own. */
+  /** An accepted link carried our own HELLO. Finds the dialling end and marks its address as our own. */
   #findOurselves(nonce: Uint8Array): void {
     for (const session of this.#sessions) {
       if (!session.isDialled || session.nonce === undefined || !equalBytes(session.nonce, nonce)) continue;
@@ -249,26 +245,26 @@ export class SessionPool {
   }
 
   /**
-   * Closes the oldest session without requests in flight, if there is one. Otherwise another goes: peers can keep requests in flight
-   * through a relay, and must not lift the bound.
+   * Evicts the least recently used session without requests in flight. If all are busy, one still closes:
+   * peers can keep requests in flight through a relay, and must not be able to exceed the bound.
    */
   #makeRoomFor(newcomer: Session): void {
     if (this.#sessions.size <= limits.sessions) return;
     const others = [...this.#sessions].filter((session) => session !== newcomer);
     const unasked = others.filter(({ pending }) => pending.size === 0);
-    // A dial is what we want ourselves: rather than it, one goes that came by itself.
+    // Our own dial has priority over an accepted session.
     const accepted = newcomer.isDialled ? others.filter(({ isDialled }) => !isDialled) : [];
     const leaving = oldestOf(unasked) ?? oldestOf(accepted) ?? newcomer;
     leaving.close('TOO_MANY_SESSIONS', `more than ${limits.sessions}`);
   }
 
-  /** One alarm for all: it rings when the session that is unused for longest may be idle. */
+  /** Sets one alarm for the time when the least recently used session becomes idle. */
   #watchIdle(): void {
     if (this.#idleAlarm !== undefined || this.#isClosed) return;
     const now = this.#host.now();
     let oldest = now;
     for (const { lastUsedAt } of this.#sessions) if (lastUsedAt < oldest) oldest = lastUsedAt;
-    // An idle session with requests in flight is looked at again, after their deadlines.
+    // An idle session with requests in flight is checked again later.
     const at = Math.max(oldest + limits.idleMs, now + IDLE_CHECK_MS);
     this.#idleAlarm = this.#host.alarms.at(at, () => {
       this.#idleAlarm = undefined;
@@ -282,7 +278,7 @@ export class SessionPool {
     for (const session of this.#sessions) {
       const unusedMs = now - session.lastUsedAt;
       if (unusedMs < limits.idleMs) continue;
-      // Requests that others pass on through this node must not keep a silent session open for ever.
+      // Relayed requests must not keep a silent session open for ever.
       if (session.pending.size === 0 || unusedMs >= 2 * limits.idleMs)
         session.close('IDLE', `unused for ${unusedMs} ms`);
     }
@@ -296,7 +292,7 @@ function oldestOf(sessions: readonly Session[]): Session | undefined {
   return oldest;
 }
 
-/** Relays do not count, since a process changes them. */
+/** Compares addresses. Relays are ignored, because a process changes its relays. */
 function isSameProcess({ peer, dialledAddress }: Session, contact: EncodedContact): boolean {
   const [named, wanted] = [addressesOf(peer as EncodedContact), addressesOf(contact)];
   const keys = [...named, ...(dialledAddress ? [dialledAddress] : [])].map(addressKey);
@@ -309,7 +305,7 @@ function dialKey({ address, id }: Dialled): string {
   return `${id ?? ''} ${addressKey(address)}`;
 }
 
-/** Whether the session stood in the index. */
+/** Removes the entry if it is this session. Returns whether it was. */
 function forget<Key>(index: LazyMap<Key, Session>, key: Key, session: Session): boolean {
   return index.get(key) === session && index.delete(key);
 }

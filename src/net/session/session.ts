@@ -1,4 +1,4 @@
-// A link with a peer: HELLO and PROOF once, the hook `admit`, then frames, which go to the one door of rpc.
+// A session on one link: the handshake (HELLO, PROOF), admission, and then frames for `Receiver`.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Admission } from '../../base/contracts/extension.js';
@@ -33,110 +33,107 @@ import { Handshake, type HandshakeContext } from './handshake.js';
 import { type Asking, PendingRequests } from './pending-requests.js';
 import { RoundTrip } from './round-trip.js';
 
-/** What extensions of the node say and hear on a session. */
+/** The methods of `Extensions` that a session uses. */
 export interface Riders {
   readonly isEmpty: boolean;
-  /** Whether peers have to be admitted before anything is asked or answered. */
+  /** Whether requests and replies must wait until the peer is admitted. */
   readonly isStrict: boolean;
-  /** Whether the peer, which has proved itself, may come in. */
+  /** Decides on a peer that has completed the handshake. */
   admission(session: Session): Admission;
-  /** The message with what extensions have for the peer. */
+  /** Piggybacks the parts of the extensions on the message. */
   fill<Message extends Request | Reply>(message: Message, session: Session): Message;
-  /** The peer's extensions have said this in HELLO. */
+  /** Receives the extension parts of the peer's HELLO. */
   greeted(session: Session, parts: readonly Part[]): void;
-  /** Whether an extension wants to know of other processes with this node's id. */
+  /** Whether an extension wants to hear of twins: other processes with this node's id. */
   readonly meetsTwins?: boolean;
-  /** The peer has proved this node's id. */
+  /** The peer has proved that it is a twin. */
   metTwin?(session: Session): void;
 }
 
-/** What a session needs of the node that it belongs to. */
+/** What a session needs from its node. */
 export interface SessionHost {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly handshake: HandshakeContext;
-  /** Whether a peer that has proved itself may come in. Absent: every peer that has proved itself may. */
+  /** Default: every peer that completes the handshake is admitted. */
   readonly admit?: Admit | undefined;
-  /** Whether one more link from there is taken. Absent: all are. */
+  /** Whether to accept one more link from this address. Default: always. */
   readonly mayConnect?: ((remote: string) => boolean) | undefined;
   readonly extensions?: Riders | undefined;
-  /** Round trips of all peers together: what to expect of one that was never asked. */
+  /** The estimate over all peers. It applies to a peer without samples of its own. */
   readonly roundTrip: RoundTrip;
-  /** The peer has proved itself, as far as the group asks for it, and was admitted. */
+  /** The peer has completed the handshake and is admitted. */
   onOpen(session: Session): void;
-  /** The peer was a guest, and is a member now. */
+  /** A guest has become a member. */
   onMember(session: Session): void;
-  /** A whole frame after HELLO. In a group that asks for no proof, also of a peer that has not proved itself yet. */
+  /** A frame after HELLO. If the group requires no proof, it may come before the peer's PROOF. */
   onFrame(session: Session, frame: Uint8Array): void;
-  /** The peer did what it must not; the session goes on or ends by itself. */
+  /** Reports a refusal. The caller decides whether the session ends. */
   onRefused(session: Session, refusal: Refusal): void;
   onClosed(session: Session): void;
-  /** A fault of our own, met while a frame was handled. */
+  /** Reports a bug of this node or of a plugin. */
   onFault(fault: unknown): void;
 }
 
-/** Why a peer ends a session when nobody is at fault. */
+/** Close codes that are not reported as refusals. */
 const FAULTLESS: ReadonlySet<FaultCode> = new Set(['IDLE', 'TOO_MANY_SESSIONS', 'LINK_LOST']);
-/** What a node says on each of its sessions when it closes. */
+/** The code that a closing node sends on each session. */
 const NODE_CLOSES: FaultCode = 'CLOSED';
 
-/** The application's veto: whether the peer may come in. `remote`: the other end of its link. */
+/** Returns true to admit a peer. `remote`: the address of the other end of the link. */
 export type Admit = (contact: Contact, from: { readonly remote: string }) => boolean | Promise<boolean>;
 
 export interface Dialled {
   readonly address: TransportInfo;
-  /** Absent for a seed that is known by its address only. */
+  /** Absent for a seed that is known only by its address. */
   readonly id: ContactId | undefined;
-  /** As `Session.isVisit`. */
   readonly isVisit?: boolean | undefined;
 }
 
 interface HeldFrame {
-  /** Of a request of ours: it goes when nobody waits for the answer any more. */
+  /** Set for our own requests, so that an abandoned one can be dropped. */
   readonly requestId: number | undefined;
   readonly frame: Uint8Array;
 }
 
-/** Why an extension does not admit a peer, where its code is one of clusters. */
+/** Details for the codes with which a cluster refuses a peer. */
 const reasons: Partial<Record<FaultCode, string>> = {
   CLUSTER_MISMATCH: 'it belongs to another control plane',
   EPOCH_MISMATCH: 'it was away while another epoch began',
 };
 
 export class Session implements Asking {
-  /** The node at the other end, by its own word: known once its HELLO was accepted. */
+  /** The contact from the peer's HELLO. It is only a claim until `isProved`. */
   peer: EncodedContact | undefined;
-  /** Whether the peer has proved itself, as far as the group asks for it, and was admitted. Stays so when the session has ended. */
+  /** Whether the peer has completed the handshake and is admitted. Stays true after the session ends. */
   isProved = false;
-  /** Whether the peer may ask extensions, and nothing else. */
+  /** A guest may only send requests to extensions. */
   isGuest = false;
-  /** Whether the peer is a guest that may also ping and find. */
+  /** A reader is a guest that may also ping and find. */
   isReader = false;
-  /** The link serves questions to an address that a stranger may have by now. Neither node learns of the other by it. */
+  /** A visit queries an address that a stranger may own by now. Neither node enters the other's table. */
   isVisit: boolean;
-  /** Whether the address in the peer's contact is known to be the peer's: we dialled it, or the link shows it. */
+  /** Whether the peer's address is verified: we dialled it, or the link attests it. */
   isAddressProved = false;
-  /** Addresses in the peer's contact at which it is known to answer: it was dialled there, or the link shows host and port. */
+  /** The peer's addresses that are known to answer: we dialled them, or the link attests host and port. */
   reachedAt: readonly TransportInfo[] = [];
-  /** Whether the peer has proved that it has the key of its id. A peer without a key may name any id. */
+  /** Whether the peer has proved the key of its id. A peer without a key can claim any id. */
   hasProvedKey = false;
-  /** Whether the peer has ended the session because its node closes. */
+  /** Whether the peer ended the session because its node is closing. */
   isGoodbye = false;
-  /** Whether it has answered a request. */
   hasAnswered = false;
-  /** The nonce of a HELLO that claims to be this node. It is, if that nonce is ours; otherwise somebody else has our id. */
+  /** The nonce of a HELLO with this node's id. If we sent that nonce, we have dialled ourselves. */
   claimedNonce: Uint8Array | undefined;
-  /** Whether the other end is an end of this node, too. Known before it refuses this one. */
+  /** Whether this dialled session leads back to this node. It is set before the other end's CLOSE arrives. */
   isOurselves = false;
   readonly isDialled: boolean;
-  /** The name of the transport that its link is of. */
+  /** The name of the link's transport. */
   readonly linkType: string;
-  /** For dialled sessions: where, and for which id where one was known. */
   readonly dialledAddress: TransportInfo | undefined;
   readonly dialledId: ContactId | undefined;
   readonly pending: PendingRequests;
   readonly roundTrip = new RoundTrip();
-  /** When a frame last came in. What we send does not count: a link whose other end is gone would be used for ever. */
+  /** When the last frame arrived. Sending does not count, or a dead link would be used for ever. */
   lastUsedAt: number;
   lastRequestId = 0;
   unsolicitedReplies = 0;
@@ -148,15 +145,15 @@ export class Session implements Asking {
   #handshakeAlarm: Alarm | undefined;
   #frameAlarm: Alarm | undefined;
   #stuckAlarm: Alarm | undefined;
-  /** Whether the peer's HELLO has this node's id and another address. */
+  /** Whether the peer's HELLO has this node's id and other addresses. */
   #isTwin = false;
   #pauses = 0;
   #sentEarly = 0;
   #receivedEarly = 0;
-  // Frames that may only leave once the peer is known. Bounded by limits.requestsInFlightPerPeer, and for answers by
-  // limits.framesBeforeHello.
+  // Outgoing frames that wait for the handshake. Requests are bounded by limits.requestsInFlightPerPeer,
+  // replies by limits.framesBeforeHello.
   #held: HeldFrame[] = [];
-  // Frames that are only read once the peer is known. Bounded by limits.framesBeforeHello.
+  // Incoming frames that wait for the handshake. Bounded by limits.framesBeforeHello.
   #unread: Uint8Array[] = [];
 
   constructor(link: Link, linkType: string, host: SessionHost, dialled?: Dialled) {
@@ -172,7 +169,7 @@ export class Session implements Asking {
     this.pending = new PendingRequests(this, host);
   }
 
-  /** Starts to read; a dialler says HELLO at once, so that its first request can follow in the same write. */
+  /** Starts reading. The dialling side sends HELLO at once, so its first request can share the write. */
   start(): void {
     this.#handshakeAlarm = this.#host.alarms.after(limits.handshakeMs, () => {
       const missing = this.peer === undefined ? 'HELLO' : 'PROOF';
@@ -194,17 +191,17 @@ export class Session implements Asking {
     return this.isProved && this.#endedBy === undefined;
   }
 
-  /** Of the HELLO that was sent. */
+  /** The nonce of our HELLO. */
   get nonce(): Uint8Array | undefined {
     return this.#handshake.nonce;
   }
 
-  /** Why the session has ended; `undefined` while it has not. */
+  /** Why the session ended. `undefined` while it lasts. */
   get endedBy(): Refusal | undefined {
     return this.#endedBy;
   }
 
-  /** Encodes and sends. Before the peer is known, what a stranger must not get, or cannot take, waits. */
+  /** During the handshake, a message that may not be sent early is held back. */
   send(message: Message): void {
     if (this.#endedBy !== undefined) return;
     if (this.isProved || message.type === 'close') return this.#transmit(encode(this.#filled(message)));
@@ -226,9 +223,9 @@ export class Session implements Asking {
       : message;
   }
 
-  /** Requests may travel with HELLO, and answers to such, unless the group wants proofs first. What is announced is for peers that are known. */
+  /** Saves a round trip: requests and their replies may follow HELLO unless the group requires proofs. */
   #maySendEarly(message: Message, frame: Uint8Array): boolean {
-    // What extensions say is for peers that are known.
+    // Extension data goes only to proved peers.
     if (this.#isStrict || (message.type === 'ping' && message.extra !== undefined)) return false;
     if (!this.isDialled) return true;
     if (message.type === 'findNode' && isAnnouncing(message))
@@ -240,14 +237,14 @@ export class Session implements Asking {
     return this.#sentEarly < limits.framesBeforeHello && frame.length <= limits.frameBeforeHelloBytes;
   }
 
-  /** Nothing is asked and nothing answered before both sides have proved themselves. */
+  /** Whether requests and replies must wait for the end of the handshake. */
   get #isStrict(): boolean {
     const { handshake, admit, extensions } = this.#host;
     const isJudged = admit !== undefined || extensions?.isStrict === true || this.#isTwin;
     return handshake.requiresIdentity || handshake.secrets.isRequired || isJudged;
   }
 
-  /** The session ends where the peer has read nothing for 10 s. */
+  /** Ends the session if the link stays congested for limits.linkStuckMs. */
   #transmit(frame: Uint8Array): void {
     if (this.#link.send(frame)) {
       this.#stuckAlarm?.cancel();
@@ -260,7 +257,6 @@ export class Session implements Asking {
     });
   }
 
-  /** A request that is given up before it could leave is not sent. */
   onAbandoned(requestId: number): void {
     if (this.#held.length > 0) this.#held = this.#held.filter((held) => held.requestId !== requestId);
   }
@@ -269,7 +265,7 @@ export class Session implements Asking {
     this.close('IDLE', 'all request ids are used');
   }
 
-  /** Reads nothing more of the peer, until `resume` was called as often. */
+  /** Stops reading until `resume` has been called as often as `pause`. */
   pause(): void {
     if (this.#pauses++ === 0) this.#link.pause();
   }
@@ -298,14 +294,14 @@ export class Session implements Asking {
     this.close('TIMEOUT', 'nothing came in while an answer was due', 'IDLE');
   }
 
-  /** Ends a session that was opened for one request, where neither side has asked for more. */
+  /** Ends a session that was opened for one request, unless either side has sent another. */
   closeAfterOne(): void {
     const { sent, size } = this.pending;
     if (sent === 1 && size === 0 && this.lastRequestId === 0)
       this.close('IDLE', 'its one request is answered');
   }
 
-  /** The peer has said CLOSE: nothing more is said. */
+  /** Handles the peer's CLOSE, which gets no reply. */
   endByPeer(code: string): void {
     if (this.#endedBy !== undefined) return;
     this.isGoodbye = this.isProved && code === NODE_CLOSES;
@@ -355,7 +351,7 @@ export class Session implements Asking {
     this.isVisit ||= !this.isDialled && hello.isVisit === true;
     const refusal = this.#handshake.receiveHello(hello, frame, this.#isTwin);
     if (refusal !== undefined) {
-      // A node that dialled the wrong id can then say in its error which one is here.
+      // Our HELLO lets the dialling node name the actual id in its error.
       if (refusal.code === 'ID_MISMATCH' && !this.isDialled) this.#sendHello();
       if (refusal.code === 'SELF_CONNECT') this.claimedNonce = hello.nonce;
       return this.refuse(refusal.code, refusal.detail);
@@ -367,17 +363,17 @@ export class Session implements Asking {
     if (!this.#handshake.awaitsProof) this.#onKnown();
   }
 
-  /** Between HELLO and the end of the handshake. */
+  /** Handles a frame between HELLO and the end of the handshake. */
   #onEarlyFrame(frame: Uint8Array): void {
     if (frame[0] === Kind.proof && this.#handshake.awaitsProof)
       return this.#onProof(decode(frame) as Proof | BadFrame);
     if (frame[0] === Kind.close || frame[0] === Kind.hello) return this.#host.onFrame(this, frame);
-    // The dialled side proves itself at once.
+    // The dialled side must send its PROOF right after HELLO.
     if (this.isDialled) return this.refuse('PROOF_REQUIRED', 'another frame came before PROOF');
     const max = limits.framesBeforeHello;
     if (++this.#receivedEarly >= max)
       return this.refuse('HELLO_EXPECTED', `more than ${max} frames before the peer is proved`);
-    // In order, also where what the group asks for is changed meanwhile.
+    // Keep the order of frames, even if `#isStrict` changes during the handshake.
     if (this.#isStrict || this.#unread.length > 0) this.#unread.push(frame.slice());
     else this.#host.onFrame(this, frame);
   }
@@ -388,7 +384,7 @@ export class Session implements Asking {
     else this.#onKnown();
   }
 
-  /** The peer has proved its id. What remains is whether it is admitted. */
+  /** The handshake is complete. Admission comes next. */
   #onKnown(): void {
     this.#handshakeAlarm?.cancel();
     this.hasProvedKey = this.#handshake.hasProvedKey;
@@ -398,7 +394,7 @@ export class Session implements Asking {
       return this.refuse('SELF_CONNECT', 'it is another process with the key of this node');
     }
     if (admit === undefined) return this.#admitted();
-    // Nothing is read meanwhile, so that nothing has to be kept; and nothing asked, so that the peer is not late.
+    // While the hook decides, stop reading (nothing is buffered) and suspend the request timeouts.
     this.pause();
     this.pending.hold();
     this.#handshakeAlarm = this.#host.alarms.after(limits.admitMs, () =>
@@ -424,7 +420,7 @@ export class Session implements Asking {
     this.resume();
   }
 
-  /** By the hook, if there is one. Extensions have the last word. */
+  /** The `admit` hook has agreed, or there is none. The extensions decide last. */
   #admitted(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
     if (admission !== 'member' && admission !== 'guest' && admission !== 'reader')
@@ -434,7 +430,7 @@ export class Session implements Asking {
     this.#open();
   }
 
-  /** Extensions may have changed their minds. */
+  /** Asks the extensions again. A guest may become a member; any other change ends the session. */
   judge(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
     if (admission === (this.isReader ? 'reader' : this.isGuest ? 'guest' : 'member')) return;
@@ -457,7 +453,7 @@ export class Session implements Asking {
     for (const frame of this.#unread.splice(0)) this.#onFrame(frame);
   }
 
-  /** A node that answers at one address may still claim another: only the dialled address counts, or the one that the link shows. */
+  /** A peer may claim any address. Only the dialled one counts, or those that the link attests. */
   #isProvedAt(addresses: readonly TransportInfo[]): boolean {
     const dialled = this.dialledAddress && addressKey(this.dialledAddress);
     if (addresses.some((address) => addressKey(address) === dialled)) return true;
@@ -469,11 +465,11 @@ export class Session implements Asking {
     const attests = (info: TransportInfo) => this.#link.attests?.(info) ?? false;
     if (dialled !== undefined) {
       if (addressKey(address) === addressKey(dialled)) return true;
-      // Dialled by a name of the same host.
+      // We may have dialled the same host by its name.
       const { host = '' } = dialled;
       return attests(address) && addressKey({ ...address, host }) === addressKey(dialled);
     }
-    // Most links know the host alone, and attest any port.
+    // Most links know only the host and attest any port. Probing a wrong port detects that.
     return attests(address) && !attests({ ...address, port: address.port === 1 ? 2 : 1 });
   }
 
@@ -482,7 +478,7 @@ export class Session implements Asking {
     this.#link.send(this.#handshake.makeHello(this.isDialled && this.isVisit));
   }
 
-  /** From the first byte of a frame to the last: bytes that trickle do not extend it. */
+  /** Limits the time from the first to the last byte of a frame, so trickling bytes cannot extend it. */
   #onPartialFrame(): void {
     this.#frameAlarm ??= this.#host.alarms.after(limits.frameMs, () =>
       this.refuse('FRAME_TIMEOUT', `a frame took longer than ${limits.frameMs} ms`),
@@ -499,7 +495,7 @@ export class Session implements Asking {
   }
 
   #end(told: Refusal): void {
-    // That we dialled ourselves we know by our nonce alone: a seed that only says so could keep us from ever dialling it again.
+    // Only our nonce proves a self-dial. A seed that merely claims one would never be dialled again.
     const isLie = told.code === 'SELF_CONNECT' && this.isDialled && !this.isOurselves;
     const reason = isLie ? new Refusal('ID_MISMATCH', 'another node says that it is this one') : told;
     this.#endedBy = reason;
@@ -508,7 +504,7 @@ export class Session implements Asking {
     this.#stuckAlarm?.cancel();
     this.#held = [];
     this.#unread = [];
-    // First: what fails now may be asked again, and not over this one.
+    // Leave the pool first, so that the retries of the failing requests do not use this session.
     this.#host.onClosed(this);
     this.pending.end(reason);
   }

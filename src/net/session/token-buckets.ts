@@ -1,18 +1,18 @@
-// A token bucket for each of any number of names, in a table that cannot be grown from outside.
+// Token buckets by name, in a table of fixed size.
 
 import { limits } from '../../base/limits.js';
 import { SaltedSlots } from './salted-slots.js';
 
 export interface Allowance {
-  /** What may be taken at once, after a rest. */
+  /** The burst size. */
   readonly atOnce: number;
-  /** What comes back. */
+  /** The refill rate. */
   readonly perSecond: number;
 }
 
-/** Names that happen to share a slot share what they may take. */
+/** Names that hash to the same slot share a bucket. */
 export class TokenBuckets {
-  // When the bucket of each slot is full again, the last taken from last. Bounded by limits.tokenBuckets.
+  // When each bucket is full again, least recently used first. Bounded by limits.tokenBuckets.
   readonly #fullAt = new Map<number, number>();
   readonly #slots: SaltedSlots;
 
@@ -24,15 +24,15 @@ export class TokenBuckets {
     return this.#fullAt.size;
   }
 
-  /** Costs a digest: to be kept where it is asked for often. */
+  /** Computes a SHA-256, so callers on a hot path keep the result. */
   slotOf(name: string): number {
     return this.#slots.of(name);
   }
 
-  /** False where there is not so much left: then nothing is taken. */
+  /** Takes `count` tokens, or none if too few are left. Returns whether it took them. */
   take(slot: number, count: number, { atOnce, perSecond }: Allowance, now: number): boolean {
     const fullAt = Math.max(now, this.#fullAt.get(slot) ?? 0) + (1_000 * count) / perSecond;
-    // Also false where nothing ever comes back, and the limit is no number.
+    // The negation also rejects NaN, which results from a rate of 0.
     if (!(fullAt - now <= (1_000 * atOnce) / perSecond)) return false;
     this.#fullAt.delete(slot);
     this.#fullAt.set(slot, fullAt);

@@ -1,5 +1,5 @@
-// FIND-NODE → NODES: takes what is announced and withdrawn, then answers with the exact contact and the closest nodes; later, where
-// the asker wants to be looked for.
+// Answers FIND-NODE. Stores the announced and withdrawn contacts, then replies with the exact contact and the
+// closest nodes. A lookup on behalf of the peer delays the reply.
 
 import { Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
@@ -11,34 +11,31 @@ import type { FindNode, HandedOver, Nodes } from '../../../base/wire/messages.js
 import type { Session } from '../../session/session.js';
 import { type Taken, type TakeParts, takeAnnounced } from './take-announced.js';
 
-/** The contact of exactly an id, and for how long it is vouched for. */
+/** The contact with the requested id, and its remaining lifetime. */
 export interface Exact {
   readonly contact: EncodedContact;
   readonly ttlMs: number;
 }
 
 export interface FindNodeParts extends TakeParts {
-  /** The node's own contact. */
   own(): EncodedContact;
-  /** How many nodes are named, at most. */
+  /** The maximum number of nodes in a reply. */
   readonly k: number;
-  /** What the node knows exactly of an id, and for how long it will: hosted here, or held for others. */
+  /** The contact of an id that is hosted or held here. */
   exact(id: ContactId): Exact | undefined;
-  /** Whether the node may have missed a change of a contact that it holds. */
+  /** Whether a held contact may be a stale replica. */
   isInDoubt(contact: EncodedContact): boolean;
-  /** The verified nodes closest to a key, of those that the asker can dial, closest first. */
+  /** The closest verified nodes that the asker can dial, closest first. */
   closest(target: Key, count: number, asker: Session): readonly EncodedContact[];
-  /** Whether nodes are known that the asker cannot dial. */
+  /** Whether this node knows nodes that the asker cannot dial. */
   isBeyond(asker: Session): boolean;
-  /** Whether the asker did not answer at its address when it was last asked there. */
+  /** Whether the last check of the asker's address failed. */
   isUnreached(asker: Session): boolean;
-  /** The number of the last tombstone, if the asker may lift one that buries an announced contact. */
+  /** The number of the last tombstone, if the asker may lift one that blocks an announced contact. */
   markFor(announced: readonly EncodedContact[], asker: Session): number | undefined;
-  /** Looks for the id in the asker's stead. A Refusal where it asks for too much; may resolve to one. */
+  /** Runs a lookup on behalf of the asker. Returns or resolves to a Refusal if it is over its limit. */
   findFor(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal;
-  /** The peer is joining. */
   joined(session: Session): void;
-  /** Contacts that this node should hold, as the peer says. */
   handedOver(contacts: readonly HandedOver[]): void;
 }
 
@@ -59,7 +56,7 @@ function answerWith(before: Taken, request: FindNode, session: Session, parts: F
   if ('key' in target) return answer(undefined);
   const id = contactIdOfBytes(target.id);
   const exact = parts.exact(id);
-  // A host that announces is told what stands here in any case.
+  // An announcing host gets the held contact even if it may be stale. Others get it with a TTL of 0.
   const isInDoubt = exact !== undefined && request.announced.length === 0 && parts.isInDoubt(exact.contact);
   if (exact !== undefined && !isInDoubt) return answer(exact);
   if (!request.onBehalf) return answer(exact && { contact: exact.contact, ttlMs: 0 });
@@ -78,7 +75,7 @@ function nodesOf(
   const key = 'id' in target ? keyOf(target.id) : target.key;
   const nearest = parts.closest(key, parts.k + 1, session);
   const others = nearest.filter(({ id }) => id !== session.peer?.id);
-  // A node that was a holder once says by its closer neighbours that it is none any more. The asker may be one of them.
+  // A former holder always names the closer nodes, so that the lookup continues. The asker counts as one.
   const furthest = nearest[parts.k - 1];
   const isHolder = furthest === undefined || compareDistance(key, parts.own().key, furthest.key) < 0;
   const ttlSeconds = Math.floor((exact?.ttlMs ?? 0) / 1_000);
@@ -98,7 +95,7 @@ function nodesOf(
   };
 }
 
-/** As many as leave room in the frame, first ones first. */
+/** The contacts that fit into the frame, in order. Reduces `room`. */
 function fitting(contacts: readonly EncodedContact[], room: { bytes: number }): readonly EncodedContact[] {
   return contacts.filter(({ bytes }) => {
     const length = bytes.length + 2;

@@ -1,4 +1,4 @@
-// PING → PONG: whether the id is hosted here, with its current contact; or what its host says, where we are its relay.
+// Answers PING with the current contact of a hosted id. A relay forwards the PING to the host.
 
 import type { Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
@@ -7,14 +7,10 @@ import type { Claim, Ping, Pong } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
 export interface PingParts {
-  /** The node's own contact. */
   own(): EncodedContact;
   /** The node's own contact, or the current contact of a local registration. */
   hosted(id: ContactId): EncodedContact | undefined;
-  /**
-   * Asks the host that announced the id to us because it cannot be dialled, unless that is the asker. Does not reject; `undefined`
-   * where there is none to ask.
-   */
+  /** Forwards the PING to a relayed host other than the asker, if there is one. Never rejects. */
   passOn(id: ContactId, asker: Session): Promise<EncodedContact | undefined> | Refusal | undefined;
   /** Whether this node announces the contact. */
   isAnnounced(claim: Claim): boolean;

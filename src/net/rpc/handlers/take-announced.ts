@@ -1,5 +1,5 @@
-// Takes what a FIND-NODE announces and withdraws: in parts, between which all else has a turn, so that neither a sweep of thousands nor a flood
-// keeps anybody waiting for long.
+// Stores the contacts that a FIND-NODE announces and withdraws. It works in batches and yields between them,
+// so that neither a large republish nor a flood blocks the event loop.
 
 import { Refusal } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
@@ -8,11 +8,11 @@ import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
 export interface TakeParts {
-  /** Resolves when what the request announces and withdraws can be taken. `undefined` where that is now. */
+  /** Resolves when the request may be processed. `undefined` means now. */
   ready(request: FindNode, session: Session): Promise<void> | undefined;
-  /** Resolves when the next part may be taken. `undefined` where that is now. */
+  /** Resolves when the next batch may be processed. `undefined` means now. */
   turn(): Promise<void> | undefined;
-  /** Takes an announced contact. Returns what stood here before, where that was another, or why it is refused. */
+  /** Stores an announced contact. Returns the previous contact if it differs, or a Refusal. */
   announced(
     contact: EncodedContact,
     session: Session,
@@ -21,12 +21,12 @@ export interface TakeParts {
   withdrawn(contact: EncodedContact, session: Session): Refusal | undefined;
 }
 
-/** What stood here before, where that was another; or why the request is refused. */
+/** The previous contacts that differ from the announced ones, or the refusal of the request. */
 export type Taken = readonly EncodedContact[] | Refusal;
 
 const PART = limits.contactsInPart;
 
-/** Where it has to wait, nothing more is read of the session meanwhile: what else its node announces waits with the system, and takes no memory. */
+/** Pauses the session while it waits (backpressure), so further announces stay in the socket's buffer. */
 export function takeAnnounced(request: FindNode, session: Session, parts: TakeParts): Taken | Promise<Taken> {
   const taking = new Taking(request, session, parts);
   const ready = parts.ready(request, session);
@@ -40,7 +40,7 @@ class Taking {
   readonly #parts: TakeParts;
   readonly #before: EncodedContact[] = [];
   #refusal: Refusal | undefined;
-  /** Where the next part begins, in what is withdrawn and then in what is announced. */
+  /** The index of the next contact. The withdrawn contacts come first, then the announced ones. */
   #at = 0;
 
   constructor(request: FindNode, session: Session, parts: TakeParts) {
@@ -58,7 +58,7 @@ class Taking {
     return this.#refusal ?? this.#before;
   }
 
-  /** As far as it goes without waiting; the rest in the promise. */
+  /** Runs synchronously as far as possible. Returns a promise if it has to wait. */
   go(ready: Promise<void> | undefined): Promise<Taken> | undefined {
     let turn = ready ?? this.#parts.turn();
     while (turn === undefined) {
@@ -74,7 +74,7 @@ class Taking {
     try {
       await first;
       if (isReady) await this.#parts.turn();
-      // A node that has left gets no answer, and announces again.
+      // Stop if the peer has left. Without a reply, it announces again.
       while (this.#session.endedBy === undefined) {
         this.#takePart();
         if (this.isOver) break;
@@ -103,7 +103,7 @@ class Taking {
   #takeAnnounced(i: number): Refusal | undefined {
     const contact = this.#request.announced[i] as EncodedContact;
     const outcome = this.#parts.announced(contact, this.#session, this.#request.afterMark);
-    // Only its bytes are kept from here on. Parsed, 3 KB of empty lists take 40.
+    // Keep only the bytes: 3 KB of empty arrays take 40 KB when parsed.
     contact.forgetParsed();
     if (outcome instanceof Refusal) return outcome.within(`announced[${i}]`);
     if (outcome !== undefined) this.#before.push(outcome);
