@@ -103,7 +103,7 @@ export class BarePeer {
       onClosed: () => {},
       // What was asked rejects.
       onRefused: () => {},
-      onFault: (fault) => {
+      onError: (fault) => {
         throw fault;
       },
       onFrame: (session, frame) => {

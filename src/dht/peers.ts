@@ -17,8 +17,8 @@ import { type DialPolicy, wasNotDialled } from '../net/session/dial-policy.js';
 import type { RateLimiter } from '../net/session/rate-limiter.js';
 import type { Session } from '../net/session/session.js';
 import type { SessionPool } from '../net/session/session-pool.js';
-import { Arrivals } from './arrivals.js';
 import type { SeedAnswer } from './bootstrap/join.js';
+import { ConcurrentJoins } from './concurrent-joins.js';
 import type { LookupRunner } from './lookup/lookup-runner.js';
 import type { ResolvedOptions } from './options.js';
 import type { OwnNode } from './own-node.js';
@@ -27,7 +27,7 @@ import { isBridging } from './routing/reach.js';
 import type { Routing } from './routing/routing.js';
 
 /** Table maintenance asks a node about once in 15 minutes, so its session closes after the reply. */
-const UPKEEP = Object.freeze({ once: true });
+const MAINTENANCE = Object.freeze({ once: true });
 
 export interface PeersParts {
   readonly options: ResolvedOptions;
@@ -46,28 +46,31 @@ export class Peers {
   readonly #parts: PeersParts;
   /** Sessions on which this node was a guest. Their peers enter the table again when they answer. */
   readonly #turnedAway = new WeakSet<Session>();
-  readonly #arrivals: Arrivals;
+  readonly #concurrentJoins: ConcurrentJoins;
 
   constructor(parts: PeersParts) {
     this.#parts = parts;
-    this.#arrivals = new Arrivals({ alarms: parts.alarms, checks: () => parts.routing.settled() });
+    this.#concurrentJoins = new ConcurrentJoins({
+      alarms: parts.alarms,
+      checks: () => parts.routing.settled(),
+    });
   }
 
   /** A peer that dialled us counts at once. One that we dialled may refuse us, so it must answer first. */
   onSession(session: Session): void {
     if (!session.isDialled) this.#met(session);
-    this.#arrivals.end(session);
+    this.#concurrentJoins.end(session);
   }
 
   /** Resolves when the request may be answered. `undefined` means now. */
   ready(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#parts;
     // With k nodes in the table, the reply is full without the concurrent joiners.
-    return routing.size < options.k ? this.#arrivals.ready(request, session) : undefined;
+    return routing.size < options.k ? this.#concurrentJoins.ready(request, session) : undefined;
   }
 
   onSessionClosed(session: Session): void {
-    this.#arrivals.end(session);
+    this.#concurrentJoins.end(session);
     const { isProved, endedBy } = session;
     if (session.isGoodbye) this.#left(session);
     // A peer sends CLOSE before it hangs up. Without one, it was killed or the network has failed.
@@ -84,14 +87,14 @@ export class Peers {
     if (target instanceof EncodedContact) this.#parts.routing.answered(target);
   }
 
-  onFailed(target: DialTarget, fault: DisgoverError, askedAt: number): void {
-    const session = fault.code === 'ERR_GUEST' ? this.#parts.pool.get(target) : undefined;
+  onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
+    const session = error.code === 'ERR_GUEST' ? this.#parts.pool.get(target) : undefined;
     if (session !== undefined) this.#turnedAway.add(session);
     if (!(target instanceof EncodedContact)) return;
     const { bridges, routing } = this.#parts;
     bridges.failed(target.id);
     // A dial that was refused locally is not a failure of the node.
-    if (wasNotDialled(fault)) routing.denied(target);
+    if (wasNotDialled(error)) routing.denied(target);
     else routing.failed(target.id, target, askedAt);
   }
 
@@ -139,7 +142,7 @@ export class Peers {
 
   /** Checks that a node of the table is alive. Resolves to its own contact. @throws as `RpcClient.ping`. */
   async ping(contact: EncodedContact): Promise<EncodedContact> {
-    return wordOf(contact, await this.#parts.client.ping(contact, contact.idBytes, UPKEEP));
+    return verifiedContact(contact, await this.#parts.client.ping(contact, contact.idBytes, MAINTENANCE));
   }
 
   /**
@@ -153,12 +156,12 @@ export class Peers {
     // The table may hold another object for the same node and address. That one is dialled, so trust it.
     const known = routing.known(contact);
     if (isGiven && known !== undefined && haveSameAddresses(known, contact)) dialPolicy.trust(known);
-    return wordOf(contact, pong);
+    return verifiedContact(contact, pong);
   }
 
   /** Verifies one address of the contact. @throws as `pingAddress`. */
   async pingAt(address: TransportInfo, contact: EncodedContact): Promise<void> {
-    checkId(contact, await this.#parts.client.ping([address], contact.idBytes, UPKEEP));
+    checkId(contact, await this.#parts.client.ping([address], contact.idBytes, MAINTENANCE));
   }
 
   /** Asks a node for the nodes closest to a key, to fill the table. @throws as `RpcClient.ping`. */
@@ -234,8 +237,8 @@ function checkId({ id }: EncodedContact, pong: Pong): Pong {
 }
 
 /** The node's own contact from its PONG. If that has other, unverified addresses, returns `asked`. */
-function wordOf(asked: EncodedContact, { contact }: Pong): EncodedContact {
-  const isWord =
+function verifiedContact(asked: EncodedContact, { contact }: Pong): EncodedContact {
+  const isVerified =
     contact?.id === asked.id && !(contact.parse() instanceof Refusal) && haveSameAddresses(contact, asked);
-  return isWord ? contact : asked;
+  return isVerified ? contact : asked;
 }

@@ -21,15 +21,15 @@ import type { ArbiterFault } from './contacts/arbitrate.js';
 import { type DisgoverEvents, Events } from './events.js';
 import { Warnings } from './warnings.js';
 
-const MAX_TOLD = 100;
+const MAX_WARNED = 100;
 /**
  * The messages already emitted as process warnings, shared by all nodes without a logger. A thousand nodes
  * with one faulty arbiter thus warn once. Cleared when it reaches MAX_WARNED.
  */
-const toldToProcess = new Set<string>();
+const processWarnings = new Set<string>();
 
 /** Advice for the refusals of a holder that the user can fix. */
-const reasonsOfRefusal: Partial<Record<FaultCode, string>> = {
+const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not answer at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all nodes with the same arbiter',
   ID_KEY_MISMATCH: 'the id belongs to another key',
@@ -44,7 +44,7 @@ export class Reports {
   readonly #logger: Logger;
   readonly #metrics: Metrics;
   readonly #hasLogger: boolean;
-  #isIsolationTold = false;
+  #hasWarnedOfIsolation = false;
 
   /** If `hasLogger` is false, `logger` is a silent stub and warnings go to the process. */
   constructor(logger: Logger, metrics: Metrics, hasLogger = true) {
@@ -101,7 +101,7 @@ export class Reports {
   registrationRefused(event: DisgoverEvents['registrationRefused']): void {
     const { id, code } = event;
     this.count('registrationRefused', code);
-    const why = reasonsOfRefusal[code] ?? 'see docs/ERRORS.md';
+    const why = adviceByCode[code] ?? 'see docs/ERRORS.md';
     const detail = `another node refuses to hold ${quote(id)}, which is registered here: ${why}`;
     const fields = { ...event, detail };
     // An id that another owner has taken is no fault of this node, so it is only logged.
@@ -122,8 +122,8 @@ export class Reports {
 
   /** Warns once that no other node is reachable. `fault`: why the last seed failed. */
   isolated(fault: DisgoverError | undefined): void {
-    if (this.#isIsolationTold) return;
-    this.#isIsolationTold = true;
+    if (this.#hasWarnedOfIsolation) return;
+    this.#hasWarnedOfIsolation = true;
     const why =
       fault === undefined
         ? 'no source names another node'
@@ -179,8 +179,8 @@ function readable(text: string): string {
 }
 
 function warnProcess({ code, message, cause }: DisgoverError): void {
-  if (toldToProcess.has(message)) return;
-  if (toldToProcess.size >= MAX_TOLD) toldToProcess.clear();
-  toldToProcess.add(message);
+  if (processWarnings.has(message)) return;
+  if (processWarnings.size >= MAX_WARNED) processWarnings.clear();
+  processWarnings.add(message);
   warn(message, code, cause instanceof Error ? cause.stack : undefined);
 }

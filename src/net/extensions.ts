@@ -12,17 +12,17 @@ import type { Session } from './session/session.js';
 type Carrier = Exclude<Request | Reply, { type: 'error' }>;
 
 /** Close codes that do not indicate a failure of the link or the peer. */
-const AT_EASE: ReadonlySet<string> = new Set(['IDLE', 'TOO_MANY_SESSIONS', 'CLOSED']);
+const BENIGN_CODES: ReadonlySet<string> = new Set(['IDLE', 'TOO_MANY_SESSIONS', 'CLOSED']);
 
 export class Extensions {
   // At most one for each tag.
   #attached: readonly Extension[] = [];
   // The extension parts of each peer's HELLO.
   readonly #greetings = new WeakMap<Session, readonly Part[]>();
-  readonly #onFault: (fault: DisgoverError) => void;
+  readonly #onError: (error: DisgoverError) => void;
 
-  constructor(onFault: (fault: DisgoverError) => void) {
-    this.#onFault = onFault;
+  constructor(onError: (error: DisgoverError) => void) {
+    this.#onError = onError;
   }
 
   get isEmpty(): boolean {
@@ -53,9 +53,9 @@ export class Extensions {
       if (extension.admit === undefined) continue;
       const greeting = this.#greetingOf(session, extension);
       const ask = () => extension.admit?.(contact, greeting, session.hasProvedKey);
-      const said = this.#guard(extension.tag, ask) ?? 'NOT_ADMITTED';
-      if (said !== 'member' && said !== 'guest' && said !== 'reader') return said;
-      if (said !== 'member' && admission !== 'guest') admission = said;
+      const verdict = this.#guard(extension.tag, ask) ?? 'NOT_ADMITTED';
+      if (verdict !== 'member' && verdict !== 'guest' && verdict !== 'reader') return verdict;
+      if (verdict !== 'member' && admission !== 'guest') admission = verdict;
     }
     return admission;
   }
@@ -134,7 +134,7 @@ export class Extensions {
     const room = roomBeside(message as Carrier) - extra.reduce((sum, [, bytes]) => sum + bytes.length, 0);
     const peer = session.peer as EncodedContact;
     const others = this.#collect(Math.min(room, limits.extensionBytes), (extension, budget) =>
-      extra.some(([tag]) => tag === extension.tag) || shuns(extension, session)
+      extra.some(([tag]) => tag === extension.tag) || ignoresVisit(extension, session)
         ? undefined
         : extension.outgoing(peer.contact, budget),
     );
@@ -171,7 +171,7 @@ export class Extensions {
     const { contact } = session.peer as EncodedContact;
     queueMicrotask(() => {
       for (const extension of this.#attached) {
-        if (shuns(extension, session)) continue;
+        if (ignoresVisit(extension, session)) continue;
         const greeting = this.#greetingOf(session, extension);
         this.#guard(extension.tag, () => extension.opened?.(contact, greeting));
       }
@@ -185,16 +185,17 @@ export class Extensions {
     // Also a microtask, so that `closed` always follows `opened`.
     queueMicrotask(() => {
       for (const extension of this.#attached)
-        if (!shuns(extension, session)) this.#guard(extension.tag, () => extension.closed?.(contact, how));
+        if (!ignoresVisit(extension, session))
+          this.#guard(extension.tag, () => extension.closed?.(contact, how));
     });
   }
 
   /** Waits up to limits.lastWordMs for the `closing` hooks. `undefined` if none returns a promise. */
   closing(alarms: Alarms, isLeaving: boolean): Promise<void> | undefined {
-    const words = this.#attached.map((extension) =>
+    const results = this.#attached.map((extension) =>
       this.#guard(extension.tag, () => extension.closing?.(isLeaving)),
     );
-    const awaited = words.filter((word) => word instanceof Promise);
+    const awaited = results.filter((result) => result instanceof Promise);
     if (awaited.length === 0) return undefined;
     return new Promise((resolve) => {
       void Promise.all(awaited).then(() => resolve());
@@ -232,9 +233,8 @@ export class Extensions {
 
   #isWithin(room: number, tag: number, bytes: Uint8Array): boolean {
     if (bytes instanceof Uint8Array && bytes.length <= room) return true;
-    const said =
-      bytes instanceof Uint8Array ? `${bytes.length} B > ${room} B` : 'something other than a Uint8Array';
-    this.#failed(tag, `returned ${said}`);
+    const got = bytes instanceof Uint8Array ? `${bytes.length} B > ${room} B` : 'no Uint8Array';
+    this.#failed(tag, `returned ${got}`);
     return false;
   }
 
@@ -250,7 +250,7 @@ export class Extensions {
   }
 
   #failed(tag: number, what: string, cause?: unknown): undefined {
-    this.#onFault(new DisgoverError('EXTENSION_FAILED', `the extension of tag ${tag} ${what}`, { cause }));
+    this.#onError(new DisgoverError('EXTENSION_FAILED', `the extension of tag ${tag} ${what}`, { cause }));
   }
 }
 
@@ -273,11 +273,11 @@ function roomBeside(message: Carrier): number {
   }
 }
 
-export function shuns({ shunsVisits }: Extension, { isVisit }: Session): boolean {
+export function ignoresVisit({ shunsVisits }: Extension, { isVisit }: Session): boolean {
   return isVisit && shunsVisits === true;
 }
 
 function endOf({ isGoodbye, endedBy }: Session): SessionEnd {
   if (isGoodbye) return 'goodbye';
-  return endedBy !== undefined && AT_EASE.has(endedBy.code) ? 'idle' : 'lost';
+  return endedBy !== undefined && BENIGN_CODES.has(endedBy.code) ? 'idle' : 'lost';
 }

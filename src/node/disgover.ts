@@ -32,7 +32,7 @@ import { type DisgoverOptions, resolveOptions } from '../dht/options.js';
 import type { RoutingHealth } from '../dht/routing/health-report.js';
 import type { SecretRing } from '../net/session/group-secrets.js';
 import { Engine } from './engine.js';
-import { HostOfExtension } from './extension-host.js';
+import { EngineExtensionHost } from './extension-host.js';
 import { type Snapshot, snapshotOf } from './snapshot.js';
 
 declare global {
@@ -72,9 +72,9 @@ export class Disgover {
       await abortable(node.#engine.listen(), signal);
       await node.#engine.bootstrap.start(signal);
       return node;
-    } catch (fault) {
+    } catch (error) {
       await node.close();
-      throw fault;
+      throw error;
     }
   }
 
@@ -124,8 +124,8 @@ export class Disgover {
     try {
       this.#check(checkRegister(options).signal);
       return this.#engine.registrar.register(contact, options) as Promise<Contact<Data>>;
-    } catch (fault) {
-      return Promise.reject(fault);
+    } catch (error) {
+      return Promise.reject(error);
     }
   }
 
@@ -142,8 +142,8 @@ export class Disgover {
       const { signal } = checkCall('unregister', options);
       this.#check(signal);
       return this.#engine.registrar.unregister(contact, signal);
-    } catch (fault) {
-      return Promise.reject(fault);
+    } catch (error) {
+      return Promise.reject(error);
     }
   }
 
@@ -213,8 +213,8 @@ export class Disgover {
     // Not `async`, which saves one promise per call (bench: `rpc`).
     try {
       return this.#ping(target, checkCall('ping', call).signal);
-    } catch (fault) {
-      return Promise.reject(fault);
+    } catch (error) {
+      return Promise.reject(error);
     }
   }
 
@@ -300,7 +300,7 @@ export class Disgover {
   extend(extension: Extension): NodeExtensionHost {
     this.#check(undefined);
     this.#engine.extensions.attach(extension);
-    return new HostOfExtension(this.#engine, extension);
+    return new EngineExtensionHost(this.#engine, extension);
   }
 
   /**
@@ -341,18 +341,18 @@ export class Disgover {
     return this.close();
   }
 
-  async #close(withdraws: boolean): Promise<void> {
+  async #close(withdraw: boolean): Promise<void> {
     this.#closed.abort(new DisgoverError('CLOSED', 'the node is closed'));
-    const lastWords = [
-      this.#engine.extensions.closing(this.#engine.alarms, withdraws),
-      this.#engine.registrar.withdrawAll(withdraws),
-      withdraws ? this.#engine.handOver.greetNeighbours() : undefined,
-    ].filter((told) => told !== undefined);
+    const pendingCloses = [
+      this.#engine.extensions.closing(this.#engine.alarms, withdraw),
+      this.#engine.registrar.withdrawAll(withdraw),
+      withdraw ? this.#engine.handOver.greetNeighbours() : undefined,
+    ].filter((promise) => promise !== undefined);
     // With no peer to notify, the node closes in this tick.
-    if (lastWords.length > 0) {
+    if (pendingCloses.length > 0) {
       // Seed sources may also need time to close, so they start now.
       void this.#engine.bootstrap.close();
-      await Promise.all(lastWords);
+      await Promise.all(pendingCloses);
     }
     await this.#engine.close();
   }

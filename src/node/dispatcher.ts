@@ -10,7 +10,7 @@ import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
 import type { Reports } from '../dht/reports.js';
 import type { RoutingEvents } from '../dht/routing/parts.js';
-import type { ClientEvents } from '../net/rpc/question.js';
+import type { ClientEvents } from '../net/rpc/rpc-call.js';
 import type { DialTarget } from '../net/session/dial-policy.js';
 import { wasNotDialled } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
@@ -39,11 +39,11 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     registrar.triggers.onAnswered();
   }
 
-  onFailed(target: DialTarget, fault: DisgoverError, askedAt: number): void {
+  onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
     const { reports, peers, registrar } = this.#parts;
-    reports.count('requestFailed', fault.fault);
-    peers.onFailed(target, fault, askedAt);
-    if (target instanceof EncodedContact && !wasNotDialled(fault)) registrar.triggers.onSilent(target.id);
+    reports.count('requestFailed', error.fault);
+    peers.onFailed(target, error, askedAt);
+    if (target instanceof EncodedContact && !wasNotDialled(error)) registrar.triggers.onSilent(target.id);
   }
 
   onTick(): void {

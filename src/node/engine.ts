@@ -73,7 +73,7 @@ export class Engine {
   readonly relayService: RelayService;
   readonly registrar: Registrar;
   readonly bootstrap: Bootstrap;
-  readonly #forgetMet: () => void;
+  readonly #releaseInterner: () => void;
   #isClosed = false;
 
   /** Each part receives the engine as its `parts`. Its constructor may use only the parts made before it. */
@@ -86,7 +86,7 @@ export class Engine {
     this.alarms = new Alarms(runtime, () => this.registrar.triggers.onStalled());
     this.tickBudget = new TickBudget(runtime, limits.partsInTurn);
     const { reports, self, alarms } = this;
-    this.extensions = new Extensions((fault) => reports.fault(fault));
+    this.extensions = new Extensions((error) => reports.fault(error));
 
     // Contacts
     const onArbiterFault = reports.arbiterFault.bind(reports);
@@ -129,7 +129,7 @@ export class Engine {
     this.relayService = new RelayService(this);
     this.registrar = new Registrar(this);
     // This comes last, so that a constructor that throws leaves nothing to release.
-    this.#forgetMet = retainInterner();
+    this.#releaseInterner = retainInterner();
   }
 
   /** Listens on every transport. @throws the errors of the transports. */
@@ -177,11 +177,11 @@ export class Engine {
   async findThrough(bridge: EncodedContact, target: Target, signal: Abortable): Promise<Nodes> {
     try {
       return await this.client.findThrough(bridge, target, { signal });
-    } catch (fault) {
+    } catch (error) {
       // A bridge that limits our rate is alive.
-      const isBusy = fault instanceof DisgoverError && fault.code === 'ERR_RATE_LIMITED';
+      const isBusy = error instanceof DisgoverError && error.code === 'ERR_RATE_LIMITED';
       if (!signal.aborted && !isBusy) this.bridges.failed(bridge.id);
-      throw fault;
+      throw error;
     }
   }
 
@@ -222,10 +222,10 @@ export class Engine {
 
   /** Ends all timers, sessions and listeners. Idempotent. */
   async close(): Promise<void> {
-    const lastWords = this.#isClosed ? undefined : this.#end();
+    const sourcesClosed = this.#isClosed ? undefined : this.#end();
     // `async` closes each transport even if another throws.
     const closed = this.options.transports.map(async (transport) => transport.close());
-    await Promise.all([lastWords, ...closed]);
+    await Promise.all([sourcesClosed, ...closed]);
   }
 
   /** Closes everything synchronously except the seed sources, whose promise it returns. */
@@ -236,12 +236,12 @@ export class Engine {
     this.registrar.close();
     this.relayService.close();
     this.handOver.close();
-    const lastWords = this.bootstrap.close();
+    const sourcesClosed = this.bootstrap.close();
     this.routing.close();
     this.pool.close();
     this.alarms.clear();
     this.tickBudget.close();
-    this.#forgetMet();
-    return lastWords;
+    this.#releaseInterner();
+    return sourcesClosed;
   }
 }

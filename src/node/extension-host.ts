@@ -15,10 +15,10 @@ import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { withTimeout } from '../base/runtime/abort.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
-import { shuns } from '../net/extensions.js';
+import { ignoresVisit } from '../net/extensions.js';
 import type { Engine } from './engine.js';
 
-export class HostOfExtension implements NodeExtensionHost, Registrations {
+export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   readonly #engine: Engine;
   readonly #extension: Extension;
   readonly #removers = new Set<() => void>();
@@ -78,7 +78,7 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
     const peers = new Map<ContactId, Contact>();
     for (const session of this.#engine.pool.open()) {
       const { peer } = session;
-      if (peer !== undefined && !shuns(this.#extension, session)) peers.set(peer.id, peer.contact);
+      if (peer !== undefined && !ignoresVisit(this.#extension, session)) peers.set(peer.id, peer.contact);
     }
     return [...peers.values()];
   }
@@ -137,8 +137,8 @@ export class HostOfExtension implements NodeExtensionHost, Registrations {
     return this.#engine.contacts.registrations.number;
   }
 
-  changesAfter(number: number, most: number): readonly RegistrationChange[] | undefined {
-    return this.#engine.contacts.registrations.changesAfter(number, most);
+  changesAfter(number: number, limit: number): readonly RegistrationChange[] | undefined {
+    return this.#engine.contacts.registrations.changesAfter(number, limit);
   }
 
   continueAfter(number: number): void {

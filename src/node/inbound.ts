@@ -122,8 +122,8 @@ export class Inbound implements SessionHost, ReceiveParts {
     this.#parts.reports.refused(session.remote, refusal);
   }
 
-  onFault(fault: unknown): void {
-    this.#parts.reports.fault(fault);
+  onError(error: unknown): void {
+    this.#parts.reports.fault(error);
   }
 
   onUnknownPart(): void {
@@ -139,8 +139,8 @@ export class Inbound implements SessionHost, ReceiveParts {
 
   // Requests
 
-  excess(request: Request, session: Session): Promise<Refusal> | undefined {
-    return this.#parts.rateLimiter.excess(request, session);
+  throttle(request: Request, session: Session): Promise<Refusal> | undefined {
+    return this.#parts.rateLimiter.throttle(request, session);
   }
 
   turn(): Promise<void> | undefined {

@@ -55,7 +55,7 @@ class Judge {
     const message = decode(frame.slice());
     if (message.type !== 'ping' && message.type !== 'findNode') return;
     this.asked++;
-    this.#count(() => this.#shares.excess(message, this.#stranger) === undefined);
+    this.#count(() => this.#shares.throttle(message, this.#stranger) === undefined);
   }
 
   #count(isWithin: () => boolean): void {

@@ -112,9 +112,9 @@ export class SessionPeer {
       handedOver: () => {},
       isAnnounced: () => false,
       turn: () => undefined,
-      excess: () => undefined,
+      throttle: () => undefined,
       onUnknownPart: () => {},
-      onFault: (fault) => {
+      onError: (fault) => {
         throw fault;
       },
       onRefused: (_session, refusal) => this.refusals.push(refusal),
@@ -142,7 +142,7 @@ export class SessionPeer {
       onMember: () => {},
       onClosed: (session) => this.closed.push(session),
       onRefused: (_session, refusal) => this.refusals.push(refusal),
-      onFault: (fault) => this.faults.push(fault),
+      onError: (fault) => this.faults.push(fault),
       onFrame: (session, frame) => receiver.receive(session, frame),
     });
   }

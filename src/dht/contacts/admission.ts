@@ -49,6 +49,6 @@ export class Admission {
 function readVerdict(value: unknown): Verdict | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const { isVouched, isEquivocal = false, isEcho = false } = value as Partial<Verdict>;
-  const isSound = [isVouched, isEquivocal, isEcho].every((answer) => typeof answer === 'boolean');
-  return isSound ? { isVouched: isVouched as boolean, isEquivocal, isEcho } : undefined;
+  const isValid = [isVouched, isEquivocal, isEcho].every((answer) => typeof answer === 'boolean');
+  return isValid ? { isVouched: isVouched as boolean, isEquivocal, isEcho } : undefined;
 }

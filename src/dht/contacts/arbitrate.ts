@@ -59,14 +59,14 @@ export class Arbitration {
       return this.#fault(new Refusal('ARBITER_THREW', quoteThrown(cause)), incumbent, candidate, cause);
     }
     if (this.#onlyReads) {
-      if (result === arriving) return this.#sound(incumbent?.equals(candidate) ? incumbent : candidate);
-      if (incumbent !== undefined && result === before) return this.#sound(incumbent);
+      if (result === arriving) return this.#succeeded(incumbent?.equals(candidate) ? incumbent : candidate);
+      if (incumbent !== undefined && result === before) return this.#succeeded(incumbent);
     }
     // The arbiter may have changed the copy that it returns, so compare content and not identity.
     const merged = readResult(result, candidate);
     if (merged instanceof Refusal) return this.#fault(merged, incumbent, candidate);
-    if (incumbent?.equals(merged)) return this.#sound(incumbent);
-    return this.#sound(candidate.equals(merged) ? candidate : merged);
+    if (incumbent?.equals(merged)) return this.#succeeded(incumbent);
+    return this.#succeeded(candidate.equals(merged) ? candidate : merged);
   }
 
   /** Whether the arbiter prefers `stored`, unchanged, to `contact`. If so, `unregister(contact)` fails. */
@@ -116,7 +116,7 @@ export class Arbitration {
     }
   }
 
-  #sound(current: EncodedContact): EncodedContact {
+  #succeeded(current: EncodedContact): EncodedContact {
     this.#faultsInARow = 0;
     return current;
   }

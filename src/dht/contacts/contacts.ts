@@ -15,7 +15,7 @@ import { DeadHosts } from './dead-hosts.js';
 import { HeldContacts, type Known } from './held-contacts.js';
 import { LocalRegistrations } from './local-registrations.js';
 import type { ContactStores, ContactsParts } from './parts.js';
-import { foreign, hostOf, isHostOrRelay, refusalOfAnnounce, type Sender } from './rights.js';
+import { hostOf, isHostOrRelay, refusalIfForeign, refusalOfAnnounce, type Sender } from './rights.js';
 import { SharedContacts } from './shared-contacts.js';
 import { SingleContacts } from './single-contacts.js';
 
@@ -217,7 +217,7 @@ export class Contacts implements ContactStores {
     const verdict = this.#judge(contact, how, sender);
     if (!isVerdict(verdict)) return verdict;
     const { isVouched } = verdict;
-    const refusal = isVouched ? undefined : foreign(contact, sender);
+    const refusal = isVouched ? undefined : refusalIfForeign(contact, sender);
     return refusal ?? this.#rulesFor(contact).withdrawn(contact, sender, isVouched);
   }
 
@@ -247,7 +247,7 @@ export class Contacts implements ContactStores {
   #refused(contact: EncodedContact): Observed | Refusal | undefined {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
-    return contact.id === this.#parts.self.contact.id ? this.#aboutOurselves(contact) : undefined;
+    return contact.id === this.#parts.self.contact.id ? this.#keepOwnContact(contact) : undefined;
   }
 
   /** The early result for a remote contact that must not be stored. Otherwise `undefined`. */
@@ -291,7 +291,7 @@ export class Contacts implements ContactStores {
   }
 
   /** No other node can change this node's own contact. */
-  #aboutOurselves(contact: EncodedContact): Observed {
+  #keepOwnContact(contact: EncodedContact): Observed {
     const own = this.#parts.self.contact;
     if (own.equals(contact)) return { current: own };
     this.#reportConflict(own, contact);

@@ -113,13 +113,13 @@ export class HeldContacts {
     return this.#held.get(id)?.lapse !== undefined;
   }
 
-  /** Marks replicas that are too far as lapsed. Returns up to `most` that are near again, each only once. */
-  review(isTooFar: (distance: number) => boolean, most: number): readonly Known[] {
+  /** Marks replicas that are too far as lapsed. Returns up to `limit` that are near again, each only once. */
+  review(isTooFar: (distance: number) => boolean, limit: number): readonly Known[] {
     const now = this.#now();
     const returned: Known[] = [];
     this.#forEach((_, distance, copy) => {
       if (isTooFar(distance)) copy.lapse = 'away';
-      else if (copy.lapse === 'away' && copy.until > now && returned.length < most) {
+      else if (copy.lapse === 'away' && copy.until > now && returned.length < limit) {
         copy.lapse = 'returned';
         if ('contact' in copy) returned.push({ contact: copy.contact, ttlMs: copy.until - now });
         else returned.push(...entriesOf(copy, now));
@@ -168,7 +168,7 @@ export class HeldContacts {
     from: ContactId | undefined,
     ttlMs = lifetimeMsOf(contact),
   ): void {
-    if (this.#isBeyondRoom(contact)) return;
+    if (this.#wouldBeEvicted(contact)) return;
     const before = this.#held.get(contact.id);
     // A node that repeats a contact does not become its announcer.
     const announcer = before && contactOf(before).equals(contact) ? before.announcer : from;
@@ -214,7 +214,7 @@ export class HeldContacts {
   /** Stores a host's part of a set, in place of its previous part. */
   keepPart(host: string, { contact, ttlMs, announcer }: HeldContact): void {
     const { id } = contact;
-    if (this.#isBeyondRoom(contact)) return;
+    if (this.#wouldBeEvicted(contact)) return;
     if (!this.#parts.has(id)) {
       this.delete(id);
       this.#parts.set(id, new HeldParts(this.#merge));
@@ -279,24 +279,24 @@ export class HeldContacts {
   }
 
   #makeRoom(): void {
-    if (!this.#fills(1)) return;
+    if (!this.#isFullerThan(1)) return;
     this.dropExpired();
-    if (this.#fills(1)) this.#dropFurthest();
+    if (this.#isFullerThan(1)) this.#evictFurthest();
   }
 
   /** Whether the store is fuller than `share` (0 to 1) of its limits. */
-  #fills(share: number): boolean {
+  #isFullerThan(share: number): boolean {
     return this.size > share * limits.heldEntries || this.#bytes > share * limits.heldBytes;
   }
 
   /** Whether to skip a new contact: the store is almost full and has already evicted nearer keys. */
-  #isBeyondRoom(contact: EncodedContact): boolean {
-    if (this.#distanceOf(contact) < this.#edge || !this.#fills(1 - 2 * EVICTED_SHARE)) return false;
+  #wouldBeEvicted(contact: EncodedContact): boolean {
+    if (this.#distanceOf(contact) < this.#edge || !this.#isFullerThan(1 - 2 * EVICTED_SHARE)) return false;
     return !this.#held.has(contact.id) && !this.#parts.has(contact.id);
   }
 
   /** Keeps the nearest keys, so that a flood of random keys cannot evict them. */
-  #dropFurthest(): void {
+  #evictFurthest(): void {
     const distances = new Int32Array(this.size);
     let count = 0;
     this.#forEach((_, distance) => {

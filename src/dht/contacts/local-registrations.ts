@@ -1,4 +1,4 @@
-// The registrations of this process, and the contacts of other nodes that displace them or are merged with them.
+// The registrations of this process, and the contacts of other nodes that displace or merge with them.
 
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -53,21 +53,21 @@ export class LocalRegistrations {
   }
 
   /**
-   * Up to `most` changes after `number`, in order, with only the last change of each id. A republish is no
+   * Up to `limit` changes after `number`, in order, with only the last change of each id. A republish is no
    * change. Returns `undefined` if some are forgotten; the reader must then start again from 0.
    */
-  changesAfter(number: number, most: number): readonly Change[] | undefined {
+  changesAfter(number: number, limit: number): readonly Change[] | undefined {
     const ended = this.#ended.after(number);
     if (ended === undefined) return undefined;
     const changes: Change[] = [...ended];
-    let left = most;
+    let left = limit;
     for (const [id, contact] of this.#own) {
       const at = this.#firstNumber + contact.change;
       if (at <= number) continue;
       if (left-- === 0) break;
       changes.push({ number: at, id, contact });
     }
-    return changes.sort((a, b) => a.number - b.number).slice(0, most);
+    return changes.sort((a, b) => a.number - b.number).slice(0, limit);
   }
 
   /** The number of the last change. */
@@ -126,7 +126,7 @@ export class LocalRegistrations {
     this.#parts.delete(own.id);
     if (current === own) this.#overrides.delete(own.id);
     else this.#overrides.set(own.id, { contact: current, until: this.#now() + ttlMs });
-    if (isChanged) this.#tell(own.id, own);
+    if (isChanged) this.#notify(own.id, own);
   }
 
   /** Adds or replaces our part of a set. */
@@ -158,7 +158,7 @@ export class LocalRegistrations {
       this.#overrides.delete(id);
       this.#change(own);
       this.#own.set(id, own);
-      this.#tell(id, own);
+      this.#notify(id, own);
     }
   }
 
@@ -176,7 +176,7 @@ export class LocalRegistrations {
     this.#parts.delete(id);
     if (!this.#own.delete(id)) return false;
     this.#ended.add(id, this.#firstNumber + ++this.#changes);
-    this.#tell(id);
+    this.#notify(id);
     return true;
   }
 
@@ -186,7 +186,7 @@ export class LocalRegistrations {
     this.#ended.delete(own.id);
   }
 
-  #tell(id: ContactId, contact?: EncodedContact): void {
+  #notify(id: ContactId, contact?: EncodedContact): void {
     if (this.#listeners.size === 0) return;
     const change = { number: this.number, id, ...(contact && { contact }) };
     for (const listener of this.#listeners) listener(change);

@@ -40,7 +40,7 @@ export class OwnContacts {
 
   /** Handles another node's `contact`. `current`: the arbiter's result for `before` and `contact`. */
   met(contact: EncodedContact, before: EncodedContact, current: EncodedContact, ttlMs: number): void {
-    if (current !== before) this.#giveWay(contact, current, ttlMs);
+    if (current !== before) this.#yieldTo(contact, current, ttlMs);
     else if (!this.#confirm(contact, current, ttlMs)) this.#parts.registrar.onClaimRefused(contact.id);
   }
 
@@ -53,7 +53,7 @@ export class OwnContacts {
     // An arbiter that always picks the later arrival must see our registration as the later one.
     if (isFormer && current.equals(contact) && arbitration.decide(contact, before).equals(before))
       current = before;
-    if (current !== before) this.#giveWay(contact, current, ttlMs);
+    if (current !== before) this.#yieldTo(contact, current, ttlMs);
     else this.#confirm(contact, current, ttlMs);
     return { current };
   }
@@ -83,7 +83,7 @@ export class OwnContacts {
   }
 
   /** Another contact has won against our registration, or is merged with it. */
-  #giveWay(contact: EncodedContact, current: EncodedContact, ttlMs: number): void {
+  #yieldTo(contact: EncodedContact, current: EncodedContact, ttlMs: number): void {
     const { arbitration, registrar } = this.#parts;
     const { registrations } = this.#stores;
     registrations.learn(contact.id, current, ttlMs);

@@ -1,4 +1,4 @@
-// Which nodes may announce and withdraw a contact: the node that hosts it, and the relays that the contact names.
+// Authorisation: only a contact's host and the relays that it names may announce and withdraw it.
 
 import { sha256 } from '#platform';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -29,13 +29,13 @@ export interface Sender {
  */
 export function refusalOfAnnounce(contact: EncodedContact, sender: Sender): Refusal | undefined {
   const { from, isAddressProved, isAddressTaken } = sender;
-  const refusal = foreign(contact, sender);
+  const refusal = refusalIfForeign(contact, sender);
   if (refusal !== undefined || isAddressProved || isAddressTaken || !isAt(contact, from)) return refusal;
   return new Refusal('DIAL_FAILED', `${from.id} does not answer at its address`);
 }
 
 /** Refuses a contact that the sender cannot host, even if the sender's own address is true. */
-export function foreign(contact: EncodedContact, { from }: Sender): Refusal | undefined {
+export function refusalIfForeign(contact: EncodedContact, { from }: Sender): Refusal | undefined {
   if (contact.contact.transport === undefined || isAt(contact, from)) return undefined;
   if (from.contact.transport === undefined && isRelayedOnly(contact)) return undefined;
   if (isRelayFor(contact, from)) return undefined;

@@ -166,8 +166,8 @@ export class SharedContacts implements ContactRules {
     const { id } = answer;
     const merged = this.#merge(earlier, answer);
     const isCached = earlier !== undefined && cache.get(id) !== undefined;
-    const mostMs = isCached ? cache.ttlMs(id) : limits.setMs;
-    cache.set(merged, Math.min(ttlMs, mostMs));
+    const maxMs = isCached ? cache.ttlMs(id) : limits.setMs;
+    cache.set(merged, Math.min(ttlMs, maxMs));
     const own = registrations.own(id);
     return own === undefined ? merged : this.#merge(merged, own);
   }

@@ -58,8 +58,8 @@ export class SingleContacts implements ContactRules {
 
   found(contact: EncodedContact, { ttlMs }: Found): Observed {
     if (this.#isWithdrawn(contact)) return {};
-    const mostMs = boundedTtl(ttlMs);
-    return this.#meet(contact, mostMs, (current) => this.#stores.cache.set(current, mostMs));
+    const maxMs = boundedTtl(ttlMs);
+    return this.#meet(contact, maxMs, (current) => this.#stores.cache.set(current, maxMs));
   }
 
   pinged(contact: EncodedContact): Observed {
@@ -86,7 +86,7 @@ export class SingleContacts implements ContactRules {
     const buried = held.tombstones.of(id, from.id);
     if (buried !== undefined && this.isBuriedBy(buried, contact)) return { before: buried };
     if (!registrations.has(id) && this.#parts.routing.isTooFarToHold(key, reach))
-      return this.#heardInPassing(contact);
+      return this.#announcedToNonHolder(contact);
     const observed = this.#meet(contact, lifetimeMsOf(contact), (current, before) => {
       held.announce(before, contact, current, from.id);
       // If nothing was stored, the cache may have a newer contact, which stays.
@@ -107,8 +107,8 @@ export class SingleContacts implements ContactRules {
     const before = held.get(id);
     const current = settle(this.#parts, before?.contact, contact);
     if (!before?.contact.equals(contact)) {
-      const mostMs = Math.max(boundedTtl(ttlMs), before?.ttlMs ?? 0);
-      held.announce(before?.contact, contact, current, announcer, mostMs);
+      const maxMs = Math.max(boundedTtl(ttlMs), before?.ttlMs ?? 0);
+      held.announce(before?.contact, contact, current, announcer, maxMs);
     }
     return { current };
   }
@@ -163,7 +163,7 @@ export class SingleContacts implements ContactRules {
   }
 
   /** Handles an announce for which this node is not a holder. It only updates an already known contact. */
-  #heardInPassing(contact: EncodedContact): Observed {
+  #announcedToNonHolder(contact: EncodedContact): Observed {
     const { held, cache } = this.#stores;
     const { id } = contact;
     if (this.known(id) === undefined) return {};

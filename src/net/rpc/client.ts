@@ -6,7 +6,7 @@ import type { Claim, HandedOver, Nodes, Part, Pong, Target } from '../../base/wi
 import type { DialTarget } from '../session/dial-policy.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';
-import { type Asked, type AskOptions, type ClientEvents, TargetQuestion } from './question.js';
+import { type AskOptions, type ClientEvents, RpcCall, type UnsentRequest } from './rpc-call.js';
 
 export type RequestOptions = Pick<AskOptions, 'signal' | 'once' | 'visit'>;
 
@@ -27,7 +27,7 @@ export interface NodesQuery {
 
 const NONE: readonly EncodedContact[] = Object.freeze([]);
 const NO_OPTIONS: RequestOptions = Object.freeze({});
-const asItIs = (answer: unknown) => answer as never;
+const unchanged = (answer: unknown) => answer as never;
 
 export class RpcClient {
   readonly #pool: SessionPool;
@@ -47,7 +47,7 @@ export class RpcClient {
     target: DialTarget,
     id: Uint8Array,
     { signal, once, visit }: RequestOptions = NO_OPTIONS,
-    read: (pong: Pong, session: Session) => Result = asItIs,
+    read: (pong: Pong, session: Session) => Result = unchanged,
   ): Promise<Result> {
     return this.#ask(target, pingOf(id), { signal, once, visit, events: this.#events }, read);
   }
@@ -59,10 +59,10 @@ export class RpcClient {
   pingAt(contact: EncodedContact): Promise<Pong> {
     const events: ClientEvents = {
       onAnswered: (_contact, session) => this.#events.onAnswered(contact.addresses, session),
-      onFailed: (_contact, fault, askedAt) => this.#events.onFailed(contact.addresses, fault, askedAt),
+      onFailed: (_contact, error, askedAt) => this.#events.onFailed(contact.addresses, error, askedAt),
     };
     const options = { once: true, atAddress: true, events };
-    return this.#ask<Pong, Pong>(contact, pingOf(contact.idBytes), options, asItIs);
+    return this.#ask<Pong, Pong>(contact, pingOf(contact.idBytes), options, unchanged);
   }
 
   /**
@@ -74,8 +74,8 @@ export class RpcClient {
     id: Uint8Array,
     { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
   ): Promise<Pong> {
-    const further = { signal, furtherMs: limits.requestFirstMs };
-    return this.#ask<Pong, Pong>(relay, pingOf(id), further, asItIs);
+    const options = { signal, extraMs: limits.requestFirstMs };
+    return this.#ask<Pong, Pong>(relay, pingOf(id), options, unchanged);
   }
 
   /** Asks a host which of the claims are true. `own`: this node's id, as a filler. @throws as `ping`. */
@@ -112,7 +112,7 @@ export class RpcClient {
     target: DialTarget,
     query: NodesQuery,
     { signal, once }: RequestOptions = NO_OPTIONS,
-    read: (nodes: Nodes, session: Session) => Result = asItIs,
+    read: (nodes: Nodes, session: Session) => Result = unchanged,
   ): Promise<Result> {
     return this.#ask(target, findNodeOf(query, false), { signal, once, events: this.#events }, read);
   }
@@ -123,27 +123,27 @@ export class RpcClient {
     target: Target,
     { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
   ): Promise<Nodes> {
-    const further = { signal, furtherMs: limits.onBehalfMs };
-    return this.#ask<Nodes, Nodes>(bridge, findNodeOf({ target }, true), further, asItIs);
+    const options = { signal, extraMs: limits.onBehalfMs };
+    return this.#ask<Nodes, Nodes>(bridge, findNodeOf({ target }, true), options, unchanged);
   }
 
   #ask<Answer extends Pong | Nodes, Result>(
     target: DialTarget,
-    asked: Asked,
+    request: UnsentRequest,
     options: AskOptions,
     read: (answer: Answer, session: Session) => Result,
   ): Promise<Result> {
     return new Promise((resolve, reject) => {
-      new TargetQuestion(this.#pool, target, asked, options, read, resolve, reject).start();
+      new RpcCall(this.#pool, target, request, options, read, resolve, reject).start();
     });
   }
 }
 
-function pingOf(id: Uint8Array, claims?: readonly Claim[], extra?: readonly Part[]): Asked {
+function pingOf(id: Uint8Array, claims?: readonly Claim[], extra?: readonly Part[]): UnsentRequest {
   return { type: 'ping', requestId: 0, id, claims, extra };
 }
 
-function findNodeOf(query: NodesQuery, onBehalf: boolean): Asked {
+function findNodeOf(query: NodesQuery, onBehalf: boolean): UnsentRequest {
   return {
     type: 'findNode',
     requestId: 0,

@@ -18,12 +18,12 @@ import { answerPing, type PingParts } from './handlers/ping.js';
 export interface ReceiveParts extends PingParts, FindNodeParts {
   readonly extensions?: Extensions;
   /** The rate limiter. Returns the promise of a refusal if the peer is over its limit. */
-  excess(request: Request, session: Session): Promise<Refusal> | undefined;
+  throttle(request: Request, session: Session): Promise<Refusal> | undefined;
   /** Reports a refused request or reply to metrics and events. */
   onRefused(session: Session, refusal: Refusal): void;
   onUnknownPart(): void;
   /** Reports a bug of this node. The peer sees only the code INTERNAL. */
-  onFault(fault: unknown): void;
+  onError(error: unknown): void;
 }
 
 type Extra = readonly Part[] | undefined;
@@ -79,8 +79,8 @@ export class Receiver {
     if (isWrite && !session.isProved)
       return this.#refuse(session, id, new Refusal('PROOF_REQUIRED', 'an announce before PROOF'));
     // An unproved peer needs no rate limit: its session ends after a few frames.
-    const excess = session.isProved ? parts.excess(request, session) : undefined;
-    if (excess !== undefined) return void this.#answerLater(session, id, excess, undefined);
+    const throttle = session.isProved ? parts.throttle(request, session) : undefined;
+    if (throttle !== undefined) return void this.#answerLater(session, id, throttle, undefined);
     if (session.isGuest && (isWrite || !session.isReader)) {
       if (type === 'ping' && extra !== undefined)
         return this.#answer(session, id, { type: 'pong', requestId: id }, extra);
@@ -120,7 +120,7 @@ export class Receiver {
   }
 
   #fail(session: Session, requestId: number, error: unknown): void {
-    this.#parts.onFault(error);
+    this.#parts.onError(error);
     session.send({ type: 'error', requestId, code: 'INTERNAL' });
   }
 

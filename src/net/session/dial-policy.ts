@@ -113,13 +113,13 @@ export class DialPolicy {
         );
       },
       checkAddress: (text, port) => {
-        const found = new Destination(text, port);
-        if (found.isIn(this.#rules.deny))
-          throw new DisgoverError('DIAL_DENIED', `by dial.deny: ${endpoint(found.text, port)}`);
+        const destination = new Destination(text, port);
+        if (destination.isIn(this.#rules.deny))
+          throw new DisgoverError('DIAL_DENIED', `by dial.deny: ${endpoint(destination.text, port)}`);
         // The network of a seed may be dialled. For a host name it is known only now, after resolving.
-        if (isSeed && HOMES.has(found.range.scope)) this.#homes.set(found.home, true);
-        if (!isGiven && !isSeed) this.#checkPlace(found);
-        if (!isGiven && !this.#isTrusted(target, found)) this.#checkRate(found);
+        if (isSeed && HOMES.has(destination.range.scope)) this.#homes.set(destination.home, true);
+        if (!isGiven && !isSeed) this.#checkRange(destination);
+        if (!isGiven && !this.#isTrusted(target, destination)) this.#checkRate(destination);
       },
     };
   }
@@ -134,14 +134,14 @@ export class DialPolicy {
     return entry && haveSameAddresses(entry, contact) ? entry : undefined;
   }
 
-  #checkPlace(found: Destination): void {
+  #checkRange(destination: Destination): void {
     const rules = this.#rules;
-    const { port, range } = found;
-    if (this.#own.some((info) => info.host === found.text && info.port === port))
+    const { port, range } = destination;
+    if (this.#own.some((info) => info.host === destination.text && info.port === port))
       throw new DisgoverError('SELF_CONNECT', 'the address is our own');
-    if (port < FIRST_FREE_PORT && !rules.ports.has(port)) throw found.denied(`privileged port ${port}`);
-    if (range.scope === 'public' || found.isIn(rules.allow)) return;
-    if (!HOMES.has(range.scope) || !this.#isHome(found)) throw found.denied(range.scope);
+    if (port < FIRST_FREE_PORT && !rules.ports.has(port)) throw destination.denied(`privileged port ${port}`);
+    if (range.scope === 'public' || destination.isIn(rules.allow)) return;
+    if (!HOMES.has(range.scope) || !this.#isHome(destination)) throw destination.denied(range.scope);
   }
 
   #isHome({ home }: Destination): boolean {
@@ -156,24 +156,24 @@ export class DialPolicy {
     return isLiteral(host) && this.#isForeign(new Destination(host, FIRST_FREE_PORT));
   }
 
-  #isForeign(found: Destination): boolean {
+  #isForeign(destination: Destination): boolean {
     const isClosedGroup = this.#parts.options.secrets.isRequired;
-    return found.range.scope === 'public' && !found.isIn(this.#rules.allow) && !isClosedGroup;
+    return destination.range.scope === 'public' && !destination.isIn(this.#rules.allow) && !isClosedGroup;
   }
 
   /** Only dials to strangers are rate limited: a stranger may be the victim of a forged contact. */
-  #isTrusted(target: DialTarget, found: Destination): boolean {
+  #isTrusted(target: DialTarget, destination: Destination): boolean {
     const isKnown = target instanceof EncodedContact && this.#known(target) !== undefined;
-    return isKnown || !this.#isForeign(found);
+    return isKnown || !this.#isForeign(destination);
   }
 
-  #checkRate(found: Destination): void {
+  #checkRate(destination: Destination): void {
     const now = this.#parts.options.runtime.now();
-    const places: (readonly [DialRate, string])[] = [[this.#addresses, printIp(found.inner)]];
+    const places: (readonly [DialRate, string])[] = [[this.#addresses, printIp(destination.inner)]];
     // The own network has no limit for its prefix, because a whole cluster may be in it.
-    if (!this.#isHome(found)) places.push([this.#prefixes, found.prefix]);
+    if (!this.#isHome(destination)) places.push([this.#prefixes, destination.prefix]);
     for (const [rate, place] of places)
-      if (rate.isSpent(place, now)) throw found.denied(`too many dials to ${place}`);
+      if (rate.isSpent(place, now)) throw destination.denied(`too many dials to ${place}`);
     for (const [rate, place] of places) rate.count(place, now);
   }
 }

@@ -16,7 +16,7 @@ import { race } from './race.js';
 import type { Dialled, Session } from './session.js';
 
 /** The methods of `DialPolicy` that the dialler uses. */
-export interface DialRulings {
+export interface DialChecks {
   isGiven(target: DialTarget): boolean;
   guard(target: DialTarget, address: TransportInfo): DialGuard;
 }
@@ -25,9 +25,9 @@ export interface DiallerParts {
   readonly transports: readonly Transport[];
   readonly alarms: Alarms;
   /** Default: every address may be dialled. */
-  readonly policy?: DialRulings | undefined;
+  readonly policy?: DialChecks | undefined;
   /** Called when a link throws. */
-  readonly onFault: (fault: unknown) => void;
+  readonly onError: (error: unknown) => void;
   /** Starts the session on a new link. Called once for all callers that share the dial. */
   readonly start: (link: Link, dialled: Dialled) => Session;
 }
@@ -45,14 +45,14 @@ interface Dial {
 }
 
 /** How long a dial may be queued: the time that two dials ahead of it may take. */
-const TURN_MS = 2 * limits.handshakeMs;
+const MAX_QUEUED_MS = 2 * limits.handshakeMs;
 
 export class Dialler {
   readonly #parts: DiallerParts;
   // Running and queued dials. Bounded by #semaphore.
   readonly #dials = new Map<string, Dial>();
   // A dial takes one permit, even while it tries several addresses (at most limits.addressesInContact).
-  readonly #turns = new Semaphore(limits.dials, limits.requestsInFlight, 'dials');
+  readonly #semaphore = new Semaphore(limits.dials, limits.requestsInFlight, 'dials');
   readonly #ownAddresses = new LatestMap<string, true>(limits.ownAddresses);
   #closed: DisgoverError | undefined;
 
@@ -97,7 +97,7 @@ export class Dialler {
       dial.isOver = true;
       this.#forget(key, dial);
     };
-    const session = this.#dialInTurn(target, stop, isVisit);
+    const session = this.#dialWithPermit(target, stop, isVisit);
     session.then(end, end); // every waiter may have left
     const dial: Dial = { session, stop, waiters: 0, isOver: false };
     this.#dials.set(key, dial);
@@ -108,10 +108,10 @@ export class Dialler {
     if (this.#dials.get(key) === dial) this.#dials.delete(key);
   }
 
-  async #dialInTurn(target: DialTarget, stop: AbortController, isVisit: boolean): Promise<Session> {
+  async #dialWithPermit(target: DialTarget, stop: AbortController, isVisit: boolean): Promise<Session> {
     if (this.#closed !== undefined) throw this.#closed;
     const { signal } = stop;
-    const leave = await this.#turn(stop);
+    const release = await this.#acquire(stop);
     try {
       const { link, address } = await this.#openLink(target, stop);
       if (signal.aborted) {
@@ -121,17 +121,17 @@ export class Dialler {
       const id = target instanceof EncodedContact ? target.id : undefined;
       return this.#parts.start(link, { address, id, ...(isVisit && { isVisit }) });
     } finally {
-      leave();
+      release();
     }
   }
 
   /** Resolves to the function that releases the permit. @throws `ERR_BUSY`, or the signal's reason. */
-  async #turn(stop: AbortController): Promise<() => void> {
-    const late = () =>
-      stop.abort(new DisgoverError('BUSY', `${limits.dials} dials under way for ${TURN_MS} ms`));
-    const alarm = this.#parts.alarms.after(TURN_MS, late);
+  async #acquire(stop: AbortController): Promise<() => void> {
+    const expire = () =>
+      stop.abort(new DisgoverError('BUSY', `${limits.dials} dials under way for ${MAX_QUEUED_MS} ms`));
+    const alarm = this.#parts.alarms.after(MAX_QUEUED_MS, expire);
     try {
-      return await this.#turns.acquire(stop.signal);
+      return await this.#semaphore.acquire(stop.signal);
     } finally {
       alarm.cancel();
     }
@@ -155,21 +155,21 @@ export class Dialler {
         signal,
         discard: ({ link }) => link.close(),
       });
-    } catch (fault) {
-      if (signal.aborted || !(fault instanceof AggregateError)) throw fault;
-      throw whyAllFailed(addresses, fault);
+    } catch (error) {
+      if (signal.aborted || !(error instanceof AggregateError)) throw error;
+      throw combineErrors(addresses, error);
     } finally {
       alarm.cancel();
     }
   }
 
   async #attempt(target: DialTarget, address: TransportInfo, signal: AbortSignal): Promise<Opened> {
-    const { transports, policy, onFault } = this.#parts;
+    const { transports, policy, onError } = this.#parts;
     const transport = transports.find(({ name }) => name === address.type) as Transport;
     const guard = policy?.guard(target, address);
     try {
       const opened = Promise.resolve(transport.dial(address, { signal, guard }));
-      const dialled = opened.then((link) => new GuardedLink(link, onFault));
+      const dialled = opened.then((link) => new GuardedLink(link, onError));
       // A transport may ignore the signal. Close a link that opens after the abort.
       dialled.then(
         (link) => signal.aborted && link.close(),
@@ -185,26 +185,26 @@ export class Dialler {
   /** The addresses for which we have a transport, in the order of our transports, except our own. */
   #choose(target: DialTarget): readonly TransportInfo[] {
     const addresses = addressesOf(target);
-    const spoken = this.#parts.transports.flatMap(({ name }) =>
+    const supported = this.#parts.transports.flatMap(({ name }) =>
       addresses.filter(({ type }) => type === name),
     );
-    if (spoken.length === 0) {
+    if (supported.length === 0) {
       const types = addresses.map(({ type }) => JSON.stringify(type)).join(', ');
       throw new DisgoverError('NO_TRANSPORT_FOR', types === '' ? 'a contact without an address' : types);
     }
-    const others = spoken.filter((address) => !this.#ownAddresses.has(addressKey(address)));
+    const others = supported.filter((address) => !this.#ownAddresses.has(addressKey(address)));
     if (others.length === 0) throw new DisgoverError('SELF_CONNECT', 'the address is our own');
     return others;
   }
 }
 
 /** Combines the errors of all addresses. The code is the one that they share, or else `ERR_DIAL_FAILED`. */
-function whyAllFailed(addresses: readonly TransportInfo[], cause: AggregateError): DisgoverError {
-  const faults = cause.errors.map(asDisgoverError);
-  const [first] = faults as [DisgoverError];
-  if (faults.length === 1) return first;
-  const isShared = faults.every(({ code }) => code === first.code) || faults.every(wasNotDialled);
+function combineErrors(addresses: readonly TransportInfo[], cause: AggregateError): DisgoverError {
+  const errors = cause.errors.map(asDisgoverError);
+  const [first] = errors as [DisgoverError];
+  if (errors.length === 1) return first;
+  const isShared = errors.every(({ code }) => code === first.code) || errors.every(wasNotDialled);
   const code = isShared ? first.fault : 'DIAL_FAILED';
-  const list = faults.map(({ message }, i) => `${addresses[i]?.type}: ${message}`);
+  const list = errors.map(({ message }, i) => `${addresses[i]?.type}: ${message}`);
   return new DisgoverError(code, list.join('; '), { cause });
 }

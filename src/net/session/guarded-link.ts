@@ -6,14 +6,14 @@ import { catchRejection } from '../../base/runtime/catch-rejection.js';
 
 export class GuardedLink implements Link {
   readonly #link: Link;
-  readonly #onFault: (fault: unknown) => void;
+  readonly #onError: (error: unknown) => void;
   #handlers: LinkHandlers | undefined;
   #hasFailed = false;
 
-  /** `onFault` receives only the first error. */
-  constructor(link: Link, onFault: (fault: unknown) => void) {
+  /** `onError` receives only the first error. */
+  constructor(link: Link, onError: (error: unknown) => void) {
     this.#link = link;
-    this.#onFault = onFault;
+    this.#onError = onError;
   }
 
   get remote(): string {
@@ -40,8 +40,8 @@ export class GuardedLink implements Link {
   send(frame: Uint8Array): boolean {
     try {
       return this.#link.send(frame);
-    } catch (fault) {
-      this.#failed(fault);
+    } catch (error) {
+      this.#failed(error);
       return true;
     }
   }
@@ -64,21 +64,21 @@ export class GuardedLink implements Link {
 
   #run(call: () => unknown): void {
     try {
-      catchRejection(call(), (fault) => this.#failed(fault));
-    } catch (fault) {
-      this.#failed(fault);
+      catchRejection(call(), (error) => this.#failed(error));
+    } catch (error) {
+      this.#failed(error);
     }
   }
 
-  #failed(fault: unknown): void {
+  #failed(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#onFault(fault);
+    this.#onError(error);
     // Its socket may still be open.
     this.close();
     // Deferred, as a transport does it, so that the session does not end inside its own call.
     queueMicrotask(() =>
-      this.#handlers?.onClose({ code: 'LINK_LOST', detail: `the transport failed: ${quoteThrown(fault)}` }),
+      this.#handlers?.onClose({ code: 'LINK_LOST', detail: `the transport failed: ${quoteThrown(error)}` }),
     );
   }
 }

@@ -10,7 +10,7 @@ import type { RoundTrip } from './round-trip.js';
 export interface PendingOptions {
   readonly signal?: Abortable | undefined;
   /** Extra time, because the peer asks a third node first. The round trip is then not sampled. */
-  readonly furtherMs?: number;
+  readonly extraMs?: number;
 }
 
 type Answer = Pong | Nodes;
@@ -22,10 +22,10 @@ const LAST_REQUEST_ID = 2 ** 32 - 1;
  * A request with its callbacks. Exactly one of `onAnswer` and `onFailure` is called, once. Callbacks let the
  * caller use a single promise for the whole call (bench: `rpc`).
  */
-export interface Question {
+export interface OutgoingRequest {
   readonly expects: Answer['type'];
   readonly signal: Abortable | undefined;
-  readonly furtherMs: number;
+  readonly extraMs: number;
   message(requestId: number): Request;
   onAnswer(answer: Answer): void;
   onFailure(reason: unknown): void;
@@ -35,34 +35,34 @@ export interface Question {
 const UNSENT = 0;
 
 class Pending implements Waiter {
-  readonly question: Question;
+  readonly outgoing: OutgoingRequest;
   readonly #owner: PendingRequests;
   requestId = UNSENT;
   sentAt = 0;
   /** When the request fails, even if it is still queued. */
   deadline = 0;
   /** Whether the request was queued so long that the peer has less than its usual time to answer. */
-  isCut = false;
+  isCutShort = false;
   /** The latest possible deadline, which includes the time in the queue. */
   #latest = 0;
 
-  constructor(question: Question, owner: PendingRequests) {
-    this.question = question;
+  constructor(outgoing: OutgoingRequest, owner: PendingRequests) {
+    this.outgoing = outgoing;
     this.#owner = owner;
   }
 
   /** Starts or restarts the timeout. */
   begin(now: number): void {
-    this.#latest = now + limits.requestCeilingMs + this.question.furtherMs;
+    this.#latest = now + limits.requestCeilingMs + this.outgoing.extraMs;
     this.deadline = this.#latest;
   }
 
   /** `usualMs`: the retransmission timeout (RTO) of the peer. */
   sent(now: number, usualMs: number): void {
-    const deadline = now + usualMs + this.question.furtherMs;
+    const deadline = now + usualMs + this.outgoing.extraMs;
     this.sentAt = now;
-    this.isCut = deadline > this.#latest;
-    this.deadline = this.isCut ? this.#latest : deadline;
+    this.isCutShort = deadline > this.#latest;
+    this.deadline = this.isCutShort ? this.#latest : deadline;
   }
 
   onAbort(reason: unknown): void {
@@ -71,7 +71,7 @@ class Pending implements Waiter {
 }
 
 /** The session that the requests belong to. */
-export interface Asking {
+export interface RequestChannel {
   readonly roundTrip: RoundTrip;
   send(request: Request): void;
   /** The request has timed out or was aborted, so it need not be sent. */
@@ -81,7 +81,7 @@ export interface Asking {
 }
 
 /** State that all sessions of a node share. */
-export interface AskingNode {
+export interface RequestContext {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** The estimate over all peers. */
@@ -89,8 +89,8 @@ export interface AskingNode {
 }
 
 export class PendingRequests {
-  readonly #session: Asking;
-  readonly #node: AskingNode;
+  readonly #session: RequestChannel;
+  readonly #node: RequestContext;
   // Requests in flight, by ascending id. Bounded by limits.requestsInFlightPerPeer. Not a Map, whose
   // discarded hash tables keep settled requests alive for a while (bench: `rpc`).
   readonly #pending: Pending[] = [];
@@ -105,7 +105,7 @@ export class PendingRequests {
   #alarmAt = Number.POSITIVE_INFINITY;
   #ended: Refusal | undefined;
 
-  constructor(session: Asking, node: AskingNode) {
+  constructor(session: RequestChannel, node: RequestContext) {
     this.#session = session;
     this.#node = node;
   }
@@ -120,16 +120,16 @@ export class PendingRequests {
   }
 
   /** Sends the request, or queues it if too many are in flight. `onFailure` may be called synchronously. */
-  ask(question: Question): void {
-    const { signal } = question;
-    if (signal?.aborted) return question.onFailure(signal.reason);
+  ask(outgoing: OutgoingRequest): void {
+    const { signal } = outgoing;
+    if (signal?.aborted) return outgoing.onFailure(signal.reason);
     // The session may have ended since the dial.
-    if (this.#ended !== undefined) return question.onFailure(DisgoverError.from(this.#ended));
+    if (this.#ended !== undefined) return outgoing.onFailure(DisgoverError.from(this.#ended));
     const isFull = this.#pending.length >= limits.requestsInFlightPerPeer;
     if (isFull && this.#waiting.size >= limits.requestsInFlight)
-      return question.onFailure(new DisgoverError('BUSY', `${this.size} requests to one peer`));
+      return outgoing.onFailure(new DisgoverError('BUSY', `${this.size} requests to one peer`));
     const now = this.#node.now();
-    const pending = new Pending(question, this);
+    const pending = new Pending(outgoing, this);
     pending.begin(now);
     if (signal !== undefined) wait(signal, pending);
     if (!isFull) return this.#start(pending, now);
@@ -143,10 +143,10 @@ export class PendingRequests {
   request(
     message: (requestId: number) => Request,
     expects: Answer['type'],
-    { signal, furtherMs = 0 }: PendingOptions,
+    { signal, extraMs = 0 }: PendingOptions,
   ): Promise<Answer> {
     return new Promise((onAnswer, onFailure) =>
-      this.ask({ message, expects, signal, furtherMs, onAnswer, onFailure }),
+      this.ask({ message, expects, signal, extraMs, onAnswer, onFailure }),
     );
   }
 
@@ -158,15 +158,15 @@ export class PendingRequests {
     }
     const pending = this.#inFlight(reply.requestId);
     if (pending === undefined) return this.#isLate(reply.requestId);
-    const { question } = pending;
-    if (reply.type !== question.expects) return false;
+    const { outgoing } = pending;
+    if (reply.type !== outgoing.expects) return false;
     this.#remove(pending);
-    if (question.furtherMs === 0) {
+    if (outgoing.extraMs === 0) {
       const ms = this.#node.now() - pending.sentAt;
       this.#session.roundTrip.learn(ms);
       this.#node.roundTrip.learn(ms);
     }
-    question.onAnswer(reply);
+    outgoing.onAnswer(reply);
     return true;
   }
 
@@ -192,19 +192,19 @@ export class PendingRequests {
     const pending = this.#inFlight(requestId);
     if (pending === undefined) return this.#isLate(requestId);
     this.#remove(pending);
-    pending.question.onFailure(reason);
+    pending.outgoing.onFailure(reason);
     return true;
   }
 
   /** Fails a request that was aborted or has timed out. */
   giveUp(pending: Pending, reason: unknown): void {
-    const { requestId, question } = pending;
+    const { requestId, outgoing } = pending;
     if (requestId !== UNSENT) {
       this.#session.onAbandoned(requestId);
       this.#unanswered++;
     }
     this.#remove(pending);
-    question.onFailure(reason);
+    outgoing.onFailure(reason);
   }
 
   /** Fails all current and future requests, because the session has ended. */
@@ -217,7 +217,7 @@ export class PendingRequests {
     const reason = DisgoverError.from(why);
     for (const pending of all) {
       this.#remove(pending);
-      pending.question.onFailure(reason);
+      pending.outgoing.onFailure(reason);
     }
   }
 
@@ -225,19 +225,19 @@ export class PendingRequests {
     if (this.#lastId === LAST_REQUEST_ID) {
       this.#remove(pending);
       this.#session.onSpent();
-      return pending.question.onFailure(new DisgoverError('IDLE', 'all request ids of the session are used'));
+      return pending.outgoing.onFailure(new DisgoverError('IDLE', 'all request ids of the session are used'));
     }
     const requestId = ++this.#lastId;
     pending.requestId = requestId;
     pending.sent(now, this.#session.roundTrip.deadlineMs);
     this.#pending.push(pending);
     this.#watch(pending.deadline);
-    this.#session.send(pending.question.message(requestId));
+    this.#session.send(pending.outgoing.message(requestId));
   }
 
   /** Forgets a settled request and sends the next queued one. */
   #remove(pending: Pending): void {
-    const { signal } = pending.question;
+    const { signal } = pending.outgoing;
     if (signal !== undefined) unwait(signal, pending);
     if (pending.requestId === UNSENT) {
       this.#waiting.delete(pending);
@@ -277,13 +277,13 @@ export class PendingRequests {
     for (const pending of due) {
       // One failure may end the session, which fails all the others.
       if (this.#ended !== undefined) return;
-      this.giveUp(pending, this.#faultOf(pending));
+      this.giveUp(pending, this.#timeoutError(pending));
     }
     for (const { deadline } of [...this.#pending, ...this.#waiting]) this.#watch(deadline);
   }
 
-  #faultOf({ requestId, isCut, sentAt, deadline }: Pending): DisgoverError {
-    if (requestId === UNSENT || isCut)
+  #timeoutError({ requestId, isCutShort, sentAt, deadline }: Pending): DisgoverError {
+    if (requestId === UNSENT || isCutShort)
       return new DisgoverError('BUSY', `${this.size} requests to one peer: this one was queued too long`);
     return new DisgoverError('TIMEOUT', `no answer in ${Math.round(deadline - sentAt)} ms`);
   }
@@ -303,6 +303,6 @@ export class PendingRequests {
 }
 
 /** Whether the timeout counts against the peer: it had its full time, and no third node was involved. */
-function isMissed({ requestId, isCut, question }: Pending): boolean {
-  return requestId !== UNSENT && !isCut && question.furtherMs === 0;
+function isMissed({ requestId, isCutShort, outgoing }: Pending): boolean {
+  return requestId !== UNSENT && !isCutShort && outgoing.extraMs === 0;
 }

@@ -5,59 +5,59 @@ import { DisgoverError } from '../../base/errors.js';
 import { type Abortable, onAbort } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 
-export interface RaceOptions<Prize> {
+export interface RaceOptions<Result> {
   readonly alarms: Alarms;
   /** How long an attempt runs before the next one starts beside it. */
   readonly headStartMs: number;
   readonly signal: Abortable;
   /** Releases a result that arrives after the race is over. */
-  readonly discard: (prize: Prize) => void;
+  readonly discard: (result: Result) => void;
 }
 
 /** The abort reason of the losing attempts. It never reaches a caller, so one instance serves all. */
 const lost = new DisgoverError('CLOSED', 'another way was faster');
 
 /**
- * Resolves to the first result and aborts the other attempts. `ways` must not be empty.
- * @throws the signal's reason, or an AggregateError with one error for each of `ways`, in order.
+ * Resolves to the first result and aborts the other attempts. `choices` must not be empty.
+ * @throws the signal's reason, or an AggregateError with one error for each of `choices`, in order.
  */
-export async function race<Way, Prize>(
-  ways: readonly Way[],
-  attempt: (way: Way, signal: AbortSignal) => Promise<Prize>,
-  { alarms, headStartMs, signal, discard }: RaceOptions<Prize>,
-): Promise<Prize> {
+export async function race<Choice, Result>(
+  choices: readonly Choice[],
+  attempt: (choice: Choice, signal: AbortSignal) => Promise<Result>,
+  { alarms, headStartMs, signal, discard }: RaceOptions<Result>,
+): Promise<Result> {
   signal.throwIfAborted();
   const running = new AbortController();
-  const faults: unknown[] = []; // one for each way
-  let begun = 0;
+  const errors: unknown[] = []; // one for each way
+  let started = 0;
   let failed = 0;
   let alarm: Alarm | undefined;
   let removeAbort = () => {};
   try {
-    return await new Promise<Prize>((resolve, reject) => {
+    return await new Promise<Result>((resolve, reject) => {
       removeAbort = onAbort(signal, () => {
         running.abort(signal.reason);
         reject(signal.reason);
       });
-      const won = (prize: Prize) => {
+      const won = (result: Result) => {
         // Two attempts may succeed in the same tick.
-        if (running.signal.aborted) return discard(prize);
+        if (running.signal.aborted) return discard(result);
         running.abort(lost);
-        resolve(prize);
+        resolve(result);
       };
-      const begin = () => {
+      const startNext = () => {
         alarm?.cancel();
-        const turn = begun++;
-        if (begun < ways.length) alarm = alarms.after(headStartMs, begin);
-        attempt(ways[turn] as Way, running.signal).then(won, (fault) => {
-          faults[turn] = fault;
+        const index = started++;
+        if (started < choices.length) alarm = alarms.after(headStartMs, startNext);
+        attempt(choices[index] as Choice, running.signal).then(won, (error) => {
+          errors[index] = error;
           failed++;
           if (running.signal.aborted) return;
-          if (begun < ways.length) begin();
-          else if (failed === ways.length) reject(new AggregateError(faults));
+          if (started < choices.length) startNext();
+          else if (failed === choices.length) reject(new AggregateError(errors));
         });
       };
-      begin();
+      startNext();
     });
   } finally {
     alarm?.cancel();

@@ -19,7 +19,7 @@ export interface RateLimiterParts {
   readonly dialPolicy: Pick<DialPolicy, 'isStranger'>;
 }
 
-interface Standing {
+interface PeerBuckets {
   readonly isStranger: boolean;
   readonly name: string;
   /** The bucket slot for requests. */
@@ -38,7 +38,7 @@ const REFUSED_AFTER_MS = 250;
 export class RateLimiter {
   readonly #parts: RateLimiterParts;
   readonly #buckets: TokenBuckets;
-  readonly #standings = new WeakMap<Session, Standing>();
+  readonly #peers = new WeakMap<Session, PeerBuckets>();
 
   constructor(parts: RateLimiterParts) {
     this.#parts = parts;
@@ -52,49 +52,49 @@ export class RateLimiter {
   }
 
   /** Charges a proved peer for the request. Over the limit, returns the promise of a delayed refusal. */
-  excess(request: Request, session: Session): Promise<Refusal> | undefined {
-    const standing = this.#standingOf(session);
-    const { requests, contacts } = standing.isStranger ? limits.strangerShare : limits.peerShare;
+  throttle(request: Request, session: Session): Promise<Refusal> | undefined {
+    const peer = this.#bucketsOf(session);
+    const { requests, contacts } = peer.isStranger ? limits.strangerShare : limits.peerShare;
     const count = contactsIn(request);
     const now = this.#parts.options.runtime.now();
     const isWithin =
-      this.#buckets.take(standing.requests, costOf(request), requests, now) &&
-      (count === 0 || this.#buckets.take(this.#contactsOf(standing), count, contacts, now));
+      this.#buckets.take(peer.requests, costOf(request), requests, now) &&
+      (count === 0 || this.#buckets.take(this.#contactSlotOf(peer), count, contacts, now));
     return isWithin ? undefined : this.#refuse(session, count > 0 ? 'announces' : 'requests');
   }
 
   /** Whether to accept one more link from the address `remote`. */
   mayConnect(remote: string): boolean {
-    return this.#mayStranger('links', remote, limits.strangerShare.links);
+    return this.#takeIfStranger('links', remote, limits.strangerShare.links);
   }
 
   /** Whether to dial one more unverified address that the peer claims as its own. */
   mayClaim({ remote }: Session): boolean {
-    return this.#mayStranger('claims', remote, limits.strangerShare.claims);
+    return this.#takeIfStranger('claims', remote, limits.strangerShare.claims);
   }
 
-  #mayStranger(kind: string, remote: string, allowance: Allowance): boolean {
+  #takeIfStranger(kind: string, remote: string, allowance: Allowance): boolean {
     const host = hostOfEndpoint(remote);
     if (!this.#parts.dialPolicy.isStranger(host)) return true;
     const slot = this.#buckets.slotOf(`${kind} ${subnetOf(host)}`);
     return this.#buckets.take(slot, 1, allowance, this.#parts.options.runtime.now());
   }
 
-  #standingOf(session: Session): Standing {
-    const known = this.#standings.get(session);
+  #bucketsOf(session: Session): PeerBuckets {
+    const known = this.#peers.get(session);
     if (known !== undefined) return known;
     const host = hostOfEndpoint(session.remote);
     const isStranger = this.#parts.dialPolicy.isStranger(host);
     const name = isStranger ? subnetOf(host) : (session.peer as EncodedContact).id;
     const requests = this.#buckets.slotOf(`requests ${name}`);
-    const standing = { isStranger, name, requests, contacts: undefined };
-    this.#standings.set(session, standing);
-    return standing;
+    const peer = { isStranger, name, requests, contacts: undefined };
+    this.#peers.set(session, peer);
+    return peer;
   }
 
-  #contactsOf(standing: Standing): number {
-    standing.contacts ??= this.#buckets.slotOf(`contacts ${standing.name}`);
-    return standing.contacts;
+  #contactSlotOf(peer: PeerBuckets): number {
+    peer.contacts ??= this.#buckets.slotOf(`contacts ${peer.name}`);
+    return peer.contacts;
   }
 
   #refuse(session: Session, what: string): Promise<Refusal> {

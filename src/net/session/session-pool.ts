@@ -13,7 +13,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from './dial-policy.js';
-import { Dialler, type DialRulings } from './dialler.js';
+import { type DialChecks, Dialler } from './dialler.js';
 import { GuardedLink } from './guarded-link.js';
 import type { RoundTrip } from './round-trip.js';
 import { type Dialled, Session, type SessionHost } from './session.js';
@@ -27,7 +27,7 @@ export class SessionPool {
   // All sessions, also during the handshake. Bounded by limits.sessions (see #makeRoomFor), as are the maps.
   readonly #sessions = new Set<Session>();
   // Accepted sessions whose peer has not proved its id yet. Bounded by limits.unprovedSessions.
-  readonly #strangers = new Set<Session>();
+  readonly #unproved = new Set<Session>();
   // The session to use for a peer whose id is known.
   readonly #byId = new LazyMap<ContactId, Session>();
   // By dialled address, for targets without an id, such as the host of an entity. An address that a peer
@@ -41,7 +41,7 @@ export class SessionPool {
   #idleAlarm: Alarm | undefined;
   #isClosed = false;
 
-  constructor(transports: readonly Transport[], host: SessionHost, policy?: DialRulings) {
+  constructor(transports: readonly Transport[], host: SessionHost, policy?: DialChecks) {
     const { now, alarms, handshake, admit, extensions, roundTrip } = host;
     this.#host = {
       now,
@@ -56,13 +56,13 @@ export class SessionPool {
       onFrame: (session, frame) => host.onFrame(session, frame),
       onRefused: (session, refusal) => host.onRefused(session, refusal),
       onClosed: (session) => this.#onClosed(session, host),
-      onFault: (fault) => host.onFault(fault),
+      onError: (error) => host.onError(error),
     };
     this.#dialler = new Dialler({
       transports,
       alarms: host.alarms,
       policy,
-      onFault: this.#host.onFault,
+      onError: this.#host.onError,
       start: (link, dialled) => this.#startDialled(link, dialled),
     });
   }
@@ -133,30 +133,30 @@ export class SessionPool {
 
   /** Starts a session on an incoming link. `type`: the name of the transport. */
   accept(accepted: Link, type: string): void {
-    const link = new GuardedLink(accepted, this.#host.onFault);
+    const link = new GuardedLink(accepted, this.#host.onError);
     if (this.#isClosed) return link.close();
-    if (this.#strangers.size >= limits.unprovedSessions) {
-      const evicted = oldestOfMost([...this.#strangers], ({ remote }) => hostOfEndpoint(remote));
+    if (this.#unproved.size >= limits.unprovedSessions) {
+      const evicted = oldestOfMost([...this.#unproved], ({ remote }) => hostOfEndpoint(remote));
       evicted?.close('TOO_MANY_SESSIONS', `more than ${limits.unprovedSessions} unfinished handshakes`);
     }
     const session = new Session(link, type, this.#host);
     if (this.#host.mayConnect?.(link.remote) === false)
       return session.close('RATE_LIMITED', 'too many connections');
-    this.#strangers.add(session);
+    this.#unproved.add(session);
     this.#start(session);
   }
 
   /**
    * Opens a session, which concurrent callers for the same target share. Resolves once HELLO is sent, so the
-   * first request can travel with it; that request fails if the handshake does. `mostMs`: the time limit for
+   * first request can travel with it; that request fails if the handshake does. `maxMs`: the time limit for
    * opening the link, default limits.handshakeMs. `isVisit`: see `Session.isVisit`.
    * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_DIAL_FAILED`, `ERR_SELF_CONNECT`, `ERR_BUSY`,
    * `ERR_CLOSED`, the transport's error for the address; or the signal's reason.
    */
-  async dial(target: DialTarget, signal?: Abortable, mostMs?: number, isVisit = false): Promise<Session> {
-    if (mostMs === undefined) return this.#dialler.dial(target, signal, isVisit);
-    const reason = () => new DisgoverError('DIAL_FAILED', `no link in ${mostMs} ms`);
-    return withTimeout({ timers: this.#host.alarms, ms: mostMs, signal, reason }, (scope) =>
+  async dial(target: DialTarget, signal?: Abortable, maxMs?: number, isVisit = false): Promise<Session> {
+    if (maxMs === undefined) return this.#dialler.dial(target, signal, isVisit);
+    const reason = () => new DisgoverError('DIAL_FAILED', `no link in ${maxMs} ms`);
+    return withTimeout({ timers: this.#host.alarms, ms: maxMs, signal, reason }, (scope) =>
       this.#dialler.dial(target, scope, isVisit),
     );
   }
@@ -194,7 +194,7 @@ export class SessionPool {
   }
 
   #onOpen(session: Session, host: SessionHost): void {
-    this.#strangers.delete(session);
+    this.#unproved.delete(session);
     host.onOpen(session);
     this.#index(session);
     this.#forgetDial(session);
@@ -202,7 +202,7 @@ export class SessionPool {
 
   #onClosed(session: Session, host: SessionHost): void {
     this.#sessions.delete(session);
-    this.#strangers.delete(session);
+    this.#unproved.delete(session);
     this.#forgetDial(session);
     const { peer, dialledAddress: address, dialledId: id } = session;
     if (peer !== undefined && forget(this.#byId, peer.id, session)) this.#useAnother(peer.id);
@@ -210,7 +210,7 @@ export class SessionPool {
       forget(this.#byAddress, addressKey(address), session);
       forget(this.#visits, dialKey({ address, id }), session);
     }
-    if (session.claimedNonce !== undefined) this.#findOurselves(session.claimedNonce);
+    if (session.claimedNonce !== undefined) this.#detectSelfDial(session.claimedNonce);
     host.onClosed(session);
   }
 
@@ -236,7 +236,7 @@ export class SessionPool {
   }
 
   /** An accepted link carried our own HELLO. Finds the dialling end and marks its address as our own. */
-  #findOurselves(nonce: Uint8Array): void {
+  #detectSelfDial(nonce: Uint8Array): void {
     for (const session of this.#sessions) {
       if (!session.isDialled || session.nonce === undefined || !equalBytes(session.nonce, nonce)) continue;
       session.isOurselves = true;
@@ -251,11 +251,11 @@ export class SessionPool {
   #makeRoomFor(newcomer: Session): void {
     if (this.#sessions.size <= limits.sessions) return;
     const others = [...this.#sessions].filter((session) => session !== newcomer);
-    const unasked = others.filter(({ pending }) => pending.size === 0);
+    const quiet = others.filter(({ pending }) => pending.size === 0);
     // Our own dial has priority over an accepted session.
     const accepted = newcomer.isDialled ? others.filter(({ isDialled }) => !isDialled) : [];
-    const leaving = oldestOf(unasked) ?? oldestOf(accepted) ?? newcomer;
-    leaving.close('TOO_MANY_SESSIONS', `more than ${limits.sessions}`);
+    const evicted = leastRecentlyUsed(quiet) ?? leastRecentlyUsed(accepted) ?? newcomer;
+    evicted.close('TOO_MANY_SESSIONS', `more than ${limits.sessions}`);
   }
 
   /** Sets one alarm for the time when the least recently used session becomes idle. */
@@ -285,7 +285,7 @@ export class SessionPool {
   }
 }
 
-function oldestOf(sessions: readonly Session[]): Session | undefined {
+function leastRecentlyUsed(sessions: readonly Session[]): Session | undefined {
   let oldest = sessions[0];
   for (const session of sessions)
     if (oldest !== undefined && session.lastUsedAt < oldest.lastUsedAt) oldest = session;

@@ -30,11 +30,11 @@ import {
   type Request,
 } from '../../base/wire/messages.js';
 import { Handshake, type HandshakeContext } from './handshake.js';
-import { type Asking, PendingRequests } from './pending-requests.js';
+import { PendingRequests, type RequestChannel } from './pending-requests.js';
 import { RoundTrip } from './round-trip.js';
 
 /** The methods of `Extensions` that a session uses. */
-export interface Riders {
+export interface SessionExtensions {
   readonly isEmpty: boolean;
   /** Whether requests and replies must wait until the peer is admitted. */
   readonly isStrict: boolean;
@@ -59,7 +59,7 @@ export interface SessionHost {
   readonly admit?: Admit | undefined;
   /** Whether to accept one more link from this address. Default: always. */
   readonly mayConnect?: ((remote: string) => boolean) | undefined;
-  readonly extensions?: Riders | undefined;
+  readonly extensions?: SessionExtensions | undefined;
   /** The estimate over all peers. It applies to a peer without samples of its own. */
   readonly roundTrip: RoundTrip;
   /** The peer has completed the handshake and is admitted. */
@@ -72,11 +72,11 @@ export interface SessionHost {
   onRefused(session: Session, refusal: Refusal): void;
   onClosed(session: Session): void;
   /** Reports a bug of this node or of a plugin. */
-  onFault(fault: unknown): void;
+  onError(error: unknown): void;
 }
 
 /** Close codes that are not reported as refusals. */
-const FAULTLESS: ReadonlySet<FaultCode> = new Set(['IDLE', 'TOO_MANY_SESSIONS', 'LINK_LOST']);
+const BENIGN_CODES: ReadonlySet<FaultCode> = new Set(['IDLE', 'TOO_MANY_SESSIONS', 'LINK_LOST']);
 /** The code that a closing node sends on each session. */
 const NODE_CLOSES: FaultCode = 'CLOSED';
 
@@ -102,7 +102,7 @@ const reasons: Partial<Record<FaultCode, string>> = {
   EPOCH_MISMATCH: 'it was away while another epoch began',
 };
 
-export class Session implements Asking {
+export class Session implements RequestChannel {
   /** The contact from the peer's HELLO. It is only a claim until `isProved`. */
   peer: EncodedContact | undefined;
   /** Whether the peer has completed the handshake and is admitted. Stays true after the session ends. */
@@ -204,7 +204,7 @@ export class Session implements Asking {
   /** During the handshake, a message that may not be sent early is held back. */
   send(message: Message): void {
     if (this.#endedBy !== undefined) return;
-    if (this.isProved || message.type === 'close') return this.#transmit(encode(this.#filled(message)));
+    if (this.isProved || message.type === 'close') return this.#transmit(encode(this.#piggyback(message)));
     const frame = encode(message);
     if (this.#held.length > 0 || !this.#maySendEarly(message, frame)) {
       const isRequest = message.type === 'ping' || message.type === 'findNode';
@@ -215,7 +215,7 @@ export class Session implements Asking {
     }
   }
 
-  #filled(message: Message): Message {
+  #piggyback(message: Message): Message {
     const { extensions } = this.#host;
     const isCarrier = message.type !== 'close' && message.type !== 'hello' && message.type !== 'proof';
     return extensions !== undefined && !extensions.isEmpty && isCarrier
@@ -306,7 +306,7 @@ export class Session implements Asking {
     if (this.#endedBy !== undefined) return;
     this.isGoodbye = this.isProved && code === NODE_CLOSES;
     const reason = faultOfPeer(code, 'close');
-    if (!FAULTLESS.has(reason.code)) this.#host.onRefused(this, new Refusal(reason.code, SAID_BY_PEER));
+    if (!BENIGN_CODES.has(reason.code)) this.#host.onRefused(this, new Refusal(reason.code, SAID_BY_PEER));
     this.#end(reason);
     this.#link.close();
   }
@@ -320,14 +320,14 @@ export class Session implements Asking {
       if (this.isProved) this.#host.onFrame(this, frame);
       else if (this.peer === undefined) this.#onFirstFrame(frame);
       else this.#onEarlyFrame(frame);
-    } catch (fault) {
-      this.#fail(fault);
+    } catch (error) {
+      this.#fail(error);
     }
   }
 
   /** A bug that a peer triggers ends only its session, never the process. */
   #fail(error: unknown): void {
-    this.#host.onFault(error);
+    this.#host.onError(error);
     this.close('INTERNAL', 'an internal error of this node');
   }
 
@@ -400,17 +400,17 @@ export class Session implements Asking {
     this.#handshakeAlarm = this.#host.alarms.after(limits.admitMs, () =>
       this.refuse('NOT_ADMITTED', `no decision in ${limits.admitMs} ms`),
     );
-    this.#consult(admit).catch((error) => this.#fail(error));
+    this.#runAdmitHook(admit).catch((error) => this.#fail(error));
   }
 
-  async #consult(admit: Admit): Promise<void> {
+  async #runAdmitHook(admit: Admit): Promise<void> {
     let isAdmitted = false;
     let why = 'by the admit hook';
     try {
       isAdmitted = (await admit((this.peer as EncodedContact).contact, { remote: this.remote })) === true;
     } catch (cause) {
       why = `admit threw: ${quoteThrown(cause)}`;
-      this.#host.onFault(new DisgoverError('NOT_ADMITTED', why, { cause }));
+      this.#host.onError(new DisgoverError('NOT_ADMITTED', why, { cause }));
     }
     if (this.#endedBy !== undefined) return;
     if (!isAdmitted) return this.refuse('NOT_ADMITTED', why);
@@ -487,17 +487,17 @@ export class Session implements Asking {
 
   #onClose(reason: LinkCloseReason | undefined): void {
     if (this.#endedBy !== undefined) return;
-    const { code, detail: said = 'the link ended' } = reason ?? { code: 'LINK_LOST' as const };
+    const { code, detail: linkDetail = 'the link ended' } = reason ?? { code: 'LINK_LOST' as const };
     const isOfStranger = code === 'FRAME_TOO_LARGE' && !this.isProved;
-    const detail = isOfStranger ? `${said} before the peer is proved` : said;
+    const detail = isOfStranger ? `${linkDetail} before the peer is proved` : linkDetail;
     if (code !== 'LINK_LOST') this.#host.onRefused(this, new Refusal(code, detail));
     this.#end(new Refusal(code, detail));
   }
 
-  #end(told: Refusal): void {
+  #end(given: Refusal): void {
     // Only our nonce proves a self-dial. A seed that merely claims one would never be dialled again.
-    const isLie = told.code === 'SELF_CONNECT' && this.isDialled && !this.isOurselves;
-    const reason = isLie ? new Refusal('ID_MISMATCH', 'another node says that it is this one') : told;
+    const isUnproved = given.code === 'SELF_CONNECT' && this.isDialled && !this.isOurselves;
+    const reason = isUnproved ? new Refusal('ID_MISMATCH', 'another node says that it is this one') : given;
     this.#endedBy = reason;
     this.#handshakeAlarm?.cancel();
     this.#frameAlarm?.cancel();

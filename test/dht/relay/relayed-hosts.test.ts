@@ -147,9 +147,9 @@ describe('RelayedHosts', () => {
     await announce(end, { announced: [relayed('thing')] });
     const session = await world.run(asker.pool.dial(relay.contact));
     const raw: unknown[] = [];
-    const furtherMs = limits.requestFirstMs;
+    const extraMs = limits.requestFirstMs;
     const make = (requestId: number) => ({ type: 'ping', requestId, id: idBytesOf(thing) }) as const;
-    const asked = session.pending.request(make, 'pong', { furtherMs }).then((pong) => raw.push(pong.contact));
+    const asked = session.pending.request(make, 'pong', { extraMs }).then((pong) => raw.push(pong.contact));
     await world.runtime.advance(limits.requestFirstMs - 100);
     expect(raw).to.deep.equal([]);
     await world.run(asked);
@@ -171,7 +171,7 @@ describe('RelayedHosts', () => {
   it('leave nothing when the asker is gone meanwhile', async () => {
     const faults: unknown[] = [];
     const { world, asker, relay, host, announce } = await relayWorld({
-      onFault: (fault) => faults.push(fault),
+      onError: (fault) => faults.push(fault),
     });
     const end = await host('host', () => null);
     await announce(end, { announced: [relayed('thing')] });

@@ -86,7 +86,7 @@ describe('Receiver', () => {
     it('does not carry out what is beyond the share of its peer', async () => {
       const refusal = new Refusal('RATE_LIMITED', 'enough');
       const hosted = () => expect.fail('it was carried out');
-      const { tell } = await greeted({ excess: async () => refusal, hosted });
+      const { tell } = await greeted({ throttle: async () => refusal, hosted });
       expect(await tell(ping(7, 'x'))).to.deep.equal([{ type: 'error', requestId: 7, code: 'RATE_LIMITED' }]);
     });
 
@@ -96,7 +96,7 @@ describe('Receiver', () => {
       const closest = () => {
         throw bug;
       };
-      const { tell } = await greeted({ closest, onFault: (fault) => faults.push(fault) });
+      const { tell } = await greeted({ closest, onError: (fault) => faults.push(fault) });
       const replies = await tell(findNode(1), ping(2));
       expect(replies[0]).to.deep.equal({ type: 'error', requestId: 1, code: 'INTERNAL' });
       expect(replies[1]?.type).to.equal('pong');

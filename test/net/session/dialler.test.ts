@@ -30,7 +30,7 @@ class Crossroads {
     this.dialler = new Dialler({
       transports: types.map((type) => this.transport(type, 'us', false)),
       alarms: new Alarms(this.runtime),
-      onFault: (fault) => {
+      onError: (fault) => {
         throw fault;
       },
       start: (link, dialled) => {
@@ -93,7 +93,7 @@ describe('Dialler', () => {
       const dialler = new Dialler({
         transports: [transport],
         alarms: new Alarms(runtime),
-        onFault: () => {},
+        onError: () => {},
         start: () => expect.fail('too late'),
       });
       const startMs = runtime.now();
@@ -214,7 +214,7 @@ describe('Dialler', () => {
       const dialler = new Dialler({
         transports,
         alarms: new Alarms(runtime),
-        onFault: () => {},
+        onError: () => {},
         start: (_link, dialled) => dialled as unknown as Session,
       });
       await runtime.run(dialler.dial([red, blue]));
@@ -241,7 +241,7 @@ describe('Dialler', () => {
       const dialler = new Dialler({
         transports: [guarded(crossroads.transport('red', 'us', false))],
         alarms: new Alarms(crossroads.runtime),
-        onFault: () => {},
+        onError: () => {},
         policy: {
           isGiven: (target) => target === given,
           guard: (target) => ({

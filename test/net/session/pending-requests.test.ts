@@ -39,11 +39,11 @@ class Requests {
     this.spent++;
   }
 
-  ping(signal?: AbortSignal, furtherMs = 0): Promise<Pong> {
+  ping(signal?: AbortSignal, extraMs = 0): Promise<Pong> {
     const request = this.pending.request(
       (requestId) => ({ type: 'ping', requestId, id: idBytesOf(idOf('a')) }),
       'pong',
-      { signal, furtherMs },
+      { signal, extraMs },
     );
     request.catch(() => {});
     return request;

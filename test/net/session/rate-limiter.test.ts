@@ -40,7 +40,7 @@ class Scene {
   /** How many of so many requests are within the share. */
   within(session: Session, request: Request, count: number): number {
     let within = 0;
-    for (let i = 0; i < count; i++) if (this.rateLimiter.excess(request, session) === undefined) within++;
+    for (let i = 0; i < count; i++) if (this.rateLimiter.throttle(request, session) === undefined) within++;
     return within;
   }
 }
@@ -87,7 +87,7 @@ describe('RateLimiter', () => {
     const session = scene.session('stranger', 'a');
     scene.within(session, find, requests.atOnce);
     let refusal: unknown;
-    void scene.rateLimiter.excess(find, session)?.then((outcome) => {
+    void scene.rateLimiter.throttle(find, session)?.then((outcome) => {
       refusal = outcome;
     });
     expect(scene.paused).to.equal(1);

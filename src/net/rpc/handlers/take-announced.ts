@@ -24,17 +24,17 @@ export interface TakeParts {
 /** The previous contacts that differ from the announced ones, or the refusal of the request. */
 export type Taken = readonly EncodedContact[] | Refusal;
 
-const PART = limits.contactsInPart;
+const BATCH_SIZE = limits.contactsInPart;
 
 /** Pauses the session while it waits (backpressure), so further announces stay in the socket's buffer. */
 export function takeAnnounced(request: FindNode, session: Session, parts: TakeParts): Taken | Promise<Taken> {
-  const taking = new Taking(request, session, parts);
+  const intake = new BatchedIntake(request, session, parts);
   const ready = parts.ready(request, session);
-  if (taking.isOver) return ready === undefined ? [] : ready.then(() => []);
-  return taking.go(ready) ?? taking.outcome;
+  if (intake.isDone) return ready === undefined ? [] : ready.then(() => []);
+  return intake.run(ready) ?? intake.outcome;
 }
 
-class Taking {
+class BatchedIntake {
   readonly #request: FindNode;
   readonly #session: Session;
   readonly #parts: TakeParts;
@@ -49,7 +49,7 @@ class Taking {
     this.#parts = parts;
   }
 
-  get isOver(): boolean {
+  get isDone(): boolean {
     const { announced, withdrawn } = this.#request;
     return this.#refusal !== undefined || this.#at >= withdrawn.length + announced.length;
   }
@@ -59,25 +59,25 @@ class Taking {
   }
 
   /** Runs synchronously as far as possible. Returns a promise if it has to wait. */
-  go(ready: Promise<void> | undefined): Promise<Taken> | undefined {
+  run(ready: Promise<void> | undefined): Promise<Taken> | undefined {
     let turn = ready ?? this.#parts.turn();
     while (turn === undefined) {
-      this.#takePart();
-      if (this.isOver) return undefined;
+      this.#takeBatch();
+      if (this.isDone) return undefined;
       turn = this.#parts.turn();
     }
-    return this.#goOn(turn, ready !== undefined);
+    return this.#runPaused(turn, ready !== undefined);
   }
 
-  async #goOn(first: Promise<void>, isReady: boolean): Promise<Taken> {
+  async #runPaused(first: Promise<void>, isReady: boolean): Promise<Taken> {
     this.#session.pause();
     try {
       await first;
       if (isReady) await this.#parts.turn();
       // Stop if the peer has left. Without a reply, it announces again.
       while (this.#session.endedBy === undefined) {
-        this.#takePart();
-        if (this.isOver) break;
+        this.#takeBatch();
+        if (this.isDone) break;
         await this.#parts.turn();
       }
     } finally {
@@ -86,10 +86,10 @@ class Taking {
     return this.outcome;
   }
 
-  #takePart(): void {
+  #takeBatch(): void {
     const { withdrawn } = this.#request;
-    const end = this.#at + PART;
-    for (; this.#at < end && !this.isOver; this.#at++) {
+    const end = this.#at + BATCH_SIZE;
+    for (; this.#at < end && !this.isDone; this.#at++) {
       const i = this.#at - withdrawn.length;
       this.#refusal = i < 0 ? this.#takeWithdrawn(this.#at) : this.#takeAnnounced(i);
     }

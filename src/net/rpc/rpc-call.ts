@@ -6,17 +6,17 @@ import type { Abortable } from '../../base/runtime/abort.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes, Pong, Request } from '../../base/wire/messages.js';
 import type { DialTarget } from '../session/dial-policy.js';
-import type { PendingOptions, Question } from '../session/pending-requests.js';
+import type { OutgoingRequest, PendingOptions } from '../session/pending-requests.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';
 
 /** A request whose id is set each time it is sent. */
-export type Asked = Request & { requestId: number };
+export type UnsentRequest = Request & { requestId: number };
 
 export interface ClientEvents {
   onAnswered(target: DialTarget, session: Session): void;
   /** The dial or the request failed. Not called for aborts. `askedAt`: when the call started. */
-  onFailed(target: DialTarget, fault: DisgoverError, askedAt: number): void;
+  onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void;
 }
 
 /** A reused session that ends with one of these codes may only be stale. The call retries on a new link. */
@@ -42,14 +42,14 @@ export interface AskOptions extends PendingOptions {
   readonly events?: ClientEvents | undefined;
 }
 
-export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Question {
+export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingRequest {
   readonly expects: Answer['type'];
   readonly signal: Abortable | undefined;
-  readonly furtherMs: number;
+  readonly extraMs: number;
   readonly #options: AskOptions;
   readonly #pool: SessionPool;
   readonly #target: DialTarget;
-  readonly #asked: Asked;
+  readonly #request: UnsentRequest;
   readonly #read: (answer: Answer, session: Session) => Result;
   readonly #resolve: (result: Result) => void;
   readonly #reject: (reason: unknown) => void;
@@ -63,19 +63,19 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
   constructor(
     pool: SessionPool,
     target: DialTarget,
-    asked: Asked,
+    request: UnsentRequest,
     options: AskOptions,
     read: (answer: Answer, session: Session) => Result,
     resolve: (result: Result) => void,
     reject: (reason: unknown) => void,
   ) {
-    this.expects = (asked.type === 'ping' ? 'pong' : 'nodes') as Answer['type'];
+    this.expects = (request.type === 'ping' ? 'pong' : 'nodes') as Answer['type'];
     this.signal = options.signal;
-    this.furtherMs = options.furtherMs ?? 0;
+    this.extraMs = options.extraMs ?? 0;
     this.#options = options;
     this.#pool = pool;
     this.#target = target;
-    this.#asked = asked;
+    this.#request = request;
     this.#read = read;
     this.#resolve = resolve;
     this.#reject = reject;
@@ -99,20 +99,20 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
 
   message(requestId: number): Request {
     this.#heardAt = this.#session?.lastUsedAt ?? 0;
-    this.#asked.requestId = requestId;
-    return this.#asked;
+    this.#request.requestId = requestId;
+    return this.#request;
   }
 
   onAnswer(answer: Answer): void {
     const session = this.#session as Session;
     // Only replies to extensions are accepted from a guest. Their PINGs have an empty list of claims.
-    if (session.isGuest && !(this.#asked.type === 'ping' && this.#asked.claims?.length === 0))
+    if (session.isGuest && !(this.#request.type === 'ping' && this.#request.claims?.length === 0))
       return this.#fail(new DisgoverError('GUEST', 'the peer is only a guest at this node'));
     try {
       this.#options.events?.onAnswered(this.#target, session);
       this.#resolve(this.#read(answer, session));
-    } catch (fault) {
-      this.#reject(fault);
+    } catch (error) {
+      this.#reject(error);
     }
     if (this.#options.once && !this.#isReused) this.#session?.closeAfterOne();
   }
@@ -129,20 +129,20 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
 
   /** Ends the session if no frame has arrived since the request left. Forwarded requests do not count. */
   #endSilent(session: Session | undefined): void {
-    if (!session?.isOpen || this.furtherMs > 0 || session.lastUsedAt !== this.#heardAt) return;
+    if (!session?.isOpen || this.extraMs > 0 || session.lastUsedAt !== this.#heardAt) return;
     // Right after the handshake the peer's `admit` hook may still run. A new link would restart it.
     const hasSpoken = session.roundTrip.ms !== undefined || session.lastRequestId > 0;
     if (hasSpoken || this.#pool.now() - this.#heardAt > limits.admitMs) session.endSilent();
   }
 
-  /** `mostMs`: a shorter time limit for opening the link. */
-  async #dial(mostMs?: number): Promise<void> {
+  /** `maxMs`: a shorter time limit for opening the link. */
+  async #dial(maxMs?: number): Promise<void> {
     this.#isReused = false;
     this.#session = undefined;
     try {
-      this.#askOver(await this.#pool.dial(this.#target, this.signal, mostMs, this.#options.visit));
-    } catch (fault) {
-      this.#fail(fault);
+      this.#askOver(await this.#pool.dial(this.#target, this.signal, maxMs, this.#options.visit));
+    } catch (error) {
+      this.#fail(error);
     }
   }
 
@@ -163,10 +163,10 @@ export class TargetQuestion<Answer extends Pong | Nodes, Result> implements Ques
     return reason.code !== 'ERR_CLOSED' && reason.code !== 'ERR_BUSY';
   }
 
-  #report(events: ClientEvents, fault: DisgoverError): void {
+  #report(events: ClientEvents, error: DisgoverError): void {
     // A peer that refuses a contact or limits our rate is alive.
-    const isBusy = fault instanceof RequestRefused && fault.code === 'ERR_RATE_LIMITED';
-    if (isBusy || isContactRefused(fault)) events.onAnswered(this.#target, this.#session as Session);
-    else events.onFailed(this.#target, fault, this.#askedAt);
+    const isBusy = error instanceof RequestRefused && error.code === 'ERR_RATE_LIMITED';
+    if (isBusy || isContactRefused(error)) events.onAnswered(this.#target, this.#session as Session);
+    else events.onFailed(this.#target, error, this.#askedAt);
   }
 }

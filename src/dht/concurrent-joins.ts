@@ -8,21 +8,21 @@ import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { FindNode } from '../base/wire/messages.js';
 import type { Session } from '../net/session/session.js';
 
-export interface ArrivalsParts {
+export interface ConcurrentJoinsParts {
   readonly alarms: Alarms;
   /** Resolves when the running address verifications have ended. */
   readonly checks: () => Promise<void>;
 }
 
 /** The longest wait. A dead address must not delay a join, nor make the joiner try its next seed. */
-const PATIENCE_MS = 200;
+const MAX_WAIT_MS = 200;
 
-export class Arrivals {
-  readonly #parts: ArrivalsParts;
+export class ConcurrentJoins {
+  readonly #parts: ConcurrentJoinsParts;
   // Joiners whose handshake is not complete, each with a promise for it. Bounded by limits.unprovedSessions.
-  readonly #strangers = new LazyMap<Session, { readonly known: Promise<void>; readonly end: () => void }>();
+  readonly #unproved = new LazyMap<Session, { readonly known: Promise<void>; readonly end: () => void }>();
 
-  constructor(parts: ArrivalsParts) {
+  constructor(parts: ConcurrentJoinsParts) {
     this.#parts = parts;
   }
 
@@ -31,10 +31,10 @@ export class Arrivals {
     const { key } = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, key)) return undefined;
     const { alarms, checks } = this.#parts;
-    const earlier = Array.from(this.#strangers.values(), ({ known }) => known);
-    if (!session.isProved && !this.#strangers.has(session)) this.#add(session);
+    const earlier = Array.from(this.#unproved.values(), ({ known }) => known);
+    if (!session.isProved && !this.#unproved.has(session)) this.#add(session);
     return new Promise((resolve) => {
-      const alarm = alarms.after(PATIENCE_MS, resolve);
+      const alarm = alarms.after(MAX_WAIT_MS, resolve);
       const done = () => {
         alarm.cancel();
         resolve();
@@ -45,8 +45,8 @@ export class Arrivals {
 
   /** The peer has completed the handshake, or has left. */
   end(session: Session): void {
-    this.#strangers.get(session)?.end();
-    this.#strangers.delete(session);
+    this.#unproved.get(session)?.end();
+    this.#unproved.delete(session);
   }
 
   #add(session: Session): void {
@@ -54,6 +54,6 @@ export class Arrivals {
     const known = new Promise<void>((resolve) => {
       end = resolve;
     });
-    this.#strangers.set(session, { known, end });
+    this.#unproved.set(session, { known, end });
   }
 }
