@@ -31,7 +31,7 @@ const processWarnings = new Set<string>();
 /** Advice for the refusals of a holder that the user can fix. */
 const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not answer at its advertised address; see the option `advertise`',
-  ARBITER_MISMATCH: 'its arbiter keeps another contact; start all nodes with the same arbiter',
+  ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };
@@ -136,7 +136,7 @@ export class Reports {
   /** Warns that a peer uses another arbiter. `own` and `other` are the descriptions from HELLO. */
   otherArbiter(peer: EncodedContact, own: string, other: string): void {
     const [here, there] = [own, other].map(readable);
-    const detail = `a peer uses the arbiter ${there}, this node ${here}: start all nodes with the same one`;
+    const detail = `a peer uses the arbiter ${there}, this node ${here}: start all with the same arbiter`;
     const warning = new DisgoverError('ARBITER_MISMATCH', detail);
     this.#warn(warning, { code: warning.fault, detail, peer: peer.id }, 'another arbiter');
   }

@@ -42,7 +42,7 @@ describe('nodes with different arbiters', () => {
     });
     expect(Object.values(warned).map(({ length }) => length)).to.deep.equal([2, 2, 2, 2]);
     expect(warned.a?.[0]).to.equal(
-      'a peer uses the arbiter `last-write-wins`, this node `vector-clock`: start all nodes with the same one',
+      'a peer uses the arbiter `last-write-wins`, this node `vector-clock`: start all with the same arbiter',
     );
   });
 
