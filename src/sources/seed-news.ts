@@ -1,4 +1,4 @@
-// What a source says, each time that it says something else.
+// Suppresses the updates of a source that repeat its previous one.
 
 import type { Seed, SeedUpdate } from '../base/contracts/bootstrap-source.js';
 import type { DisgoverError } from '../base/errors.js';
@@ -7,7 +7,7 @@ import { limits } from '../base/limits.js';
 export class SeedNews {
   #last: string | undefined;
 
-  /** The update, where it differs from the one before; in which order seeds come is no news. `ifEmpty`: what to check where there are none. */
+  /** Returns `undefined` if at most the order changed. `ifEmpty` is the hint for an empty list. */
   of(
     seeds: readonly Seed[],
     faults: readonly DisgoverError[] = [],

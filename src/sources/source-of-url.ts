@@ -1,4 +1,4 @@
-// `disgover/bootstrap`: seeds and sources as they are written on a command line or in the environment. Node only.
+// `disgover/bootstrap`: parses seeds and sources from a command line or the environment. Node only.
 
 import { addressText } from '../base/address/address-text.js';
 import type { BootstrapSource, Seed } from '../base/contracts/bootstrap-source.js';
@@ -9,7 +9,6 @@ import { multicast } from './multicast/index.js';
 import { registry } from './registry/index.js';
 import { serf } from './serf/index.js';
 
-/** By the scheme of its URL. */
 const sources: Readonly<Record<string, (url: string) => BootstrapSource>> = {
   file: seedFile,
   dnssrv: dnsSrv,
@@ -29,20 +28,26 @@ export function isSourceUrl(text: string): boolean {
   return sourceSchemes.includes(schemeOf(text));
 }
 
-/** The source of a URL such as `dnssrv://_disgover._tcp.example.net`; an address is a seed as it is. @throws DisgoverError `ERR_BAD_SOURCE`. */
+/**
+ * Returns the source for a URL such as `dnssrv://_disgover._tcp.example.net`, and an address unchanged.
+ * @throws DisgoverError `ERR_BAD_SOURCE`.
+ */
 export function seedOfUrl(text: string): Seed | BootstrapSource {
   return isSourceUrl(text) ? (sources[schemeOf(text)]?.(addressText(text)) ?? text) : text;
 }
 
-/** A semicolon separates where another address follows. In the query of a source it is the source's own. */
+/** A semicolon separates only if another address follows it, because a source's query may contain one. */
 const separators = /[\s,]+|;(?=[a-z][a-z0-9+.-]*:\/\/|[^;,\s/?=]+:\d|["'])/i;
 
-/** What `DISGOVER_SEEDS` names, addresses and URLs of sources with commas, semicolons or blanks between. @throws DisgoverError `ERR_BAD_SOURCE`. */
+/**
+ * Parses `DISGOVER_SEEDS`: addresses and source URLs, separated by commas, semicolons or spaces.
+ * @throws DisgoverError `ERR_BAD_SOURCE`.
+ */
 export function seedsOfEnvironment(environment: Environment = process.env): (Seed | BootstrapSource)[] {
   return urlsOfEnvironment(environment).map(seedOfUrl);
 }
 
-/** The same as it is written there. */
+/** Splits `DISGOVER_SEEDS` without parsing its entries. */
 export function urlsOfEnvironment({ DISGOVER_SEEDS = '' }: Environment = process.env): string[] {
   return addressText(DISGOVER_SEEDS)
     .split(separators)

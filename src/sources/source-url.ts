@@ -1,12 +1,9 @@
-// Sources as people write them in one line: a URL whose query names options.
+// Helpers for source URLs, which carry their options in the query.
 
 import { DisgoverError, quote, typeName } from '../base/errors.js';
 import { unknownName } from '../base/option-names.js';
 
-/**
- * A URL of this scheme, with no other query than those known and no fragment. `form`: how such a URL looks, for the message.
- * @throws DisgoverError `ERR_BAD_SOURCE`.
- */
+/** Rejects another scheme, a fragment and unknown options. `form` shows a valid URL in the message. */
 export function parseSourceUrl(text: string, scheme: string, form: string, known: readonly string[]): URL {
   if (!URL.canParse(text)) throw badSource(text, `expected ${form}`);
   const url = new URL(text);
@@ -16,7 +13,7 @@ export function parseSourceUrl(text: string, scheme: string, form: string, known
   return url;
 }
 
-/** The options of a query that are whole numbers, by name; those that are not given are left out. */
+/** Reads the named integer options from the query. Missing ones are left out. */
 export function numbersOf<Name extends string>(
   url: URL,
   names: readonly Name[],
@@ -31,7 +28,7 @@ export function numbersOf<Name extends string>(
   return numbers;
 }
 
-/** @throws DisgoverError `ERR_BAD_SOURCE`. `where`: `dnsSrv: timeoutMs`. */
+/** `where` names the option in the message: `dnsSrv: timeoutMs`. */
 export function checkInteger(where: string, value: unknown, least: number, most: number): number {
   if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most)
     return value as number;
@@ -39,7 +36,7 @@ export function checkInteger(where: string, value: unknown, least: number, most:
   throw new DisgoverError('BAD_SOURCE', `${where} must be an integer ${least}..${most}, got ${shown}`);
 }
 
-/** The scheme of the seeds. @throws DisgoverError `ERR_BAD_SOURCE`. `where`: `dnsSrv`. */
+/** Checks the option `scheme`. `where` names the source in the message: `dnsSrv`. */
 export function checkScheme(where: string, scheme: unknown): string {
   if (typeof scheme === 'string' && /^[a-z][a-z0-9+.-]*$/.test(scheme)) return scheme;
   throw new DisgoverError('BAD_SOURCE', `${where}: scheme must be that of a transport, such as tcp`);
@@ -49,7 +46,7 @@ export function badSource(text: string, why: string): DisgoverError {
   return new DisgoverError('BAD_SOURCE', `${quote(withoutPassword(text))}: ${why}`);
 }
 
-/** What is shown, and may be logged, is not to be a secret. */
+/** Error messages may be logged, so they must not contain credentials. */
 function withoutPassword(text: string): string {
   return text.replace(/^([a-z0-9+.-]+:\/\/)[^/?#]*@/i, '$1…@');
 }

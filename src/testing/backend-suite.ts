@@ -1,4 +1,4 @@
-// The contract of a back end of the control plane as facts that any can be held against. Imports no test runner, and no back end.
+// The compliance suite for back ends of the control plane. It imports no test runner and no back end.
 import { keyFacts } from './backend-suite/key-facts.js';
 import { leaseFacts } from './backend-suite/lease-facts.js';
 import { type CreateBackend, type Facts, Scene } from './backend-suite/scene.js';
@@ -9,8 +9,8 @@ import type { TestRunner } from './transport-suite.js';
  * Registers the compliance suite with a test runner:
  * `backendSuite({ describe, it }, (store) => sqlite(join(folder, store)), { name: 'sqlite' })`.
  *
- * `create` makes a back end on the store of a name, which is made where there is none; back ends of one name share their keys. Each is closed when its
- * fact is done. A fact takes up to ten seconds.
+ * `create` opens a back end on the named store, and creates the store if needed. Back ends of one store share
+ * their keys. Each is closed after its test. A test takes up to ten seconds.
  */
 export function backendSuite(
   { describe, it }: TestRunner,

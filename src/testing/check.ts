@@ -1,4 +1,4 @@
-// What a scenario is made of, checked: each wrong field is named by its path, with what should have been there.
+// Checks of options. Each throws `ERR_BAD_OPTION` with the path of the field and the expected value.
 
 import { DisgoverError, shown, typeName } from '../base/errors.js';
 import { checkOptionNames, unknownName } from '../base/option-names.js';
@@ -7,7 +7,7 @@ export function badOption(detail: string): DisgoverError {
   return new DisgoverError('BAD_OPTION', detail);
 }
 
-/** A plain object with no other fields than those known. @throws DisgoverError `ERR_BAD_OPTION`, as all of these. */
+/** Requires a plain object with only known fields. */
 export function checkFields(
   where: string,
   value: unknown,
@@ -17,7 +17,7 @@ export function checkFields(
   return value as Record<string, unknown>;
 }
 
-/** The `type` of an object, which is one of those known. */
+/** Requires an object with a known `type`, and returns the type. */
 export function checkType<Type extends string>(where: string, value: unknown, known: readonly Type[]): Type {
   if (typeName(value) !== 'object')
     throw badOption(`${where} must be an object with a type, ${known.join(', ')}; got ${typeName(value)}`);

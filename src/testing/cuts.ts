@@ -1,15 +1,15 @@
-// Which hosts cannot reach which.
+// Records which hosts cannot reach each other.
 
 interface Cut {
   readonly from: ReadonlySet<string>;
   readonly to: ReadonlySet<string>;
 }
 
-/** One-way cuts between sets of hosts; a partition is the cuts between its groups. As many as the scenario makes. */
+/** One-way cuts between sets of hosts. A partition consists of the cuts between its groups. */
 export class Cuts {
   readonly #cuts = new Set<Cut>();
 
-  /** Returns what ends the cut again. */
+  /** Returns a function that removes the cut. */
   add(from: Iterable<string>, to: Iterable<string>): () => void {
     const cut = { from: new Set(from), to: new Set(to) };
     this.#cuts.add(cut);

@@ -1,12 +1,12 @@
-// How long something takes, as data: latencies, sessions, downtimes.
+// Probability distributions of durations: latencies, sessions and downtimes.
 
 import { checkFields, checkNumber, checkType } from './check.js';
 import { exp, ln } from './exact-math.js';
 
 /**
- * Milliseconds. `lognormal`: the logarithm is normal with deviation `sigma`, half are below the median, as round trips of real
- * networks are spread. `weibull`: with a shape below 1, a node that has stayed long stays longer, as peers of real networks do; shape 1 is
- * `exponential`.
+ * A distribution of milliseconds. `lognormal` models real round trips; `sigma` is the standard deviation of
+ * the logarithm. `weibull` with a shape below 1 models real sessions, in which old nodes tend to stay longer;
+ * shape 1 is `exponential`.
  */
 export type Distribution =
   | { readonly type: 'constant'; readonly ms: number }
@@ -15,20 +15,20 @@ export type Distribution =
   | { readonly type: 'lognormal'; readonly medianMs: number; readonly sigma: number }
   | { readonly type: 'weibull'; readonly shape: number; readonly scaleMs: number };
 
-/** A number from 0 to below 1, by chance. */
+/** Returns a random number from 0 to below 1. */
 export type Random = () => number;
 
-/** 2^-10 ms, about a microsecond: sums of such moments are exact, and a last bit more or less in a draw does not show. */
+/** Virtual time moves in steps of 2^-10 ms, so that sums are exact and rounding errors of draws vanish. */
 const TICKS_A_MS = 1_024;
-/** 30 years: what no run outlives. */
+/** About 30 years, longer than any run. */
 const MAX_MS = 1e12;
 
-/** On the grid of virtual time, and within 0 to 30 years. */
+/** Rounds to a step of virtual time, and clamps to 0 to 30 years. */
 export function onGrid(ms: number): number {
   return Math.round(Math.min(Math.max(ms, 0), MAX_MS) * TICKS_A_MS) / TICKS_A_MS;
 }
 
-/** Standard normal, by the polar method of Marsaglia: it needs no sine. */
+/** Draws from the standard normal distribution by Marsaglia's polar method, which needs no sine. */
 export function normal(random: Random): number {
   for (;;) {
     const x = 2 * random() - 1;
@@ -65,7 +65,7 @@ const samplers: {
       scaleMs * exp(ln(-ln(1 - random())) / shape),
 };
 
-/** What draws from it: milliseconds on the grid of virtual time, never NaN. */
+/** Returns a function that draws milliseconds, rounded by `onGrid` and never NaN. */
 export function samplerOf(distribution: Distribution): (random: Random) => number {
   const sample = (samplers[distribution.type] as (of: Distribution) => (random: Random) => number)(
     distribution,
@@ -83,7 +83,7 @@ const fields = {
 
 export const distributionTypes = Object.keys(fields) as readonly Distribution['type'][];
 
-/** @throws DisgoverError `ERR_BAD_OPTION`. `where`: for the message, `latency`. */
+/** @throws DisgoverError `ERR_BAD_OPTION`. `where` names the option in the message. */
 export function checkDistribution(where: string, value: unknown): Distribution {
   const type = checkType(where, value, distributionTypes);
   const known: Record<string, readonly [number, number]> = fields[type];

@@ -1,9 +1,11 @@
-// Logarithm and exponential by +, -, * and / alone, which IEEE 754 rounds alike everywhere. `Math.log` and its kin may differ in the
-// last bit from one engine, version or machine to the next, and one bit is enough to make another run of the same seed.
+// Logarithm and exponential from +, -, * and / alone, which IEEE 754 rounds the same everywhere. `Math.log`
+// and `Math.exp` may differ in the last bit between engines, and one bit changes a seeded run.
 
 const parts = new DataView(new ArrayBuffer(8));
 
-/** Natural logarithm, to about 2 units in the last place; of what is not a positive, normal, finite number: NaN, but of 0 −∞. */
+/**
+ * The natural logarithm, to about 2 ulp. Returns −∞ for 0, and NaN unless the value is positive and normal.
+ */
 export function ln(value: number): number {
   if (value === 0) return Number.NEGATIVE_INFINITY;
   if (!(value >= 2 ** -1022 && value < Number.POSITIVE_INFINITY)) return Number.NaN;
@@ -16,7 +18,7 @@ export function ln(value: number): number {
     mantissa /= 2;
     exponent++;
   }
-  // ln m = 2 artanh((m − 1) / (m + 1)), whose series ends soon: the ratio is 0.172 at most.
+  // ln m = 2 artanh((m − 1) / (m + 1)). The series converges fast, since the ratio is at most 0.172.
   const ratio = (mantissa - 1) / (mantissa + 1);
   const square = ratio * ratio;
   let sum = 0;
@@ -24,7 +26,7 @@ export function ln(value: number): number {
   return exponent * Math.LN2 + 2 * ratio * sum;
 }
 
-/** e to the power of `value`, to about 2 units in the last place; 0 below −700 and ∞ above 700, where nothing here goes. */
+/** The exponential function, to about 2 ulp. Returns 0 below −700 and ∞ above 700. */
 export function exp(value: number): number {
   if (value > 700) return Number.POSITIVE_INFINITY;
   if (value < -700) return 0;

@@ -1,17 +1,17 @@
-// One host of the simulated network: what is wrong with it, its wires, and what it has sent.
+// One host of the simulated network: its failure state, its wires and its traffic.
 
 import type { SimulatedWire } from './wire.js';
 
-/** What a host has sent so far, whether it arrived or not, and what has arrived there. */
+/** The traffic of a host so far. Sent frames count even if they were lost. */
 export interface HostTraffic {
   readonly frames: number;
   readonly bytes: number;
   readonly receivedBytes: number;
-  /** Frames by their first byte, which of a disgover frame is its kind. */
+  /** Frame counts by first byte, which is the kind of a disgover frame. */
   readonly byKind: Readonly<Uint32Array>;
-  /** Dials that were tried from here. */
+  /** Outgoing dial attempts. */
   readonly dials: number;
-  /** Dials that were tried to here, whether anybody listens or not. */
+  /** Incoming dial attempts, with or without a listener. */
   readonly dialled: number;
 }
 
@@ -19,7 +19,7 @@ export class SimulatedHost implements HostTraffic {
   readonly name: string;
   isFrozen = false;
   isCrashed = false;
-  /** The ends here that have not ended. */
+  /** The open wire ends at this host. */
   readonly wires = new Set<SimulatedWire>();
   frames = 0;
   bytes = 0;

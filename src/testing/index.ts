@@ -1,4 +1,4 @@
-// `disgover/testing`: what tests of a plugin, and simulations of whole networks, are made of.
+// `disgover/testing`: test suites for plugins, and the network simulator.
 
 export { type ArbiterCheckOptions, assertArbiter, checkArbiter } from './arbiter-kit/check-arbiter.js';
 export type { LawName } from './arbiter-kit/laws.js';

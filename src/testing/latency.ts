@@ -1,4 +1,4 @@
-// How long what is sent is under way.
+// The latency models of the simulated network.
 
 import { badOption, checkFields, checkNumber, checkType } from './check.js';
 import {
@@ -14,8 +14,8 @@ import { exp } from './exact-math.js';
 import { type Plane, planeDistance, type Regions, regionOf } from './places.js';
 
 /**
- * One way, in milliseconds: always the same; evenly spread; by a distribution; by where the two hosts are; or by a function of a
- * source of numbers from 0 to below 1, and the two hosts. What is drawn is rounded to 2^-10 ms.
+ * A one-way latency in milliseconds: a constant, a uniform range, a distribution, a model of host locations,
+ * or a function of a random source and the two hosts. Values are rounded to 2^-10 ms.
  */
 export type Latency =
   | number
@@ -30,7 +30,7 @@ export type DrawLatency = (random: Random, from: string, to: string) => number;
 const MAX_MS = 3_600_000;
 const placed = ['plane', 'regions'] as const;
 
-/** `seed`: where hosts are is drawn by their name and it. @throws DisgoverError `ERR_BAD_OPTION` */
+/** A host's location depends on its name and `seed`. @throws DisgoverError `ERR_BAD_OPTION` */
 export function latencyOf(latency: Latency, seed: number): DrawLatency {
   if (typeof latency === 'function') return (random, from, to) => onGrid(latency(random, from, to));
   checkLatency('latency', latency);
@@ -47,7 +47,7 @@ export function latencyOf(latency: Latency, seed: number): DrawLatency {
   return samplerOf(latency);
 }
 
-/** @throws DisgoverError `ERR_BAD_OPTION`. `where`: for the message. */
+/** @throws DisgoverError `ERR_BAD_OPTION`. `where` names the option in the message. */
 export function checkLatency(where: string, latency: unknown): void {
   if (typeof latency === 'function') return;
   if (typeof latency !== 'object' || latency === null) {
@@ -108,7 +108,7 @@ function ofRegions({ ms, shares, sigma = 0 }: Regions, seed: number): DrawLatenc
   };
 }
 
-/** Around what it takes between two places: lognormal, of which `ms` is the median. */
+/** Draws from a lognormal distribution with the median `ms`. */
 function spread(ms: number, sigma: number, random: Random): number {
   return onGrid(sigma === 0 ? ms : ms * exp(sigma * normal(random)));
 }

@@ -1,4 +1,4 @@
-// The network of simulations: latency, loss, partitions, stalls and crashes in virtual time, all from the runtime's seed.
+// The simulated network: latency, loss, partitions, stalls and crashes, in virtual time and from one seed.
 
 import type { MemoryAddress as Address, Attach, MemoryNetwork } from '../base/contracts/memory-network.js';
 import type { Timer } from '../base/contracts/runtime.js';
@@ -10,27 +10,26 @@ import type { VirtualRuntime } from './virtual-runtime.js';
 import { type Carrier, type Place, SimulatedWire } from './wire.js';
 
 export interface SimulatedNetworkOptions {
-  /** One way, for each frame; a dial costs two. Default 10. */
+  /** The one-way latency of a frame. A dial takes one round trip. Default 10. */
   readonly latencyMs?: Latency;
-  /** Share of frames that vanish, from 0 to 1; dials are not concerned. Default 0. */
+  /** The share of frames that are lost, from 0 to 1. Dials are not affected. Default 0. */
   readonly loss?: number;
 }
 
 export interface NetworkCounts {
-  /** Dials that were tried, and links that came of them. */
+  /** Dial attempts; `links` counts those that succeeded. */
   readonly dials: number;
   readonly links: number;
-  /** What was sent, whether it arrived or not. */
+  /** Frames sent, including lost ones. */
   readonly frames: number;
   readonly bytes: number;
-  /** Frames that vanished: by loss, a partition or a frozen host. */
+  /** Frames dropped by random loss, a partition or a frozen host. */
   readonly lost: number;
 }
 
 /**
- * What simulated nodes meet at: `memory({ network, host })`, with a host of its own for each node that is to fail on its own.
- * Frames of one direction of a link do not overtake each other. Nothing arrives in the moment in which it was sent, not
- * even without latency, but in an event of its own.
+ * The network for `memory({ network, host })`. Nodes that should fail independently need different hosts.
+ * Each direction of a link keeps its frames in order. Every arrival is a separate event, even at latency 0.
  */
 export class SimulatedNetwork implements MemoryNetwork {
   /** The listener at each `host:port`; one entry for each transport that listens. */
@@ -40,7 +39,7 @@ export class SimulatedNetwork implements MemoryNetwork {
   readonly #runtime: VirtualRuntime;
   readonly #trace = new TraceHash();
   readonly #counts = { dials: 0, links: 0, frames: 0, bytes: 0, lost: 0 };
-  /** As many as were named. */
+  /** Bounded by the host names in use. */
   readonly #hosts = new Map<string, SimulatedHost>();
   readonly #cuts = new Cuts();
   readonly #carrier: Carrier = { carry: (from, frame) => this.#carry(from, frame) };
@@ -65,31 +64,31 @@ export class SimulatedNetwork implements MemoryNetwork {
     this.#latency = latency;
   }
 
-  /** What was done so far; costs are differences of two of them. */
+  /** The totals so far. Subtract two readings to get the cost of an operation. */
   get counts(): NetworkCounts {
     return { ...this.#counts };
   }
 
-  /** Ends of links that are open. A link has two, one of which may outlive the other. */
+  /** The number of open link ends. One end of a link may outlive the other. */
   get openEnds(): number {
     let count = 0;
     for (const { wires } of this.#hosts.values()) count += wires.size;
     return count;
   }
 
-  /** Of all links accepted until now, and of every frame that arrived: when, on which link, its bytes. Equal for two runs of a seed. */
+  /** A hash of all accepted links, and of each delivered frame with its time and link. Fixed by the seed. */
   get traceHash(): string {
     return this.#trace.value;
   }
 
-  /** What the host has sent and received so far; the same object for as long as the network lives. */
+  /** The host's traffic counters. The object is live and stays the same. */
   trafficOf(host: string): HostTraffic {
     return this.#host(host);
   }
 
   /**
-   * What hosts of one group send to hosts of another vanishes, and dials between them hang, until `heal`, or until what is
-   * returned is called, which ends this partition alone.
+   * Drops frames between the groups and makes their dials hang, until `heal`. The returned function ends only
+   * this partition.
    */
   partition(...groups: readonly Iterable<string>[]): () => void {
     const sets = groups.map((group) => new Set(group));
@@ -106,14 +105,14 @@ export class SimulatedNetwork implements MemoryNetwork {
     return this.#cuts.add(from, to);
   }
 
-  /** Ends every partition and cut. What vanished meanwhile stays lost. */
+  /** Ends every partition and cut. Dropped frames stay lost. */
   heal(): void {
     this.#cuts.clear();
   }
 
   /**
-   * The host accepts links and frames, but nothing that it says or dials leaves it, as of a process that is stopped; its timers
-   * run on. `thaw` ends that.
+   * Until `thaw`, the host accepts links and frames, but its own frames and dials are lost. Its timers run
+   * on.
    */
   freeze(host: string): void {
     this.#host(host).isFrozen = true;
@@ -123,7 +122,9 @@ export class SimulatedNetwork implements MemoryNetwork {
     this.#host(host).isFrozen = false;
   }
 
-  /** The host is gone: its links end with `LINK_LOST`, its listeners are forgotten, dials to and from it fail until `restart`. */
+  /**
+   * Ends the host's links with `LINK_LOST` and drops its listeners. Its dials fail both ways until `restart`.
+   */
   crash(host: string): void {
     const gone = this.#host(host);
     gone.isFrozen = false;
@@ -135,12 +136,14 @@ export class SimulatedNetwork implements MemoryNetwork {
     for (const wire of gone.wires) wire.break();
   }
 
-  /** The host can be used again, by a transport that listens anew. */
+  /** Lets new transports listen and dial at a crashed host. */
   restart(host: string): void {
     this.#host(host).isCrashed = false;
   }
 
-  /** For the memory transport: one way to be accepted, another to hear of it. */
+  /**
+   * Called by the memory transport. The dial is accepted after one trip, and resolves after the trip back.
+   */
   connect(from: Address, to: Address, attach: Attach, onRefused: () => void): () => void {
     const [source, target] = [this.#place(from), this.#place(to)];
     source.at.dials++;
@@ -154,7 +157,7 @@ export class SimulatedNetwork implements MemoryNetwork {
       near.attached = attach(near);
     };
     const arrived = () => {
-      // The answer leaves before anything that the far end sends as soon as it is there; a frozen host, too, accepts.
+      // The answer leaves before the far end can send its first frame. A frozen host also accepts.
       if (!this.#isCut(far)) underWay = this.#depart(far, answered);
       this.#accept(far);
     };

@@ -1,27 +1,27 @@
-// Where hosts are. Drawn by their names, so that a place does not depend on the order of joins.
+// The locations of hosts. They are derived from the host names, so the order of joins does not matter.
 
 import { SeededRandom } from './seeded-random.js';
 import { TraceHash } from './trace-hash.js';
 
-/** Hosts are evenly spread over a square. The way takes `leastMs`, and longer the further they are apart. */
+/** Hosts are spread evenly over a square. The latency is `leastMs` plus a part that grows with distance. */
 export interface Plane {
   readonly type: 'plane';
-  /** From one corner of the square to the opposite one. Milliseconds. */
+  /** The added latency between opposite corners. Milliseconds. */
   readonly crossingMs: number;
-  /** Between neighbours. Milliseconds, default 0. */
+  /** The latency at distance 0. Milliseconds, default 0. */
   readonly leastMs?: number;
-  /** Lognormal spread of what the way takes, by its median. Default 0. */
+  /** The sigma of lognormal jitter, with the computed latency as its median. Default 0. */
   readonly sigma?: number;
 }
 
-/** Hosts are in named regions, by `shares`; one whose name begins with that of a region and `-`, `eu-7`, is there. */
+/** Hosts are assigned to named regions by `shares`. A host named like `eu-7` is always in the region `eu`. */
 export interface Regions {
   readonly type: 'regions';
-  /** From each to each, milliseconds: `{ eu: { eu: 8, us: 45 }, us: { us: 10 } }`. One direction of a pair will do for both. */
+  /** Milliseconds between regions: `{ eu: { eu: 8, us: 45 }, us: { us: 10 } }`. One direction is enough. */
   readonly ms: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** How the hosts are shared out, in proportion. Default evenly; 0 for a region that is not named here. */
+  /** The relative number of hosts per region; a missing region gets none. Default: equal shares. */
   readonly shares?: Readonly<Record<string, number>>;
-  /** As of a plane. */
+  /** As in `Plane`. */
   readonly sigma?: number;
 }
 
@@ -38,7 +38,6 @@ export function planeDistance(seed: number): (from: string, to: string) => numbe
   };
 }
 
-/** The region of a host. */
 export function regionOf(
   names: readonly string[],
   shares: Readonly<Record<string, number>> | undefined,

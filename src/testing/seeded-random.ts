@@ -1,8 +1,8 @@
-// Chance that can be had again: the same seed gives the same numbers, on every version of every engine.
+// A seeded random generator that gives the same numbers on every engine.
 
 /**
- * sfc32, the small fast counter of Chris Doty-Humphrey (PractRand, public domain): 128 bits of state, period at least 2^32
- * for every seed. Its state is filled by splitmix32, so that neighbouring seeds have nothing in common.
+ * sfc32 by Chris Doty-Humphrey (PractRand, public domain): 128 bits of state and a period of at least 2^32.
+ * splitmix32 fills the state, so that adjacent seeds give unrelated streams.
  */
 export class SeededRandom {
   #a: number;
@@ -10,7 +10,7 @@ export class SeededRandom {
   #c: number;
   #counter = 1;
 
-  /** `seed` is an integer from 0 to 2^53 − 1: each bit of it counts. */
+  /** `seed` is an integer from 0 to 2^53 − 1. All of its bits are used. */
   constructor(seed: number) {
     let state = seed ^ Math.imul(Math.floor(seed / 2 ** 32), 0x85ebca6b);
     const fill = (): number => {

@@ -1,4 +1,4 @@
-// Numbers about samples.
+// Summary statistics of samples.
 
 export interface Summary {
   readonly count: number;
@@ -9,7 +9,7 @@ export interface Summary {
   readonly max: number;
 }
 
-/** Quantiles are samples: the least that at least such a share of them does not exceed. Of no samples all is 0. */
+/** Quantiles use the nearest-rank method. Without samples, every field is 0. */
 export function summarize(samples: readonly number[]): Summary {
   const sorted = Float64Array.from(samples).sort();
   const count = sorted.length;

@@ -1,13 +1,13 @@
-// What is still to happen, earliest first; what happens at the same time, in the order in which it was asked for.
+// The pending timers of virtual time, earliest first. Timers with equal times run in the order of creation.
 
 import type { Timer } from '../base/contracts/runtime.js';
 
 const nothing = (): void => {};
 
-/** Below this many entries a heap is not worth tidying. */
+/** Smaller heaps are not compacted. */
 const SMALL = 64;
 
-/** Children of a place: fewer levels than of a binary heap, and their times lie side by side. */
+/** Children per entry. A 4-ary heap is shallower than a binary one, and siblings are adjacent in memory. */
 const WIDTH = 4;
 
 class Entry implements Timer {
@@ -21,16 +21,16 @@ class Entry implements Timer {
   }
 
   cancel(): void {
-    // What the closure holds goes at once, though the entry may stay for a while, and its owner may keep it for ever.
+    // Release the closure now: the entry may stay in the heap, and its owner may keep it forever.
     this.run = nothing;
     this.heap?.discard(this);
   }
 }
 
-/** A heap. A cancelled entry stays until it surfaces, or until such entries are more than half of all. */
+/** A cancelled entry stays until it reaches the top, or until half of all entries are cancelled. */
 export class TimerHeap {
   readonly #entries: Entry[] = [];
-  // Beside the entries, by place: when each is due, and its number. Numbers in a row are compared without a look at the objects.
+  // The due time and sequence number of each entry, in parallel arrays so that comparisons touch no objects.
   #times = new Float64Array(SMALL);
   #sequences = new Float64Array(SMALL);
   #cancelled = 0;
@@ -49,7 +49,7 @@ export class TimerHeap {
     return entry;
   }
 
-  /** When the earliest is due; undefined when there is none. */
+  /** The time of the earliest timer, or `undefined` if there is none. */
   nextAt(): number | undefined {
     const entries = this.#entries;
     while (entries.length > 0 && (entries[0] as Entry).heap === undefined) {
@@ -59,7 +59,7 @@ export class TimerHeap {
     return entries.length > 0 ? this.#times[0] : undefined;
   }
 
-  /** Takes the earliest out, which must exist, and returns what it runs. */
+  /** Removes the earliest timer, which must exist, and returns its callback. */
   take(): () => void {
     const entry = this.#removeFirst();
     const { run } = entry;
@@ -113,7 +113,7 @@ export class TimerHeap {
     let place = from;
     while (place > 0) {
       const above = (place - 1) >> 2;
-      // Of equal times the later entry stays below.
+      // At equal times, the newer entry stays below.
       if ((times[above] as number) <= at) break;
       entries[place] = entries[above] as Entry;
       times[place] = times[above] as number;

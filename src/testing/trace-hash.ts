@@ -1,8 +1,8 @@
-// A running hash of what happened, to compare two runs by. Quick, not cryptographic.
+// A running hash of a simulation's events, for comparing runs. It is fast and not cryptographic.
 
 const scratch = new DataView(new ArrayBuffer(8));
 
-/** Two multiplicative lanes of 32 bits with different odd multipliers, mixed with each other when the value is asked for. */
+/** Two multiplicative 32-bit lanes with different odd multipliers. Reading the value mixes them. */
 export class TraceHash {
   #a = 0x243f6a88;
   #b = 0x13198a2e;
@@ -28,7 +28,7 @@ export class TraceHash {
 
   bytes(value: Uint8Array): void {
     this.number(value.length);
-    // Sixteen bytes at a time, in four lanes that do not wait for each other: most of a simulator's own time is spent here.
+    // Hot path of the simulator: hashes 16 bytes at a time in four independent lanes.
     const most = value.length & ~15;
     let a = this.#a;
     let b = this.#b;

@@ -1,11 +1,11 @@
-// The contract of a transport as facts that any transport can be held against. Imports no test runner.
+// The compliance suite for transports. It imports no test runner.
 import { closeFacts } from './transport-suite/close-facts.js';
 import { frameFacts } from './transport-suite/frame-facts.js';
 import { pauseFacts } from './transport-suite/pause-facts.js';
 import { type CreateTransport, type Facts, NotDeclared, Scene } from './transport-suite/scene.js';
 import { transportFacts } from './transport-suite/transport-facts.js';
 
-/** Those of mocha, of vitest, of `node:test`: what it takes is the names, and promises that tell success from failure. */
+/** The `describe` and `it` of mocha, vitest or `node:test`. */
 export interface TestRunner {
   describe(title: string, body: () => void): unknown;
   it(title: string, fact: (this: unknown, ...context: unknown[]) => Promise<void>): unknown;
@@ -14,7 +14,7 @@ export interface TestRunner {
 export interface TransportSuiteOptions {
   /** For the title. Default: `a transport`. */
   readonly name?: string;
-  /** Makes the transports that listen, where `create` makes some that only dial. Default `create`. */
+  /** Creates the listening transports, if those of `create` can only dial. Default `create`. */
   readonly listener?: CreateTransport;
 }
 
@@ -22,9 +22,9 @@ export interface TransportSuiteOptions {
  * Registers the compliance suite with a test runner:
  * `transportSuite({ describe, it }, () => tcp(), { name: 'tcp' })`.
  *
- * `create` is called for each transport that a fact needs, one or two for most; they must be able to reach each other, and
- * are closed when the fact is done. A fact takes up to two seconds when it fails. Where `listen()` resolves to undefined
- * there is nobody to dial: those facts are skipped, by `skip()` of the runner's context, and it shows in its report.
+ * `create` is called for each transport that a test needs. The transports must be able to reach each other,
+ * and are closed after the test. A failing test takes up to two seconds. If `listen()` resolves to
+ * `undefined`, the tests that need a listener are skipped through the runner's `skip()`.
  */
 export function transportSuite(
   { describe, it }: TestRunner,
@@ -51,12 +51,12 @@ export function transportSuite(
   });
 }
 
-/** False when the transport has declared that it cannot do what the fact is about. */
+/** Runs a test. Returns false if it needs a feature that the transport does not offer. */
 async function holds(fact: Facts[string], scene: Scene): Promise<boolean> {
   try {
     await fact(scene);
   } catch (error) {
-    // What does not close after a failure is its consequence: the failure is what counts.
+    // An error in closing would hide the failure that caused it.
     await scene.close().catch(() => undefined);
     if (error instanceof NotDeclared) return false;
     throw error;
@@ -65,7 +65,7 @@ async function holds(fact: Facts[string], scene: Scene): Promise<boolean> {
   return true;
 }
 
-/** mocha's context is `this`, that of the others the first argument. */
+/** mocha passes its context as `this`; other runners pass it as the first argument. */
 function skip(...contexts: unknown[]): void {
   const context = contexts.find((one) => typeof (one as { skip?: unknown } | undefined)?.skip === 'function');
   (context as { skip(): void } | undefined)?.skip();

@@ -1,4 +1,4 @@
-// The Runtime of simulations: a clock that jumps from event to event, and chance from a seed. Node only: it needs setImmediate.
+// The runtime of simulations: a virtual clock and seeded randomness. Node only: it needs setImmediate.
 
 import type { Runtime, Timer } from '../base/contracts/runtime.js';
 import { DisgoverError } from '../base/errors.js';
@@ -6,36 +6,36 @@ import { SeededRandom } from './seeded-random.js';
 import { TimerHeap } from './timer-heap.js';
 
 /**
- * Events that one turn of the event loop is shared by: looking for input of the real world costs more than an event (bench: `simulate`).
- * Few at first, for tests that drive time by small steps.
+ * Events per turn of the event loop. They are batched because polling for I/O costs more than an event
+ * (bench: `simulate`). The first batch is small, for tests that advance time in small steps.
  */
 const EVENTS_FIRST_TURN = 8;
 const EVENTS_A_TURN = 512;
 
 export interface VirtualRuntimeOptions {
-  /** Whence all randomness. Integer from 0 to 2^53 − 1, default 1. */
+  /** The seed of all randomness. Integer from 0 to 2^53 − 1, default 1. */
   readonly seed?: number;
-  /** Where the clock starts. Milliseconds since the Unix epoch, default 1767225600000, the first moment of 2026. */
+  /** The initial time. Milliseconds since the Unix epoch, default 1767225600000 (2026-01-01). */
   readonly epochMs?: number;
 }
 
 export interface RunOptions {
-  /** Most virtual time that the run may take. Milliseconds, default 3600000. */
+  /** The limit on the virtual time of the run. Milliseconds, default 3600000. */
   readonly maxMs?: number;
 }
 
 /**
- * Time stands still until `run` or `advance` drives it. Events run one by one, those of the same time in the order in
- * which their timers were set, and all promises that an event settles are followed to their end before the next event. So a
- * program that takes time and chance from here alone does the same on every run of a seed; one that waits for anything real
- * (a socket, a file, WebCrypto) does not, and is taken for stuck.
+ * Time moves only inside `run` and `advance`. Timers run one by one, and at equal times in the order of
+ * creation. All promise continuations of one timer finish before the next timer. A program that takes time
+ * and randomness only from here is therefore deterministic. A program that waits for real I/O (a socket, a
+ * file, WebCrypto) is not, and `run` reports it as stuck.
  */
 export class VirtualRuntime implements Runtime {
   readonly seed: number;
   readonly #random: SeededRandom;
   readonly #timers = new TimerHeap();
   #now: number;
-  /** From `now()` to the clocks of the machines. */
+  /** The offset of the wall clock from `now()`. */
   #clockShiftMs = 0;
   #events = 0;
   #isDriven = false;
@@ -53,12 +53,14 @@ export class VirtualRuntime implements Runtime {
     return this.#now;
   }
 
-  /** As `now()`, but for what `shiftClock` has added. */
+  /** `now()` plus the offset from `shiftClock`. */
   wallClock(): number {
     return this.#now + this.#clockShiftMs;
   }
 
-  /** Sets the machines' clocks forward, or back by a negative number, as their users and NTP do. No timer runs for it. */
+  /**
+   * Steps the wall clock, as NTP or a user would. A negative value steps it back. Timers are not affected.
+   */
   shiftClock(ms: number): void {
     this.#clockShiftMs += ms;
   }
@@ -67,9 +69,9 @@ export class VirtualRuntime implements Runtime {
     return this.setTimerAt(this.#now + ms, run);
   }
 
-  /** As `setTimer`, for a moment of the virtual clock; a moment that has passed means now. */
+  /** Like `setTimer`, with an absolute time. A time in the past means now. */
   setTimerAt(atMs: number, run: () => void): Timer {
-    // Not `Math.max`: NaN, too, means now.
+    // Unlike `Math.max`, this also treats NaN as now.
     return this.#timers.push(atMs > this.#now ? atMs : this.#now, run);
   }
 
@@ -87,12 +89,12 @@ export class VirtualRuntime implements Runtime {
     return this.#random.integer(count);
   }
 
-  /** Resolves when `ms` of virtual time have passed: how a scenario waits while `run` drives it. */
+  /** Resolves after `ms` of virtual time. Use it to wait inside `run`. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.setTimer(ms, resolve));
   }
 
-  /** Timers that have neither run nor been cancelled: zero when nothing was left behind. */
+  /** The number of timers that have neither run nor been cancelled. */
   get pendingTimers(): number {
     return this.#timers.size;
   }
@@ -103,8 +105,8 @@ export class VirtualRuntime implements Runtime {
   }
 
   /**
-   * Drives time until the promise settles, and settles likewise. Rejects when a timer throws, with what it threw; with an
-   * Error when nothing is left that could settle the promise, or when `maxMs` have passed.
+   * Advances time until the promise settles, and returns its result. Rejects if a timer throws, if no timer
+   * is left while the promise is pending, or after `maxMs`.
    */
   async run<T>(
     task: PromiseLike<T> | (() => T | PromiseLike<T>),
@@ -126,7 +128,7 @@ export class VirtualRuntime implements Runtime {
     );
   }
 
-  /** Runs all that is due within the next `ms`, and leaves the clock at their end. Rejects when a timer throws. */
+  /** Advances the clock by `ms` and runs the timers that become due. Rejects if a timer throws. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#now + ms;
     await this.#drive(untilMs, () => false);
@@ -146,8 +148,8 @@ export class VirtualRuntime implements Runtime {
   }
 
   /**
-   * One turn of the event loop. Between two callbacks of setImmediate all continuations of promises run, and those that they
-   * cause: a callback an event is what keeps causes before effects. Resolves to whether there is more to do.
+   * Runs one turn of the event loop, and resolves to whether more is due. Each event gets its own
+   * setImmediate callback, because Node drains all promise continuations between two such callbacks.
    */
   #turn(events: number, untilMs: number, isOver: () => boolean): Promise<boolean> {
     return new Promise((resolve, reject) => {

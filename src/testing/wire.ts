@@ -1,26 +1,25 @@
-// One end of a wire of the simulated network. What travels, when and whether, is the network's business.
+// One end of a simulated connection. The network decides when and whether its frames arrive.
 
 import type { MemoryAddress as Address, Wire, WireEnd } from '../base/contracts/memory-network.js';
 import type { SimulatedHost } from './host.js';
 
-/** What a wire asks of its network. */
 export interface Carrier {
-  /** Sends a frame, or the news that the end is gone, to the other end. */
+  /** Sends a frame to the other end. `undefined` signals that this end has closed. */
   carry(from: SimulatedWire, frame: Uint8Array | undefined): void;
 }
 
-/** An address, and the host that it is at. */
+/** An address and its host. */
 export interface Place extends Address {
   readonly at: SimulatedHost;
 }
 
 export class SimulatedWire implements Wire {
-  /** Even at the end that dialled, and one more at the other. */
+  /** Even at the dialling end; the other end has the next number. */
   readonly id: number;
   readonly local: Place;
   readonly remote: Place;
   readonly other: SimulatedWire;
-  /** When the last that was sent from here arrives at the other end. */
+  /** The arrival time of the last frame sent from this end. */
   lastArrivalMs = 0;
   attached: WireEnd | undefined;
   hasEnded = false;
@@ -49,18 +48,17 @@ export class SimulatedWire implements Wire {
     this.local.at.wires.delete(this);
   }
 
-  /** Ends without the link having asked for it. */
+  /** Ends the wire from the network's side, and notifies the link. */
   break(): void {
     if (this.hasEnded) return;
     this.end();
     this.attached?.onEnd();
   }
 
-  /** What the other end sent has arrived. */
   arrive(frame: Uint8Array | undefined): void {
     if (frame === undefined) this.break();
     else if (!this.hasEnded) this.attached?.onFrame(frame);
-    // An end that missed the news, since a partition swallowed it, gets it as soon as it sends something.
+    // The peer missed the close because of a partition. Repeat it, like a TCP reset.
     else if (!this.other.hasEnded) this.#carrier.carry(this, undefined);
   }
 }

@@ -1,4 +1,4 @@
-// The addresses of names, A and AAAA.
+// Resolves a name to its A and AAAA records.
 
 import type { Answer, StringAnswer } from 'dns-packet';
 import { canonicalIp } from '../../base/address/ip.js';
@@ -16,12 +16,15 @@ export interface Addresses {
 }
 
 const families = ['A', 'AAAA'] as const;
-/** For the other family, once one has addresses: some resolvers lose the answer to AAAA (RFC 8305 §3 proposes 50 ms for interactive use). */
+/**
+ * The wait for the second address family once the first has answered. Some resolvers lose AAAA answers. RFC
+ * 8305 §3 proposes 50 ms for interactive use.
+ */
 const GRACE_MS = 300;
-/** A family without an answer is asked for again after this at the latest. */
+/** The longest time until a failed address family is queried again. */
 const RETRY_MS = 30_000;
 
-/** The last addresses of each name and family, for a family that fails while the other answers. */
+/** The last addresses by `family name`. They are used when one family fails and the other answers. */
 export class LastAddresses {
   // Bounded by two for each target of a source; the oldest goes first.
   readonly #hosts = new Map<string, readonly string[]>();
@@ -40,8 +43,8 @@ export class LastAddresses {
 }
 
 /**
- * The addresses of a name, IPv4 and IPv6; one family is enough. Of a family that fails, or is late, the last addresses stand.
- * @throws DisgoverError `ERR_DNS_NO_RECORDS`, or why neither family has an answer.
+ * Resolves both address families; one answer is enough. A failed or late family keeps its last addresses.
+ * @throws DisgoverError `ERR_DNS_NO_RECORDS`, or the error of a query if there are no addresses.
  */
 export async function addressesOf(
   name: string,
@@ -84,7 +87,7 @@ export async function addressesOf(
   );
 }
 
-/** The addresses of a name among what came along with its SRV record, which spares the questions. */
+/** Takes the addresses of a name from the additional section of an SRV answer, which saves queries. */
 export function addressesIn(additionals: readonly Answer[], name: string): Addresses | undefined {
   const records = additionals.flatMap((record) =>
     (record.type === 'A' || record.type === 'AAAA') && record.name.toLowerCase() === name.toLowerCase()
@@ -98,7 +101,7 @@ export function addressesIn(additionals: readonly Answer[], name: string): Addre
   };
 }
 
-/** The package that decodes has spellings of its own. */
+/** `dns-packet` does not print addresses in canonical form. */
 function hostsOf(records: readonly StringAnswer[]): string[] {
   return records.flatMap(({ data }) => canonicalIp(data) ?? []);
 }

@@ -1,4 +1,4 @@
-// One question to one resolver: over UDP, and over TCP when the answer is truncated there (RFC 1035 §4.2, RFC 7766).
+// Sends one query to one resolver: over UDP, then over TCP if the answer is truncated (RFC 7766).
 
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
@@ -28,17 +28,17 @@ export interface ExchangeContext {
   readonly timeoutMs: number;
 }
 
-/** What passes the Internet unbroken (DNS flag day 2020). */
+/** The largest payload that avoids fragmentation (DNS flag day 2020). */
 const UDP_BYTES = 1_232;
 const LENGTH_BYTES = 2;
 const HEADER_BYTES = 12;
 
-/** Byte and bit of a header that say "truncated". */
+/** The position of the "truncated" flag in the header. */
 const [TC_BYTE, TC_BIT] = [2, 0x02];
-/** What resolvers without EDNS say of a question that has it (RFC 6891 §7). */
+/** The response codes of resolvers that do not support EDNS (RFC 6891 §7). */
 const lacksEdns: ReadonlySet<string> = new Set(['FORMERR', 'NOTIMP']);
 
-/** @throws DisgoverError `ERR_DNS_TIMEOUT`, `ERR_DNS_UNREACHABLE`, `ERR_DNS_BAD_ANSWER`; the signal's reason. */
+/** @throws DisgoverError `ERR_DNS_TIMEOUT`, `ERR_DNS_UNREACHABLE`, `ERR_DNS_BAD_ANSWER`; the abort reason. */
 export async function exchange(
   question: Question,
   server: Server,
@@ -51,7 +51,7 @@ export async function exchange(
   return overTcp(question, server, context);
 }
 
-/** Asks with EDNS first. Asks without it when the resolver does not know EDNS, or has been silent for half of the time. */
+/** Queries with EDNS. Retries without it if the resolver rejects EDNS or is silent for half the timeout. */
 function overUdp(
   question: Question,
   server: Server,
@@ -60,7 +60,7 @@ function overUdp(
   const { runtime, signal, timeoutMs } = context;
   const withEdns = queryOf(question, runtime, true);
   const plain = queryOf(question, runtime, false);
-  // A port of the system's choice, which is random. A connected socket receives packets of the server only.
+  // The system picks a random port. A connected socket receives only the server's packets.
   const socket = createSocket(server.host.includes(':') ? 'udp6' : 'udp4');
   let isPlainSent = false;
   const sendPlain = () => {
@@ -82,7 +82,7 @@ function overUdp(
         if (bytes.length < HEADER_BYTES) return;
         const id = bytes.readUInt16BE(0);
         if (id !== withEdns.id && !(id === plain.id && isPlainSent)) return;
-        // What is truncated need not be decodable.
+        // A truncated answer may be impossible to decode.
         if (((bytes[TC_BYTE] ?? 0) & TC_BIT) !== 0) return resolve('truncated');
         const answer = decoded(bytes, server);
         if (answer instanceof DisgoverError) reject(answer);
@@ -90,7 +90,7 @@ function overUdp(
         else if (id === withEdns.id && lacksEdns.has(rcodeOf(answer))) sendPlain();
         else resolve(answer);
       });
-      // Without a callback, which would be handed the error, a missing route is an `error` event.
+      // `connect` gets no callback, so a missing route is reported as an `error` event.
       socket.once('connect', () => {
         if (signal.aborted) return;
         socket.send(withEdns.packet);
@@ -112,7 +112,7 @@ function overTcp(question: Question, server: Server, context: ExchangeContext): 
       const length = Buffer.alloc(LENGTH_BYTES);
       length.writeUInt16BE(packet.length);
       socket.write(Buffer.concat([length, packet]));
-      // Bounded by what two bytes of length can say.
+      // Bounded by the two-byte length prefix.
       let bytes = Buffer.alloc(0);
       socket.on('error', reject);
       socket.on('close', () => reject(badAnswer(server, 'the connection ended within the answer')));

@@ -1,4 +1,4 @@
-// Asks, yields what is new, and asks again when the records may have changed.
+// Polls the DNS whenever the TTL expires, and yields the seeds when they change.
 
 import type { BootstrapSource, Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { DisgoverError } from '../../base/errors.js';
@@ -11,7 +11,7 @@ import { type ResolvedDnsOptions, type Server, serversOf } from './options.js';
 export interface Reading {
   readonly seeds: readonly Seed[];
   readonly ttlMs: number;
-  /** What of it could not be read. */
+  /** The errors of the targets that could not be resolved. */
   readonly faults?: readonly DisgoverError[];
 }
 
@@ -21,11 +21,11 @@ export type ReadSeeds = (
   node: SourceContext,
 ) => Promise<Reading>;
 
-/** A tenth of the TTL and less than a second: nodes that read the same cache do not all come back in the moment when it has run out. */
+/** Jitter keeps nodes that share a DNS cache from all querying at the moment its entry expires. */
 const JITTER_SHARE = 0.1;
 const MAX_JITTER_MS = 750;
 
-/** A failure ends the source. Its last seeds stand, and its reader starts it again after a backoff. */
+/** A failure ends the source. The node keeps its last seeds and restarts it after a backoff. */
 export function following(name: string, options: ResolvedDnsOptions, read: ReadSeeds): BootstrapSource {
   return {
     name,

@@ -23,14 +23,17 @@ import { inSrvOrder } from './srv-order.js';
 export type { DnsOptions } from './options.js';
 
 export interface DnsSrvOptions extends DnsOptions {
-  /** The whole name of the service: `_disgover._tcp.example.net`. */
+  /** The fully qualified name of the service: `_disgover._tcp.example.net`. */
   readonly name: string;
 }
 
 export interface DnsNamesOptions extends DnsOptions {
-  /** A whole name, each of whose addresses is a node: `disgover.default.svc.cluster.local`. Search domains are not tried. */
+  /**
+   * A fully qualified name with one address per node, such as `disgover.default.svc.cluster.local`. Search
+   * domains are not tried.
+   */
   readonly name: string;
-  /** Where each of them listens. */
+  /** The port on which every node listens. */
   readonly port: number;
 }
 
@@ -38,11 +41,12 @@ const SRV_FORM = 'dnssrv://_service._proto.example.net[?server=127.0.0.1:5353]';
 const NAMES_FORM = 'dns://name.example.net:port[?server=127.0.0.1:5353]';
 
 /**
- * The targets of a service's SRV records (RFC 2782), by priority, then by lot with their weights; asked for anew when the TTL of the records
- * has passed, within `minTtlMs` and `maxTtlMs`, and up to a tenth of it (750 ms) later. Targets are resolved by the same servers, and those that
- * cannot be are left out while there are others; for `wss` they stay names, to which certificates are made out.
- * @throws DisgoverError `ERR_BAD_SOURCE`. Its seeds: `ERR_DNS_NOT_FOUND`, `ERR_DNS_NO_RECORDS`, `ERR_DNS_FAILED`, `ERR_DNS_TIMEOUT`,
- * `ERR_DNS_UNREACHABLE`, `ERR_DNS_BAD_ANSWER`.
+ * Seeds from the SRV records of a service, ordered by priority and weight (RFC 2782). The query is repeated
+ * when the TTL expires, clamped to `minTtlMs` and `maxTtlMs`, plus jitter of a tenth, at most 750 ms.
+ * The same servers resolve the targets, and a target that fails is skipped. For `wss` the targets stay names,
+ * because certificates are issued for names.
+ * @throws DisgoverError `ERR_BAD_SOURCE`. While it runs: `ERR_DNS_NOT_FOUND`, `ERR_DNS_NO_RECORDS`,
+ *   `ERR_DNS_FAILED`, `ERR_DNS_TIMEOUT`, `ERR_DNS_UNREACHABLE`, `ERR_DNS_BAD_ANSWER`.
  */
 export function dnsSrv(source: string | DnsSrvOptions): BootstrapSource {
   const given = typeof source === 'string' ? srvOptionsOf(source) : source;
@@ -53,7 +57,7 @@ export function dnsSrv(source: string | DnsSrvOptions): BootstrapSource {
   return following(`dnssrv ${name}`, options, async (servers, context, { transport }): Promise<Reading> => {
     const scheme = options.scheme ?? transport;
     const { records, ttlMs, additionals } = await resolve({ name, type: 'SRV' }, servers, context);
-    // A lone dot says that the service is not offered.
+    // The target "." means that the service is not offered.
     const targets = inSrvOrder(
       records.map(({ data }) => data),
       context.runtime,
@@ -65,7 +69,7 @@ export function dnsSrv(source: string | DnsSrvOptions): BootstrapSource {
       );
     const readings = await Promise.allSettled(
       targets.slice(0, limits.seedsPerSource).map(async ({ target, port }) => {
-        // A record may hold any text and number.
+        // Records are untrusted input.
         checkHost(target);
         checkPort(port);
         if (scheme === 'wss') return { seeds: [`wss://${target}:${port}`], ttlMs };
@@ -78,8 +82,8 @@ export function dnsSrv(source: string | DnsSrvOptions): BootstrapSource {
 }
 
 /**
- * The addresses of a name, A and AAAA, with a port: headless services, round-robin names. Asked for anew as the records of `dnsSrv` are.
- * @throws DisgoverError `ERR_BAD_SOURCE`. Its seeds: as those of `dnsSrv`.
+ * Seeds from the A and AAAA records of a name, such as a headless service. Refreshed like `dnsSrv`.
+ * @throws DisgoverError `ERR_BAD_SOURCE`. While it runs: the errors of `dnsSrv`.
  */
 export function dnsNames(source: string | DnsNamesOptions): BootstrapSource {
   const given = typeof source === 'string' ? namesOptionsOf(source) : source;
@@ -109,7 +113,7 @@ function readingOf(hosts: readonly string[], port: number, scheme: string, ttlMs
   return { seeds: hosts.map((host) => `${scheme}://${endpoint(host, port)}`), ttlMs };
 }
 
-/** What could be read; a target without an address costs the others nothing. */
+/** Merges the targets that resolved. Throws only if all failed. */
 function joined(readings: readonly PromiseSettledResult<Reading>[], ttlMs: number): Reading {
   const read = readings.flatMap((reading) => (reading.status === 'fulfilled' ? [reading.value] : []));
   const faults = readings.flatMap((one) => (one.status === 'rejected' ? [asDisgoverError(one.reason)] : []));

@@ -4,13 +4,13 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { checkInteger, checkScheme, numbersOf } from '../source-url.js';
 
 export interface DnsOptions {
-  /** Resolvers to ask, in order: `127.0.0.1`, `127.0.0.1:5353`, `[::1]:5353`. Default: those of the system. */
+  /** Resolvers to ask, in order: `127.0.0.1`, `127.0.0.1:5353`, `[::1]:5353`. Default: the system's. */
   readonly servers?: readonly string[];
-  /** Least time between two questions, also when the record's TTL is shorter. Milliseconds, default 5000, at least 500. Lower follows short TTLs, and asks more. */
+  /** The minimum time between queries, even if the TTL is shorter. Milliseconds, from 500, default 5000. */
   readonly minTtlMs?: number;
-  /** Most time between two questions. Milliseconds, default 300000. */
+  /** The maximum time between queries. Milliseconds, default 300000. */
   readonly maxTtlMs?: number;
-  /** How long one resolver is waited for; each is asked twice. Milliseconds, default 2000. */
+  /** The timeout for one resolver; each is tried twice. Milliseconds, default 2000. */
   readonly timeoutMs?: number;
   /** The scheme of the seeds: `tcp`, `ws`, `wss`. Default: that of the node's first transport. */
   readonly scheme?: string;
@@ -23,7 +23,7 @@ export interface Server {
 
 export type ResolvedDnsOptions = Required<Omit<DnsOptions, 'scheme' | 'servers'>> & {
   readonly scheme: string | undefined;
-  /** Empty: the system's, as they are at the moment. */
+  /** Empty means the system's current resolvers. */
   readonly servers: readonly Server[];
 };
 
@@ -32,7 +32,7 @@ export const dnsQueryNames = ['server', 'minTtlMs', 'maxTtlMs', 'timeoutMs', 'sc
 
 const MAX_MS = 86_400_000;
 
-/** The options in a URL's query. */
+/** Reads the options from a URL's query. */
 export function dnsOptionsOf(url: URL): DnsOptions {
   const scheme = url.searchParams.get('scheme');
   const servers = url.searchParams.getAll('server');
@@ -57,7 +57,6 @@ export function resolveDnsOptions(where: string, options: DnsOptions): ResolvedD
   };
 }
 
-/** The resolvers of the options, or else those of `systemServers`. */
 export function serversOf({ servers }: ResolvedDnsOptions): readonly Server[] {
   return servers.length > 0 ? servers : systemServers().map(parseServer);
 }
@@ -66,8 +65,8 @@ const readSystem = () => new Resolver().getServers();
 const systemAtStart = readSystem();
 
 /**
- * The system's resolvers as they are now: a laptop changes them with its network. `getServers` tells those of the process's start, or what
- * the application has given `setServers`, which counts.
+ * Returns the system's current resolvers: a laptop changes them with its network. `getServers` returns those
+ * from the start of the process, unless the application has called `setServers`, which takes precedence.
  */
 export function systemServers(
   ofProcess: () => string[] = getServers,
@@ -82,14 +81,14 @@ function parseServer(text: unknown): Server {
   const [, bracketed, plain, port = '53'] =
     /^(?:\[([^[\]]+)\]|([^[\]:]+|[^[\]]*:[^[\]]*:[^[\]]*))(?::(\d{1,5}))?$/.exec(String(text)) ?? [];
   const host = bracketed ?? plain ?? '';
-  // A scope (`fe80::1%eth0`) is the system's own affair.
+  // The zone (`fe80::1%eth0`) is left to the system to check.
   const [address = ''] = host.split('%');
   try {
     if (isLiteral(checkHost(address))) {
       return { host, port: checkInteger('port', Number(port), 1, 65_535) };
     }
   } catch {
-    // said below
+    // Reported below.
   }
   throw new DisgoverError(
     'BAD_SOURCE',
@@ -97,15 +96,13 @@ function parseServer(text: unknown): Server {
   );
 }
 
-/**
- * @throws DisgoverError `ERR_BAD_SOURCE` for what is no host name; services (`_disgover._tcp`) are names.
- */
+/** Allows underscores, as in `_disgover._tcp`. @throws DisgoverError `ERR_BAD_SOURCE`. */
 export function checkName(where: string, name: unknown): string {
   const text = String(name).replace(/\.$/, '');
   try {
     if (typeof name === 'string' && text !== '' && !isLiteral(checkHost(text))) return text;
   } catch {
-    // said below
+    // Reported below.
   }
   throw new DisgoverError('BAD_SOURCE', `${where}: ${quote(String(name))} is not a domain name`);
 }

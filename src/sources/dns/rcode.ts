@@ -1,6 +1,6 @@
 import type { DecodedPacket } from 'dns-packet';
 
-/** `NOERROR`, `NXDOMAIN`: the types of the package do not have it. */
+/** The response code, such as `NXDOMAIN`. The types of `dns-packet` lack the field. */
 export function rcodeOf(answer: DecodedPacket): string {
   return (answer as DecodedPacket & { readonly rcode: string }).rcode;
 }

@@ -1,4 +1,4 @@
-// A question to the resolvers in turn, until one gives an answer that counts.
+// Asks the resolvers in turn until one gives a usable answer.
 
 import type { Answer, DecodedPacket, SrvAnswer, StringAnswer } from 'dns-packet';
 import { endpoint } from '../../base/address/host.js';
@@ -8,27 +8,27 @@ import type { Server } from './options.js';
 import { rcodeOf } from './rcode.js';
 
 const ROUNDS = 2;
-/** Aliases that are followed. */
+/** The longest chain of CNAME records that is followed. */
 const MAX_ALIASES = 8;
 
-/** What was said of a name; `records` is empty where there are none of the type. */
+/** The answer to a query. `records` is empty if the name has none of the type. */
 export interface Resolved<Record> {
   readonly records: readonly Record[];
-  /** How long they may be kept: the least of all, aliases included. Milliseconds. */
+  /** The shortest TTL of the records and their aliases. Milliseconds. */
   readonly ttlMs: number;
-  /** Addresses of other names, given unasked along with the records. */
+  /** The additional section, which may hold the addresses of other names. */
   readonly additionals: readonly Answer[];
 }
 
 type RecordOf = { readonly SRV: SrvAnswer; readonly A: StringAnswer; readonly AAAA: StringAnswer };
 
-/** @throws DisgoverError `ERR_DNS_NOT_FOUND`, or what the last resolver failed with. */
+/** @throws DisgoverError `ERR_DNS_NOT_FOUND`, or the error of the last resolver. */
 export async function resolve<Type extends keyof RecordOf>(
   question: Question & { readonly type: Type },
   servers: readonly Server[],
   context: ExchangeContext,
 ): Promise<Resolved<RecordOf[Type]>> {
-  // A node that asks no DNS server does not load the package that writes questions.
+  // Imported late, so that a node without a DNS source does not load `dns-packet`.
   const { exchange } = await import('./exchange.js');
   let fault = new DisgoverError(
     'DNS_UNREACHABLE',
@@ -41,7 +41,7 @@ export async function resolve<Type extends keyof RecordOf>(
       } catch (thrown) {
         context.signal.throwIfAborted();
         fault = asDisgoverError(thrown);
-        // There is no such name, whomever one asks.
+        // NXDOMAIN is final: another resolver would say the same.
         if (fault.fault === 'DNS_NOT_FOUND') throw fault;
       }
     }
@@ -79,7 +79,7 @@ function read<Type extends keyof RecordOf>(
   return { records, ttlMs: 1_000 * Math.min(...ttls), additionals: answer.additionals ?? [] };
 }
 
-/** The name and those that it is an alias of, in small letters. */
+/** Returns the name and the targets of its CNAME chain, in lower case. */
 function aliasesOf(name: string, answers: readonly Answer[]): Set<string> {
   const owners = new Set([name.toLowerCase()]);
   for (let i = 0; i < MAX_ALIASES; i++)

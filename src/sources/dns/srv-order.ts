@@ -1,4 +1,4 @@
-// RFC 2782: the lowest priority first; within one, by lot, the heavier sooner.
+// Orders SRV records as in RFC 2782: lowest priority first, then by weighted random choice.
 
 import type { SrvData } from 'dns-packet';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -14,7 +14,7 @@ export function inSrvOrder(records: readonly SrvData[], runtime: Runtime): SrvDa
   );
 }
 
-/** Those of weight 0 stand first in the row that is drawn from, so that they are drawn seldom, and not never. */
+/** Records of weight 0 are sorted to the front, which gives them a small chance to be drawn. */
 function byLot(records: readonly SrvData[], runtime: Runtime): SrvData[] {
   const left = records.toSorted((a, b) => (a.weight ?? 0) - (b.weight ?? 0));
   const drawn: SrvData[] = [];

@@ -1,4 +1,4 @@
-// Seeds from a file, which is looked at again and again: editors and Kubernetes put another file in its place. Node only.
+// Seeds from a file. It is polled, because editors and Kubernetes replace the file. Node only.
 
 import { stat } from 'node:fs/promises';
 import { isAbsolute, resolve } from 'node:path';
@@ -13,7 +13,7 @@ import { type ReadSeeds, readSeeds } from './read-seeds.js';
 
 export interface SeedFileOptions {
   readonly path: string;
-  /** How often it is looked at. Milliseconds, 100 to 60000, default 1000. */
+  /** The polling interval. Milliseconds, 100 to 60000, default 1000. */
   readonly pollMs?: number;
 }
 
@@ -21,11 +21,11 @@ const MAX_BYTES = 262_144;
 const FORM = 'file:///path/of/seeds[?pollMs=1000]';
 
 /**
- * One seed a line: an address, or a contact as JSON; `#` begins a comment. Or one JSON document: an array of seeds, or what
- * `node.snapshot()` returned, whose nodes are the seeds. At most 256 KiB. A file that is missing or cannot be read is looked at again, and
- * what it said last stands. By a path, by a `file:` URL, or by options.
- * @throws DisgoverError `ERR_BAD_SOURCE`. Its seeds tell of `ERR_SEED_FILE_UNREADABLE`, of `ERR_BAD_JSON` in a document, and of
- * each line that is no seed.
+ * Seeds from a file of at most 256 KiB, given by a path, a `file:` URL or options. Each line holds an address
+ * or a JSON contact; `#` begins a comment. The file may instead be one JSON document: an array of seeds, or
+ * the result of `node.snapshot()`. While the file is missing or unreadable, its last seeds stay.
+ * @throws DisgoverError `ERR_BAD_SOURCE`. Updates report `ERR_SEED_FILE_UNREADABLE`, `ERR_BAD_JSON` and each
+ *   invalid line.
  */
 export function seedFile(source: string | SeedFileOptions): BootstrapSource {
   const { path, pollMs = 1_000 } = optionsOf(source);
@@ -66,12 +66,12 @@ function pathOf(url: URL): string {
     const path = fileURLToPath(url);
     if (isAbsolute(path)) return path;
   } catch {
-    // A host, or an escaped slash.
+    // The URL has a host or an escaped slash.
   }
   throw badSource(url.href, `expected ${FORM}`);
 }
 
-/** Differs when another file, or other content, is there. */
+/** Returns a fingerprint that changes when the file is edited or replaced. */
 async function stateOf(path: string): Promise<string> {
   try {
     const { ino, size, mtimeMs, mode } = await stat(path);

@@ -1,4 +1,4 @@
-// From the content of a file to seeds. Pure.
+// Parses the content of a seed file.
 
 import type { Seed } from '../../base/contracts/bootstrap-source.js';
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
@@ -8,18 +8,18 @@ import { parseJson } from '../../io/files/parse-json.js';
 
 export interface ReadSeeds {
   readonly seeds: readonly Seed[];
-  /** Each names its line, or its place in the array. */
+  /** Each error names its line or its index in the array. */
   readonly faults: readonly DisgoverError[];
 }
 
-/** How a JSON document begins: an array of texts or objects, which is no IPv6 address in brackets, or an object. */
+/** The start of a JSON array or object. An IPv6 address in brackets does not match. */
 const documentStart = /^\s*(?:\[\s*(?:["{\]]|$)|\{)/;
 /** Blank lines and comments at the beginning, which may precede a document. */
 const commentsBefore = /^(?:\s*#[^\n]*(?:\n|$))+/;
 
 /**
- * `type`: of addresses without one. `where`: what is read, for messages.
- * @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_ENCODING` for a JSON document that cannot be read as a whole.
+ * `type` is the default transport type. `where` names the input in messages.
+ * @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_ENCODING` if the input is a broken JSON document.
  */
 export function readSeeds(saved: string | Uint8Array, type: string, where: string): ReadSeeds {
   const seeds: Seed[] = [];
@@ -54,7 +54,7 @@ function placesOf(saved: string | Uint8Array, where: string): readonly Place[] {
     .map(([place, line]) => [place, () => seedOf(line, fault !== undefined)]);
 }
 
-/** Rather than lines, each of which may be a contact as JSON. */
+/** Whether the text is one JSON document rather than one JSON contact per line. */
 function isDocument(text: string): boolean {
   if (!documentStart.test(text)) return false;
   const [first = '', ...others] = text.trim().split('\n');
@@ -70,7 +70,7 @@ function isJson(text: string): boolean {
   }
 }
 
-/** The seeds of an array, of a snapshot, of a registry's answer; or a single contact. */
+/** Accepts an array, a snapshot, a registry's answer or a single contact. */
 function documentOf(value: unknown): readonly Seed[] {
   if (Array.isArray(value)) return value;
   const { nodes, contacts } = value as { readonly nodes?: unknown; readonly contacts?: unknown };
@@ -78,7 +78,7 @@ function documentOf(value: unknown): readonly Seed[] {
   return Array.isArray(list) ? list : [value as Seed];
 }
 
-/** `hasUnreadable`: whether U+FFFD stands for what could not be read. */
+/** `hasUnreadable`: whether decoding has replaced invalid bytes with U+FFFD. */
 function seedOf(line: string, hasUnreadable: boolean): Seed {
   const isContact = line.startsWith('{');
   const seed = isContact ? line : line.replace(/\s+#.*$/, '');

@@ -1,4 +1,4 @@
-// The connections of a source over HTTP: one at a time, kept between requests, and led through a proxy where Node leads its own.
+// The HTTP agent of a source: one keep-alive connection, through a proxy if Node's global agent uses one.
 
 import http, { Agent, type AgentOptions, type ClientRequestArgs } from 'node:http';
 import https, { type RequestOptions, Agent as TlsAgent } from 'node:https';
@@ -7,27 +7,27 @@ import { type Attempt, connectAny } from '../../io/sockets/connect-any.js';
 
 type OnSocket = (fault: Error | null, socket: Socket) => void;
 
-/** From Node 24 on agents take the variables that name proxies. */
+/** Since Node 24, agents accept the proxy variables. */
 type ProxyOptions = AgentOptions & { readonly proxyEnv?: unknown };
-/** What the types of Node 20 lack. */
+/** The types of Node 20 lack `options`. */
 type AgentWithOptions = Agent & { readonly options: ProxyOptions };
 
 export interface AgentSettings {
-  /** Whether requests carry credentials. Over `http://` a proxy could read them, so such requests never use one. */
+  /** Requests with credentials never use a proxy over `http://`, because the proxy could read them. */
   readonly hasCredentials: boolean;
-  /** Whether the server is on the near side of every proxy. Default false. */
+  /** Whether the server is on the local network and must not be reached through a proxy. Default false. */
   readonly isNear?: boolean;
 }
 
 const keptAlive = { keepAlive: true, maxSockets: 1 };
 
 /**
- * `NODE_USE_ENV_PROXY`, `--use-env-proxy`, `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` mean what they mean to `node:http` itself: Node 20 knows
- * none of them.
+ * Honours `NODE_USE_ENV_PROXY`, `--use-env-proxy`, `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` exactly as
+ * `node:http` does. Node 20 ignores them all.
  */
 export function agentFor({ protocol }: URL, { hasCredentials, isNear = false }: AgentSettings): Agent {
   const isTls = protocol === 'https:';
-  // Looked up now: `http.setGlobalProxyFromEnv` replaces the agent.
+  // Read on each call, because `http.setGlobalProxyFromEnv` replaces the global agent.
   const { proxyEnv } = ((isTls ? https : http).globalAgent as AgentWithOptions).options;
   if (proxyEnv === undefined || isNear || (hasCredentials && !isTls))
     return isTls ? new DirectTlsAgent(keptAlive) : new DirectAgent(keptAlive);
@@ -35,7 +35,7 @@ export function agentFor({ protocol }: URL, { hasCredentials, isNear = false }: 
   return isTls ? new TlsAgent(options) : new Agent(options);
 }
 
-/** Whether the environment may lead the agent's requests through a proxy. */
+/** Whether the agent's requests may go through a proxy. */
 export function mayUseProxy(agent: unknown): boolean {
   return agent instanceof Agent && (agent as AgentWithOptions).options.proxyEnv !== undefined;
 }

@@ -1,4 +1,4 @@
-// HTTP as sources need it: limited in time and size, without redirects, and with errors that say what to do.
+// HTTP GET for sources: bounded in time and size, without redirects, and with errors that suggest a fix.
 
 import { type IncomingMessage, request as overTcp, type RequestOptions } from 'node:http';
 import { request as overTls, type RequestOptions as TlsRequestOptions } from 'node:https';
@@ -11,15 +11,15 @@ import { mayUseProxy } from './agent.js';
 export interface HttpContext {
   readonly runtime: Runtime;
   readonly signal: AbortSignal;
-  /** For the head of an answer, and for its body. */
+  /** Applies once to the response headers and once to the body. */
   readonly timeoutMs: number;
 }
 
 export type HttpOptions = RequestOptions & TlsRequestOptions;
 
 /**
- * A GET, answered; the body is still to be read, and ends with the signal.
- * @throws DisgoverError `ERR_SOURCE_UNREACHABLE`, `ERR_TLS_FAILED`; the signal's reason.
+ * Resolves when the response headers have arrived. The signal also aborts the body.
+ * @throws DisgoverError `ERR_SOURCE_UNREACHABLE`, `ERR_TLS_FAILED`; the abort reason.
  */
 export function get(url: URL, options: HttpOptions, context: HttpContext): Promise<IncomingMessage> {
   const { runtime, signal, timeoutMs } = context;
@@ -27,7 +27,7 @@ export function get(url: URL, options: HttpOptions, context: HttpContext): Promi
   return new Promise((resolve, reject) => {
     const open = url.protocol === 'https:' ? overTls : overTcp;
     const request = open(url, options);
-    // A request that has no socket yet does not tell of its end.
+    // Rejects by itself, because a request without a socket emits nothing when it is destroyed.
     const end = (reason: unknown) => {
       timer.cancel();
       forget();
@@ -53,8 +53,8 @@ export function get(url: URL, options: HttpOptions, context: HttpContext): Promi
 }
 
 /**
- * The whole of a body as text. @throws DisgoverError `ERR_SOURCE_BAD_ANSWER` when it is longer than it may be, `ERR_SOURCE_UNREACHABLE` when it
- * does not end, or ends before its time; the signal's reason.
+ * @throws DisgoverError `ERR_SOURCE_BAD_ANSWER` if the body is too long, `ERR_SOURCE_UNREACHABLE` if it
+ *   stalls or breaks off; the abort reason.
  */
 export async function readText(
   url: URL,
@@ -128,7 +128,7 @@ function unreachable(url: URL, cause: unknown, isProxied = false): DisgoverError
       cause,
     });
   const why = reasons[code] ?? code;
-  // The message of Node may have the password of the proxy.
+  // Node's message may contain the proxy's password.
   const hint = isProxied ? '; perhaps of the proxy: see HTTP_PROXY, HTTPS_PROXY and NO_PROXY' : '';
   return new DisgoverError(
     'SOURCE_UNREACHABLE',

@@ -1,4 +1,4 @@
-// Where the API server is, and what it is shown: of the pod's service account, of a kubeconfig, or nothing.
+// Finds the API server and its credentials: from the pod's service account, a kubeconfig or a plain URL.
 
 import { access, readFile } from 'node:fs/promises';
 import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
@@ -8,14 +8,14 @@ import type { ResolvedKubernetesOptions } from './options.js';
 
 export interface Access extends AgentSettings {
   readonly server: URL;
-  /** For one request: tokens are exchanged while a process runs. An `agent` among them leads through a proxy. */
+  /** Called for each request, because tokens rotate. The result has an `agent` if a proxy is needed. */
   credentials(): Promise<HttpOptions>;
 }
 
-/** Where Kubernetes mounts it in every pod, unless told not to. */
+/** Kubernetes mounts the service account here by default. */
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** What is used of `@kubernetes/client-node` 1.x, whose types are there only when it is installed. */
+/** The part of `@kubernetes/client-node` 1.x that is used. The package is optional, and so are its types. */
 interface KubeConfig {
   readonly clusters: readonly Cluster[];
   readonly contexts: readonly { readonly user?: string }[];
@@ -36,9 +36,9 @@ interface Cluster {
   readonly proxyUrl?: string | null;
 }
 
-/** Stands in for the user that a context does not name. */
+/** The user of a context that names none. */
 const ANONYMOUS = { name: 'disgover: anonymous' };
-/** Of what a credential plugin prints. */
+/** The longest path or output of a credential plugin that an error quotes. */
 const MAX_CHARACTERS = 300;
 
 /** @throws DisgoverError `ERR_K8S_NOT_IN_CLUSTER`, `ERR_PACKAGE_MISSING`, `ERR_BAD_SOURCE`. */
@@ -73,7 +73,7 @@ async function ofServiceAccount(env: NodeJS.ProcessEnv, folder: string): Promise
       );
     }
   };
-  // The cluster's own network, which no proxy for the outside leads into.
+  // The API server is on the cluster's own network, which an outbound proxy cannot reach.
   return { server, hasCredentials: true, isNear: true, credentials };
 }
 
@@ -81,7 +81,7 @@ async function ofKubeconfig(path: string, context: string | undefined): Promise<
   const where = path === '' ? 'the kubeconfig' : `the kubeconfig ${quote(path, MAX_CHARACTERS)}`;
   let config: KubeConfig;
   try {
-    // Before the package, which takes seconds to load.
+    // Check the file first: the package takes seconds to load.
     if (path !== '') await access(path);
     config = await newKubeConfig();
     if (path === '') config.loadFromDefault();
@@ -110,7 +110,7 @@ async function ofKubeconfig(path: string, context: string | undefined): Promise<
         const said = quote(String(cause instanceof Error ? cause.message : cause).trim(), MAX_CHARACTERS);
         throw new DisgoverError('SOURCE_DENIED', `${where} gives no credentials: ${said}`, { cause });
       }
-      // The package makes an agent for each request. It is needed for the way through a proxy only; without one it would open a connection each time.
+      // The package creates an agent, and so a connection, per request. Only a proxy needs that agent.
       if (!proxyUrl) delete options.agent;
       return options;
     },
@@ -118,8 +118,8 @@ async function ofKubeconfig(path: string, context: string | undefined): Promise<
 }
 
 /**
- * The package refuses `http://` unless certificates go unchecked, though there are none to check. In a context without a user it also
- * forgets the authority of the cluster.
+ * Works around two differences from kubectl. The package refuses `http://` unless `skipTLSVerify` is set, and
+ * it drops the cluster's CA in a context without a user.
  */
 function readAsKubectl(config: KubeConfig): void {
   const clusters = config.clusters.map((cluster) =>

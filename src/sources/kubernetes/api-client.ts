@@ -1,4 +1,4 @@
-// The API server, over one connection: a document, or a stream of events, one JSON object a line.
+// A client of the Kubernetes API server. It reads documents and watch streams over one connection.
 
 import type { Agent, IncomingMessage } from 'node:http';
 import { DisgoverError, quote } from '../../base/errors.js';
@@ -7,14 +7,14 @@ import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import type { Access } from './access.js';
 
-/** Some 1,000 slices of 100 endpoints. */
+/** Enough for about 1,000 slices of 100 endpoints. */
 const MAX_LIST_BYTES = 32 * 1_024 * 1_024;
 /** One slice has at most 1,000 endpoints. */
 const MAX_EVENT_BYTES = 4 * 1_024 * 1_024;
 const MAX_STATUS_BYTES = 65_536;
-/** Credential plugins ask a cloud, and some of them a person. */
+/** Credential plugins call a cloud service, and some wait for a login. */
 const CREDENTIALS_MS = 30_000;
-/** Names the account, the verb and the namespace that a Role has to allow. */
+/** Long enough for a 403 message, which names the account, the verb and the namespace. */
 const MAX_MESSAGE_CHARACTERS = 300;
 
 export interface WatchEvent {
@@ -39,7 +39,10 @@ export class ApiClient {
     return parseJson(url, await readText(url, await this.#open(url), MAX_LIST_BYTES, this.#context));
   }
 
-  /** The events of a watch until it ends, breaks off, or has been silent for too long. @throws as `get`, when it does not even begin. */
+  /**
+   * Yields the events of a watch until it ends, breaks or is silent for `silenceMs`.
+   * @throws the errors of `get` if the watch cannot start.
+   */
   async *watch(path: string, silenceMs: number): AsyncGenerator<WatchEvent> {
     const { runtime, signal } = this.#context;
     const url = this.#url(path);
@@ -59,7 +62,7 @@ export class ApiClient {
         timer = listen();
       }
     } catch (fault) {
-      // A connection that breaks is the end of the watch, and no more.
+      // A broken connection only ends the watch.
       if (fault instanceof DisgoverError || signal.aborted) throw fault;
     } finally {
       timer.cancel();
@@ -121,10 +124,10 @@ export class ApiClient {
   }
 }
 
-/** What the resource version stands for is no longer kept: list again (410). */
+/** HTTP 410: the resource version has expired, and the client must list again. */
 export class Gone {}
 
-/** Of a Status, Kubernetes' own kind of answer. */
+/** Extracts the message of a Kubernetes `Status` object. */
 function messageOf(text: string): string {
   try {
     const { message } = JSON.parse(text) as { readonly message?: unknown };

@@ -1,4 +1,4 @@
-// List, then watch from where the list stands; when the watch ends, on from where it stood; when that is no longer kept, list again.
+// Lists the EndpointSlices, then watches them. A watch that ends is resumed; after a 410 the list is reread.
 
 import type { SourceContext } from '../../base/contracts/bootstrap-source.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -11,14 +11,14 @@ import { type EndpointSlice, Slices } from './slices.js';
 const GROUP = '/apis/discovery.k8s.io';
 /** The newest first. */
 const VERSIONS = ['v1', 'v1beta1'];
-/** After which the server ends a watch itself, so that a server that comes anew gets its share of them. */
+/** The server ends each watch after this time, which spreads the watches over new API servers. */
 const WATCH_S = 300;
-/** A watch that lasted for less counts as one that failed. */
+/** A shorter watch counts as a failure for the backoff. */
 const GOOD_WATCH_MS = 5_000;
 const FIRST_RETRY_MS = 100;
 const LAST_RETRY_MS = 30_000;
 
-/** The slices each time that they have changed. @throws what the client throws, when the server cannot even be asked. */
+/** Yields the slices after each change. @throws the errors of the client. */
 export async function* followSlices(
   client: ApiClient,
   { namespace, labelSelector, silenceMs }: ResolvedKubernetesOptions,

@@ -1,4 +1,4 @@
-// Seeds from Kubernetes: the EndpointSlices of a service, listed once and then watched. Node only.
+// Seeds from the EndpointSlices of a Kubernetes service. Node only.
 
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
 import { SeedNews } from '../seed-news.js';
@@ -12,11 +12,13 @@ export type { KubernetesOptions } from './options.js';
 const TIMEOUT_MS = 10_000;
 
 /**
- * The pods behind a service, or behind all services with certain labels, each by its own address: those that are ready in an order of chance; where none is,
- * those that are not. Changes are pushed by the API server (`discovery.k8s.io/v1`, or `v1beta1`), over one connection, which is opened
- * anew when it breaks or falls silent. Needs the verbs get, list and watch on `endpointslices`.
- * @throws DisgoverError `ERR_BAD_SOURCE`. Its seeds: `ERR_K8S_NOT_IN_CLUSTER`, `ERR_K8S_UNSUPPORTED`, `ERR_K8S_NO_PORT`, `ERR_PACKAGE_MISSING`,
- * `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`, `ERR_SOURCE_BAD_ANSWER`, `ERR_TLS_FAILED`.
+ * Seeds from the pods behind a service, or behind all services with certain labels. Ready pods are listed in
+ * random order; if none is ready, the others are listed. The source watches `discovery.k8s.io/v1` or
+ * `v1beta1` over one connection, and reconnects when it breaks or goes silent. It needs the verbs get, list
+ * and watch on `endpointslices`.
+ * @throws DisgoverError `ERR_BAD_SOURCE`. While it runs: `ERR_K8S_NOT_IN_CLUSTER`, `ERR_K8S_UNSUPPORTED`,
+ *   `ERR_K8S_NO_PORT`, `ERR_PACKAGE_MISSING`, `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`,
+ *   `ERR_SOURCE_BAD_ANSWER`, `ERR_TLS_FAILED`.
  */
 export function kubernetes(source: string | KubernetesOptions): BootstrapSource {
   const options = resolveKubernetesOptions(source);

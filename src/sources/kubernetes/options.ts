@@ -6,13 +6,15 @@ export interface KubernetesOptions {
   readonly namespace: string;
   /** The service whose EndpointSlices name the nodes. Either this or `selector`. */
   readonly service?: string;
-  /** A label selector over EndpointSlices, which have the labels of their services: `app=disgover,tier in (a,b)`. */
+  /** A label selector such as `app=disgover,tier in (a,b)`. Slices inherit the labels of their service. */
   readonly selector?: string;
-  /** The port of the seeds: its name in the slices, or its number. Default: the one named `disgover`, else the only one. */
+  /** The name or number of the seeds' port. Default: the port named `disgover`, or else the only one. */
   readonly port?: string | number;
-  /** Whether endpoints that are not ready are named, too, after those that are. Default: only where none is ready, as when all start at once. */
+  /** Whether to list unready endpoints after the ready ones. Default: only if none is ready. */
   readonly notReady?: boolean;
-  /** A kubeconfig file, read by `@kubernetes/client-node`; '' for where that looks by default. Default: the service account of the pod. */
+  /**
+   * A kubeconfig for `@kubernetes/client-node`, or '' for its default. Default: the pod's service account.
+   */
   readonly kubeconfig?: string;
   /** A context of the kubeconfig. Default: its current one. */
   readonly context?: string;
@@ -20,7 +22,7 @@ export interface KubernetesOptions {
   readonly server?: string;
   /** The scheme of the seeds: `tcp`, `ws`, `wss`. Default: that of the node's first transport. */
   readonly scheme?: string;
-  /** Silence after which a watch is opened anew; API servers say something each minute. Milliseconds, default 90000. */
+  /** The silence after which a watch is reopened. Servers send a bookmark each minute. Default 90000 ms. */
   readonly silenceMs?: number;
 }
 
@@ -28,9 +30,8 @@ export type ResolvedKubernetesOptions = Required<
   Pick<KubernetesOptions, 'namespace' | 'silenceMs' | 'notReady'>
 > &
   Pick<KubernetesOptions, 'port' | 'kubeconfig' | 'context' | 'server' | 'scheme'> & {
-    /** What the API server is asked for. */
     readonly labelSelector: string;
-    /** For people: `k8s default/disgover`. */
+    /** The name in logs: `k8s default/disgover`. */
     readonly title: string;
   };
 
@@ -47,7 +48,7 @@ const QUERY_NAMES = [
 ];
 const OPTION_NAMES = ['namespace', 'service', ...QUERY_NAMES];
 
-/** What Kubernetes calls a DNS label (RFC 1123), of which namespaces and services are named. */
+/** A DNS label (RFC 1123), the form of the names of namespaces and services. */
 const label = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
 /** @throws DisgoverError `ERR_BAD_SOURCE`. */

@@ -1,5 +1,5 @@
-// EndpointSlices as they are now, and the seeds in them. Seeds are the addresses of pods. The address of a service is none: each connection to it
-// may reach another pod.
+// The current EndpointSlices and the seeds in them. Seeds are pod addresses: a service address cannot be a
+// seed, because each connection to it may reach another pod.
 
 import { endpoint } from '../../base/address/host.js';
 import { canonicalIp } from '../../base/address/ip.js';
@@ -8,7 +8,7 @@ import { DisgoverError } from '../../base/errors.js';
 import { shuffled } from '../../base/runtime/random.js';
 import type { ResolvedKubernetesOptions } from './options.js';
 
-/** Of v1 and v1beta1 alike; what is used of it, none of it checked. */
+/** The fields that are used, the same in v1 and v1beta1. They are not validated yet. */
 export interface EndpointSlice {
   readonly metadata?: { readonly name?: unknown; readonly resourceVersion?: unknown };
   readonly endpoints?: unknown;
@@ -54,8 +54,8 @@ export class Slices {
   }
 
   /**
-   * Those that are ready in an order of chance, then those that are not, where these count. What ends is left out.
-   * @throws DisgoverError `ERR_K8S_NO_PORT` when there are endpoints, and no port.
+   * Returns the ready endpoints in random order, then the unready ones if wanted. Skips terminating pods.
+   * @throws DisgoverError `ERR_K8S_NO_PORT` if there are endpoints but no matching port.
    */
   seeds(
     { port, notReady }: Pick<ResolvedKubernetesOptions, 'port' | 'notReady'>,
@@ -71,7 +71,7 @@ export class Slices {
       if (found === undefined) continue;
       for (const { addresses, conditions } of endpointsOf(slice)) {
         if (conditions?.terminating === true || !Array.isArray(addresses)) continue;
-        // A condition that is not told counts as met.
+        // A missing condition means ready.
         const state = conditions?.ready === false ? seeds.notReady : seeds.ready;
         for (const address of addresses) {
           const host = typeof address === 'string' ? canonicalIp(address) : undefined;
@@ -113,7 +113,7 @@ function portOf({ ports }: EndpointSlice, wanted: string | number | undefined): 
   return typeof found === 'number' ? found : undefined;
 }
 
-/** The objects in what should be an array; `null` stands for an empty one. */
+/** Returns the objects of an array, or none if the value is not an array. */
 function listOf<Item extends object>(value: unknown): readonly Item[] {
   return Array.isArray(value)
     ? value.filter((item): item is Item => typeof item === 'object' && item !== null)

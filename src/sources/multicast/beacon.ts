@@ -1,4 +1,4 @@
-// Announces this node, asks for other nodes, answers their questions, and keeps what it hears.
+// Announces this node to the multicast group, sends and answers queries, and records the nodes it hears.
 
 import type { Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
@@ -15,16 +15,16 @@ import { SecondCounts } from './second-counts.js';
 const FIRST_WAIT_MS = 250;
 const INTERFACES_MS = 1_000;
 const JITTER_SHARE = 0.2;
-/** Announcements that may be lost in a row. */
+/** The lifetime of an announcement, in intervals. It survives two lost announcements. */
 const LIFE_INTERVALS = 3.5;
-/** Packets a second that one sender is listened to for, and answers a second that we give. */
+/** Rate limits: packets accepted from each sender, and answers sent in total. */
 const MAX_HEARD_A_SECOND = 20;
 const MAX_ANSWERS_A_SECOND = 20;
-/** Senders that are told apart within a second. */
+/** The senders that the rate limit tracks in one second. */
 const MAX_SENDERS = 256;
-/** A clock that is set back by less is caught up with: others pass over packets that are older than the last. */
+/** Receivers ignore packets older than the last, so timestamps keep rising over a clock step this small. */
 const MAX_AHEAD_MS = 60_000;
-/** Within which those that had no answer hear us together. */
+/** Queries above the rate limit are answered by one announcement within this time. */
 const SOON_MS = 1_000;
 
 export class Beacon {
@@ -77,7 +77,7 @@ export class Beacon {
     this.#hasNews = false;
   }
 
-  /** Says goodbye, and lets go of everything. */
+  /** Sends a goodbye and closes the sockets. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
@@ -87,7 +87,7 @@ export class Beacon {
     await this.#sockets?.close();
   }
 
-  /** A node that hears no other asks, and soon asks again, since packets get lost. A node that hears others only announces itself. */
+  /** A node that hears no other node also queries, with exponential backoff because packets get lost. */
   #announce(): void {
     const { intervalMs } = this.#target;
     const isAlone = this.seeds().length === 0;
@@ -103,7 +103,9 @@ export class Beacon {
     this.#timer = this.#node.runtime.setTimer(ms, () => this.#announce());
   }
 
-  /** Systems do not tell: looked at every second. Where something has changed, and when the contact has, all hear it at once. */
+  /**
+   * Polls the interfaces, since there is no event for them. Announces at once if they or the contact changed.
+   */
   #watchInterfaces(): void {
     this.#interfacesTimer = this.#node.runtime.setTimer(INTERFACES_MS, async () => {
       const hasChanged = await this.#sockets?.refresh();
@@ -122,7 +124,7 @@ export class Beacon {
 
   #onPacket(bytes: Buffer, from: Sender): void {
     const now = this.#now();
-    // Many processes of this machine may be nodes; they have an address in common.
+    // Nodes on this machine share an address, so the port tells them apart.
     const sender = from.isLocal ? `${from.address} ${from.port}` : from.address;
     if (!this.#packets.take(sender, now)) return;
     const packet = decodePacket(bytes, this.#node, wallClock(this.#node.runtime));
@@ -133,7 +135,7 @@ export class Beacon {
     if (packet.asks && id !== ownId) this.#answer(bytes.length, from, now);
   }
 
-  /** An answer is never longer than its question, since the sender's address may be forged. Many questions at once get one answer to all. */
+  /** An answer is never longer than its query, because the sender's address may be forged. */
   #answer(mostBytes: number, to: Sender, now: number): void {
     if (!this.#answers.take('', now)) {
       if (!this.#isSoon) this.#announceAfter(randomFraction(this.#node.runtime) * SOON_MS);

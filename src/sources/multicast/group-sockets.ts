@@ -1,5 +1,6 @@
-// The sockets of a group: one that hears what is said to all at the common port, and for each interface one that speaks, at a port
-// of its own, where answers come in: at the common port, of the processes of one machine only the last would hear them.
+// The UDP sockets of a multicast group. One listens on the shared port. Each interface has another one on a
+// port of its own, which sends and receives answers: on the shared port, only one process of a machine would
+// get a unicast answer.
 
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
@@ -16,7 +17,7 @@ import {
 } from './interfaces.js';
 import type { MulticastTarget } from './options.js';
 
-/** Packets stay on the wire. */
+/** Packets do not cross routers. */
 const HOPS = 1;
 
 interface Mouth extends Interface {
@@ -26,7 +27,7 @@ interface Mouth extends Interface {
 export interface Sender {
   readonly address: string;
   readonly port: number;
-  /** On this machine. */
+  /** Whether the sender is on this machine. */
   readonly isLocal: boolean;
 }
 
@@ -36,9 +37,9 @@ export class GroupSockets {
   readonly #target: MulticastTarget;
   readonly #onPacket: OnPacket;
   readonly #ear: Socket;
-  // Bounded by the interfaces there are, and their ceiling.
+  // Bounded by MAX_INTERFACES.
   #mouths: readonly Mouth[] = [];
-  // As of the last refresh: a flood of packets is not to make the system look them up for each.
+  // This machine's addresses, cached so that a flood of packets causes no system calls.
   #own: ReadonlySet<string> = new Set();
   #isClosed = false;
 
@@ -73,7 +74,7 @@ export class GroupSockets {
     );
   }
 
-  /** Takes up interfaces that have come, and lets go of those that are gone. Whether there were any. */
+  /** Opens sockets for new interfaces and closes those of removed ones. Returns whether anything changed. */
   async refresh(): Promise<boolean> {
     this.#own = ownAddresses();
     const { family, interface: wanted, isBroadcast, address } = this.#target;
@@ -94,7 +95,7 @@ export class GroupSockets {
     return gone.length > 0 || ready.length > 0;
   }
 
-  /** Sends the packet to the group; resolves when it has left. A packet that cannot be sent is lost, as packets are. */
+  /** Sends the packet to the group on every interface. Send errors count as packet loss. */
   async tellAll(packet: Buffer): Promise<void> {
     const { address, port, isBroadcast } = this.#target;
     await Promise.all(
@@ -105,7 +106,7 @@ export class GroupSockets {
     );
   }
 
-  /** Sends the packet to one host, on the interface whose wire it is on. */
+  /** Sends the packet to one host, through the interface of its subnet. */
   async tell(packet: Buffer, { address, port }: Sender): Promise<void> {
     const mouth = wireOf(address, this.#mouths);
     if (mouth !== undefined) await sent(mouth.socket, packet, port, address);
@@ -128,13 +129,13 @@ export class GroupSockets {
       else {
         socket.setMulticastInterface(one.handle);
         socket.setMulticastTTL(HOPS);
-        // Other processes of this machine hear it, too.
+        // Other processes on this machine must receive the packets too.
         socket.setMulticastLoopback(true);
         this.#join(one);
       }
       return { ...one, socket };
     } catch {
-      // An interface that is on its way up or down; it is looked at again.
+      // The interface is going up or down. The next refresh tries again.
       socket.close();
       return undefined;
     }
@@ -144,7 +145,7 @@ export class GroupSockets {
     try {
       this.#ear.addMembership(this.#target.address, one.handle);
     } catch (fault) {
-      // It came back before its end was seen.
+      // The interface went down and up between two refreshes, and is still a member.
       if ((fault as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw fault;
     }
   }
@@ -153,7 +154,7 @@ export class GroupSockets {
     try {
       if (!this.#target.isBroadcast) this.#ear.dropMembership(this.#target.address, one.handle);
     } catch {
-      // The system has done so with the interface.
+      // The membership ended with the interface.
     }
   }
 

@@ -1,4 +1,4 @@
-// The nodes that were heard: until when their packets hold, and the time of the latest, so that older packets are ignored.
+// The nodes heard on the network, each with its expiry and the timestamp of its latest packet.
 
 import { parseIp } from '../../base/address/ip.js';
 import { rangeOf, type Scope } from '../../base/address/ranges.js';
@@ -8,26 +8,25 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Packet } from './packet.js';
 
 interface Entry {
-  /** `undefined`: the node has said goodbye. It is remembered so that an old packet does not bring it back. */
+  /** `undefined` after a goodbye. This tombstone keeps an old packet from bringing the node back. */
   readonly seed: Seed | undefined;
   readonly time: number;
   readonly expiresAt: number;
 }
 
-/** A wire where more nodes are heard has seeds enough. */
 const MAX_HEARD = 256;
 const MAX_LIFETIME_S = 300;
 const GOODBYE_REMEMBERED_MS = 300_000;
-/** Of what strangers name, nothing is dialled where other services live. */
+/** Announcements are untrusted, so privileged ports are never dialled. */
 const FIRST_PORT = 1_024;
-/** Where nodes may be: not where only a link, all of it, or a cloud's own services answer. */
+/** Excludes link-local, multicast and cloud metadata addresses. */
 const places: ReadonlySet<Scope> = new Set(['private', 'public', 'reserved']);
 
 export class Heard {
   // Bounded by MAX_HEARD; entries leave when they expire.
   readonly #entries = new Map<string, Entry>();
 
-  /** Whether the seeds have changed. `isLocal`: it was said on this machine, whose loopback addresses are ours as well. */
+  /** Returns whether the seeds changed. Loopback addresses count only if the sender `isLocal`. */
   take({ body, lifetime, time }: Packet, ownId: string, isLocal: boolean, now: number): boolean {
     const { id, transport } = contactOf(body) ?? {};
     if (id === undefined || id === ownId) return false;
@@ -43,13 +42,12 @@ export class Heard {
     return JSON.stringify(seed) !== JSON.stringify(before?.seed);
   }
 
-  /** The last heard first. */
+  /** The most recently heard node comes first. */
   seeds(now: number): Seed[] {
     this.#expire(now);
     return [...this.#entries.values()].flatMap(({ seed }) => (seed === undefined ? [] : [seed])).reverse();
   }
 
-  /** When the first of them expires. */
   get nextExpiry(): number {
     return Math.min(...[...this.#entries.values()].map(({ expiresAt }) => expiresAt));
   }
@@ -59,7 +57,7 @@ export class Heard {
   }
 }
 
-/** The contact in a packet, when its id and addresses are well-formed. Any host on the wire may have written it. */
+/** Returns the contact of a packet if it is well-formed. Any host on the network may have sent it. */
 function contactOf(body: unknown): EncodedContact['contact'] | undefined {
   if (typeof body !== 'object' || body === null) return undefined;
   const { id, transport } = body as { readonly id?: unknown; readonly transport?: unknown };

@@ -1,4 +1,4 @@
-// Seeds that are heard on the local network, by UDP multicast or broadcast. Node only.
+// Seeds from UDP multicast or broadcast on the local network. Node only.
 
 import { endpoint } from '../../base/address/host.js';
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
@@ -8,16 +8,17 @@ import { type MulticastOptions, resolveTarget } from './options.js';
 
 export type { MulticastOptions } from './options.js';
 
-/** The time for first answers, before the source names an empty list. */
+/** The wait for first answers before the source reports an empty list. */
 const FIRST_ANSWERS_MS = 300;
 const NOBODY =
   'no other node is heard: check that all have the same address, port, group and secret, and that the network passes multicast';
 
 /**
- * The nodes of the group that are heard. Each announces its address when it starts, when its addresses or interfaces change, and every `intervalMs`.
- * It answers questions, and says goodbye. Packets stay on the wire. In a group with a secret they are sealed with it, and expire. Without a secret
- * they are believed as far as seeds are: the node at the address has to prove its id.
- * @throws DisgoverError `ERR_BAD_SOURCE`, `ERR_BAD_MULTICAST_GROUP`. Its seeds: `ERR_MULTICAST_FAILED`.
+ * Seeds from the nodes of the same group on the local network. A node announces itself at start, when its
+ * addresses or interfaces change, and every `intervalMs`. It answers queries and says goodbye. Packets do not
+ * cross routers. In a group with a secret they are authenticated and expire. Otherwise they are trusted like
+ * any seed: the node at the address must prove its id.
+ * @throws DisgoverError `ERR_BAD_SOURCE`, `ERR_BAD_MULTICAST_GROUP`. While it runs: `ERR_MULTICAST_FAILED`.
  */
 export function multicast(source: string | MulticastOptions): BootstrapSource {
   const target = resolveTarget(source);

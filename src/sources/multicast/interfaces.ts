@@ -1,4 +1,4 @@
-// The interfaces on which packets of the group are sent, and the networks on their wires.
+// The network interfaces that multicast uses, and their subnets.
 
 import { networkInterfaces } from 'node:os';
 import { type Cidr, holds, masked } from '../../base/address/cidr.js';
@@ -8,20 +8,23 @@ export type Family = 'IPv4' | 'IPv6';
 
 export interface Interface {
   readonly name: string;
-  /** Its address of the family; of several, the first. */
+  /** The interface's first address of the family. */
   readonly address: string;
-  /** What tells it apart for sockets: its address, or, of IPv6, its name as a zone. */
+  /** How socket calls name the interface: by its address for IPv4, by its zone for IPv6. */
   readonly handle: string;
-  /** What lies on its wire. */
+  /** The subnets of the interface. */
   readonly blocks: readonly Cidr[];
 }
 
-/** A machine with more (one for each of its containers) names the one that it means. */
+/** On a machine with more interfaces, such as a container host, the user has to name one. */
 const MAX_INTERFACES = 16;
-/** Smaller networks have no address of broadcast (RFC 3021). */
+/** Smaller subnets have no broadcast address (RFC 3021). */
 const MAX_BROADCAST_BITS = 30;
 
-/** Those that are up, or the one of this name or address. Without a network, the machine's own loopback: its processes find each other. */
+/**
+ * Returns the interface of the wanted name or address, or else all that are up. Falls back to loopback, so
+ * that the processes of an offline machine find each other.
+ */
 export function interfacesOf(family: Family, wanted: string | undefined): readonly Interface[] {
   const all = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) => {
     const ofFamily = addresses.filter((one) => one.family === family);
@@ -38,7 +41,7 @@ export function interfacesOf(family: Family, wanted: string | undefined): readon
   return (external.length > 0 ? external : all).slice(0, MAX_INTERFACES);
 }
 
-/** Those in whose network the address means every host: 255.255.255.255 in each, the last address of a network there (RFC 919). */
+/** Returns the interfaces on which `address` is a broadcast address (RFC 919). */
 export function whereBroadcast(address: string, interfaces: readonly Interface[]): readonly Interface[] {
   const bytes = parseIp(address);
   if (bytes === undefined || bytes.every((byte) => byte === 255)) return interfaces;
@@ -61,14 +64,13 @@ export function interfaceNames(): string {
   return Object.keys(networkInterfaces()).join(', ');
 }
 
-/** The addresses of this machine. */
 export function ownAddresses(): ReadonlySet<string> {
   return new Set(
     Object.values(networkInterfaces()).flatMap((ones = []) => ones.map(({ address }) => address)),
   );
 }
 
-/** The interface on whose wire an address lies; what comes from beyond a router is not listened to. */
+/** Returns the interface whose subnet holds the address. There is none for a host beyond a router. */
 export function wireOf<Of extends Interface>(address: string, interfaces: readonly Of[]): Of | undefined {
   const [host = '', zone] = address.split('%');
   const bytes = parseIp(host);

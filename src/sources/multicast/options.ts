@@ -7,15 +7,17 @@ import type { Family } from './interfaces.js';
 
 export interface MulticastOptions {
   /**
-   * A multicast group (239.0.0.0/8 or ff02::/16 are for such uses), or a broadcast address of IPv4: 255.255.255.255, or the last
-   * address of a network of this machine.
+   * A multicast group, best in 239.0.0.0/8 or ff02::/16, or an IPv4 broadcast address: 255.255.255.255 or the
+   * last address of a local subnet.
    */
   readonly address: string;
-  /** The UDP port that all share. */
+  /** The UDP port that all nodes share. */
   readonly port: number;
-  /** The interface to speak on, by name or by one of its addresses. Default: all that are up, but for loopback. */
+  /** The interface to use, by name or address. Default: all that are up, except loopback. */
   readonly interface?: string;
-  /** Time between two announcements, give or take a fifth; one that is not heard for three and a half of them is forgotten. Milliseconds, default 30000. */
+  /**
+   * The time between announcements, ±20 %. A node expires after 3.5 intervals. Milliseconds, default 30000.
+   */
   readonly intervalMs?: number;
 }
 
@@ -38,7 +40,7 @@ export function resolveTarget(source: string | MulticastOptions): MulticastTarge
   const { address, interface: wanted, intervalMs = 30_000 } = given;
   const bytes = typeof address === 'string' ? parseIp(address) : undefined;
   const scope = bytes === undefined ? undefined : rangeOf(bytes).scope;
-  // Whether it is the last address of a network is for the interfaces to say, which may come later. No network has less than four addresses.
+  // The last address of a subnet ends in two set bits. The exact check needs the interfaces and comes later.
   const mayBeLast = bytes?.length === 4 && scope !== 'multicast' && ((bytes[3] ?? 0) & 3) === 3;
   const isBroadcast = scope === 'broadcast' || mayBeLast;
   if (bytes === undefined || (scope !== 'multicast' && !isBroadcast)) {

@@ -9,7 +9,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
 
-/** Passes every network unbroken, and is longer than any answer. */
+/** Queries are padded to this size, which avoids fragmentation and exceeds every answer. */
 const ASKING_BYTES = 1_024;
 const MAGIC = Buffer.from('DGMC');
 const VERSION = 1;
@@ -18,17 +18,17 @@ const SEAL_BYTES = 32;
 const GROUP_BYTES = 16;
 const ASKS = 1;
 const SEALED = 2;
-/** By how much the clocks of members may differ, and so how long a packet that was recorded may be of use. */
+/** The allowed clock skew between nodes. It also limits how long a recorded packet can be replayed. */
 const MAX_SKEW_MS = 300_000;
 
 const at = { version: 4, flags: 5, lifetime: 6, time: 8, group: 24, length: 40 } as const;
 
 export interface Packet {
-  /** 0: it says goodbye. Seconds. */
+  /** Seconds; 0 means goodbye. */
   readonly lifetime: number;
-  /** The sender's clock, always later than in its packets before. Milliseconds since the epoch. */
+  /** The sender's clock, strictly increasing. Milliseconds since the epoch. */
   readonly time: number;
-  /** Wants to hear of others at once. */
+  /** Whether the packet is a query, which other nodes answer at once. */
   readonly asks: boolean;
   /** The contact as it was sent, unchecked. */
   readonly body: unknown;
@@ -36,7 +36,7 @@ export interface Packet {
 
 type Sealing = Pick<SourceContext, 'group' | 'seal'>;
 
-/** `undefined` for a contact too long to be announced. */
+/** Returns `undefined` if the contact is too long for a packet. */
 export function encodePacket(
   packet: Packet & { readonly body: ContactInput },
   { group, seal }: Sealing,
@@ -60,7 +60,7 @@ export function encodePacket(
   return packet.asks ? bytes : bytes.subarray(0, end + (seal32 === undefined ? 0 : SEAL_BYTES));
 }
 
-/** What a member of this group has said; `undefined` for everything else. Cheap checks come first. */
+/** Returns `undefined` unless the packet is valid and from this group. Cheap checks come first. */
 export function decodePacket(bytes: Buffer, { group, seal }: Sealing, now: number): Packet | undefined {
   if (bytes.length < HEAD_BYTES || bytes.length > ASKING_BYTES) return undefined;
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC) || bytes[at.version] !== VERSION) return undefined;
@@ -82,7 +82,7 @@ export function decodePacket(bytes: Buffer, { group, seal }: Sealing, now: numbe
   return { lifetime: bytes.readUInt16BE(at.lifetime), time, asks: (flags & ASKS) !== 0, body };
 }
 
-/** Other groups on the wire learn that there is a group, and not its name. */
+/** The name is hashed so that other hosts on the network do not learn it. */
 function tagOf(group: string): Buffer {
   return createHash('sha256').update(`disgover multicast\0${group}`).digest().subarray(0, GROUP_BYTES);
 }

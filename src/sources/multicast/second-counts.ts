@@ -1,11 +1,11 @@
-// So many a second and sender, and no more.
+// A rate limiter with a fixed window of one second per sender.
 
 const SECOND_MS = 1_000;
 
 export class SecondCounts {
   readonly #most: number;
   readonly #mostSenders: number;
-  // Bounded by #mostSenders; empty again each second.
+  // Bounded by #maxSenders, and cleared each second.
   readonly #counts = new Map<string, number>();
   #since = 0;
 
@@ -14,7 +14,7 @@ export class SecondCounts {
     this.#mostSenders = mostSenders;
   }
 
-  /** Whether the sender has one left. */
+  /** Counts one event. Returns false if the sender is over its limit. */
   take(sender: string, now: number): boolean {
     if (now - this.#since >= SECOND_MS) {
       this.#counts.clear();

@@ -1,4 +1,4 @@
-// Seeds from another registry over HTTP: the contacts that an agent lists. Node only.
+// Seeds from a registry over HTTP, such as the contact list of an agent. Node only.
 
 import type { BootstrapSource, Seed } from '../../base/contracts/bootstrap-source.js';
 import { checkNotEmpty, DisgoverError, quote } from '../../base/errors.js';
@@ -14,15 +14,15 @@ import { SeedNews } from '../seed-news.js';
 import { badSource, checkInteger } from '../source-url.js';
 
 export interface RegistryOptions {
-  /** What answers with the contacts: `http://127.0.0.1:8642/v1/contacts`. Its query, if any, is the registry's own. */
+  /** The URL of the list: `http://127.0.0.1:8642/v1/contacts`. Its query is passed on unchanged. */
   readonly url: string;
-  /** Time between two questions, give or take a tenth. Milliseconds, default 10000, at least 500. */
+  /** The polling interval, ±10 %. Milliseconds, from 500, default 10000. */
   readonly intervalMs?: number;
-  /** For the head of an answer, and for its body. Milliseconds, default 5000. */
+  /** Applies once to the response headers and once to the body. Milliseconds, default 5000. */
   readonly timeoutMs?: number;
-  /** A file that holds a bearer token; read for each question. */
+  /** A file that holds a bearer token. It is read for each request. */
   readonly tokenFile?: string;
-  /** A file that holds the certificate of the authority to be trusted, in PEM. Default: those of the system. */
+  /** A PEM file with the certificate of the authority to trust. Default: the system's authorities. */
   readonly caFile?: string;
 }
 
@@ -33,10 +33,10 @@ const JITTER_SHARE = 0.1;
 const NOBODY = 'the registry answers with an empty list: check its path, and that nodes are entered there';
 
 /**
- * The contacts that a URL lists, asked for again and again, with `If-None-Match` where it gives an ETag. It answers JSON: `{ "contacts": [ … ] }`, or the
- * array alone, of contacts or addresses.
- * @throws DisgoverError `ERR_BAD_SOURCE`. Its seeds: `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`, `ERR_SOURCE_BAD_ANSWER`, `ERR_TLS_FAILED`,
- * `ERR_KEY_FILE_UNREADABLE`.
+ * Polls a URL for seeds, with `If-None-Match` if the server sends an ETag. The response is JSON: an array of
+ * contacts or addresses, alone or as `{ "contacts": [ … ] }`.
+ * @throws DisgoverError `ERR_BAD_SOURCE`. While it runs: `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`,
+ *   `ERR_SOURCE_BAD_ANSWER`, `ERR_TLS_FAILED`, `ERR_KEY_FILE_UNREADABLE`.
  */
 export function registry(source: string | RegistryOptions): BootstrapSource {
   const given = typeof source === 'string' ? { url: source } : source;
@@ -72,7 +72,7 @@ export function registry(source: string | RegistryOptions): BootstrapSource {
   };
 }
 
-/** `undefined`: what was read last still stands. */
+/** Returns `undefined` if the list has not changed. */
 async function read(
   url: URL,
   options: HttpOptions,
@@ -123,7 +123,7 @@ async function readToken(path: string): Promise<string> {
   throw new DisgoverError('KEY_FILE_UNREADABLE', `tokenFile: ${quote(path)} holds no token`);
 }
 
-/** Node takes an empty text for no option, and trusts the authorities of the system. */
+/** Refuses an empty file: Node would ignore the option and trust the system's authorities. */
 async function readAuthority(path: string): Promise<string> {
   const pem = pemOf(await readFileBytes(path, 'KEY_FILE_UNREADABLE'));
   if (pem !== '') return pem;

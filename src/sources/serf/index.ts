@@ -1,4 +1,4 @@
-// Seeds from a Serf cluster: its members that are alive, through the RPC of one of its agents. Node only.
+// Seeds from the live members of a Serf cluster, through the RPC port of one agent. Node only.
 
 import { endpoint } from '../../base/address/host.js';
 import { printIp, unmappedIp } from '../../base/address/ip.js';
@@ -15,14 +15,15 @@ export type { SerfOptions } from './options.js';
 
 const RPC_VERSION = 1;
 const EVENTS = 'member-join,member-leave,member-failed,member-update,member-reap';
-/** Asked again without an event, too: a connection that died in silence is found out so. */
+/** The members are also polled, which detects a connection that died silently. */
 const REFRESH_MS = 60_000;
 const NOBODY = 'no member that is alive has the tags that are asked for: serf members';
 
 /**
- * The members of a Serf cluster that are alive, each at its address and the port that its tag names. The agent tells of members that come and go, and is
- * then asked for all of them.
- * @throws DisgoverError `ERR_BAD_SOURCE`. Its seeds: `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`, `ERR_SOURCE_BAD_ANSWER`.
+ * Seeds from the live members of a Serf cluster, each with the port in its tag. The list is read again after
+ * every membership event.
+ * @throws DisgoverError `ERR_BAD_SOURCE`. While it runs: `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`,
+ *   `ERR_SOURCE_BAD_ANSWER`.
  */
 export function serf(source: string | SerfOptions): BootstrapSource {
   const options = resolveSerfOptions(source);
@@ -45,7 +46,7 @@ export function serf(source: string | SerfOptions): BootstrapSource {
   };
 }
 
-/** The members each time that they have changed, until the signal aborts or the connection is lost. */
+/** Yields the members after each change, until the signal aborts or the connection is lost. */
 async function* follow(
   rpc: SerfRpc,
   options: ResolvedSerfOptions,
@@ -53,7 +54,7 @@ async function* follow(
   signal: AbortSignal,
 ): AsyncGenerator<SeedUpdate> {
   const news = new SeedNews();
-  // What happens while the members are being asked for, and used, is not to be missed.
+  // Remembers an event that arrives while the list is being read or yielded.
   let hasEvent = false;
   let wake = () => {};
   rpc.onEvent = () => {
@@ -117,7 +118,7 @@ async function membersOf(
   return { seeds: shuffled(runtime, seeds), faults };
 }
 
-/** An agent that cannot read an expression writes so into its log, and ends the connection. */
+/** Serf answers an invalid regular expression by logging it and closing the connection. */
 function badTags(tags: Readonly<Record<string, string>>, cause: unknown): DisgoverError {
   const shown = Object.entries(tags).map(([name, value]) => quote(`${name}=${value}`));
   return new DisgoverError(

@@ -4,17 +4,17 @@ import { checkOptionNames } from '../../base/option-names.js';
 import { badSource, checkInteger, checkScheme, parseSourceUrl } from '../source-url.js';
 
 export interface SerfOptions {
-  /** Of the RPC of one agent, which knows all members. Default `127.0.0.1`. */
+  /** The RPC host of any Serf agent. Default `127.0.0.1`. */
   readonly host?: string;
-  /** Of the same. Default 7373. */
+  /** The agent's RPC port. Default 7373. */
   readonly port?: number;
   /** `rpc_auth` in the configuration file of the agent. */
   readonly authKey?: string;
-  /** The tag of members that says where their node listens, `-tag disgover=6742`. Default `disgover`. */
+  /** The member tag that holds the node's port, as in `-tag disgover=6742`. Default `disgover`. */
   readonly portTag?: string;
-  /** Where the nodes of all members listen, in place of a tag. */
+  /** One port for the nodes of all members, instead of a tag. */
   readonly nodePort?: number;
-  /** Other tags that members must have, with regular expressions that their values must match whole: `{ role: 'web' }`. */
+  /** Required tags, each with a regular expression for its whole value: `{ role: 'web' }`. */
   readonly tags?: Readonly<Record<string, string>>;
   /** The scheme of the seeds: `tcp`, `ws`, `wss`. Default: that of the node's first transport. */
   readonly scheme?: string;

@@ -1,5 +1,5 @@
-// Serf's RPC: a header and mostly a body each way, MessagePack one after the other on a TCP connection, replies and events told apart
-// by the number of the request that they belong to.
+// A client of Serf's RPC: MessagePack over TCP. A message is a header and usually a body. The sequence number
+// in the header ties replies and events to their request.
 
 import { connect, type Socket } from 'node:net';
 import { endpoint } from '../../base/address/host.js';
@@ -18,7 +18,7 @@ interface Pending {
 }
 
 const TIMEOUT_MS = 5_000;
-/** The members of a very large cluster. */
+/** The largest message: enough for the members of a very large cluster. */
 const MAX_BYTES = 16 * 1_024 * 1_024;
 const KEEP_ALIVE_MS = 30_000;
 
@@ -26,12 +26,12 @@ export class SerfRpc {
   readonly #runtime: Runtime;
   readonly #socket: Socket;
   readonly #where: string;
-  // Bounded by what is asked: one request at a time.
+  // Bounded: the source sends one request at a time.
   readonly #pending = new Map<number, Pending>();
   readonly #decoder = new Decoder();
-  /** Of the message that is being received. */
+  /** The bytes received of the current message. */
   #bytes = 0;
-  /** The number in the header that was read last, when its body is still to come. */
+  /** The sequence number of a header whose body is still to come. */
   #bodyOf: number | undefined;
   #seq = 0;
   #stream: number | undefined;
@@ -55,7 +55,7 @@ export class SerfRpc {
     this.#socket.on('close', () => this.#fail('SOURCE_UNREACHABLE', 'the connection ended'));
   }
 
-  /** @throws DisgoverError `ERR_SOURCE_UNREACHABLE`; the signal's reason. */
+  /** @throws DisgoverError `ERR_SOURCE_UNREACHABLE`; the abort reason. */
   static open(host: string, port: number, runtime: Runtime, signal: AbortSignal): Promise<SerfRpc> {
     const where = endpoint(host, port);
     signal.throwIfAborted();
@@ -81,12 +81,12 @@ export class SerfRpc {
     });
   }
 
-  /** Whether it was the agent that ended the connection, in an orderly way. */
+  /** Whether the agent closed the connection cleanly. */
   get hasEnded(): boolean {
     return this.#hasEnded;
   }
 
-  /** Why the connection is lost. */
+  /** Why the connection was lost. */
   get fault(): DisgoverError | undefined {
     return this.#fault;
   }
@@ -96,14 +96,14 @@ export class SerfRpc {
     await this.#ask(command, body, false);
   }
 
-  /** The body of the answer. @throws as `order`. */
+  /** Like `order`, for a command whose reply has a body. */
   async ask(command: string, body: Encodable): Promise<Body> {
     return (await this.#ask(command, body, true)) as Body;
   }
 
-  /** Has `onEvent` called at each event of these types. @throws as `order`. */
+  /** Subscribes `onEvent` to events of these types. */
   async listen(types: string): Promise<void> {
-    // Known before the answer comes: events may come along with it.
+    // Set before the reply, because events may arrive in the same chunk.
     this.#stream = this.#seq + 1;
     await this.order('stream', { Type: types });
   }
@@ -112,7 +112,7 @@ export class SerfRpc {
     this.#socket.destroy();
   }
 
-  /** Nothing that has answered once listens at a wrong port. */
+  /** A server that has answered once is on the right port. */
   get #portHint(): string {
     return this.#hasAnswered ? '' : ': check that the port is that of -rpc-addr, 7373 by default';
   }
@@ -175,7 +175,7 @@ export class SerfRpc {
     else this.#onMessage(seq, undefined);
   }
 
-  /** An answer, or an event of the stream. */
+  /** Handles a reply or an event. */
   #onMessage(seq: number, body: Body | undefined): void {
     this.#bodyOf = undefined;
     this.#bytes = 0;

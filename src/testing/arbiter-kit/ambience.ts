@@ -1,14 +1,12 @@
-// Stands in for the system's clock and chance while an arbiter runs, so that a decision that depends on either shows, and a run
-// can be repeated.
+// Replaces `Date` and `Math.random` while an arbiter runs, to expose their use and to make runs repeatable.
 
 export interface Ambience {
-  /** Milliseconds since the Unix epoch, as `Date` tells them. */
+  /** The value of `Date.now()`. */
   readonly now: number;
-  /** As `Math.random`. */
   readonly random: () => number;
 }
 
-/** `run` must be synchronous: the system's own clock and chance are back when it ends. */
+/** `run` must be synchronous: `Date` and `Math.random` are restored when it returns. */
 export function within<Result>({ now, random }: Ambience, run: () => Result): Result {
   const SystemDate = globalThis.Date;
   const systemRandom = Math.random;

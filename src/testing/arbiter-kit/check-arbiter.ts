@@ -1,4 +1,4 @@
-// `checkArbiter`: an arbiter against the laws that let nodes agree.
+// `checkArbiter` tests an arbiter against the laws that make nodes converge.
 
 import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbiter.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
@@ -12,15 +12,15 @@ import { Subject } from './subject.js';
 
 export interface ArbiterCheckOptions {
   /**
-   * Contacts as your application registers them: the ones that are tried resemble them. Give several where fields may be missing, or
-   * where only certain texts mean something. Default: guessed from the fields that the arbiter reads.
+   * Contacts like those that your application registers; the generated contacts resemble them. Give several
+   * if fields are optional or only certain strings are valid. Default: guessed from what the arbiter reads.
    */
   readonly samples?: readonly ContactInput[];
-  /** Of all chance: the same seed tries the same contacts. An integer from 0, default 1. */
+  /** The same seed generates the same contacts. An integer from 0, default 1. */
   readonly seed?: number;
   /** How many sets of three contacts are tried. Default 200. */
   readonly runs?: number;
-  /** No further set is tried after so many milliseconds. Default 10,000. */
+  /** The time limit of the search. Milliseconds, default 10,000. */
   readonly timeMs?: number;
   /** Notes count as broken laws. Default false. */
   readonly strict?: boolean;
@@ -30,15 +30,15 @@ const OPTIONS = ['samples', 'seed', 'runs', 'timeMs', 'strict'];
 const MAX_MS = 3_600_000;
 
 /**
- * Tries an arbiter on contacts, and reports which laws it breaks, each with the smallest contacts that were found to break it.
- * `arbiter`: the function, or what a module returns, `vectorClock()`: then contacts are filled in by its `arbiterDefaults`.
+ * Tests an arbiter on generated contacts, and reports each broken law with a minimal counterexample.
+ * `arbiter` is the function, or an object such as `vectorClock()`, whose `arbiterDefaults` then fills in the
+ * contacts. `Date` and `Math.random` are replaced while the arbiter runs. The laws:
+ * - *total*, *closed*, *repeatable*: any two contacts give a contact of the same id, always the same one.
+ * - *idempotent*, *commutative*, *associative*: repetition, order and grouping make no difference.
+ * - *monotone*, *newer*: a replaced contact does not come back, and the later version wins.
+ * - *parts*: `arbiterParts` is also true of merged parts.
  *
- * The laws: it returns a contact of the same id for any two contacts (*total*, *closed*), the same one every time (*repeatable*);
- * contacts that arrive again, in another order, or merged elsewhere first make no difference (*idempotent*, *commutative*,
- * *associative*); and what was replaced does not come back (*monotone*, *newer*). `arbiterParts` is true of merged parts, too (*parts*). The clock and `Math.random` are stood in for
- * while the arbiter runs.
- *
- * @throws DisgoverError `ERR_BAD_OPTION` for what is no arbiter, and for samples that could not be registered.
+ * @throws DisgoverError `ERR_BAD_OPTION` for an invalid arbiter, or samples that could not be registered.
  */
 export function checkArbiter(
   arbiter: ArbiterFunction | Partial<SharedArbiter>,
@@ -62,7 +62,7 @@ export function checkArbiter(
 }
 
 /**
- * The same as an assertion, for any test runner. Returns the report, which may hold notes.
+ * `checkArbiter` as an assertion for any test runner. Returns the report, which may hold notes.
  * @throws DisgoverError `ERR_ARBITER_UNLAWFUL`, whose message is the text of the report.
  */
 export function assertArbiter(

@@ -1,5 +1,5 @@
-// Finds the fields by which an arbiter tells versions apart. What it does with two different contacts of one version is told apart from
-// the rest: it happens only where two writers use the same number.
+// Finds an arbiter's clocks: the fields by which it orders versions. Conflicts between contacts with equal
+// clocks are reported separately, because they need two writers that use the same number.
 
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import type { Law } from './laws.js';
@@ -8,7 +8,7 @@ import type { Fields } from './variation.js';
 
 const NOT_THE_ARBITERS: ReadonlySet<string> = new Set(['id', 'data', 'transport']);
 
-/** Each greater than the one before it; compared as texts, or in 32 bits, they are in another order. */
+/** Ascending versions whose order changes if they are compared as strings or in 32 bits. */
 const VERSIONS = [0, 1, 2, 9, 10, 11, 99, 100, 2 ** 31, 2 ** 32 + 1, 2 ** 53 - 1];
 
 export const newer: Law = {
@@ -29,8 +29,8 @@ export const newer: Law = {
 };
 
 /**
- * The numbers beside `data` that decide alone: 2 wins against 1, and nothing else in the contacts matters. `fill`: a
- * contact as it is registered, or undefined where it is refused.
+ * Returns the numeric fields outside `data` for which 2 beats 1 whatever else the contacts hold. `fill`
+ * returns the contacts as registered, or `undefined` if one is refused.
  */
 export function clocksOf(
   arbiter: ArbiterFunction,
@@ -65,7 +65,7 @@ function isDecided(arbiter: ArbiterFunction, pair: readonly Text[]): boolean {
   }
 }
 
-/** Pairs of a version and a later one. */
+/** Returns pairs of an earlier and a later version. */
 export function versionsBy(clock: string): Fields[][] {
   return VERSIONS.slice(1).map((later, i) => [{ [clock]: VERSIONS[i] }, { [clock]: later }]);
 }

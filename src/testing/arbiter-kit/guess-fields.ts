@@ -1,5 +1,5 @@
-// Finds out which fields of a contact an arbiter reads, and what it takes them for, by watching it read: so that an arbiter can be tried
-// on contacts that mean something to it, without samples of the user's.
+// Infers the fields that an arbiter reads, and their types, by passing it proxies. This gives meaningful test
+// contacts when the user has no samples.
 
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import { copyOfJson } from '../../base/wire/json.js';
@@ -10,10 +10,10 @@ import type { Fields } from './variation.js';
 type Path = readonly string[];
 type Kind = 'number' | 'text' | 'list' | 'map';
 
-/** Each tells one field more. */
+/** Each round discovers one field. */
 const MAX_ROUNDS = 40;
 
-/** Two different values of a kind. Those of a map are found out as fields are. */
+/** Two different values of each kind. Later rounds discover the types of a map's entries. */
 const examples: Readonly<Record<Kind, readonly [unknown, unknown]>> = {
   number: [1, 2],
   text: ['a', 'b'],
@@ -31,10 +31,10 @@ const methodsOfTexts = new Set(
     ' ',
   ),
 );
-/** Read of every object, by JSON, by promises and by conversions. */
+/** JSON, promises and conversions read these keys of any object. */
 const readOfAll = new Set(['constructor', 'hasOwnProperty', 'then', 'toJSON', 'toString', 'valueOf']);
 
-/** Thrown into the arbiter when it has shown what it takes a field for. */
+/** Interrupts the arbiter as soon as it has revealed the type of a field. */
 class Learnt extends Error {
   readonly path: Path;
   readonly kind: Kind;
@@ -46,7 +46,7 @@ class Learnt extends Error {
   }
 }
 
-/** The two contacts, each with the fields that the arbiter looks for in them. */
+/** Adds the fields that the arbiter reads to both contacts. */
 export function withFieldsRead(
   arbiter: ArbiterFunction,
   contacts: readonly [Fields, Fields],
@@ -62,14 +62,14 @@ export function withFieldsRead(
   return [filled(a, 1) as Fields, filled(b, 2) as Fields];
 }
 
-/** Entries of a map that the arbiter does not look into. */
+/** Gives a value to the map entries whose type the arbiter never revealed. */
 function filled(value: unknown, missing: number): unknown {
   if (value === undefined) return missing;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, filled(item, missing)]));
 }
 
-/** One call, and what it shows. A field that is read and not used is taken for a number, which is also true or false. */
+/** Watches one call. A field that is read but not used counts as a number, which also works as a boolean. */
 function watch(arbiter: ArbiterFunction, incumbent: Fields, candidate: Fields): Learnt | undefined {
   const missing: Path[] = [];
   const watched = (contact: Fields) => watchedValue(copyOfJson(contact), [], missing) as never;
@@ -82,7 +82,7 @@ function watch(arbiter: ArbiterFunction, incumbent: Fields, candidate: Fields): 
   return unused && new Learnt(unused, 'number');
 }
 
-/** `object`: undefined for a field that is missing. */
+/** `object` is `undefined` for a missing field. */
 function watchedValue(object: Record<string, unknown> | undefined, path: Path, missing: Path[]): object {
   const learn = (kind: Kind): void => {
     if (path.length > 0) throw new Learnt(path, kind);

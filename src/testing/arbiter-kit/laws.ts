@@ -1,4 +1,4 @@
-// The laws by which nodes agree, in any order of arrival and with any repetition.
+// The laws that make nodes converge, whatever the order and repetition of contacts.
 
 import type { ArbiterFunction, ArbiterParts } from '../../base/contracts/arbiter.js';
 import { quoteThrown, Refusal } from '../../base/errors.js';
@@ -18,9 +18,8 @@ export type LawName =
 /** One call of a counterexample, `arbiter(a, b)`, and its outcome. */
 export interface Step {
   readonly call: string;
-  /** The contact that it returned, as its text. */
   readonly returned?: Text;
-  /** What it did instead: `throws "TypeError: …"`. Or a remark about the call. */
+  /** A failure such as `throws "TypeError: …"`, or a remark about the call. */
   readonly remark?: string;
 }
 
@@ -28,11 +27,11 @@ export interface Law {
   readonly name: LawName;
   /** The law in one sentence. */
   readonly rule: string;
-  /** What breaking it does in a network. */
+  /** The effect of a violation on a network. */
   readonly consequence: string;
-  /** How many contacts it is about. */
+  /** The number of contacts that the law needs. */
   readonly size: 1 | 2 | 3;
-  /** The calls that break it, if it is broken. A law about order finds nothing where the arbiter fails: `total` tells that. */
+  /** Returns the calls that break the law, if any. Only `total` reports an arbiter that fails. */
   counterexample(arbiter: ArbiterFunction, contacts: readonly Text[]): readonly Step[] | undefined;
 }
 
@@ -74,7 +73,7 @@ function failure(
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
 
-/** Each with what it shows when the outcome differs from the usual one. */
+/** Changed conditions, each with the remark for the case that it changes the outcome. */
 const circumstances: readonly [remark: string, make: (arbiter: ArbiterFunction) => Decide][] = [
   ['later: it reads the clock', (arbiter) => decideBy(arbiter, { now: NOW + CENTURY_MS, random: () => 0.5 })],
   ['earlier: it reads the clock', (arbiter) => decideBy(arbiter, { now: 0, random: () => 0.5 })],
@@ -87,7 +86,7 @@ const circumstances: readonly [remark: string, make: (arbiter: ArbiterFunction) 
 ];
 
 const AGAIN = 'again: it remembers earlier calls, or leaves its decision to chance';
-/** For each pair of contacts. What happens seldom shows in another of the many pairs. */
+/** Repeats per pair of contacts. A few are enough, because many pairs are tried. */
 const REPEATS = 3;
 
 const repeatable: Law = {
@@ -107,7 +106,7 @@ const repeatable: Law = {
             { call, returned, remark },
           ];
     for (let i = 0; i < REPEATS; i++) {
-      // What it remembers of this one must not show.
+      // A call in between exposes an arbiter that keeps state.
       usual(b, a);
       const steps = differs(usual(a, b), AGAIN);
       if (steps !== undefined) return steps;
@@ -120,7 +119,7 @@ const repeatable: Law = {
   },
 };
 
-/** A law about outcomes that must be equal: of the calls, each with its outcome, those that differ from the first. */
+/** Builds a law that requires equal outcomes. It reports the first call and one that differs from it. */
 function lawOfOrder(
   law: Omit<Law, 'counterexample'>,
   outcomes: (decide: Decide, a: Text, b: Text, c: Text) => readonly (readonly [call: string, Text])[],
@@ -202,7 +201,7 @@ const monotone = lawOfOrder(
   },
 );
 
-/** About the function `arbiterParts`, for an arbiter that comes with one. */
+/** Applies only to an arbiter that comes with `arbiterParts`. */
 export const lawOfParts = (isPart: ArbiterParts): Law => ({
   name: 'parts',
   rule: 'arbiterParts answers for any contact, does not throw, and is true of every merge with a part.',
@@ -227,13 +226,13 @@ export const lawOfParts = (isPart: ArbiterParts): Law => ({
   },
 });
 
-/** About what the arbiter returns. The order is that of the report: what breaks an earlier law mostly breaks later ones. */
+/** Laws about the result, in the order of the report. Breaking one usually breaks the later ones. */
 export const lawsOfResults: readonly Law[] = [total, closed, repeatable];
 
-/** About the order in which contacts arrive. */
+/** Laws about the order in which contacts arrive. */
 export const lawsOfOrder: readonly Law[] = [commutative, associative, monotone, idempotent];
 
-/** Undefined where the arbiter fails: a law about its results says nothing then. */
+/** Returns the calls that break the law, or `undefined` if it holds or the arbiter fails. */
 export function broken(
   law: Law,
   arbiter: ArbiterFunction,

@@ -1,4 +1,4 @@
-// What `checkArbiter` reports, as data and in words.
+// The report of `checkArbiter`, as data and as text.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { LawName, Step } from './laws.js';
@@ -7,18 +7,18 @@ import type { Text } from './trial.js';
 import type { Fields } from './variation.js';
 
 export interface ArbiterReport {
-  /** Whether no law is broken. Notes do not count, unless `strict` is asked for. */
+  /** Whether all laws hold. Notes count only with `strict`. */
   readonly ok: boolean;
-  /** Gives the same report again. */
+  /** The seed that reproduces this report. */
   readonly seed: number;
   /** How many times a law was tried. */
   readonly checks: number;
-  /** The fields by which the arbiter tells versions apart, as far as it does: `vectorClock`. */
+  /** The fields by which the arbiter orders versions, such as `vectorClock`. */
   readonly clocks: readonly string[];
   readonly broken: readonly Counterexample[];
-  /** What happens between different contacts with equal clocks, or without one: rare where each version has a clock of its own. */
+  /** Violations that need equal or missing clocks. They are rare if each version has its own clock value. */
   readonly notes: readonly Counterexample[];
-  /** All of it for people. */
+  /** The whole report as readable text. */
   readonly text: string;
 }
 
@@ -26,11 +26,11 @@ export interface Counterexample {
   readonly law: LawName;
   /** The law in one sentence. */
   readonly rule: string;
-  /** The contacts that break it, as small as they were found. */
+  /** The smallest contacts found that break the law. */
   readonly contacts: { readonly [name in 'a' | 'b' | 'c']?: Contact };
-  /** What the arbiter was asked, and what it did. */
+  /** The calls of the arbiter and their results. */
   readonly calls: readonly ArbiterCall[];
-  /** What that means in a network. */
+  /** The effect of the violation on a network. */
   readonly consequence: string;
 }
 
@@ -38,7 +38,7 @@ export interface ArbiterCall {
   /** `arbiter(a, b)`: the incumbent comes first. */
   readonly call: string;
   readonly returned?: Contact;
-  /** What it did instead of returning a contact, or what was different about the call. */
+  /** The failure of the call, or the condition that was changed for it. */
   readonly remark?: string;
 }
 
@@ -76,7 +76,7 @@ function guessText({ transport: _, ...fields }: Fields): string {
   return `No samples were given: contacts like ${JSON.stringify(fields)} were tried.`;
 }
 
-/** The first law in full; what breaks it mostly breaks those after it as well. */
+/** Shows only the first law in full, because its counterexample usually breaks the later ones too. */
 function blocksOf([first, ...others]: readonly Finding[], clocks: readonly string[]): string[] {
   if (first === undefined) return [];
   const also = others.map(({ law: { name, rule } }) => `  ${name}: ${rule}`);
@@ -100,7 +100,7 @@ function stepText({ call, returned, remark }: Step, contacts: readonly Text[]): 
   return `${call} returns ${name ?? shown(returned)}${remark === undefined ? '' : `, ${remark}`}`;
 }
 
-/** Without the id, which all of them share. */
+/** Omits the id, which all contacts share. */
 function shown(contact: Text): string {
   const { id: _, ...fields } = JSON.parse(contact);
   return JSON.stringify(fields);

@@ -1,4 +1,4 @@
-// Looks for contacts that break a law: first among different versions, then among those that an application rarely makes.
+// Searches for counterexamples: first among distinct versions, then among equal and missing clocks.
 
 import type { SeededRandom } from '../seeded-random.js';
 import { areVersions, clocksOf, haveClocks, newer, versionsBy } from './clocks.js';
@@ -8,10 +8,7 @@ import { NODES, type Subject } from './subject.js';
 import type { Text } from './trial.js';
 import { type Fields, Variation } from './variation.js';
 
-/**
- * Which contacts break the law: `any`; only different ones with `equal clocks`; only those of which one has `no clock`. The last
- * two are rare where each version has a clock of its own.
- */
+/** The contacts that a violation needs. The last two kinds are reported as notes. */
 export type Among = 'any' | 'equal clocks' | 'no clock';
 
 export interface Finding {
@@ -25,22 +22,22 @@ export interface Found {
   readonly findings: readonly Finding[];
   /** The fields that tell versions apart. */
   readonly clocks: readonly string[];
-  /** Where no samples were given: what the contacts resemble that were tried. */
+  /** An example of the guessed contacts, if no samples were given. */
   readonly guessed?: Fields;
-  /** How many sets of contacts were tried, each law by itself. */
+  /** The number of contact sets tried, summed over the laws. */
   readonly checks: number;
 }
 
-/** Contacts as they are given to `register`, and as they leave it. */
+/** Contacts before and after `register` fills them in. */
 interface ContactSet {
   readonly given: readonly Fields[];
   readonly contacts: readonly Text[];
 }
 
-/** Contacts by which clocks are found. */
+/** The number of generated contacts that are used to detect clocks. */
 const TRIED_FOR_CLOCKS = 12;
 
-/** `runs`: sets of contacts for each law. Tries no further set once `isLate`. */
+/** Tries `runs` sets of contacts for each law, and stops once `isLate` returns true. */
 export function search(subject: Subject, random: SeededRandom, runs: number, isLate: () => boolean): Found {
   const { arbiter } = subject;
   const fill = (contacts: readonly Fields[]) => subject.fill(contacts);
@@ -63,7 +60,7 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
       ...contact,
       ...Object.fromEntries(clocks.map((clock) => [clock, random.integer(most)])),
     }));
-    // A contact that arrives again.
+    // Sometimes a contact arrives twice.
     return random.integer(8) === 0 ? clocked.with(2, clocked[0] as Fields) : clocked;
   }
 
@@ -75,7 +72,7 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
     });
   }
 
-  /** Adds the first set that breaks the law, made small. */
+  /** Records the first set that breaks the law, after shrinking it. */
   function look(law: Law, among: Among, sets: readonly ContactSet[]): boolean {
     const evidenceOf = (contacts: readonly Text[] | undefined) => {
       if (contacts === undefined || (lawsOfOrder.includes(law) && !isMeant[among](contacts)))
@@ -108,7 +105,7 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
   const versions = setsOf('any');
   for (const law of lawsOfResults) look(law, 'any', versions);
   if (subject.isPart !== undefined) look(lawOfParts(subject.isPart), 'any', versions);
-  // What cannot be repeated says nothing about order.
+  // The laws of order mean nothing for an arbiter that is not deterministic.
   if (findings.some(({ law }) => law.name === 'repeatable')) return found();
   for (const law of lawsOfOrder) look(law, 'any', versions);
   for (const clock of clocks) {

@@ -1,11 +1,11 @@
-// Makes a counterexample as small as it can be while it stays one.
+// Shrinks a counterexample as far as it remains one.
 
 import type { Fields } from './variation.js';
 
-/** Each tries the arbiter a few times. */
+/** Each try calls the arbiter a few times. */
 const MAX_TRIES = 2_000;
 
-/** `evidence`: what the contacts show, or undefined where they show nothing. */
+/** `evidence` returns the violation that the contacts show, or `undefined`. */
 export function shrink<Evidence>(
   contacts: readonly Fields[],
   found: Evidence,
@@ -29,7 +29,7 @@ export function shrink<Evidence>(
   return best.shown;
 }
 
-/** By length, then by text: so that shrinking ends. */
+/** A strict order, by length and then by text, so that shrinking terminates. */
 function isBefore(one: unknown, other: unknown): boolean {
   const [a, b] = [JSON.stringify(one), JSON.stringify(other)];
   return a.length < b.length || (a.length === b.length && a < b);
@@ -39,11 +39,11 @@ function* simplerContacts(contacts: readonly Fields[]): Generator<Fields[]> {
   for (const [i, contact] of contacts.entries()) {
     for (const other of contacts) if (other !== contact) yield contacts.with(i, other);
     for (const simpler of simplerValues(contact)) yield contacts.with(i, simpler as Fields);
-    // Where it only matters that two contacts differ, data is the easiest to read.
+    // If the contacts only have to differ, `data` is easier to read than an address.
     const { transport, ...others } = contact;
     if (transport !== undefined) yield contacts.with(i, { data: 'a', ...others });
   }
-  // The same change to all of them, for what must stay equal.
+  // Change all contacts alike, for values that must stay equal.
   for (const key of new Set(contacts.flatMap(Object.keys))) {
     yield contacts.map(({ [key]: _, ...others }) => others);
     if (key === 'transport') continue;
@@ -61,7 +61,7 @@ function* simplerValues(value: unknown): Generator<unknown> {
     for (const key of Object.keys(value)) {
       const { [key]: item, ...others } = value as Fields;
       yield others;
-      // An address in part is none.
+      // An address cannot be shrunk, only removed.
       if (key === 'transport') continue;
       for (const simpler of simplerValues(item)) yield { ...value, [key]: simpler };
     }

@@ -1,4 +1,4 @@
-// What is checked: an arbiter, the contacts that it is tried on, and how they are filled in when they are registered.
+// The arbiter under test, its sample contacts, and the defaults that registration fills in.
 
 import { canonicalText } from '../../base/arbiter/text.js';
 import type {
@@ -19,12 +19,12 @@ import { withFieldsRead } from './guess-fields.js';
 import { NOW, type Text, textOfContact } from './trial.js';
 import type { Fields } from './variation.js';
 
-/** What is tried where no samples are given. */
+/** The samples if the user gives none. */
 const USUAL_SAMPLES: readonly Fields[] = [
   { data: { url: 'http://10.0.0.1:80', weight: 1 }, vectorClock: 1 },
   { data: { url: 'http://10.0.0.2:80' }, vectorClock: 2 },
 ];
-/** Nodes are contacts, too: the arbiter meets theirs, which have no data. */
+/** The arbiter also sees the contacts of nodes, which have no data. */
 export const NODES: readonly Fields[] = ['10.0.0.1', '10.0.0.2'].map((host) => ({
   transport: { type: 'tcp', host, port: 6742 },
 }));
@@ -38,7 +38,7 @@ export class Subject {
   readonly #defaults: Arbiter['arbiterDefaults'] | undefined;
   readonly #id: ContactId;
   readonly #identity = new Identity(new Uint8Array(32).fill(1));
-  /** Fields that only `arbiterDefaults` may fill in: where contacts are signed, each follows the one before. */
+  /** Fields that only `arbiterDefaults` may set, because each signed contact builds on the previous one. */
   readonly #own: readonly string[];
 
   /** @throws DisgoverError `ERR_BAD_OPTION`, and the codes of contacts for samples. */
@@ -67,7 +67,9 @@ export class Subject {
     this.samples = this.isGuessed && read.length > 0 ? read : [...checked, ...read];
   }
 
-  /** Two of the samples with fields that the arbiter looks for and they lack. None where there are no such fields. */
+  /**
+   * Returns two samples extended by the missing fields that the arbiter reads, or none if none is missing.
+   */
   #withFieldsRead(samples: readonly Fields[]): readonly Fields[] {
     const [a = {}, b = a] = samples;
     const id = this.#id;
@@ -79,7 +81,7 @@ export class Subject {
     return isNew && this.fill(read) !== undefined ? read : [];
   }
 
-  /** The contacts as they are registered one after another; undefined where one of them is refused. */
+  /** Registers the contacts in order. Returns `undefined` if one is refused. */
   fill(contacts: readonly Fields[]): readonly Text[] | undefined {
     const filled: Text[] = [];
     try {
@@ -103,11 +105,11 @@ export class Subject {
         cause,
       });
     }
-    // As `register` fills it in.
+    // `register` adds the node's address.
     return { ...NODES[i % NODES.length], ...fields };
   }
 
-  /** @throws DisgoverError for what `register` would refuse. */
+  /** @throws DisgoverError if `register` would refuse the contact. */
   #registered(fields: Fields, second: number, before?: Text): Text {
     const given = Object.entries(fields).filter(([name]) => !this.#own.includes(name));
     const contact: Contact = { id: this.#id, ...copyOfJson(Object.fromEntries(given)) };
@@ -132,7 +134,7 @@ export class Subject {
   }
 }
 
-/** Whether it returns an arbiter, and no contact. */
+/** Whether the function returns an arbiter instead of a contact. */
 function isFactory(given: (...contacts: readonly unknown[]) => unknown): boolean {
   try {
     return (

@@ -1,4 +1,4 @@
-// Calls the arbiter as the engine does: with copies that it may change, and with nothing believed of what it returns.
+// Calls the arbiter as the engine does: it passes copies and validates the result.
 
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
@@ -8,10 +8,10 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
 import { type Ambience, within } from './ambience.js';
 
-/** A contact as its canonical text (RFC 8785): two texts are equal where two contacts say the same. */
+/** A contact as canonical JSON (RFC 8785), so that equal contacts have equal texts. */
 export type Text = string;
 
-/** The arbiter, on texts. Throws a `Refusal` where it throws, or returns what is no contact of the same id. */
+/** The arbiter on texts. Throws a `Refusal` if the arbiter throws or returns no contact of the same id. */
 export type Decide = (incumbent: Text | undefined, candidate: Text) => Text;
 
 /** 2026-01-01. Fixed, so that a run can be repeated. */
@@ -25,7 +25,7 @@ export function textOfContact(contact: unknown): Text {
   return text;
 }
 
-/** `isReversed`: with the keys of every object in the opposite order. */
+/** `isReversed` reverses the key order of every object. */
 export function decideBy(arbiter: ArbiterFunction, ambience = USUAL, isReversed = false): Decide {
   const copyOf = (text: Text): Contact => {
     const contact = JSON.parse(text);
@@ -48,7 +48,7 @@ function call(arbiter: ArbiterFunction, incumbent: Contact | undefined, candidat
   }
 }
 
-/** `known`: texts of contacts, which need no further check. */
+/** `known` holds the texts of valid contacts, which need no further check. */
 function textOfResult(result: unknown, id: string, known: readonly (Text | undefined)[]): Text {
   if (catchRejection(result)) throw new Refusal('ARBITER_BAD_RESULT', 'returns a promise');
   if (typeof result !== 'object' || result === null)

@@ -1,10 +1,11 @@
-// Makes contacts that resemble samples: few different values, so that contacts often agree in part, which is where arbiters go wrong.
+// Generates contacts like the samples. It uses few distinct values, because arbiters tend to fail on contacts
+// that agree in part.
 
 import type { SeededRandom } from '../seeded-random.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** Where a value stands, with `[]` for an index: `data.workers[]`. */
+/** The position of a value, with `[]` for an index: `data.workers[]`. */
 type Path = string;
 
 const SMALL = [0, 1, 2, 9, 10] as const;
@@ -14,10 +15,10 @@ export class Variation {
   readonly #random: SeededRandom;
   readonly #samples: readonly Fields[];
   readonly #rare: readonly Fields[];
-  /** Of each path the values that the samples have there. Bounded by the samples. */
+  /** The values that the samples have at each path. Bounded by the samples. */
   readonly #seen = new Map<Path, unknown[]>();
 
-  /** `rare`: samples that few contacts resemble. */
+  /** `rare` holds samples that are used for only one contact in ten. */
   constructor(random: SeededRandom, samples: readonly Fields[], rare: readonly Fields[]) {
     this.#random = random;
     this.#samples = samples;
@@ -25,7 +26,7 @@ export class Variation {
     for (const sample of [...samples, ...rare]) this.#learn(sample, '');
   }
 
-  /** Contacts of which some share most with the one before them. */
+  /** About half of the contacts are variations of the one before. */
   contacts(count: number): Fields[] {
     const contacts: Fields[] = [];
     while (contacts.length < count) {
@@ -57,7 +58,7 @@ export class Variation {
       case 'number':
         return this.#variedNumber(value);
       case 'string':
-        // Several samples with several texts list the ones that mean something.
+        // If the samples have several strings here, they are taken as the list of valid values.
         return new Set(seen).size > 1 ? this.#pick(seen) : this.#pick([value, `${value}2`, `${value}3`]);
       case 'boolean':
         return !value;
@@ -85,7 +86,7 @@ export class Variation {
       .map(([key, item]) => [key, this.#varied(item, within(path, key))] as const);
     const varied = Object.fromEntries(entries);
     if (path === '' || !this.#chance(0.3)) return varied;
-    // Values of one type under different keys are the entries of a map.
+    // An object whose values share one type is treated as a map, and may get a new key.
     const values = Object.values(object);
     if (new Set(values.map((item) => typeof item)).size > 1) return varied;
     const value = values.length > 0 ? this.#pick(values) : 1;

@@ -1,6 +1,6 @@
 import { check, checkSame, type Facts, values } from './scene.js';
 
-/** The shortest that etcd has with its usual settings. */
+/** The shortest lease that etcd grants by default. */
 const TTL_MS = 2_000;
 
 export const leaseFacts: Facts = {

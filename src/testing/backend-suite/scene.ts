@@ -1,4 +1,4 @@
-// What a fact about a back end is told with: back ends that are closed afterwards, and waiting that ends.
+// The fixture of a back end test: it closes the back ends afterwards, and bounds every wait.
 
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { Change, ControlBackend, Entry } from '../../control/backends/backend.js';
@@ -8,14 +8,13 @@ const WAIT_MS = 8_000;
 
 export type CreateBackend = (store: string) => ControlBackend | Promise<ControlBackend>;
 
-/** Each fact by what it says. */
 export type Facts = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
 
 export function check(isSo: boolean, what: string): asserts isSo {
   if (!isSo) throw new Error(what);
 }
 
-/** Both as JSON, for a message that shows them. */
+/** Compares the values as JSON, and shows both in the message. */
 export function checkSame(found: unknown, expected: unknown, what: string): void {
   const [one, other] = [JSON.stringify(found), JSON.stringify(expected)];
   check(one === other, `${what}: ${cut(one)} instead of ${cut(other)}`);
@@ -23,13 +22,13 @@ export function checkSame(found: unknown, expected: unknown, what: string): void
 
 const cut = (text = 'undefined') => (text.length > 400 ? `${text.slice(0, 400)}…` : text);
 
-/** All that a watch has told. */
+/** Records the changes that a watch yields. */
 export class Watched {
   readonly changes: Change[] = [];
   isOver = false;
   fault: unknown;
 
-  /** What it comes to, by key. */
+  /** The keys and values after all changes. */
   get values(): Record<string, string> {
     const values = new Map<string, string>();
     for (const { isWhole, puts, deletes } of this.changes) {
@@ -55,7 +54,7 @@ export class Scene {
     this.#store = Array.from(this.runtime.randomBytes(8), (byte) => (byte % 36).toString(36)).join('');
   }
 
-  /** Another back end on the same store, as another process has it. */
+  /** Opens another back end on the same store, as a second process would. */
   async open(): Promise<ControlBackend> {
     const backend = await this.#create(this.#store);
     this.#backends.push(backend);

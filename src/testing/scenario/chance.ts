@@ -1,4 +1,4 @@
-// The chance of a run, one stream for each purpose: the lookups stay the same, however many numbers the engine draws.
+// One random stream per purpose, so that the workload stays the same however many numbers the engine draws.
 
 import { SeededRandom } from '../seeded-random.js';
 
@@ -9,7 +9,6 @@ export class Chance {
   readonly faults: SeededRandom;
   readonly entities: SeededRandom;
   readonly lookups: SeededRandom;
-  /** For actions. */
   readonly actions: SeededRandom;
 
   constructor(seed: number) {

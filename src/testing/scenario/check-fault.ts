@@ -1,4 +1,4 @@
-// Checks the faults of a scenario, and which nodes they are of.
+// Validates the faults of a scenario and their node sets.
 
 import {
   badOption,
@@ -15,7 +15,7 @@ import type { Fault, NodeSet } from './scenario.js';
 
 type Type = Fault['type'];
 
-/** What each has beside `type` and `atMs`. */
+/** The fields of each fault besides `type` and `atMs`. */
 const fields: Readonly<Record<Type, readonly string[]>> = {
   partition: ['groups', 'forMs'],
   cut: ['from', 'to', 'forMs'],
@@ -50,7 +50,7 @@ const optional: typeof checks = {
   newId: checkBoolean,
 };
 
-/** @throws DisgoverError `ERR_BAD_OPTION`. `nodes`: how many there are at first. */
+/** @throws DisgoverError `ERR_BAD_OPTION`. `nodes` is the initial number of nodes. */
 export function checkFault(where: string, value: unknown, nodes: number): Fault {
   const type = checkType(where, value, Object.keys(fields) as Type[]);
   const own = fields[type];

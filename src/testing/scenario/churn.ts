@@ -1,4 +1,4 @@
-// Nodes come and go for as long as the run lasts, each by itself.
+// Churn: each node goes down and comes back independently until the run ends.
 
 import type { Timer } from '../../base/contracts/runtime.js';
 import { samplerOf } from '../distribution.js';
@@ -12,11 +12,11 @@ export class Churn {
   readonly #onFault: (fault: unknown) => void;
   readonly #drawSession: () => number;
   readonly #drawDowntime: () => number;
-  // One for each node that comes and goes.
+  // One timer per churning node.
   readonly #timers = new Map<ScenarioNode, Timer>();
   #isOver = false;
 
-  /** `onFault`: something has failed that should not have. */
+  /** `onError` receives unexpected failures of starting or stopping a node. */
   constructor(churn: Required<ChurnOptions>, nodes: ScenarioNetwork, onFault: (fault: unknown) => void) {
     this.#churn = churn;
     this.#nodes = nodes;

@@ -1,4 +1,4 @@
-// What happens in a scenario, for `check` and for reports.
+// The events of a scenario, for `check` and for reports.
 
 import type { Fault } from './scenario.js';
 import type { ScenarioNode } from './scenario-node.js';
@@ -7,7 +7,7 @@ export type ScenarioEvent =
   /** A node has started, for the first time or again, and joined if it could. */
   | { readonly type: 'started'; readonly node: ScenarioNode }
   | { readonly type: 'crashed' | 'left'; readonly node: ScenarioNode }
-  /** The network has formed: the zero of every `atMs`. */
+  /** The network has formed. Every `atMs` counts from here. */
   | { readonly type: 'formed' }
   | { readonly type: 'registered'; readonly node: ScenarioNode; readonly id: string }
   | {
@@ -18,11 +18,12 @@ export type ScenarioEvent =
     }
   | { readonly type: 'fault' | 'faultEnded'; readonly fault: Fault }
   | { readonly type: 'action'; readonly name: string }
-  /** All has happened; the nodes are still there. */
+  /** The scenario is over, and the nodes are not closed yet. */
   | { readonly type: 'end' };
 
 /**
- * `right`: the contact was found, at its host's address; `absent`: nothing was found, and nobody has it. `wrong`: a contact at another
- * address; `missed`: nothing was found, though a node hosts it. `failed`: the lookup rejected. `interrupted`: the asking node went away.
+ * - `right`: found at its host's address. `wrong`: found at another address.
+ * - `absent`: not found, and no node hosts it. `missed`: not found, although a node hosts it.
+ * - `failed`: the lookup rejected. `interrupted`: the asking node went down.
  */
 export type LookupOutcome = 'right' | 'absent' | 'wrong' | 'missed' | 'failed' | 'interrupted';

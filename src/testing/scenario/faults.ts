@@ -1,4 +1,4 @@
-// Makes the faults of a scenario happen, each at its moment, and end.
+// Starts and ends the faults of a scenario at their times.
 
 import type { ScenarioEvent } from './events.js';
 import type { Fault, Return } from './scenario.js';
@@ -7,7 +7,7 @@ import type { ScenarioNode } from './scenario-node.js';
 
 type Of<Type extends Fault['type']> = Extract<Fault, { readonly type: Type }>;
 
-/** What ends it. */
+/** Ends a fault. */
 type End = () => void | Promise<void>;
 type Player<Type extends Fault['type']> = (fault: Of<Type>, nodes: ScenarioNetwork) => End | Promise<End>;
 
@@ -59,7 +59,7 @@ const players: { readonly [Type in Fault['type']]: Player<Type> } = {
   },
 };
 
-/** Resolves when the fault has happened, and ended where it does. */
+/** Resolves when the fault has started, or when it has ended if it has `forMs`. */
 export async function playFault(
   fault: Fault,
   nodes: ScenarioNetwork,

@@ -1,4 +1,4 @@
-// What one node did between two moments: its FIND-NODEs, the bytes that it sent and received, the time.
+// Measures the cost of an operation at one node: FIND-NODE requests, bytes in both directions, and time.
 
 import { Kind } from '../../base/wire/messages.js';
 import type { ScenarioNetwork } from './scenario-network.js';
@@ -10,7 +10,7 @@ export interface Cost {
   readonly ms: number;
 }
 
-/** Starts to measure; what is returned tells the cost until now. */
+/** Starts measuring. The returned function gives the cost so far. */
 export function meter({ runtime, network }: ScenarioNetwork, { name }: ScenarioNode): () => Cost {
   const traffic = network.trafficOf(name);
   const startMs = runtime.now();
@@ -23,9 +23,9 @@ export function meter({ runtime, network }: ScenarioNetwork, { name }: ScenarioN
   });
 }
 
-/** Costs of many: samples, until they are summed up. */
+/** The cost samples of many operations. */
 export class Costs {
-  // As many as the scenario asks for.
+  // Bounded by the scenario's workload.
   readonly requests: number[] = [];
   readonly bytes: number[] = [];
   readonly ms: number[] = [];

@@ -1,4 +1,4 @@
-// From a set of nodes as a scenario describes it to the nodes.
+// Resolves the node sets of a scenario to nodes.
 
 import { badOption } from '../check.js';
 import type { SeededRandom } from '../seeded-random.js';
@@ -8,7 +8,7 @@ interface Named {
   readonly name: string;
 }
 
-/** The sets of one fault: those that are drawn have nothing in common with any other. @throws DisgoverError `ERR_BAD_OPTION` */
+/** Resolves the sets of one fault. A random set shares no node with another set. */
 export function resolveNodeSets<Node extends Named>(
   sets: readonly NodeSet[],
   nodes: readonly Node[],
@@ -21,7 +21,7 @@ export function resolveNodeSets<Node extends Named>(
     return taken;
   };
   const resolved = new Map<number, Node[]>();
-  // What is named is named; what is drawn comes of the others, and the rest is what is left.
+  // Explicit sets come first, then random sets from the remaining nodes, then `rest`.
   for (const rank of [0, 1, 2])
     for (const [i, set] of sets.entries()) if (rankOf(set) === rank) resolved.set(i, take(set));
   return sets.map((_, i) => resolved.get(i) as Node[]);
@@ -50,7 +50,7 @@ function named<Node extends Named>(one: number | string, nodes: readonly Node[])
   return node;
 }
 
-/** So many of them, by chance: the beginning of a shuffle. Changes `from`. */
+/** Draws `count` items by a partial Fisher–Yates shuffle. Reorders `from`. */
 export function drawn<Item>(from: Item[], count: number, random: SeededRandom): Item[] {
   const most = Math.min(count, from.length);
   for (let i = 0; i < most; i++) {

@@ -1,17 +1,17 @@
-// Repeats an action: one run after the other, or runs that start evenly spread over a time.
+// Repeats an action, either in sequence or with starts spread evenly over a period.
 
 import type { VirtualRuntime } from '../virtual-runtime.js';
 
 interface Pace {
   readonly count: number;
-  /** Absent: one after the other. */
+  /** `undefined` means in sequence. */
   readonly overMs: number | undefined;
   readonly runtime: VirtualRuntime;
-  /** Told after each how many are done. */
+  /** Called after each run with the number of finished runs. */
   readonly onDone: (done: number) => void;
 }
 
-/** Resolves when all are done. Rejects as the first that does. */
+/** Resolves when all runs are done, and rejects with the first error. */
 export async function paced(
   { count, overMs, runtime, onDone }: Pace,
   run: (i: number) => Promise<unknown>,

@@ -1,4 +1,4 @@
-// Checks a scenario and fills in what it leaves out. The only place that knows the defaults.
+// Validates a scenario and fills in its defaults.
 
 import { quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -51,11 +51,11 @@ const FIELDS = [
 
 const MAX_NODES = 100_000;
 const MAX_COUNT = 100_000_000;
-/** A year: what no run lasts. */
+/** A year, longer than any run. */
 const MAX_MS = 366 * 86_400_000;
 const USUAL_LATENCY: Latency = { type: 'lognormal', medianMs: 25, sigma: 0.5 };
 
-/** @throws DisgoverError `ERR_BAD_OPTION`, with the path of what is wrong. */
+/** @throws DisgoverError `ERR_BAD_OPTION`, with the path of the invalid field. */
 export function resolveScenario(scenario: Scenario): ResolvedScenario {
   checkFields('scenario', scenario, FIELDS);
   const { name = 'scenario', seed = 1, nodes, k = limits.contactsInReply, loss = 0 } = scenario;
@@ -138,7 +138,7 @@ function checkAction(value: unknown, i: number): Action {
   return value as Action;
 }
 
-/** What of a scenario is data, on one line: run it, and what happened happens again. */
+/** Returns a one-line call that replays the scenario, and names the hooks that it cannot include. */
 export function replayOf(scenario: Scenario): string {
   const hooks = FIELDS.filter(
     (name) => typeof scenario[name] === 'function' || (name === 'actions' && scenario[name] !== undefined),

@@ -1,4 +1,4 @@
-// What a run comes to, as a JSON value: equal for equal scenarios.
+// The result of a run, as a JSON value. Equal scenarios give equal results.
 
 import type { NetworkCounts } from '../network.js';
 import { type Summary, summarize } from '../summary.js';
@@ -8,52 +8,55 @@ import type { ResolvedScenario } from './resolve-scenario.js';
 import type { NodeCounts, ScenarioNetwork } from './scenario-network.js';
 import type { Workload } from './workload.js';
 
-/** Of many announces or lookups. */
+/** The costs of many announces or lookups. */
 export interface CostSummary {
-  /** FIND-NODEs that the node sent meanwhile, those still under way and those of its own upkeep included. */
+  /** FIND-NODE requests sent during the operation, including unanswered ones and those of maintenance. */
   readonly requests: Summary;
-  /** That it sent and received meanwhile. */
+  /** Bytes sent and received during the operation. */
   readonly bytes: Summary;
-  /** Of virtual time. */
+  /** The duration in virtual time. */
   readonly ms: Summary;
 }
 
 export interface ScenarioResult {
   readonly name: string;
   readonly seed: number;
-  /** Of every link and every frame that arrived, and when: equal for two runs that did the same. */
+  /** A hash of all links and delivered frames with their times. It is equal for identical runs. */
   readonly traceHash: string;
   /** From the first start to the end, before the nodes are closed. */
   readonly virtualMs: number;
-  /** Timers that ran; each frame's arrival is one. */
+  /** The number of timers that ran. Each arrival of a frame counts as one. */
   readonly events: number;
-  /** `up`: at the end. */
+  /** `up` is the number of nodes that are up at the end. */
   readonly nodes: NodeCounts & { readonly up: number };
-  /** From its start until a node had joined, when the network formed. */
+  /** The time that each initial node took to join. */
   readonly joinMs: Summary;
-  /** Nodes in the routing tables: when the network had formed, and at the end. */
+  /** The sizes of the routing tables, when the network had formed and at the end. */
   readonly tables: { readonly formed: Summary; readonly end: Summary };
   readonly announces: CostSummary & { readonly count: number; readonly failed: number };
   readonly lookups: CostSummary & {
-    /** Those that ended, and were not interrupted since the asker went. */
+    /** Lookups that were not interrupted. */
     readonly count: number;
-    /** Share of them that was right: found at its host, or absent where nobody has it. 1 where there were none. */
+    /** The share of lookups whose outcome is `right` or `absent`; 1 if there were no lookups. */
     readonly success: number;
     readonly outcomes: Readonly<Record<LookupOutcome, number>>;
-    /** Of those found: depth of the first node that had the contact, 0 where the asker holds it. The costs are theirs, too. */
+    /**
+     * The depth of the first node that had the contact; 0 if the asker holds it. Like the costs, it covers
+     * only the lookups with the outcome `right`.
+     */
     readonly hops: Summary;
-    /** Costs of those that ended with nothing. */
+    /** The costs of the lookups that found nothing. */
     readonly misses: CostSummary;
   };
-  /** Why announces and lookups failed, by code; `nobody is up` where there was no node to register at. */
+  /** Failed announces and lookups by error code; `nobody is up` if there was no node to register at. */
   readonly failures: Readonly<Record<string, number>>;
-  /** What was sent, in all and in each part of the run. `load`: while entities were registered and looked up. */
+  /** The traffic in total, while the network formed, and afterwards (`load`). */
   readonly network: {
     readonly all: NetworkCounts;
     readonly formation: NetworkCounts;
     readonly load: NetworkCounts;
   };
-  /** What nodes left behind when they were closed: 0, or they leak. */
+  /** Resources that remained after all nodes were closed. Anything but 0 is a leak. */
   readonly left: { readonly timers: number; readonly openEnds: number };
 }
 

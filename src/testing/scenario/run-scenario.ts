@@ -1,4 +1,4 @@
-// Runs a scenario: the network forms, what is to happen happens, and what it came to is summed up.
+// Runs a scenario: forms the network, plays the workload and the faults, and summarises the result.
 
 import { VirtualRuntime } from '../virtual-runtime.js';
 import { Churn } from './churn.js';
@@ -14,7 +14,7 @@ import { Workload } from './workload.js';
 
 export interface ScenarioProgress {
   readonly phase: 'join' | 'settle' | 'register' | 'lookUp' | 'wait';
-  /** Nodes started, entities registered, lookups made; of how many. */
+  /** The nodes started, entities registered or lookups made in this phase, out of `of`. */
   readonly done: number;
   readonly of: number;
   /** Since the first node started; milliseconds. */
@@ -23,21 +23,22 @@ export interface ScenarioProgress {
 }
 
 export interface RunScenarioOptions {
-  /** Called at each step; thousands of times a second, when it goes well. */
+  /** Called at each step, up to thousands of times a second. */
   readonly onProgress?: (progress: ScenarioProgress) => void;
   /** Ends the run, which rejects with the reason. */
   readonly signal?: AbortSignal;
 }
 
-/** Virtual time that a run may take, beyond what its scenario says: a year. */
+/** The limit on the virtual time of a run: a year. */
 const MAX_MS = 366 * 86_400_000;
-/** For what is in flight when nodes close. */
+/** The time for frames in flight to arrive after the nodes have closed. */
 const SETTLED_MS = 10_000;
 
 /**
- * Runs it in virtual time, as fast as it goes. The same scenario gives the same result, and the same trace hash, on every machine and
- * version. @throws DisgoverError `ERR_BAD_OPTION` when the scenario is not one; `ScenarioFailure`, with the line that replays it, when
- * a check, an action or a node fails; the signal's reason.
+ * Runs the scenario in virtual time, as fast as possible. The same scenario gives the same result and trace
+ * hash on every machine and Node version.
+ * @throws DisgoverError `ERR_BAD_OPTION` for an invalid scenario; `ScenarioFailure`, with a line to replay
+ *   it, when a check, an action or a node fails; the abort reason.
  */
 export async function runScenario(
   scenario: Scenario,
@@ -82,7 +83,7 @@ class ScenarioRun {
     const failed = new Promise<never>((_resolve, reject) => {
       this.#fail = reject;
     });
-    // Also while nothing happens, or an action never ends.
+    // The signal must also end a run that has no events, or an action that never ends.
     const abort = () => this.#fail(this.#signal?.reason);
     this.#signal?.addEventListener('abort', abort, { once: true });
     const result = await this.#runtime

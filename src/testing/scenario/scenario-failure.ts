@@ -1,4 +1,4 @@
-// A run that failed, and how to see it fail again.
+// The error of a failed run, with the line that replays it.
 
 import type { ResolvedScenario } from './resolve-scenario.js';
 import type { ScenarioNetwork } from './scenario-network.js';
@@ -6,12 +6,11 @@ import type { ScenarioNetwork } from './scenario-network.js';
 export class ScenarioFailure extends Error {
   override readonly name = 'ScenarioFailure';
   readonly seed: number;
-  /** Since the network had formed, negative before it had; milliseconds. */
+  /** Milliseconds since the network formed, or since the first start if it had not formed yet. */
   readonly atMs: number;
   /** `runScenario({…})`: the data of the scenario on one line. */
   readonly replay: string;
 
-  /** `cause`: what was thrown. */
   constructor(
     { name, seed }: ResolvedScenario,
     replay: string,

@@ -1,4 +1,4 @@
-// The nodes of a run: which are up, and how they come and go. What a scenario's actions and checks are given.
+// The nodes of a run, with methods to start and stop them. Actions and checks receive this object.
 
 import { memory } from '../../../transports/memory/index.js';
 import type { CloseOptions } from '../../base/call-options.js';
@@ -25,12 +25,12 @@ import type { ResolvedScenario } from './resolve-scenario.js';
 import type { NodeSet, Return } from './scenario.js';
 import type { ScenarioNode } from './scenario-node.js';
 
-/** Every node listens here, at a host of its own. */
+/** Every node listens on this port, at a host of its own. */
 const PORT = 1;
-/** Nodes of a snapshot that are kept for a return: as seeds, a few are enough. */
+/** The number of nodes kept from a snapshot as seeds for a restart. */
 const SNAPSHOT_SEEDS = 20;
 
-/** How one node is told from another that was at its place before: by its id. */
+/** The mutable state of a scenario node. It lasts across restarts, even under a new id. */
 interface Seat extends ScenarioNode {
   id: string;
   key: Key | undefined;
@@ -39,20 +39,20 @@ interface Seat extends ScenarioNode {
   isUp: boolean;
   starts: number;
   readonly entities: Set<string>;
-  /** What it was told of each. */
+  /** The contact of each entity, as given to `register`. */
   readonly given: Map<string, ContactInput>;
-  /** Its place among those that are up. */
+  /** The index in `#up`. */
   upAt: number;
   snapshot: readonly Contact[];
   /** A start that is under way. */
   starting: { readonly controller: AbortController; readonly done: Promise<unknown> } | undefined;
-  /** Its last end, which may be under way. */
+  /** The last shutdown, which may still be in progress. */
   ending: Promise<void> | undefined;
 }
 
 export interface NodeCounts {
   readonly started: number;
-  /** Started again after they had gone. */
+  /** Restarts after a crash or a leave. */
   readonly returned: number;
   readonly crashed: number;
   readonly left: number;
@@ -64,7 +64,7 @@ export class ScenarioNetwork {
   readonly chance: Chance;
   readonly #scenario: ResolvedScenario;
   readonly #onEvent: (event: ScenarioEvent) => void;
-  // As many as the scenario has, and its actions add.
+  // Bounded by the scenario's nodes and those that its actions add.
   readonly #seats: Seat[] = [];
   readonly #byName = new Map<string, Seat>();
   readonly #up: Seat[] = [];
@@ -82,12 +82,12 @@ export class ScenarioNetwork {
     this.#startedMs = runtime.now();
   }
 
-  /** All, whether up or not, by number. */
+  /** All nodes, up or down, by index. */
   get nodes(): readonly ScenarioNode[] {
     return this.#seats;
   }
 
-  /** Those that are up, in no particular order. Not a copy: do not change it. */
+  /** The nodes that are up, in no particular order. The array is not a copy: do not change it. */
   get up(): readonly (ScenarioNode & { readonly node: Disgover })[] {
     return this.#up as (Seat & { node: Disgover })[];
   }
@@ -96,7 +96,7 @@ export class ScenarioNetwork {
     return { ...this.#counts };
   }
 
-  /** Since the network has formed, negative before; milliseconds. While it forms: since the first node started. */
+  /** Milliseconds since the network formed, or since the first start while it is still forming. */
   get elapsedMs(): number {
     return this.runtime.now() - (this.#formedMs ?? this.#startedMs);
   }
@@ -112,17 +112,17 @@ export class ScenarioNetwork {
     return seat;
   }
 
-  /** The nodes of each set, as a fault has them; sets that are drawn have nothing in common. */
+  /** Resolves node sets as a fault does. A random set shares no node with another set. */
   select(...sets: readonly NodeSet[]): ScenarioNode[][] {
     return resolveNodeSets<ScenarioNode>(sets, this.#seats, this.chance.faults);
   }
 
-  /** One that is up, by chance; undefined when there is none but `other`. */
+  /** Returns a random node that is up, except `other`; `undefined` if there is none. */
   anyUp(random: SeededRandom = this.chance.actions, other?: ScenarioNode): ScenarioNode | undefined {
     const others = this.#up.length - (other?.isUp ? 1 : 0);
     if (others <= 0) return undefined;
     const drawnAt = random.integer(others);
-    // The last one stands in for the one that is left out.
+    // The last node takes the place of the excluded one.
     const at = other?.isUp && (other as Seat).upAt === drawnAt ? this.#up.length - 1 : drawnAt;
     return this.#up[at];
   }
@@ -131,10 +131,7 @@ export class ScenarioNetwork {
     return this.runtime.sleep(ms);
   }
 
-  /**
-   * A new node. Resolves when it has joined. `name`: default the next `node-N`. `seeds`: the nodes that it begins with, default random
-   * ones, as many as the scenario says.
-   */
+  /** Adds a node and resolves when it has joined. The default seeds are `join.seeds` random nodes. */
   add(name = `node-${this.#seats.length}`, seeds?: readonly ScenarioNode[]): Promise<ScenarioNode> {
     if (this.#byName.has(name)) throw badOption(`there is a node ${name} already`);
     const seat: Seat = {
@@ -148,23 +145,23 @@ export class ScenarioNetwork {
     return this.#start(seat, {}, seeds);
   }
 
-  /** Starts a node that is down; does nothing to another. Resolves when it has joined and registered its entities anew. */
+  /** Starts the node if it is down. Resolves when it has joined and registered its entities again. */
   async start(node: ScenarioNode, how: Return = {}): Promise<void> {
     const seat = node as Seat;
     if (seat.isUp || seat.starting !== undefined) return;
-    // It may still be saying goodbye, at the address where it is to listen.
+    // The previous instance may still be closing at the same address.
     await seat.ending;
     if (seat.isUp || seat.starting !== undefined) return;
     this.network.restart(seat.name);
     this.#counts.returned++;
     await this.#start(seat, how);
     for (const given of seat.given.values()) {
-      // It may go again meanwhile, or reach nobody: then the node itself announces it again.
+      // The node may go down again, or reach no peer. In the latter case it retries the announce itself.
       await seat.node?.register(given).catch(ignoreFaultsOfNetworks);
     }
   }
 
-  /** Gone without a word. */
+  /** Stops the node without notice to its peers. */
   async crash(node: ScenarioNode): Promise<void> {
     if (!this.#isThere(node)) return;
     this.#remember(node as Seat);
@@ -173,7 +170,7 @@ export class ScenarioNetwork {
     await this.#stop(node as Seat, 'crashed');
   }
 
-  /** Closed as it should be: its links end in order. */
+  /** Closes the node gracefully. */
   async leave(node: ScenarioNode): Promise<void> {
     if (!this.#isThere(node)) return;
     this.#remember(node as Seat);
@@ -181,7 +178,10 @@ export class ScenarioNetwork {
     await this.#stop(node as Seat, 'left');
   }
 
-  /** Registers at a node that is up, now and whenever it comes back. What it refuses is forgotten. @throws what `Disgover.register` does. */
+  /**
+   * Registers a contact at a node that is up, and again after each restart unless the node refuses it.
+   * @throws the errors of `Disgover.register`.
+   */
   async register(host: ScenarioNode, contact: GivenContact = {}): Promise<Contact> {
     const seat = host as Seat;
     const { node } = seat;
@@ -191,7 +191,7 @@ export class ScenarioNetwork {
     seat.given.set(id, given);
     seat.entities.add(id);
     const registered = await node.register(given).catch((fault) => {
-      // A host that went meanwhile has it all the same.
+      // If the host went down during the call, it keeps the entity for its restart.
       if (seat.node === node) {
         seat.given.delete(id);
         seat.entities.delete(id);
@@ -202,7 +202,7 @@ export class ScenarioNetwork {
     return registered;
   }
 
-  /** What it no longer has to register when it comes back. */
+  /** Unregisters the entity, also for later restarts. */
   async unregister(node: ScenarioNode, given: IdInput): Promise<void> {
     const seat = node as Seat;
     const id = contactIdOf(given);
@@ -211,18 +211,18 @@ export class ScenarioNetwork {
     await seat.node?.unregister(id);
   }
 
-  /** For the run: from now on time counts from zero. */
+  /** Called by the runner: `elapsedMs` restarts from zero. */
   formed(): void {
     this.#formedMs = this.runtime.now();
   }
 
-  /** For the run: the key of a node that is up. */
+  /** For the runner: the key of a node that is up. */
   keyOf(node: ScenarioNode): Key {
     return (node as Seat).key as Key;
   }
 
   async close(): Promise<void> {
-    // All nodes end together: no other is left to be told of withdrawals.
+    // All nodes close together, so withdrawals would reach no holder.
     await Promise.all(this.#seats.map((seat) => this.#end(seat, { withdraw: false })));
   }
 
@@ -294,7 +294,7 @@ export class ScenarioNetwork {
     await ended;
   }
 
-  /** Nothing of the node is kept but what a return needs. */
+  /** Releases the node, and keeps only the state that a restart needs. */
   async #end(seat: Seat, options: CloseOptions = {}): Promise<void> {
     const { node, starting } = seat;
     starting?.controller.abort(new Error('the node went while it started'));
@@ -313,7 +313,7 @@ export class ScenarioNetwork {
   }
 }
 
-/** Of those that are up. */
+/** Skips the nodes that are down. */
 function contactsOf(nodes: readonly ScenarioNode[]): readonly Contact[] {
   return nodes.flatMap(({ node }) => node?.contact ?? []);
 }

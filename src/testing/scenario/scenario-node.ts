@@ -1,10 +1,10 @@
-// A node of a scenario: a host that a node runs at, or has run at.
+// A node of a scenario. The object stays the same across restarts.
 
 import type { Disgover } from '../../node/disgover.js';
 
 export interface ScenarioNode {
   readonly index: number;
-  /** Its host, too. */
+  /** Also the name of its host. */
   readonly name: string;
   /** The id that it has, or had when it was last up. */
   readonly id: string;
@@ -13,6 +13,6 @@ export interface ScenarioNode {
   readonly isUp: boolean;
   /** How often it was started. */
   readonly starts: number;
-  /** Ids of the entities that it hosts; registered anew whenever it comes back. */
+  /** The ids of the entities that it hosts. They are registered again after each restart. */
   readonly entities: ReadonlySet<string>;
 }

@@ -1,4 +1,4 @@
-// A run as data. Everything but the hooks at the end is a JSON value, so that a file can hold it and one line can replay it.
+// The description of a simulation. Everything but the hooks is JSON, so a file can hold it.
 
 import type { DisgoverOptions } from '../../dht/options.js';
 import type { Distribution } from '../distribution.js';
@@ -7,71 +7,73 @@ import type { ScenarioEvent } from './events.js';
 import type { ScenarioNetwork } from './scenario-network.js';
 
 /**
- * Nodes join, and know each other; that moment is the zero of every `atMs`. From then on nodes come and go by `churn`, faults and
- * actions happen at their moments, entities are registered, and are looked up as soon as all are. The run ends when all of that has
- * happened, and not before `durationMs`.
+ * First the nodes join and settle. Every `atMs` counts from the end of that phase. Then churn, faults and
+ * actions begin, and the entities are registered and afterwards looked up. The run ends when all of that is
+ * done and `durationMs` has passed.
  */
 export interface Scenario {
-  /** For people. Default `scenario`. */
+  /** The name in results and errors. Default `scenario`. */
   readonly name?: string;
-  /** Whence all chance. Integer from 0 to 2^53 − 1, default 1. */
+  /** The seed of all randomness. Integer from 0 to 2^53 − 1, default 1. */
   readonly seed?: number;
-  /** How many there are at first: `node-0`, `node-1`, … each at a host of its own name. Integer from 1 to 100,000. */
+  /** The initial number of nodes, from 1 to 100,000. Nodes and their hosts are named `node-0`, `node-1`, … */
   readonly nodes: number;
   /** As in the options of a node. */
   readonly k?: number;
   /** Requests in flight in a lookup: the option `concurrency`. */
   readonly alpha?: number;
-  /** Whether nodes have keys and prove them. Default false: ids are given, and no time is spent on signatures. */
+  /** Whether nodes have key pairs and prove their ids. Default false, which saves the time of signatures. */
   readonly identities?: boolean;
   readonly join?: ScenarioJoin;
   /** One way. Default lognormal, median 25 ms, sigma 0.5. */
   readonly latency?: Latency;
-  /** Share of frames that vanish. From 0 to 1, default 0. Frames of a link neither overtake each other nor come twice. */
+  /** The share of frames that are lost, from 0 to 1, default 0. Frames are never reordered or duplicated. */
   readonly loss?: number;
   readonly churn?: Churn;
   readonly faults?: readonly Fault[];
-  /** How many are registered, each at a random node. Default 0. */
+  /** The entities to register, each at a random node. Default 0. */
   readonly entities?: number | Entities;
-  /** How many are made, each by a random node. Default 0. */
+  /** The lookups to make, each from a random node. Default 0. */
   readonly lookups?: number | Lookups;
-  /** At least so long after the network has formed. Milliseconds, default 0. */
+  /** The minimum duration after the network has formed. Milliseconds, default 0. */
   readonly durationMs?: number;
 
-  /** Hooks: not part of what a line can replay. Options of each node, whenever it is started; what is set here wins. */
+  /** A hook that overrides the options of a node at each start. Hooks are not part of the replay line. */
   readonly options?: (node: StartingNode) => NodeOptions;
-  /** What else happens, and when. */
+  /** Custom steps, each with its time. */
   readonly actions?: readonly Action[];
-  /** Called after each event of the scenario. What it throws ends the run, which rejects with a `ScenarioFailure`. */
+  /** Called after each event. If it throws, the run rejects with a `ScenarioFailure`. */
   readonly check?: (network: ScenarioNetwork, event: ScenarioEvent) => void;
 }
 
 export interface ScenarioJoin {
-  /** Nodes start evenly spread over so many milliseconds. Default one after the other, each when the one before has joined. */
+  /**
+   * Spreads the starts evenly over this many milliseconds. Default: each node waits for the previous join.
+   */
   readonly overMs?: number;
-  /** Random nodes that are there already, and that each begins with. Integer from 1 to 20, default 1. */
+  /** The number of random running nodes that a new node gets as seeds. Integer from 1 to 20, default 1. */
   readonly seeds?: number;
   /** From the last node's start until the network counts as formed. Milliseconds, default 60000. */
   readonly settleMs?: number;
 }
 
-/** A node's stay, then its absence, again and again. Of the first stay a random part has passed when the network has formed. */
+/** Each node alternates between sessions and downtimes. Its first session is shortened by a random share. */
 export interface Churn {
   readonly sessions: Distribution;
   readonly downtimes: Distribution;
-  /** Share of departures that close the node; the others crash it. From 0 to 1, default 0. */
+  /** The share of departures that are graceful; the others are crashes. From 0 to 1, default 0. */
   readonly leave?: number;
-  /** Share of returns under a new id, at the same address. From 0 to 1, default 0. */
+  /** The share of restarts with a new id at the same address. From 0 to 1, default 0. */
   readonly newId?: number;
-  /** Share of returns that start from the nodes of their last snapshot, and not from seeds. From 0 to 1, default 0. */
+  /** The share of restarts that take their seeds from the node's last snapshot. From 0 to 1, default 0. */
   readonly snapshot?: number;
-  /** The first so many nodes never go. Integer, default 1. */
+  /** This many nodes, from index 0, never go down. Integer, default 1. */
   readonly spared?: number;
 }
 
 /**
- * Which nodes: by number or name; so many, or a share of all, drawn by chance; those of a range of numbers (`from` to below `to`);
- * or all that no other set of the same fault has. Sets of one fault that are drawn have no node in common.
+ * A set of nodes: a list of indexes or names, a random count or share, a range of indexes (`to` is
+ * exclusive), or all nodes that no other set of the fault has. Random sets of one fault do not overlap.
  */
 export type NodeSet =
   | readonly (number | string)[]
@@ -80,53 +82,53 @@ export type NodeSet =
   | { readonly from: number; readonly to: number }
   | 'rest';
 
-/** `atMs`: after the network has formed. `forMs`: until it ends by itself; default never. */
+/** `atMs` counts from when the network formed. `forMs` is the duration; by default a fault does not end. */
 export type Fault = { readonly atMs: number } & (
   | { readonly type: 'partition'; readonly groups: readonly NodeSet[]; readonly forMs?: number }
   /** A partition in one direction: `to` still reaches `from`. */
   | { readonly type: 'cut'; readonly from: NodeSet; readonly to: NodeSet; readonly forMs?: number }
   /** Ends every partition and cut. */
   | { readonly type: 'heal' }
-  /** Gone without a word; back after `forMs`, where given. */
+  /** The nodes stop without notice, and restart after `forMs` if it is given. */
   | ({ readonly type: 'crash'; readonly nodes: NodeSet; readonly forMs?: number } & Return)
-  /** Closed as it should be; back after `forMs`, where given. */
+  /** The nodes close gracefully, and restart after `forMs` if it is given. */
   | ({ readonly type: 'leave'; readonly nodes: NodeSet; readonly forMs?: number } & Return)
-  /** Those of the nodes that are down start again. */
+  /** Restarts the nodes of the set that are down. */
   | ({ readonly type: 'restart'; readonly nodes: NodeSet } & Return)
-  /** Accepts and hears everything, and says nothing. */
+  /** The nodes receive everything, but all that they send is lost. */
   | { readonly type: 'freeze'; readonly nodes: NodeSet; readonly forMs?: number }
   | { readonly type: 'thaw'; readonly nodes: NodeSet }
   | { readonly type: 'loss'; readonly share: number; readonly forMs?: number }
   | { readonly type: 'latency'; readonly latency: Latency; readonly forMs?: number }
 );
 
-/** How a node comes back. */
+/** How a node restarts. */
 export interface Return {
-  /** From the nodes of its last snapshot, and not from seeds. Default false. */
+  /** Whether it takes its seeds from its last snapshot. Default false. */
   readonly snapshot?: boolean;
-  /** Under a new id. Default false. */
+  /** Whether it gets a new id. Default false. */
   readonly newId?: boolean;
 }
 
 export interface Entities {
   readonly count: number;
-  /** Registered evenly spread over so many milliseconds. Default one after the other. */
+  /** Spreads the registrations evenly over this many milliseconds. Default: one after the other. */
   readonly overMs?: number;
-  /** `data` of each. Default none. */
+  /** The `data` of every entity. Default none. */
   readonly data?: unknown;
 }
 
 export interface Lookups {
   readonly count: number;
-  /** Made evenly spread over so many milliseconds. Default one after the other. */
+  /** Spreads the lookups evenly over this many milliseconds. Default: one after the other. */
   readonly overMs?: number;
-  /** Share of lookups for ids that nobody has. From 0 to 1, default 0. */
+  /** The share of lookups for ids that are not registered. From 0 to 1, default 0. */
   readonly absent?: number;
-  /** Paths that share no node. Default 1. */
+  /** The number of disjoint paths. Default 1. */
   readonly paths?: number;
 }
 
-/** Something of one's own: `run` is called at its moment, and is waited for before the run ends. */
+/** A custom step. `run` is called at `atMs`, and the scenario waits for it before it ends. */
 export interface Action {
   readonly atMs: number;
   /** For events and messages. Default `action`. */
@@ -141,6 +143,6 @@ export interface StartingNode {
   readonly name: string;
   /** How often it was started before. */
   readonly starts: number;
-  /** What it is reached by: to be wrapped, where the transport is what is tested. */
+  /** The node's transport. Wrap it to test a transport layer. */
   readonly transport: DisgoverOptions['transport'];
 }

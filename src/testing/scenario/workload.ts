@@ -1,4 +1,4 @@
-// What a scenario's nodes are there for: entities are registered, and looked up.
+// The workload of a scenario: it registers entities and looks them up.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import { bytesOfContactId, contactIdOfBytes, parseContactId } from '../../base/id/contact-id.js';
@@ -14,7 +14,9 @@ import type { ScenarioNode } from './scenario-node.js';
 interface Entity {
   readonly id: string;
   readonly host: ScenarioNode;
-  /** The k nodes that were closest when it was registered, and their starts: a node that has started again holds nothing. */
+  /**
+   * The k closest nodes at registration, each with its start count: a restarted node has lost its replicas.
+   */
   readonly holders: ReadonlyMap<ScenarioNode, number>;
 }
 
@@ -27,18 +29,18 @@ export interface WorkloadParts {
 
 export class Workload {
   readonly announces = new Costs();
-  /** Of lookups that found what is there, and of those that ended with nothing. */
+  /** The costs of lookups with the outcome `right`, and of those that found nothing. */
   readonly finds = new Costs();
   readonly misses = new Costs();
   readonly hops: number[] = [];
-  /** Of announces and lookups, by code. */
+  /** Failed announces and lookups by error code. */
   readonly failures: Record<string, number> = {};
   readonly outcomes: Record<LookupOutcome, number> = {
     ...{ right: 0, absent: 0, wrong: 0, missed: 0, failed: 0, interrupted: 0 },
   };
   announcesFailed = 0;
   readonly #parts: WorkloadParts;
-  // As many as the scenario has.
+  // Bounded by the scenario's entities.
   readonly #entities: Entity[] = [];
 
   constructor(parts: WorkloadParts) {
@@ -109,7 +111,7 @@ export class Workload {
       const isHolder = entity?.holders.get(asker) === starts;
       outcome = outcomeOf(trace, entity);
       if (outcome === 'right') {
-        // What a holder asks for it has: `find` would not have asked anybody.
+        // `trace` always uses the network, but `find` at a holder would answer locally at no cost.
         this.finds.add(isHolder ? { requests: 0, bytes: 0, ms: 0 } : cost());
         this.hops.push(isHolder ? 0 : trace.hops);
       } else if (trace.found === undefined) this.misses.add(cost());
@@ -121,7 +123,7 @@ export class Workload {
     onEvent({ type: 'lookup', node: asker, id, outcome });
   }
 
-  /** One whose host is up. */
+  /** Returns a random entity whose host is up. */
   #anyEntity(): Entity | undefined {
     const random = this.#parts.nodes.chance.lookups;
     for (let tries = 0; tries < TRIES; tries++) {
@@ -132,7 +134,7 @@ export class Workload {
   }
 }
 
-/** Before all are looked through. */
+/** Random draws before a linear search. */
 const TRIES = 32;
 
 function outcomeOf({ found }: LookupTrace, entity: Entity | undefined): LookupOutcome {

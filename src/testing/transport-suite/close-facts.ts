@@ -72,7 +72,7 @@ export const closeFacts: Facts = {
       if (link.send(frame)) continue;
       isHeldBack = true;
       wasCongested ||= link.isCongested;
-      // Lets what is under way proceed, for as long as another link takes to carry a frame.
+      // Let pending I/O proceed while another link carries one frame.
       const count = there.frames.length;
       here.link.send(frame);
       await scene.until('a frame on another link', () => there.frames.length > count);

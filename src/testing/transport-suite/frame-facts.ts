@@ -1,7 +1,7 @@
 import { limits } from '../../base/limits.js';
 import { check, type End, type Facts } from './scene.js';
 
-/** A frame that says in each byte where it is: a swapped, cut or shifted one is seen. */
+/** Creates a frame whose bytes depend on their position, which exposes swapped, cut or shifted frames. */
 export function frameOf(length: number, seed = 0): Uint8Array {
   return Uint8Array.from({ length }, (_, at) => (at * 31 + (at >>> 8) * 17 + seed * 7 + 1) & 0xff);
 }
@@ -28,7 +28,7 @@ export const frameFacts: Facts = {
       to.link.maxFrameBytes = limits.frameBytes;
       for (const [at, frame] of expected.entries()) {
         from.link.send(frame);
-        // One by one: together they would be more than a link has to queue.
+        // Send one at a time: together the frames would exceed a link's queue.
         await scene.until(`a frame of ${frame.length} B`, () => to.frames.length > at);
       }
       checkFrames(to.frames, expected);
@@ -63,7 +63,7 @@ export const frameFacts: Facts = {
     const expected = [frameOf(10), frameOf(20), frameOf(30)];
     for (const frame of expected) near.send(frame);
     for (const frame of expected) far.send(frame);
-    // As long as another link takes to carry a frame there and back, these have had the time to arrive.
+    // A round trip on another link gives these frames time to arrive.
     await roundTrip(await scene.pair());
     for (const end of [scene.open(near), scene.open(far)]) {
       await scene.until('the frames that waited', () => end.frames.length >= 3);

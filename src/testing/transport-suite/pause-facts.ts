@@ -6,7 +6,6 @@ type Side = 'near' | 'far';
 const opposite = { near: 'far', far: 'near' } as const;
 const expected = Array.from({ length: 50 }, (_, at) => frameOf(1 + at * 11, at));
 
-/** As long as another link takes to carry a frame there and back, what was sent before has had the time to arrive. */
 async function otherLinkCarriesFrames(scene: Scene): Promise<void> {
   const { near, far } = await scene.pair();
   near.link.send(frameOf(1));
@@ -15,7 +14,7 @@ async function otherLinkCarriesFrames(scene: Scene): Promise<void> {
   await scene.until('a frame back', () => near.frames.length === 1);
 }
 
-/** A paused link, to which the other end has sent all frames that are expected. */
+/** Returns a paused link to which the other end has sent the `expected` frames. */
 async function withWaiting(scene: Scene, side: Side): Promise<{ readonly paused: End; readonly other: End }> {
   const { [side]: paused, [opposite[side]]: other } = await scene.pair();
   for (let count = 0; count < 2; count++) paused.link.pause();

@@ -1,4 +1,4 @@
-// What a fact about a transport is told with: transports and links that are closed afterwards, and waiting that ends.
+// The fixture of a transport test: it closes transports and links afterwards, and bounds every wait.
 import type {
   Link,
   LinkCloseReason,
@@ -8,22 +8,21 @@ import type {
 } from '../../base/contracts/transport.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 
-/** Below the two seconds that a test may take by default, so that the fact says what it lacks, and not the runner. */
+/** Shorter than mocha's default timeout, so that a failing test reports what it waited for. */
 const WAIT_MS = 1_500;
 
 export type CreateTransport = () => Transport | Promise<Transport>;
 
-/** Each fact by what it says. */
 export type Facts = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
 
-/** Thrown where the transport has declared that it cannot do what the fact is about. */
+/** Thrown when a test needs a feature that the transport does not offer. */
 export class NotDeclared extends Error {}
 
 export function check(isSo: boolean, what: string): asserts isSo {
   if (!isSo) throw new Error(what);
 }
 
-/** One end of a link, and all that its handlers were told. Frames are copied, as they are only good during the call. */
+/** Records the handler calls at one end of a link. It copies frames, which are valid only during the call. */
 export class End implements LinkHandlers {
   readonly link: Link;
   readonly frames: Uint8Array[] = [];
@@ -32,7 +31,7 @@ export class End implements LinkHandlers {
   readonly #onChange: () => void;
   readonly #onFirst: (() => void) | undefined;
 
-  /** `onFirst` is run within the call that brings the first frame. */
+  /** `onFirst` runs synchronously when the first frame is delivered. */
   constructor(link: Link, onChange: () => void, onFirst?: () => void) {
     this.link = link;
     this.#onChange = onChange;
@@ -58,7 +57,7 @@ export class End implements LinkHandlers {
 
 export interface Listening {
   readonly transport: Transport;
-  /** As it arrives in a contact: through JSON. */
+  /** The address after a round trip through JSON, as in a contact. */
   readonly info: TransportInfo;
   readonly links: Link[];
 }
@@ -81,7 +80,7 @@ export class Scene {
     return transport;
   }
 
-  /** A transport that listens. `onLink` is run within the call that brings a link. */
+  /** Creates a listening transport. `onLink` runs synchronously when a link is accepted. */
   async listen(onLink?: (link: Link) => void): Promise<Listening> {
     const transport = await this.create('listener');
     const links: Link[] = [];
@@ -126,7 +125,7 @@ export class Scene {
     return end;
   }
 
-  /** Resolves as soon as it is so; looked at whenever a link, a frame or an end has been heard of. */
+  /** Resolves when the condition holds. It is checked after each new link, frame and close. */
   async until(what: string, isSo: () => boolean): Promise<void> {
     let look = () => {};
     const so = new Promise<void>((resolve) => {
@@ -148,7 +147,7 @@ export class Scene {
     });
   }
 
-  /** What the promise rejects with. */
+  /** Returns the reason with which the promise rejects. */
   async rejection(what: string, promise: Promise<unknown>): Promise<unknown> {
     return this.within(`${what} to reject`, promise).then(
       () => check(false, `${what} did not reject`),
@@ -156,7 +155,7 @@ export class Scene {
     );
   }
 
-  /** Ends everything, and checks what holds for every link at all times: it ends, and is told so once. */
+  /** Closes everything, and checks that each link got exactly one `onClose` and no call after it. */
   async end(): Promise<void> {
     await this.close();
     await this.until('onClose of every link', () => this.#ends.every(({ closes }) => closes.length > 0));
