@@ -5,9 +5,10 @@ import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { GossipTimer } from '../../src/cluster/gossip-timer.js';
 import type { Claim } from '../../src/cluster/members/claim.js';
+import type { Member } from '../../src/cluster/members/member-list.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import type { MemberNetwork } from '../../src/cluster/members/network.js';
-import type { World } from './world.js';
+import type { MembersParts } from './parts.js';
 
 /** Measured on real sessions: a PING or its PONG, and all that a dial costs both ends beside them. */
 const FRAME_BYTES = 115;
@@ -21,6 +22,21 @@ const NEWS_BYTES = 4_000;
 /** Both ends have the same one. */
 interface Session {
   usedAt: number;
+}
+
+/** What a member needs of the simulation. */
+interface World {
+  readonly parts: MembersParts;
+  doubts: number;
+  onChange(seenBy: SimulatedMember, member: Member): void;
+  get(id: ContactId): SimulatedMember | undefined;
+  now(): number;
+  fraction(): number;
+  randomBytes(count: number): Uint8Array;
+  after(ms: number, run: () => void): Timer;
+  latencyMs(): number;
+  isLost(): boolean;
+  areParted(a: SimulatedMember, b: SimulatedMember): boolean;
 }
 
 export class SimulatedMember implements MemberNetwork {

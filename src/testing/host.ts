@@ -1,7 +1,5 @@
 // One host of the simulated network: its failure state, its wires and its traffic.
 
-import type { SimulatedWire } from './wire.js';
-
 /** The traffic of a host so far. Sent frames count even if they were lost. */
 export interface HostTraffic {
   readonly frames: number;
@@ -20,7 +18,7 @@ export class SimulatedHost implements HostTraffic {
   isFrozen = false;
   isCrashed = false;
   /** The open wire ends at this host. */
-  readonly wires = new Set<SimulatedWire>();
+  readonly wires = new Set<{ break(): void }>();
   frames = 0;
   bytes = 0;
   receivedBytes = 0;

@@ -11,7 +11,7 @@ import {
   checkType,
 } from '../check.js';
 import { checkLatency } from '../latency.js';
-import type { Fault, NodeSet } from './scenario.js';
+import type { Fault, NodeSet } from './fault-types.js';
 
 type Type = Fault['type'];
 

@@ -1,6 +1,6 @@
 // The events of a scenario, for `check` and for reports.
 
-import type { Fault } from './scenario.js';
+import type { Fault } from './fault-types.js';
 import type { ScenarioNode } from './scenario-node.js';
 
 export type ScenarioEvent =

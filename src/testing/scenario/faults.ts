@@ -1,7 +1,7 @@
 // Starts and ends the faults of a scenario at their times.
 
 import type { ScenarioEvent } from './events.js';
-import type { Fault, Return } from './scenario.js';
+import type { Fault, Return } from './fault-types.js';
 import type { ScenarioNetwork } from './scenario-network.js';
 import type { ScenarioNode } from './scenario-node.js';
 

@@ -2,7 +2,7 @@
 
 import { badOption } from '../check.js';
 import type { SeededRandom } from '../seeded-random.js';
-import type { NodeSet } from './scenario.js';
+import type { NodeSet } from './fault-types.js';
 
 interface Named {
   readonly name: string;

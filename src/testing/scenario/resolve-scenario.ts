@@ -15,7 +15,8 @@ import {
 import { checkDistribution } from '../distribution.js';
 import { checkLatency, type Latency } from '../latency.js';
 import { checkFault } from './check-fault.js';
-import type { Action, Churn, Entities, Fault, Lookups, Scenario, ScenarioJoin } from './scenario.js';
+import type { Fault } from './fault-types.js';
+import type { Action, Churn, Entities, Lookups, Scenario, ScenarioJoin } from './scenario.js';
 
 export interface ResolvedScenario
   extends Required<Omit<Scenario, 'join' | 'churn' | 'entities' | 'lookups' | 'options' | 'check'>> {

@@ -15,15 +15,15 @@ import { type Key, keyOf } from '../../base/id/key.js';
 import { Identity } from '../../base/identity/identity.js';
 import { Disgover } from '../../node/disgover.js';
 import { badOption } from '../check.js';
+import type { Latency } from '../latency.js';
 import { SimulatedNetwork } from '../network.js';
 import type { SeededRandom } from '../seeded-random.js';
 import type { VirtualRuntime } from '../virtual-runtime.js';
 import { Chance } from './chance.js';
 import type { ScenarioEvent } from './events.js';
+import type { NodeSet, Return } from './fault-types.js';
 import { drawn, resolveNodeSets } from './node-set.js';
-import type { ResolvedScenario } from './resolve-scenario.js';
-import type { NodeSet, Return } from './scenario.js';
-import type { ScenarioNode } from './scenario-node.js';
+import type { NodeOptions, ScenarioNode, StartingNode } from './scenario-node.js';
 
 /** Every node listens on this port, at a host of its own. */
 const PORT = 1;
@@ -50,6 +50,18 @@ interface Seat extends ScenarioNode {
   ending: Promise<void> | undefined;
 }
 
+/** The part of a scenario that describes its nodes and their network. */
+interface NetworkSettings {
+  readonly seed: number;
+  readonly latency: Latency;
+  readonly loss: number;
+  readonly k: number;
+  readonly alpha: number;
+  readonly identities: boolean;
+  readonly join: { readonly seeds: number };
+  readonly options: (node: StartingNode) => NodeOptions;
+}
+
 export interface NodeCounts {
   readonly started: number;
   /** Restarts after a crash or a leave. */
@@ -62,7 +74,7 @@ export class ScenarioNetwork {
   readonly runtime: VirtualRuntime;
   readonly network: SimulatedNetwork;
   readonly chance: Chance;
-  readonly #scenario: ResolvedScenario;
+  readonly #scenario: NetworkSettings;
   readonly #onEvent: (event: ScenarioEvent) => void;
   // Bounded by the scenario's nodes and those that its actions add.
   readonly #seats: Seat[] = [];
@@ -72,7 +84,7 @@ export class ScenarioNetwork {
   readonly #startedMs: number;
   #formedMs: number | undefined;
 
-  constructor(scenario: ResolvedScenario, runtime: VirtualRuntime, onEvent: (event: ScenarioEvent) => void) {
+  constructor(scenario: NetworkSettings, runtime: VirtualRuntime, onEvent: (event: ScenarioEvent) => void) {
     const { latency: latencyMs, loss, seed } = scenario;
     this.runtime = runtime;
     this.network = new SimulatedNetwork(runtime, { latencyMs, loss });

@@ -1,5 +1,6 @@
 // A node of a scenario. The object stays the same across restarts.
 
+import type { DisgoverOptions } from '../../dht/options.js';
 import type { Disgover } from '../../node/disgover.js';
 
 export interface ScenarioNode {
@@ -15,4 +16,15 @@ export interface ScenarioNode {
   readonly starts: number;
   /** The ids of the entities that it hosts. They are registered again after each restart. */
   readonly entities: ReadonlySet<string>;
+}
+
+export type NodeOptions = Partial<Omit<DisgoverOptions, 'runtime' | 'seeds'>>;
+
+export interface StartingNode {
+  readonly index: number;
+  readonly name: string;
+  /** How often it was started before. */
+  readonly starts: number;
+  /** The node's transport. Wrap it to test a transport layer. */
+  readonly transport: DisgoverOptions['transport'];
 }

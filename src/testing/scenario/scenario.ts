@@ -1,10 +1,11 @@
 // The description of a simulation. Everything but the hooks is JSON, so a file can hold it.
 
-import type { DisgoverOptions } from '../../dht/options.js';
 import type { Distribution } from '../distribution.js';
 import type { Latency } from '../latency.js';
 import type { ScenarioEvent } from './events.js';
+import type { Fault } from './fault-types.js';
 import type { ScenarioNetwork } from './scenario-network.js';
+import type { NodeOptions, StartingNode } from './scenario-node.js';
 
 /**
  * First the nodes join and settle. Every `atMs` counts from the end of that phase. Then churn, faults and
@@ -71,45 +72,6 @@ export interface Churn {
   readonly spared?: number;
 }
 
-/**
- * A set of nodes: a list of indexes or names, a random count or share, a range of indexes (`to` is
- * exclusive), or all nodes that no other set of the fault has. Random sets of one fault do not overlap.
- */
-export type NodeSet =
-  | readonly (number | string)[]
-  | { readonly count: number }
-  | { readonly share: number }
-  | { readonly from: number; readonly to: number }
-  | 'rest';
-
-/** `atMs` counts from when the network formed. `forMs` is the duration; by default a fault does not end. */
-export type Fault = { readonly atMs: number } & (
-  | { readonly type: 'partition'; readonly groups: readonly NodeSet[]; readonly forMs?: number }
-  /** A partition in one direction: `to` still reaches `from`. */
-  | { readonly type: 'cut'; readonly from: NodeSet; readonly to: NodeSet; readonly forMs?: number }
-  /** Ends every partition and cut. */
-  | { readonly type: 'heal' }
-  /** The nodes stop without notice, and restart after `forMs` if it is given. */
-  | ({ readonly type: 'crash'; readonly nodes: NodeSet; readonly forMs?: number } & Return)
-  /** The nodes close gracefully, and restart after `forMs` if it is given. */
-  | ({ readonly type: 'leave'; readonly nodes: NodeSet; readonly forMs?: number } & Return)
-  /** Restarts the nodes of the set that are down. */
-  | ({ readonly type: 'restart'; readonly nodes: NodeSet } & Return)
-  /** The nodes receive everything, but all that they send is lost. */
-  | { readonly type: 'freeze'; readonly nodes: NodeSet; readonly forMs?: number }
-  | { readonly type: 'thaw'; readonly nodes: NodeSet }
-  | { readonly type: 'loss'; readonly share: number; readonly forMs?: number }
-  | { readonly type: 'latency'; readonly latency: Latency; readonly forMs?: number }
-);
-
-/** How a node restarts. */
-export interface Return {
-  /** Whether it takes its seeds from its last snapshot. Default false. */
-  readonly snapshot?: boolean;
-  /** Whether it gets a new id. Default false. */
-  readonly newId?: boolean;
-}
-
 export interface Entities {
   readonly count: number;
   /** Spreads the registrations evenly over this many milliseconds. Default: one after the other. */
@@ -134,15 +96,4 @@ export interface Action {
   /** For events and messages. Default `action`. */
   readonly name?: string;
   readonly run: (network: ScenarioNetwork) => void | Promise<void>;
-}
-
-export type NodeOptions = Partial<Omit<DisgoverOptions, 'runtime' | 'seeds'>>;
-
-export interface StartingNode {
-  readonly index: number;
-  readonly name: string;
-  /** How often it was started before. */
-  readonly starts: number;
-  /** The node's transport. Wrap it to test a transport layer. */
-  readonly transport: DisgoverOptions['transport'];
 }

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
+import type { NodeSet } from '../../../src/testing/scenario/fault-types.js';
 import { resolveNodeSets } from '../../../src/testing/scenario/node-set.js';
-import type { NodeSet } from '../../../src/testing/scenario/scenario.js';
 import { SeededRandom } from '../../../src/testing/seeded-random.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
 
