@@ -28,6 +28,15 @@ export function numbersOf<Name extends string>(
   return numbers;
 }
 
+/** Reads the named string options from the query. Missing ones are left out. */
+export function textsOf<Name extends string>(
+  url: URL,
+  names: readonly Name[],
+): Partial<Record<Name, string>> {
+  const given = names.filter((name) => url.searchParams.has(name));
+  return Object.fromEntries(given.map((name) => [name, url.searchParams.get(name)])) as Record<Name, string>;
+}
+
 /** `where` names the option in the message: `dnsSrv: timeoutMs`. */
 export function checkInteger(where: string, value: unknown, least: number, most: number): number {
   if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most)

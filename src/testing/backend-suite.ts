@@ -3,7 +3,7 @@ import { keyFacts } from './backend-suite/key-facts.js';
 import { leaseFacts } from './backend-suite/lease-facts.js';
 import { type CreateBackend, type Facts, Scene } from './backend-suite/scene.js';
 import { closeFacts, watchFacts } from './backend-suite/watch-facts.js';
-import type { TestRunner } from './transport-suite.js';
+import { registerSuite, type TestRunner } from './suite.js';
 
 /**
  * Registers the compliance suite with a test runner:
@@ -13,7 +13,7 @@ import type { TestRunner } from './transport-suite.js';
  * their keys. Each is closed after its test. A test takes up to ten seconds.
  */
 export function backendSuite(
-  { describe, it }: TestRunner,
+  runner: TestRunner,
   create: CreateBackend,
   { name = 'a back end' }: { readonly name?: string } = {},
 ): void {
@@ -23,20 +23,8 @@ export function backendSuite(
     'its watches': watchFacts,
     'its end': closeFacts,
   };
-  describe(`${name}, as the contract of a back end has it`, () => {
-    for (const [group, facts] of Object.entries(groups)) {
-      describe(group, () => {
-        for (const [title, fact] of Object.entries(facts)) {
-          it(title, async () => {
-            const scene = new Scene(create);
-            try {
-              await fact(scene);
-            } finally {
-              await scene.close();
-            }
-          });
-        }
-      });
-    }
+  registerSuite(runner, `${name}, as the contract of a back end has it`, groups, async (fact) => {
+    const scene = new Scene(create);
+    await fact(scene).finally(() => scene.close());
   });
 }

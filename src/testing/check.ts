@@ -3,6 +3,9 @@
 import { DisgoverError, shown, typeName } from '../base/errors.js';
 import { checkOptionNames, unknownName } from '../base/option-names.js';
 
+/** A year: the limit on every time in a scenario. */
+export const MAX_RUN_MS = 366 * 86_400_000;
+
 export function badOption(detail: string): DisgoverError {
   return new DisgoverError('BAD_OPTION', detail);
 }

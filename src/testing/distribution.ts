@@ -38,39 +38,24 @@ export function normal(random: Random): number {
   }
 }
 
-const samplers: {
-  readonly [Type in Distribution['type']]: (
-    of: Extract<Distribution, { type: Type }>,
-  ) => (random: Random) => number;
-} = {
-  constant:
-    ({ ms }) =>
-    () =>
-      ms,
-  uniform:
-    ({ minMs, maxMs }) =>
-    (random) =>
-      minMs + (maxMs - minMs) * random(),
-  exponential:
-    ({ meanMs }) =>
-    (random) =>
-      -meanMs * ln(1 - random()),
-  lognormal:
-    ({ medianMs, sigma }) =>
-    (random) =>
-      medianMs * exp(sigma * normal(random)),
-  weibull:
-    ({ shape, scaleMs }) =>
-    (random) =>
-      scaleMs * exp(ln(-ln(1 - random())) / shape),
-};
+function draw(of: Distribution, random: Random): number {
+  switch (of.type) {
+    case 'constant':
+      return of.ms;
+    case 'uniform':
+      return of.minMs + (of.maxMs - of.minMs) * random();
+    case 'exponential':
+      return -of.meanMs * ln(1 - random());
+    case 'lognormal':
+      return of.medianMs * exp(of.sigma * normal(random));
+    case 'weibull':
+      return of.scaleMs * exp(ln(-ln(1 - random())) / of.shape);
+  }
+}
 
 /** Returns a function that draws milliseconds, rounded by `onGrid` and never NaN. */
 export function samplerOf(distribution: Distribution): (random: Random) => number {
-  const sample = (samplers[distribution.type] as (of: Distribution) => (random: Random) => number)(
-    distribution,
-  );
-  return (random) => onGrid(sample(random));
+  return (random) => onGrid(draw(distribution, random));
 }
 
 const fields = {

@@ -19,6 +19,7 @@ export { ScenarioFailure } from './scenario/scenario-failure.js';
 export type { NodeCounts, ScenarioNetwork } from './scenario/scenario-network.js';
 export type { NodeOptions, ScenarioNode, StartingNode } from './scenario/scenario-node.js';
 export { SeededRandom } from './seeded-random.js';
+export type { TestRunner } from './suite.js';
 export type { Summary } from './summary.js';
-export { type TestRunner, type TransportSuiteOptions, transportSuite } from './transport-suite.js';
+export { type TransportSuiteOptions, transportSuite } from './transport-suite.js';
 export { type RunOptions, VirtualRuntime, type VirtualRuntimeOptions } from './virtual-runtime.js';

@@ -1,15 +1,10 @@
 // The compliance suite for transports. It imports no test runner.
+import { registerSuite, type TestRunner } from './suite.js';
 import { closeFacts } from './transport-suite/close-facts.js';
 import { frameFacts } from './transport-suite/frame-facts.js';
 import { pauseFacts } from './transport-suite/pause-facts.js';
 import { type CreateTransport, type Facts, NotDeclared, Scene } from './transport-suite/scene.js';
 import { transportFacts } from './transport-suite/transport-facts.js';
-
-/** The `describe` and `it` of mocha, vitest or `node:test`. */
-export interface TestRunner {
-  describe(title: string, body: () => void): unknown;
-  it(title: string, fact: (this: unknown, ...context: unknown[]) => Promise<void>): unknown;
-}
 
 export interface TransportSuiteOptions {
   /** For the title. Default: `a transport`. */
@@ -27,7 +22,7 @@ export interface TransportSuiteOptions {
  * `undefined`, the tests that need a listener are skipped through the runner's `skip()`.
  */
 export function transportSuite(
-  { describe, it }: TestRunner,
+  runner: TestRunner,
   create: CreateTransport,
   { name = 'a transport', listener = create }: TransportSuiteOptions = {},
 ): void {
@@ -37,17 +32,8 @@ export function transportSuite(
     'pauses of its links': pauseFacts,
     'the end of its links': closeFacts,
   };
-  describe(`${name}, as the contract of a transport has it`, () => {
-    for (const [group, facts] of Object.entries(groups)) {
-      describe(group, () => {
-        for (const [title, fact] of Object.entries(facts)) {
-          it(title, async function (this: unknown, ...context: unknown[]) {
-            const isDeclared = await holds(fact, new Scene(create, listener));
-            if (!isDeclared) skip(this, ...context);
-          });
-        }
-      });
-    }
+  registerSuite(runner, `${name}, as the contract of a transport has it`, groups, async (fact, contexts) => {
+    if (!(await holds(fact, new Scene(create, listener)))) skip(contexts);
   });
 }
 
@@ -65,8 +51,7 @@ async function holds(fact: Facts[string], scene: Scene): Promise<boolean> {
   return true;
 }
 
-/** mocha passes its context as `this`; other runners pass it as the first argument. */
-function skip(...contexts: unknown[]): void {
+function skip(contexts: unknown[]): void {
   const context = contexts.find((one) => typeof (one as { skip?: unknown } | undefined)?.skip === 'function');
   (context as { skip(): void } | undefined)?.skip();
 }

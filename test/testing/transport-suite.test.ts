@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Link, LinkHandlers, Transport } from '../../src/plugin.js';
-import { type TestRunner, transportSuite } from '../../src/testing/transport-suite.js';
+import type { TestRunner } from '../../src/testing/suite.js';
+import { transportSuite } from '../../src/testing/transport-suite.js';
 import { Hub, memory } from '../../transports/memory/index.js';
 
 type Fact = Parameters<TestRunner['it']>[1];

@@ -6,6 +6,7 @@ import type { Timer } from '../../base/contracts/runtime.js';
 import { asDisgoverError, DisgoverError, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { onAbort } from '../../base/runtime/abort.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { ExchangeContext } from './exchange.js';
 import type { Server } from './options.js';
 import { resolve } from './resolver.js';
@@ -25,20 +26,9 @@ const GRACE_MS = 300;
 const RETRY_MS = 30_000;
 
 /** The last addresses by `family name`. They are used when one family fails and the other answers. */
-export class LastAddresses {
-  // Bounded by two for each target of a source; the oldest goes first.
-  readonly #hosts = new Map<string, readonly string[]>();
-
-  get(name: string, family: string): readonly string[] {
-    return this.#hosts.get(`${family} ${name}`) ?? [];
-  }
-
-  set(name: string, family: string, hosts: readonly string[]): void {
-    const key = `${family} ${name}`;
-    this.#hosts.delete(key);
-    this.#hosts.set(key, hosts);
-    const [oldest = key] = this.#hosts.keys();
-    if (this.#hosts.size > families.length * limits.seedsPerSource) this.#hosts.delete(oldest);
+export class LastAddresses extends LatestMap<string, readonly string[]> {
+  constructor() {
+    super(families.length * limits.seedsPerSource);
   }
 }
 
@@ -60,7 +50,7 @@ export async function addressesOf(
     families.map(async (type) => {
       const { records, ttlMs } = await resolve({ name, type }, servers, { ...context, signal: late.signal });
       const hosts = hostsOf(records);
-      last.set(name, type, hosts);
+      last.set(`${type} ${name}`, hosts);
       if (hosts.length > 0)
         grace ??= runtime.setTimer(GRACE_MS, () =>
           late.abort(new DisgoverError('DNS_TIMEOUT', `no answer for ${type} of ${quote(name)}`)),
@@ -76,7 +66,7 @@ export async function addressesOf(
   if (found.some(({ hosts }) => hosts.length > 0)) {
     const ttls = found.map(({ ttlMs }) => ttlMs);
     return {
-      hosts: families.flatMap((type) => last.get(name, type)),
+      hosts: families.flatMap((type) => last.get(`${type} ${name}`) ?? []),
       ttlMs: Math.min(...ttls, failed === undefined ? Number.POSITIVE_INFINITY : RETRY_MS),
     };
   }

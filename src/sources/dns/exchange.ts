@@ -13,7 +13,7 @@ import {
 import { endpoint } from '../../base/address/host.js';
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { DisgoverError, quoteThrown } from '../../base/errors.js';
-import { onAbort } from '../../base/runtime/abort.js';
+import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import type { Server } from './options.js';
 import { rcodeOf } from './rcode.js';
 
@@ -136,25 +136,13 @@ function settled<Answer>(
   run: (resolve: (answer: Answer) => void, reject: (fault: unknown) => void) => void,
 ): Promise<Answer> {
   const where = endpoint(server.host, server.port);
-  return new Promise<Answer>((resolve, reject) => {
-    const timer = runtime.setTimer(timeoutMs, () =>
-      end(() => reject(new DisgoverError('DNS_TIMEOUT', `${where} did not answer within ${timeoutMs} ms`))),
-    );
-    const forget = onAbort(signal, () => end(() => reject(signal.reason)));
-    let isOver = false;
-    function end(settle: () => void): void {
-      if (isOver) return;
-      isOver = true;
-      timer.cancel();
-      forget();
-      release();
-      settle();
-    }
-    run(
-      (answer) => end(() => resolve(answer)),
-      (fault) => end(() => reject(fault instanceof DisgoverError ? fault : unreachable(where, fault))),
-    );
+  const reason = () => new DisgoverError('DNS_TIMEOUT', `${where} did not answer within ${timeoutMs} ms`);
+  const answer = new Promise<Answer>(run).catch((error: unknown) => {
+    throw error instanceof DisgoverError ? error : unreachable(where, error);
   });
+  return withTimeout({ timers: runtime, ms: timeoutMs, signal, reason }, (scope) =>
+    abortable(answer, scope),
+  ).finally(release);
 }
 
 const edns: OptAnswer = {
@@ -209,7 +197,7 @@ function answersTo(answer: DecodedPacket, { name, type }: Question): boolean {
 function badAnswer(server: Server, what: string): DisgoverError {
   return new DisgoverError(
     'DNS_BAD_ANSWER',
-    `${endpoint(server.host, server.port)} is no DNS server, or a faulty one: ${what}`,
+    `${endpoint(server.host, server.port)} is not a working DNS server: ${what}`,
   );
 }
 

@@ -1,7 +1,7 @@
 import { getServers, Resolver } from 'node:dns';
 import { checkHost, isLiteral } from '../../base/address/host.js';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { checkInteger, checkScheme, numbersOf } from '../source-url.js';
+import { checkInteger, checkScheme, numbersOf, textsOf } from '../source-url.js';
 
 export interface DnsOptions {
   /** Resolvers to ask, in order: `127.0.0.1`, `127.0.0.1:5353`, `[::1]:5353`. Default: the system's. */
@@ -34,12 +34,11 @@ const MAX_MS = 86_400_000;
 
 /** Reads the options from a URL's query. */
 export function dnsOptionsOf(url: URL): DnsOptions {
-  const scheme = url.searchParams.get('scheme');
   const servers = url.searchParams.getAll('server');
   return {
     ...numbersOf(url, ['minTtlMs', 'maxTtlMs', 'timeoutMs']),
     ...(servers.length > 0 && { servers }),
-    ...(scheme !== null && { scheme }),
+    ...textsOf(url, ['scheme']),
   };
 }
 

@@ -63,7 +63,7 @@ function read<Type extends keyof RecordOf>(
     const hint =
       rcode === 'REFUSED'
         ? 'it does not answer this host, or not for this name'
-        : 'its own source of the name fails';
+        : 'its upstream server fails';
     throw new DisgoverError(
       'DNS_FAILED',
       `${endpoint(server.host, server.port)} says ${quote(rcode)} for ${quote(name)}: ${hint}`,

@@ -99,14 +99,14 @@ const tlsCodes = /^(?:ERR_(?:SSL|TLS)_|CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_
 
 function tlsFault(code: string, message: string): string {
   if (/wrong version number|packet length too long/i.test(message))
-    return 'no TLS is spoken there: check the port, or write http://';
+    return 'the server does not use TLS: check the port, or write http://';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return 'its certificate is made out to other names: use one of them, or have a certificate made for this one';
+    return 'its certificate is issued for other names: use one of them, or issue a certificate for this one';
   if (code === 'CERT_HAS_EXPIRED')
     return 'its certificate has expired: renew it, and check the clock of this machine';
   if (/^(?:CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_)/.test(code))
-    return 'the authority of its certificate is not trusted: name that authority, as by caFile or NODE_EXTRA_CA_CERTS';
-  return 'the TLS handshake fails: its log says why';
+    return 'the authority of its certificate is not trusted: name that authority with caFile or NODE_EXTRA_CA_CERTS';
+  return 'the TLS handshake failed: see the server log';
 }
 
 const reasons: Readonly<Record<string, string>> = {

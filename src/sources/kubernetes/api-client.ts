@@ -2,7 +2,7 @@
 
 import type { Agent, IncomingMessage } from 'node:http';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { abortable } from '../../base/runtime/abort.js';
+import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import type { Access } from './access.js';
@@ -89,13 +89,11 @@ export class ApiClient {
 
   #credentials(): Promise<HttpOptions> {
     const { runtime, signal } = this.#context;
-    return new Promise((resolve, reject) => {
-      const why = `no credentials within ${CREDENTIALS_MS} ms: does the plugin of the kubeconfig wait for a login?`;
-      const timer = runtime.setTimer(CREDENTIALS_MS, () => reject(new DisgoverError('SOURCE_DENIED', why)));
-      abortable(this.#access.credentials(), signal)
-        .finally(() => timer.cancel())
-        .then(resolve, reject);
-    });
+    const why = `no credentials within ${CREDENTIALS_MS} ms: does the plugin of the kubeconfig wait for a login?`;
+    const reason = () => new DisgoverError('SOURCE_DENIED', why);
+    return withTimeout({ timers: runtime, ms: CREDENTIALS_MS, signal, reason }, (scope) =>
+      abortable(this.#access.credentials(), scope),
+    );
   }
 
   async #refusal(url: URL, response: IncomingMessage): Promise<unknown> {
@@ -118,7 +116,7 @@ export class ApiClient {
     if (statusCode === 429 || statusCode >= 500)
       return new DisgoverError(
         'SOURCE_UNREACHABLE',
-        `${url.host} is overloaded or ill (${statusCode}): ${said}`,
+        `${url.host} is overloaded or failing (${statusCode}): ${said}`,
       );
     return new DisgoverError('SOURCE_BAD_ANSWER', `${url.host} answers ${statusCode}: ${said}`);
   }

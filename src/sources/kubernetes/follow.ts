@@ -41,7 +41,7 @@ export async function* followSlices(
         // Go writes an empty list as null.
         const items = list?.items ?? [];
         if (!Array.isArray(items) || typeof list?.metadata?.resourceVersion !== 'string')
-          throw new DisgoverError('SOURCE_BAD_ANSWER', `what the API server lists is no EndpointSliceList`);
+          throw new DisgoverError('SOURCE_BAD_ANSWER', 'the API server did not send an EndpointSliceList');
         slices.replace(items as EndpointSlice[]);
         resourceVersion = list.metadata.resourceVersion;
         yield slices;

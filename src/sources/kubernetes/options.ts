@@ -1,6 +1,6 @@
 import { DisgoverError, quote } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { badSource, checkInteger, checkScheme, numbersOf, parseSourceUrl } from '../source-url.js';
+import { badSource, checkInteger, checkScheme, numbersOf, parseSourceUrl, textsOf } from '../source-url.js';
 
 export interface KubernetesOptions {
   readonly namespace: string;
@@ -70,7 +70,7 @@ export function resolveKubernetesOptions(source: string | KubernetesOptions): Re
     throw bad('server must be a URL of http or https');
   if (server !== undefined && kubeconfig !== undefined)
     throw bad('give a server or a kubeconfig, and not both');
-  if (context !== undefined && kubeconfig === undefined) throw bad('a context is one of a kubeconfig');
+  if (context !== undefined && kubeconfig === undefined) throw bad('a context needs a kubeconfig');
   return {
     namespace,
     labelSelector: selector ?? `kubernetes.io/service-name=${service}`,
@@ -89,18 +89,14 @@ function optionsOf(text: string): KubernetesOptions {
   const url = parseSourceUrl(text, 'k8s', FORM, QUERY_NAMES);
   const [, service = '', more] = url.pathname.split('/');
   if (more !== undefined || url.port !== '') throw badSource(text, `expected ${FORM}`);
-  const query = (name: string) => url.searchParams.get(name) ?? undefined;
-  const [port, notReady] = [query('port'), query('notReady')];
+  const { port, notReady } = textsOf(url, ['port', 'notReady']);
   if (notReady !== undefined && notReady !== 'true' && notReady !== 'false')
     throw badSource(text, 'notReady is true or false');
-  const texts = ['selector', 'kubeconfig', 'context', 'server', 'scheme'].flatMap((name) => {
-    const value = query(name);
-    return value === undefined ? [] : [[name, value]];
-  });
+
   return {
     namespace: url.hostname,
     ...(service !== '' && { service }),
-    ...Object.fromEntries(texts),
+    ...textsOf(url, ['selector', 'kubeconfig', 'context', 'server', 'scheme']),
     ...(port !== undefined && { port: /^\d+$/.test(port) ? Number(port) : port }),
     ...(notReady !== undefined && { notReady: notReady === 'true' }),
     ...numbersOf(url, ['silenceMs']),
@@ -109,7 +105,7 @@ function optionsOf(text: string): KubernetesOptions {
 
 function checkLabel(what: string, value: unknown): void {
   if (typeof value !== 'string' || !label.test(value))
-    throw bad(`${what} ${quote(String(value))} is no name of Kubernetes`);
+    throw bad(`${what} ${quote(String(value))} is not a valid Kubernetes name`);
 }
 
 function bad(why: string): DisgoverError {

@@ -3,9 +3,9 @@
 import type { Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
 import type { Timer } from '../../base/contracts/runtime.js';
-import { onAbort } from '../../base/runtime/abort.js';
 import { jittered, randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { Wakeup } from '../wakeup.js';
 import { GroupSockets, type Sender } from './group-sockets.js';
 import { Heard } from './heard.js';
 import type { MulticastTarget } from './options.js';
@@ -41,8 +41,7 @@ export class Beacon {
   #isClosed = false;
   #lastTime = 0;
   #contactText = '';
-  #hasNews = false;
-  #onNews = () => {};
+  readonly #wakeup = new Wakeup();
 
   constructor(target: MulticastTarget, node: SourceContext) {
     this.#target = target;
@@ -61,20 +60,9 @@ export class Beacon {
   }
 
   /** Resolves when the seeds may have changed, after `withinMs`, or when the signal aborts. */
-  async news(signal: AbortSignal, withinMs: number): Promise<void> {
+  waitForChange(signal: AbortSignal, withinMs: number): Promise<void> {
     const untilExpiryMs = this.#heard.nextExpiry - this.#now();
-    if (!this.#hasNews && !signal.aborted)
-      await new Promise<void>((resolve) => {
-        const done = () => {
-          timer.cancel();
-          forget();
-          resolve();
-        };
-        const timer = this.#node.runtime.setTimer(Math.min(withinMs, untilExpiryMs), done);
-        const forget = onAbort(signal, done);
-        this.#onNews = done;
-      });
-    this.#hasNews = false;
+    return this.#wakeup.wait(this.#node.runtime, Math.min(withinMs, untilExpiryMs), signal);
   }
 
   /** Sends a goodbye and closes the sockets. */
@@ -130,7 +118,7 @@ export class Beacon {
     const packet = decodePacket(bytes, this.#node, wallClock(this.#node.runtime));
     if (packet === undefined) return;
     const { id: ownId } = this.#node.contact();
-    if (this.#heard.take(packet, ownId, from.isLocal, now)) this.#tellNews();
+    if (this.#heard.take(packet, ownId, from.isLocal, now)) this.#wakeup.wake();
     const { id } = (packet.body ?? {}) as { readonly id?: unknown };
     if (packet.asks && id !== ownId) this.#answer(bytes.length, from, now);
   }
@@ -157,11 +145,6 @@ export class Beacon {
   #contact(): ContactInput {
     const { id, transport } = this.#node.contact();
     return { id, ...(transport !== undefined && { transport }) };
-  }
-
-  #tellNews(): void {
-    this.#hasNews = true;
-    this.#onNews();
   }
 
   #now(): number {

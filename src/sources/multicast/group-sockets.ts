@@ -193,7 +193,7 @@ function sent(socket: Socket, packet: Buffer, port: number, address: string): Pr
 function failed(target: MulticastTarget, cause: unknown): DisgoverError {
   if (cause instanceof DisgoverError) return cause;
   const { code = 'unknown' } = cause as NodeJS.ErrnoException;
-  const hint = code === 'EADDRINUSE' ? ': another program keeps the port to itself, choose another' : '';
+  const hint = code === 'EADDRINUSE' ? ': another program uses the port exclusively, choose another one' : '';
   return new DisgoverError('MULTICAST_FAILED', `${endpoint(target.address, target.port)} (${code})${hint}`, {
     cause,
   });

@@ -29,11 +29,11 @@ export function multicast(source: string | MulticastOptions): BootstrapSource {
       const news = new SeedNews();
       try {
         await beacon.open();
-        await beacon.news(signal, FIRST_ANSWERS_MS);
+        await beacon.waitForChange(signal, FIRST_ANSWERS_MS);
         while (!signal.aborted) {
           const update = news.of(beacon.seeds(), [], NOBODY);
           if (update !== undefined) yield update;
-          await beacon.news(signal, target.intervalMs);
+          await beacon.waitForChange(signal, target.intervalMs);
         }
       } finally {
         await beacon.close();

@@ -2,7 +2,7 @@ import { parseIp } from '../../base/address/ip.js';
 import { rangeOf } from '../../base/address/ranges.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { badSource, checkInteger, numbersOf, parseSourceUrl } from '../source-url.js';
+import { badSource, checkInteger, numbersOf, parseSourceUrl, textsOf } from '../source-url.js';
 import type { Family } from './interfaces.js';
 
 export interface MulticastOptions {
@@ -50,7 +50,7 @@ export function resolveTarget(source: string | MulticastOptions): MulticastTarge
     );
   }
   if (wanted !== undefined && (typeof wanted !== 'string' || wanted === ''))
-    throw new DisgoverError('BAD_SOURCE', 'multicast: interface must be the name or an address of one');
+    throw new DisgoverError('BAD_SOURCE', 'multicast: interface must be the name or address of an interface');
   return {
     address,
     port: checkInteger('multicast: port', given.port, 1, 65_535),
@@ -64,11 +64,11 @@ export function resolveTarget(source: string | MulticastOptions): MulticastTarge
 function optionsOf(text: string): MulticastOptions {
   const url = parseSourceUrl(text, 'multicast', FORM, QUERY_NAMES);
   if (url.hostname !== '' && url.port === '') throw badSource(text, `expected ${FORM}`);
-  const wanted = url.searchParams.get('interface');
+
   return {
     address: url.hostname.replace(/^\[(.*)\]$/, '$1'),
     port: Number(url.port),
-    ...(wanted !== null && { interface: wanted }),
+    ...textsOf(url, ['interface']),
     ...numbersOf(url, ['intervalMs']),
   };
 }

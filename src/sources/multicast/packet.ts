@@ -1,9 +1,9 @@
-// What nodes tell each other on the wire: where one is, for how long that holds, and whether it asks the others for the same.
+// The format of multicast packets. Each line gives offset, length and content:
 //
-//   0  4  "DGMC"           8  8  milliseconds since the epoch     40  2  length of the body
-//   4  1  version, 1      16  8  zero                             42  n  body: JSON, { id, transport? }
-//   5  1  flags           24 16  group: SHA-256, cut             …  32  seal, in groups with a secret
-//   6  2  lifetime, s                                             …  zeros, where it asks: no answer is longer than its question
+//   0  4  "DGMC"         8   8  ms since the epoch          40  2   length n of the body
+//   4  1  version, 1     16  8  zero                        42  n   body: JSON, { id, transport? }
+//   5  1  flags          24  16 truncated SHA-256 of group  …   32  seal, in a group with a secret
+//   6  2  lifetime, s                                       …       zero padding, in a query
 
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { SourceContext } from '../../base/contracts/bootstrap-source.js';

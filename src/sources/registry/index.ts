@@ -30,7 +30,7 @@ const OPTION_NAMES = ['url', 'intervalMs', 'timeoutMs', 'tokenFile', 'caFile'];
 /** Contacts for 64 seeds take 200 KB at most. */
 const MAX_BYTES = 1_048_576;
 const JITTER_SHARE = 0.1;
-const NOBODY = 'the registry answers with an empty list: check its path, and that nodes are entered there';
+const NOBODY = 'the registry answers with an empty list: check its path, and that nodes are registered there';
 
 /**
  * Polls a URL for seeds, with `If-None-Match` if the server sends an ETag. The response is JSON: an array of
@@ -102,11 +102,11 @@ function refusal(url: URL, status: number, location: string | undefined): Disgov
   if (status === 401 || status === 403)
     return new DisgoverError('SOURCE_DENIED', `${where}: give a token that it accepts, tokenFile`);
   if (status === 429 || status >= 500)
-    return new DisgoverError('SOURCE_UNREACHABLE', `${where}: it is overloaded or ill`);
+    return new DisgoverError('SOURCE_UNREACHABLE', `${where}: the server is overloaded or failing`);
   const hint =
     location === undefined
       ? 'nothing there lists contacts'
-      : `it is not followed to ${quote(location)}: give that URL`;
+      : `the redirect to ${quote(location)} is not followed: give that URL`;
   return new DisgoverError('SOURCE_BAD_ANSWER', `${where}: ${hint}`);
 }
 

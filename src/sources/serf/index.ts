@@ -7,6 +7,7 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { SeedNews } from '../seed-news.js';
+import { Wakeup } from '../wakeup.js';
 import type { Value } from './msgpack.js';
 import { type ResolvedSerfOptions, resolveSerfOptions, type SerfOptions } from './options.js';
 import { SerfRpc } from './rpc.js';
@@ -17,7 +18,7 @@ const RPC_VERSION = 1;
 const EVENTS = 'member-join,member-leave,member-failed,member-update,member-reap';
 /** The members are also polled, which detects a connection that died silently. */
 const REFRESH_MS = 60_000;
-const NOBODY = 'no member that is alive has the tags that are asked for: serf members';
+const NOBODY = 'no live member has the required tags: check with serf members';
 
 /**
  * Seeds from the live members of a Serf cluster, each with the port in its tag. The list is read again after
@@ -54,27 +55,15 @@ async function* follow(
   signal: AbortSignal,
 ): AsyncGenerator<SeedUpdate> {
   const news = new SeedNews();
-  // Remembers an event that arrives while the list is being read or yielded.
-  let hasEvent = false;
-  let wake = () => {};
-  rpc.onEvent = () => {
-    hasEvent = true;
-    wake();
-  };
   await greet(rpc, options);
+  const wakeup = new Wakeup();
+  rpc.onEvent = () => wakeup.wake();
+
   while (!signal.aborted) {
-    hasEvent = false;
     const { seeds, faults } = await membersOf(rpc, options, node);
     const update = news.of(seeds, faults, NOBODY);
     if (update !== undefined) yield update;
-    if (!hasEvent)
-      await new Promise<void>((resolve) => {
-        const timer = node.runtime.setTimer(REFRESH_MS, resolve);
-        wake = () => {
-          timer.cancel();
-          resolve();
-        };
-      });
+    await wakeup.wait(node.runtime, REFRESH_MS, signal);
     if (rpc.fault !== undefined) throw rpc.fault;
   }
 }
@@ -98,7 +87,7 @@ async function membersOf(
     });
   const members = answer.get('Members') ?? [];
   if (!Array.isArray(members))
-    throw new DisgoverError('SOURCE_BAD_ANSWER', 'what the Serf agent lists are no members');
+    throw new DisgoverError('SOURCE_BAD_ANSWER', 'the reply of the Serf agent has no list of members');
   const seeds = members.flatMap((member) => {
     const port = nodePort ?? Number(textAt(at(member, 'Tags'), portTag));
     const address = at(member, 'Addr');

@@ -1,7 +1,7 @@
 import { checkHost } from '../../base/address/host.js';
 import { checkNotEmpty, DisgoverError } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { badSource, checkInteger, checkScheme, parseSourceUrl } from '../source-url.js';
+import { badSource, checkInteger, checkScheme, parseSourceUrl, textsOf } from '../source-url.js';
 
 export interface SerfOptions {
   /** The RPC host of any Serf agent. Default `127.0.0.1`. */
@@ -79,16 +79,14 @@ function optionsOf(text: string): SerfOptions {
     if (name === undefined || value === undefined) throw badSource(text, 'tag=NAME%3DVALUE');
     return [name, value];
   });
-  const [portTag, nodePort, scheme] = ['portTag', 'nodePort', 'scheme'].map(
-    (name) => url.searchParams.get(name) ?? undefined,
-  );
+  const { nodePort, ...texts } = textsOf(url, ['portTag', 'nodePort', 'scheme']);
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
     ...(url.port !== '' && { port: Number(url.port) }),
     ...(url.password !== '' && { authKey: decodeURIComponent(url.password) }),
-    ...(portTag !== undefined && { portTag }),
+    ...texts,
     ...(nodePort !== undefined && { nodePort: Number(nodePort) }),
-    ...(scheme !== undefined && { scheme }),
+
     ...(tags.length > 0 && { tags: Object.fromEntries(tags) }),
   };
 }

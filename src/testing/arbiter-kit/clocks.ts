@@ -2,9 +2,9 @@
 // clocks are reported separately, because they need two writers that use the same number.
 
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
+import type { Fields } from './fields.js';
 import type { Law } from './laws.js';
 import { decideBy, type Text } from './trial.js';
-import type { Fields } from './variation.js';
 
 const NOT_THE_ARBITERS: ReadonlySet<string> = new Set(['id', 'data', 'transport']);
 

@@ -4,8 +4,9 @@
 import type { ArbiterFunction } from '../../base/contracts/arbiter.js';
 import { copyOfJson } from '../../base/wire/json.js';
 import { within } from './ambience.js';
+import type { Fields } from './fields.js';
+import { isObject, withValue } from './fields.js';
 import { USUAL } from './trial.js';
-import type { Fields } from './variation.js';
 
 type Path = readonly string[];
 type Kind = 'number' | 'text' | 'list' | 'map';
@@ -65,7 +66,7 @@ export function withFieldsRead(
 /** Gives a value to the map entries whose type the arbiter never revealed. */
 function filled(value: unknown, missing: number): unknown {
   if (value === undefined) return missing;
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  if (!isObject(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, filled(item, missing)]));
 }
 
@@ -94,8 +95,7 @@ function watchedValue(object: Record<string, unknown> | undefined, path: Path, m
       if (typeof key === 'symbol' || readOfAll.has(key)) return Reflect.get(target, key);
       const value: unknown = Object.hasOwn(target, key) ? Reflect.get(target, key) : undefined;
       const inner = [...path, key];
-      if (typeof value === 'object' && value !== null && !Array.isArray(value))
-        return watchedValue(value as Record<string, unknown>, inner, missing);
+      if (isObject(value)) return watchedValue(value, inner, missing);
       if (value !== undefined) return value;
       if (methodsOfLists.has(key)) learn('list');
       if (methodsOfTexts.has(key)) learn('text');
@@ -107,11 +107,4 @@ function watchedValue(object: Record<string, unknown> | undefined, path: Path, m
       return Reflect.ownKeys(target);
     },
   });
-}
-
-function withValue(fields: Fields, [key = '', ...rest]: Path, value: unknown): Fields {
-  if (rest.length === 0) return { ...fields, [key]: value };
-  const inner = fields[key];
-  const isObject = typeof inner === 'object' && inner !== null && !Array.isArray(inner);
-  return { ...fields, [key]: withValue(isObject ? (inner as Fields) : {}, rest, value) };
 }

@@ -1,10 +1,10 @@
 // The report of `checkArbiter`, as data and as text.
 
 import type { Contact } from '../../base/contracts/contact.js';
+import type { Fields } from './fields.js';
 import type { LawName, Step } from './laws.js';
 import type { Finding, Found } from './search.js';
 import type { Text } from './trial.js';
-import type { Fields } from './variation.js';
 
 export interface ArbiterReport {
   /** Whether all laws hold. Notes count only with `strict`. */

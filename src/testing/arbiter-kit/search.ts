@@ -2,11 +2,12 @@
 
 import type { SeededRandom } from '../seeded-random.js';
 import { areVersions, clocksOf, haveClocks, newer, versionsBy } from './clocks.js';
+import type { Fields } from './fields.js';
 import { broken, type Law, lawOfParts, lawsOfOrder, lawsOfResults, type Step } from './laws.js';
 import { shrink } from './shrink.js';
 import { NODES, type Subject } from './subject.js';
 import type { Text } from './trial.js';
-import { type Fields, Variation } from './variation.js';
+import { Variation } from './variation.js';
 
 /** The contacts that a violation needs. The last two kinds are reported as notes. */
 export type Among = 'any' | 'equal clocks' | 'no clock';

@@ -15,9 +15,9 @@ import { Identity } from '../../base/identity/identity.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { copyOfJson } from '../../base/wire/json.js';
 import { checkArray, checkFunction } from '../check.js';
+import type { Fields } from './fields.js';
 import { withFieldsRead } from './guess-fields.js';
 import { NOW, type Text, textOfContact } from './trial.js';
-import type { Fields } from './variation.js';
 
 /** The samples if the user gives none. */
 const USUAL_SAMPLES: readonly Fields[] = [

@@ -2,8 +2,7 @@
 // that agree in part.
 
 import type { SeededRandom } from '../seeded-random.js';
-
-export type Fields = Readonly<Record<string, unknown>>;
+import { type Fields, isObject } from './fields.js';
 
 /** The position of a value, with `[]` for an index: `data.workers[]`. */
 type Path = string;
@@ -104,8 +103,4 @@ export class Variation {
 
 function within(path: Path, key: string): Path {
   return path === '' ? key : `${path}.${key}`;
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,5 +1,6 @@
 import { controlLimits } from '../../control/limits.js';
-import { check, checkSame, codeOf, type Facts, values } from './scene.js';
+import { check } from '../suite.js';
+import { checkSame, codeOf, type Facts, values } from './scene.js';
 
 export const keyFacts: Facts = {
   'a new store is empty': async (scene) => {

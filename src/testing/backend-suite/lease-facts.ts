@@ -1,4 +1,5 @@
-import { check, checkSame, type Facts, values } from './scene.js';
+import { check } from '../suite.js';
+import { checkSame, type Facts, values } from './scene.js';
 
 /** The shortest lease that etcd grants by default. */
 const TTL_MS = 2_000;

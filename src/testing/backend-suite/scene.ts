@@ -1,7 +1,8 @@
 // The fixture of a back end test: it closes the back ends afterwards, and bounds every wait.
 
-import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import { sleep } from '../../base/runtime/sleep.js';
 import type { Change, ControlBackend, Entry } from '../../control/backends/backend.js';
+import { BaseFixture, check } from '../suite.js';
 
 /** Longer than a lease takes to run out. */
 const WAIT_MS = 8_000;
@@ -9,10 +10,6 @@ const WAIT_MS = 8_000;
 export type CreateBackend = (store: string) => ControlBackend | Promise<ControlBackend>;
 
 export type Facts = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
-
-export function check(isSo: boolean, what: string): asserts isSo {
-  if (!isSo) throw new Error(what);
-}
 
 /** Compares the values as JSON, and shows both in the message. */
 export function checkSame(found: unknown, expected: unknown, what: string): void {
@@ -40,16 +37,14 @@ export class Watched {
   }
 }
 
-export class Scene {
-  readonly runtime = new SystemRuntime();
+export class Scene extends BaseFixture {
   readonly #create: CreateBackend;
   readonly #store: string;
   readonly #backends: ControlBackend[] = [];
   readonly #end = new AbortController();
-  /** One check for each `until` under way. */
-  readonly #checks = new Set<() => void>();
 
   constructor(create: CreateBackend) {
+    super(WAIT_MS);
     this.#create = create;
     this.#store = Array.from(this.runtime.randomBytes(8), (byte) => (byte % 36).toString(36)).join('');
   }
@@ -66,7 +61,7 @@ export class Scene {
     const read = async () => {
       for await (const change of backend.watch(prefix, after, { signal })) {
         watched.changes.push(change);
-        this.#look();
+        this.changed();
       }
     };
     read()
@@ -75,39 +70,18 @@ export class Scene {
       })
       .finally(() => {
         watched.isOver = true;
-        this.#look();
+        this.changed();
       });
     return watched;
   }
 
-  async until(what: string, isSo: () => boolean): Promise<void> {
-    if (isSo()) return;
-    await new Promise<void>((resolve, reject) => {
-      const settle = (fault?: Error) => {
-        timer.cancel();
-        this.#checks.delete(look);
-        if (fault === undefined) resolve();
-        else reject(fault);
-      };
-      const look = () => isSo() && settle();
-      const timer = this.runtime.setTimer(WAIT_MS, () => settle(new Error(`waited in vain for ${what}`)));
-      this.#checks.add(look);
-    });
-  }
-
   pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.runtime.setTimer(ms, resolve);
-    });
+    return sleep(this.runtime, ms);
   }
 
   async close(): Promise<void> {
     this.#end.abort();
     await Promise.all(this.#backends.map((backend) => backend.close()));
-  }
-
-  #look(): void {
-    for (const look of [...this.#checks]) look();
   }
 }
 

@@ -1,4 +1,5 @@
-import { check, checkSame, codeOf, type Facts, values } from './scene.js';
+import { check } from '../suite.js';
+import { checkSame, codeOf, type Facts, values } from './scene.js';
 
 export const watchFacts: Facts = {
   'a watch begins with all there is, and has each change as one': async (scene) => {

@@ -9,6 +9,7 @@ import {
   checkNumber,
   checkShare,
   checkType,
+  MAX_RUN_MS,
 } from '../check.js';
 import { checkLatency } from '../latency.js';
 import type { Fault, NodeSet } from './fault-types.js';
@@ -29,8 +30,6 @@ const fields: Readonly<Record<Type, readonly string[]>> = {
   latency: ['latency', 'forMs'],
 };
 
-const MAX_MS = 366 * 86_400_000;
-
 const checks: Readonly<Record<string, (where: string, value: unknown, nodes: number) => void>> = {
   groups: (where, value, nodes) => {
     const groups = checkArray(where, value);
@@ -45,7 +44,7 @@ const checks: Readonly<Record<string, (where: string, value: unknown, nodes: num
 };
 
 const optional: typeof checks = {
-  forMs: (where, value) => checkNumber(where, value, 0, MAX_MS),
+  forMs: (where, value) => checkNumber(where, value, 0, MAX_RUN_MS),
   snapshot: checkBoolean,
   newId: checkBoolean,
 };
@@ -55,7 +54,7 @@ export function checkFault(where: string, value: unknown, nodes: number): Fault 
   const type = checkType(where, value, Object.keys(fields) as Type[]);
   const own = fields[type];
   const fault = checkFields(where, value, ['type', 'atMs', ...own]);
-  checkNumber(`${where}.atMs`, fault.atMs, 0, MAX_MS);
+  checkNumber(`${where}.atMs`, fault.atMs, 0, MAX_RUN_MS);
   for (const name of own) {
     const field = fault[name];
     if (field !== undefined) (checks[name] ?? optional[name])?.(`${where}.${name}`, field, nodes);

@@ -11,6 +11,7 @@ import {
   checkInteger,
   checkNumber,
   checkShare,
+  MAX_RUN_MS,
 } from '../check.js';
 import { checkDistribution } from '../distribution.js';
 import { checkLatency, type Latency } from '../latency.js';
@@ -52,8 +53,6 @@ const FIELDS = [
 
 const MAX_NODES = 100_000;
 const MAX_COUNT = 100_000_000;
-/** A year, longer than any run. */
-const MAX_MS = 366 * 86_400_000;
 const USUAL_LATENCY: Latency = { type: 'lognormal', medianMs: 25, sigma: 0.5 };
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, with the path of the invalid field. */
@@ -70,7 +69,7 @@ export function resolveScenario(scenario: Scenario): ResolvedScenario {
   checkBoolean('scenario.identities', identities);
   checkLatency('scenario.latency', latency);
   checkShare('scenario.loss', loss);
-  checkNumber('scenario.durationMs', durationMs, 0, MAX_MS);
+  checkNumber('scenario.durationMs', durationMs, 0, MAX_RUN_MS);
   checkFunction('scenario.options', options);
   checkFunction('scenario.check', check);
   const entities = resolveEntities(scenario.entities);
@@ -90,7 +89,7 @@ function resolveJoin(join: ScenarioJoin = {}): ResolvedScenario['join'] {
   checkFields('scenario.join', join, ['overMs', 'seeds', 'settleMs']);
   const { overMs, seeds = 1, settleMs = 60_000 } = join;
   checkInteger('scenario.join.seeds', seeds, 1, 20);
-  checkNumber('scenario.join.settleMs', settleMs, 0, MAX_MS);
+  checkNumber('scenario.join.settleMs', settleMs, 0, MAX_RUN_MS);
   return { seeds, settleMs, ...resolveOver('scenario.join', overMs) };
 }
 
@@ -127,13 +126,13 @@ function resolveLookups(given: number | Lookups = 0, entities: Entities): Resolv
 }
 
 function resolveOver(where: string, overMs: unknown): { readonly overMs?: number } {
-  return overMs === undefined ? {} : { overMs: checkNumber(`${where}.overMs`, overMs, 0, MAX_MS) };
+  return overMs === undefined ? {} : { overMs: checkNumber(`${where}.overMs`, overMs, 0, MAX_RUN_MS) };
 }
 
 function checkAction(value: unknown, i: number): Action {
   const where = `scenario.actions[${i}]`;
   const { atMs, name, run } = checkFields(where, value, ['atMs', 'name', 'run']);
-  checkNumber(`${where}.atMs`, atMs, 0, MAX_MS);
+  checkNumber(`${where}.atMs`, atMs, 0, MAX_RUN_MS);
   if (name !== undefined && typeof name !== 'string') throw badOption(`${where}.name must be a string`);
   checkFunction(`${where}.run`, run);
   return value as Action;

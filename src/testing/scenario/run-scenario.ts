@@ -1,5 +1,7 @@
 // Runs a scenario: forms the network, plays the workload and the faults, and summarises the result.
 
+import { onAbort } from '../../base/runtime/abort.js';
+import { MAX_RUN_MS } from '../check.js';
 import { VirtualRuntime } from '../virtual-runtime.js';
 import { Churn } from './churn.js';
 import type { ScenarioEvent } from './events.js';
@@ -29,8 +31,6 @@ export interface RunScenarioOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The limit on the virtual time of a run: a year. */
-const MAX_MS = 366 * 86_400_000;
 /** The time for frames in flight to arrive after the nodes have closed. */
 const SETTLED_MS = 10_000;
 
@@ -84,11 +84,10 @@ class ScenarioRun {
       this.#fail = reject;
     });
     // The signal must also end a run that has no events, or an action that never ends.
-    const abort = () => this.#fail(this.#signal?.reason);
-    this.#signal?.addEventListener('abort', abort, { once: true });
+    const stopListening = onAbort(this.#signal, () => this.#fail(this.#signal?.reason));
     const result = await this.#runtime
-      .run(() => Promise.race([this.#play(), failed]), { maxMs: MAX_MS })
-      .finally(() => this.#signal?.removeEventListener('abort', abort));
+      .run(() => Promise.race([this.#play(), failed]), { maxMs: MAX_RUN_MS })
+      .finally(stopListening);
     await this.#runtime.advance(SETTLED_MS);
     const left = { timers: this.#runtime.pendingTimers, openEnds: this.nodes.network.openEnds };
     return { ...result, left };

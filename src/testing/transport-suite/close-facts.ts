@@ -1,5 +1,6 @@
 import { limits } from '../../base/limits.js';
-import { check, type Facts, type Scene } from './scene.js';
+import { check } from '../suite.js';
+import type { Facts, Scene } from './scene.js';
 
 /** More than any system buffers for a link whose other end does not read. */
 const ENDLESS_BYTES = 64 * 1_048_576;

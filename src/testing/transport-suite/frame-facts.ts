@@ -1,5 +1,6 @@
 import { limits } from '../../base/limits.js';
-import { check, type End, type Facts } from './scene.js';
+import { check } from '../suite.js';
+import type { End, Facts } from './scene.js';
 
 /** Creates a frame whose bytes depend on their position, which exposes swapped, cut or shifted frames. */
 export function frameOf(length: number, seed = 0): Uint8Array {
@@ -63,18 +64,10 @@ export const frameFacts: Facts = {
     const expected = [frameOf(10), frameOf(20), frameOf(30)];
     for (const frame of expected) near.send(frame);
     for (const frame of expected) far.send(frame);
-    // A round trip on another link gives these frames time to arrive.
-    await roundTrip(await scene.pair());
+    await scene.roundTrip();
     for (const end of [scene.open(near), scene.open(far)]) {
       await scene.until('the frames that waited', () => end.frames.length >= 3);
       checkFrames(end.frames, expected);
-    }
-
-    async function roundTrip({ near: here, far: there }: { near: End; far: End }): Promise<void> {
-      here.link.send(frameOf(1));
-      await scene.until('a frame there', () => there.frames.length === 1);
-      there.link.send(frameOf(1));
-      await scene.until('a frame back', () => here.frames.length === 1);
     }
   },
 

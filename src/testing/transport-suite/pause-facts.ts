@@ -1,18 +1,11 @@
+import { check } from '../suite.js';
 import { checkFrames, frameOf } from './frame-facts.js';
-import { check, type End, type Facts, type Scene } from './scene.js';
+import type { End, Facts, Scene } from './scene.js';
 
 type Side = 'near' | 'far';
 
 const opposite = { near: 'far', far: 'near' } as const;
 const expected = Array.from({ length: 50 }, (_, at) => frameOf(1 + at * 11, at));
-
-async function otherLinkCarriesFrames(scene: Scene): Promise<void> {
-  const { near, far } = await scene.pair();
-  near.link.send(frameOf(1));
-  await scene.until('a frame there', () => far.frames.length === 1);
-  far.link.send(frameOf(1));
-  await scene.until('a frame back', () => near.frames.length === 1);
-}
 
 /** Returns a paused link to which the other end has sent the `expected` frames. */
 async function withWaiting(scene: Scene, side: Side): Promise<{ readonly paused: End; readonly other: End }> {
@@ -29,7 +22,7 @@ function checkNothing({ frames, closes }: End): void {
 
 const resumes = (side: Side) => async (scene: Scene) => {
   const { paused, other } = await withWaiting(scene, side);
-  await otherLinkCarriesFrames(scene);
+  await scene.roundTrip();
   checkNothing(paused);
   for (let count = 0; count < 2; count++) paused.link.resume();
   other.link.send(frameOf(7));
@@ -41,7 +34,7 @@ const pausesWithin = (side: Side) => async (scene: Scene) => {
   const { [side]: link, [opposite[side]]: other } = await scene.link();
   const paused = scene.open(link, () => link.pause());
   for (const frame of expected) other.send(frame);
-  await otherLinkCarriesFrames(scene);
+  await scene.roundTrip();
   check(paused.frames.length === 1, `${paused.frames.length} frames were handed over instead of 1`);
   link.resume();
   await scene.until('what waited', () => paused.frames.length === expected.length);
@@ -53,7 +46,7 @@ const pausesBeforeOpen = (side: Side) => async (scene: Scene) => {
   link.pause();
   for (const frame of expected) other.send(frame);
   const paused = scene.open(link);
-  await otherLinkCarriesFrames(scene);
+  await scene.roundTrip();
   checkNothing(paused);
   link.resume();
   await scene.until('what waited', () => paused.frames.length === expected.length);
@@ -64,7 +57,7 @@ const endsAfterPause = (side: Side) => async (scene: Scene) => {
   const { paused, other } = await withWaiting(scene, side);
   other.link.close();
   await scene.until('onClose at the closing end', () => other.closes.length > 0);
-  await otherLinkCarriesFrames(scene);
+  await scene.roundTrip();
   checkNothing(paused);
   paused.link.resume();
   await scene.until('onClose', () => paused.closes.length > 0);
@@ -75,11 +68,11 @@ const endsAfterPause = (side: Side) => async (scene: Scene) => {
 const closes = (side: Side, isLost: boolean) => async (scene: Scene) => {
   const { paused, other } = await withWaiting(scene, side);
   if (isLost) other.link.close();
-  await otherLinkCarriesFrames(scene);
+  await scene.roundTrip();
   paused.link.close({ code: 'IDLE' });
   await scene.until('onClose at both ends', () => paused.closes.length > 0 && other.closes.length > 0);
   paused.link.resume();
-  await otherLinkCarriesFrames(scene);
+  await scene.roundTrip();
   check(paused.frames.length === 0, `${paused.frames.length} frames were handed over after close`);
   check(paused.closes[0]?.code === 'IDLE', `the link ended with ${paused.closes[0]?.code}`);
 };

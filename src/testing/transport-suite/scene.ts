@@ -1,4 +1,5 @@
 // The fixture of a transport test: it closes transports and links afterwards, and bounds every wait.
+
 import type {
   Link,
   LinkCloseReason,
@@ -6,7 +7,7 @@ import type {
   Transport,
   TransportInfo,
 } from '../../base/contracts/transport.js';
-import { SystemRuntime } from '../../base/runtime/system-runtime.js';
+import { BaseFixture, check } from '../suite.js';
 
 /** Shorter than mocha's default timeout, so that a failing test reports what it waited for. */
 const WAIT_MS = 1_500;
@@ -17,10 +18,6 @@ export type Facts = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
 
 /** Thrown when a test needs a feature that the transport does not offer. */
 export class NotDeclared extends Error {}
-
-export function check(isSo: boolean, what: string): asserts isSo {
-  if (!isSo) throw new Error(what);
-}
 
 /** Records the handler calls at one end of a link. It copies frames, which are valid only during the call. */
 export class End implements LinkHandlers {
@@ -62,15 +59,14 @@ export interface Listening {
   readonly links: Link[];
 }
 
-export class Scene {
+export class Scene extends BaseFixture {
   readonly #create: { readonly dialler: CreateTransport; readonly listener: CreateTransport };
-  readonly #runtime = new SystemRuntime();
+
   readonly #transports: Transport[] = [];
   readonly #ends: End[] = [];
-  /** One check for each `until` under way. */
-  readonly #checks = new Set<() => void>();
 
   constructor(dialler: CreateTransport, listener: CreateTransport) {
+    super(WAIT_MS);
     this.#create = { dialler, listener };
   }
 
@@ -89,7 +85,7 @@ export class Scene {
       transport.listen((link) => {
         links.push(link);
         onLink?.(link);
-        this.#changed();
+        this.changed();
       }),
     );
     if (info === undefined) throw new NotDeclared('listen() gave no address');
@@ -119,32 +115,19 @@ export class Scene {
   }
 
   open(link: Link, onFirst?: () => void): End {
-    const end = new End(link, () => this.#changed(), onFirst);
+    const end = new End(link, () => this.changed(), onFirst);
     this.#ends.push(end);
     link.open(end);
     return end;
   }
 
-  /** Resolves when the condition holds. It is checked after each new link, frame and close. */
-  async until(what: string, isSo: () => boolean): Promise<void> {
-    let look = () => {};
-    const so = new Promise<void>((resolve) => {
-      look = () => {
-        if (isSo()) resolve();
-      };
-    });
-    this.#checks.add(look);
-    look();
-    await this.within(what, so).finally(() => this.#checks.delete(look));
-  }
-
-  async within<Result>(what: string, promise: Promise<Result>): Promise<Result> {
-    return new Promise((resolve, reject) => {
-      const timer = this.#runtime.setTimer(WAIT_MS, () =>
-        reject(new Error(`waited ${WAIT_MS} ms in vain for ${what}`)),
-      );
-      promise.then(resolve, reject).finally(() => timer.cancel());
-    });
+  /** Gives pending frames time to arrive, by waiting for a round trip on another link. */
+  async roundTrip(): Promise<void> {
+    const { near, far } = await this.pair();
+    near.link.send(Uint8Array.of(1));
+    await this.until('a frame there', () => far.frames.length === 1);
+    far.link.send(Uint8Array.of(1));
+    await this.until('a frame back', () => near.frames.length === 1);
   }
 
   /** Returns the reason with which the promise rejects. */
@@ -170,9 +153,5 @@ export class Scene {
       'close() to resolve',
       Promise.all(this.#transports.map((transport) => transport.close())),
     );
-  }
-
-  #changed(): void {
-    for (const look of this.#checks) look();
   }
 }

@@ -1,5 +1,6 @@
 import { DisgoverError } from '../../base/errors.js';
-import { check, type End, type Facts, NotDeclared, type Scene } from './scene.js';
+import { check } from '../suite.js';
+import { type End, type Facts, NotDeclared, type Scene } from './scene.js';
 
 function checkCode(error: unknown, ...codes: string[]): void {
   check(error instanceof DisgoverError, `rejected with ${String(error)} instead of a DisgoverError`);
