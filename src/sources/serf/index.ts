@@ -8,9 +8,9 @@ import { onAbort } from '../../base/runtime/abort.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { SeedNews } from '../seed-news.js';
 import { Wakeup } from '../wakeup.js';
-import type { Value } from './msgpack.js';
+import { fieldOf, textOf } from './fields.js';
 import { type ResolvedSerfOptions, resolveSerfOptions, type SerfOptions } from './options.js';
-import { SerfRpc } from './rpc.js';
+import type { SerfRpc } from './rpc.js';
 
 export type { SerfOptions } from './options.js';
 
@@ -31,6 +31,8 @@ export function serf(source: string | SerfOptions): BootstrapSource {
   return {
     name: `serf ${endpoint(options.host, options.port)}`,
     async *seeds(signal, node) {
+      // Imported late, so that a node without a Serf source does not load the MessagePack package.
+      const { SerfRpc } = await import('./rpc.js');
       try {
         const rpc = await SerfRpc.open(options.host, options.port, node.runtime, signal);
         const forget = onAbort(signal, () => rpc.close());
@@ -85,13 +87,13 @@ async function membersOf(
     .catch((fault: unknown) => {
       throw rpc.hasEnded && Object.keys(tags).length > 0 ? badTags(tags, fault) : fault;
     });
-  const members = answer.get('Members') ?? [];
+  const members = fieldOf(answer, 'Members') ?? [];
   if (!Array.isArray(members))
     throw new DisgoverError('SOURCE_BAD_ANSWER', 'the reply of the Serf agent has no list of members');
   const seeds = members.flatMap((member) => {
-    const port = nodePort ?? Number(textAt(at(member, 'Tags'), portTag));
-    const address = at(member, 'Addr');
-    if (!Buffer.isBuffer(address) || (address.length !== 4 && address.length !== 16)) return [];
+    const port = nodePort ?? Number(textOf(fieldOf(member, 'Tags'), portTag));
+    const address = fieldOf(member, 'Addr');
+    if (!(address instanceof Uint8Array) || (address.length !== 4 && address.length !== 16)) return [];
     if (!Number.isInteger(port) || port < 1 || port > 65_535) return [];
     return [`${scheme ?? transport}://${endpoint(printIp(unmappedIp(address)), port)}`];
   });
@@ -115,13 +117,4 @@ function badTags(tags: Readonly<Record<string, string>>, cause: unknown): Disgov
     `the Serf agent ended the connection when it was asked for tags: check the regular expression in ${shown.join(', ')}`,
     { cause },
   );
-}
-
-function at(value: Value | undefined, key: string): Value | undefined {
-  return value instanceof Map ? value.get(key) : undefined;
-}
-
-function textAt(value: Value | undefined, key: string): string | undefined {
-  const text = at(value, key);
-  return Buffer.isBuffer(text) ? text.toString() : undefined;
 }

@@ -7,13 +7,12 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { connectAny } from '../../io/sockets/connect-any.js';
-import { Decoder, type Encodable, encode, type Value } from './msgpack.js';
-
-export type Body = ReadonlyMap<string, Value>;
+import { fieldOf, textOf } from './fields.js';
+import { decodeStream, type Encodable, encode } from './msgpack.js';
 
 interface Pending {
   readonly hasBody: boolean;
-  readonly resolve: (body: Body | undefined) => void;
+  readonly resolve: (body: unknown) => void;
   readonly reject: (fault: DisgoverError) => void;
 }
 
@@ -28,7 +27,7 @@ export class SerfRpc {
   readonly #where: string;
   // Bounded: the source sends one request at a time.
   readonly #pending = new Map<number, Pending>();
-  readonly #decoder = new Decoder();
+
   /** The bytes received of the current message. */
   #bytes = 0;
   /** The sequence number of a header whose body is still to come. */
@@ -46,13 +45,11 @@ export class SerfRpc {
     this.#where = where;
     this.#socket = socket;
     this.#socket.setKeepAlive(true, KEEP_ALIVE_MS);
-    this.#socket.on('data', (bytes) => this.#onData(bytes));
+
     this.#socket.on('error', (cause) => this.#fail('SOURCE_UNREACHABLE', reasonOf(cause), cause));
-    this.#socket.on('end', () => {
-      this.#hasEnded = this.#fault === undefined;
-      this.#fail('SOURCE_UNREACHABLE', `the agent ended the connection${this.#portHint}`);
-    });
+
     this.#socket.on('close', () => this.#fail('SOURCE_UNREACHABLE', 'the connection ended'));
+    void this.#read();
   }
 
   /** @throws DisgoverError `ERR_SOURCE_UNREACHABLE`; the abort reason. */
@@ -97,8 +94,8 @@ export class SerfRpc {
   }
 
   /** Like `order`, for a command whose reply has a body. */
-  async ask(command: string, body: Encodable): Promise<Body> {
-    return (await this.#ask(command, body, true)) as Body;
+  ask(command: string, body: Encodable): Promise<unknown> {
+    return this.#ask(command, body, true);
   }
 
   /** Subscribes `onEvent` to events of these types. */
@@ -117,7 +114,7 @@ export class SerfRpc {
     return this.#hasAnswered ? '' : ': check that the port is that of -rpc-addr, 7373 by default';
   }
 
-  #ask(command: string, body: Encodable, hasBody: boolean): Promise<Body | undefined> {
+  #ask(command: string, body: Encodable, hasBody: boolean): Promise<unknown> {
     const seq = ++this.#seq;
     return new Promise((resolve, reject) => {
       if (this.#fault !== undefined) return reject(this.#fault);
@@ -139,33 +136,35 @@ export class SerfRpc {
     });
   }
 
-  #onData(chunk: Buffer): void {
-    this.#decoder.push(chunk);
-    this.#bytes += chunk.length;
+  async #read(): Promise<void> {
     try {
-      while (this.#fault === undefined) {
-        const value = this.#decoder.next();
-        if (value === undefined) break;
-        if (this.#bodyOf === undefined) this.#onHeader(mapOf(value));
-        else this.#onMessage(this.#bodyOf, mapOf(value));
+      for await (const value of decodeStream(this.#chunks())) {
+        if (this.#fault !== undefined) return;
+        if (typeof value !== 'object' || value === null) throw new RangeError('expected a map');
+        if (this.#bodyOf === undefined) this.#onHeader(value);
+        else this.#onMessage(this.#bodyOf, value);
       }
-      if (this.#bytes > MAX_BYTES) this.#fail('SOURCE_BAD_ANSWER', `more than ${MAX_BYTES} B`);
-    } catch (fault) {
-      this.#fail(
-        'SOURCE_BAD_ANSWER',
-        `no Serf RPC is spoken there (${quoteThrown(fault)})${this.#portHint}`,
-        fault,
-      );
+      this.#hasEnded = this.#fault === undefined;
+      this.#fail('SOURCE_UNREACHABLE', `the agent ended the connection${this.#portHint}`);
+    } catch (error) {
+      this.#fail('SOURCE_BAD_ANSWER', `not Serf RPC (${quoteThrown(error)})${this.#portHint}`, error);
     }
   }
 
-  #onHeader(header: Body): void {
-    const [seq, error] = [header.get('Seq'), header.get('Error')];
+  async *#chunks(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of this.#socket) {
+      this.#bytes += chunk.length;
+      yield chunk;
+      if (this.#bytes > MAX_BYTES) this.#fail('SOURCE_BAD_ANSWER', `more than ${MAX_BYTES} B`);
+    }
+  }
+
+  #onHeader(header: unknown): void {
+    const [seq, said = ''] = [fieldOf(header, 'Seq'), textOf(header, 'Error')];
     const pending = typeof seq === 'number' ? this.#pending.get(seq) : undefined;
     if (typeof seq !== 'number' || (pending === undefined && seq !== this.#stream))
-      throw new RangeError('an answer to nothing');
-    if (Buffer.isBuffer(error) && error.length > 0) {
-      const said = error.toString();
+      throw new RangeError('a reply to no request');
+    if (said !== '') {
       const isDenied = /authenti/i.test(said);
       this.#fail(
         isDenied ? 'SOURCE_DENIED' : 'SOURCE_BAD_ANSWER',
@@ -176,7 +175,7 @@ export class SerfRpc {
   }
 
   /** Handles a reply or an event. */
-  #onMessage(seq: number, body: Body | undefined): void {
+  #onMessage(seq: number, body: unknown): void {
     this.#bodyOf = undefined;
     this.#bytes = 0;
     this.#hasAnswered = true;
@@ -199,11 +198,6 @@ export class SerfRpc {
     this.#pending.clear();
     this.onEvent();
   }
-}
-
-function mapOf(value: Value): Body {
-  if (value instanceof Map) return value;
-  throw new RangeError('no map');
 }
 
 function reasonOf({ code = 'unknown' }: Partial<NodeJS.ErrnoException>): string {

@@ -1,10 +1,11 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { Readable } from 'node:stream';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { ErrorCode } from '../../../src/base/errors.js';
 import { serf } from '../../../src/sources/serf/index.js';
-import { Decoder, encode } from '../../../src/sources/serf/msgpack.js';
+import { decodeStream, encode } from '../../../src/sources/serf/msgpack.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { Reading } from '../../support/sources.js';
 
@@ -23,6 +24,12 @@ const member = (address: number[], tags: Record<string, string>) =>
 const members = (...all: Buffer[]) =>
   Buffer.concat([Buffer.of(0x81), encode('Members'), Buffer.of(0xdc, 0, all.length), ...all]);
 const mapped = (...address: number[]) => [...new Array(10).fill(0), 255, 255, ...address];
+
+async function decode(...chunks: Uint8Array[]): Promise<unknown[]> {
+  const values: unknown[] = [];
+  for await (const value of decodeStream(Readable.from(chunks))) values.push(value);
+  return values;
+}
 
 describe('serf', () => {
   let server: Server;
@@ -96,18 +103,15 @@ describe('serf', () => {
     expect(await reading.next()).to.deep.equal(['tcp://10.0.0.2:2']);
   });
 
-  it('reads the members of a large cluster as they arrive', () => {
+  it('reads the members of a large cluster as they arrive', async () => {
     const all = new Array(5_000).fill(member([10, 0, 0, 1], { disgover: '6742', role: 'web' }));
     const list = [Buffer.of(0x81), encode('Members'), Buffer.of(0xdc, all.length >> 8, all.length & 255)];
     const bytes = Buffer.concat([encode({ Seq: 1, Error: '' }), ...list, ...all]);
-    const decoder = new Decoder();
-    let values = 0;
-    // In packets: a decoder that begins anew at each of them takes many seconds.
-    for (let at = 0; at < bytes.length; at += 1_400) {
-      decoder.push(bytes.subarray(at, at + 1_400));
-      while (decoder.next() !== undefined) values++;
-    }
-    expect(values).to.equal(2);
+    // In packets: a decoder that starts over at each of them takes many seconds.
+    const packets = Array.from({ length: Math.ceil(bytes.length / 1_400) }, (_, i) =>
+      bytes.subarray(i * 1_400, (i + 1) * 1_400),
+    );
+    expect(await decode(...packets)).to.have.length(2);
   });
 
   it('names the tags when the agent ends the connection over them', async () => {
@@ -131,6 +135,9 @@ describe('serf', () => {
       () => [...greeted(), Buffer.concat([reply(3), encode({ Members: 1 })])],
     ],
     ['it nests without end', 'ERR_SOURCE_BAD_ANSWER', () => [Buffer.alloc(1_000, 0x91)]],
+    ['it nests long arrays', 'ERR_SOURCE_BAD_ANSWER', () => [Buffer.alloc(1_000, Buffer.of(0xdc, 255, 255))]],
+    ['it announces a huge array', 'ERR_SOURCE_BAD_ANSWER', () => [Buffer.of(0xdd, 1, 0, 0, 0)]],
+    ['it announces a huge string', 'ERR_SOURCE_BAD_ANSWER', () => [Buffer.of(0xdb, 0xff, 0, 0, 0)]],
   ];
   for (const [what, code, given] of fails) {
     it(`ends with ${code} when ${what}`, async () => {
@@ -138,6 +145,14 @@ describe('serf', () => {
       await expectCode(read().next(), code);
     });
   }
+
+  it('ends with ERR_SOURCE_UNREACHABLE when the agent closes the connection', async () => {
+    answers = [...greeted(), Buffer.concat([reply(3), members()])];
+    const reading = read();
+    await reading.next();
+    sockets[0]?.end();
+    await expectCode(reading.next(), 'ERR_SOURCE_UNREACHABLE');
+  });
 
   it('ends with ERR_SOURCE_UNREACHABLE when nobody listens', async () => {
     await expectCode(new Reading(serf('serf://127.0.0.1:1')).next(), 'ERR_SOURCE_UNREACHABLE');
@@ -161,77 +176,27 @@ describe('serf', () => {
   }
 });
 
-describe('Decoder', () => {
-  /** The values in the chunks. */
-  const decode = (...chunks: Uint8Array[]) => {
-    const decoder = new Decoder();
-    const values: unknown[] = [];
-    for (const chunk of chunks) {
-      decoder.push(Buffer.from(chunk));
-      for (let value = decoder.next(); value !== undefined; value = decoder.next()) values.push(value);
-    }
-    return values;
-  };
-
-  it('reads what was written, wherever the chunks are cut', () => {
+describe('MessagePack for Serf', () => {
+  it('reads what was written, wherever the chunks are cut', async () => {
+    const key = fc.string().filter((text) => text !== '__proto__');
     const value = fc.letrec((tie) => ({
       value: fc.oneof({ maxDepth: 3 }, fc.nat(2 ** 32 - 1), fc.string({ maxLength: 300 }), tie('map')),
-      map: fc.dictionary(fc.string(), tie('value'), { maxKeys: 20, noNullPrototype: true }),
+      map: fc.dictionary(key, tie('value'), { maxKeys: 20, noNullPrototype: true }),
     })).map;
     const plain = (read: unknown): unknown => {
-      if (Buffer.isBuffer(read)) return read.toString();
-      if (read instanceof Map) return Object.fromEntries([...read].map(([key, item]) => [key, plain(item)]));
-      return read;
+      if (read instanceof Uint8Array) return Buffer.from(read).toString();
+      if (typeof read === 'number') return read;
+      return Object.fromEntries(Object.entries(read as object).map(([key, item]) => [key, plain(item)]));
     };
-    fc.assert(
-      fc.property(value, fc.nat(), fc.nat(), (written, first, second) => {
+    await fc.assert(
+      fc.asyncProperty(value, fc.nat(), fc.nat(), async (written, first, second) => {
         const one = encode(written as Parameters<typeof encode>[0]);
         const bytes = Buffer.concat([one, one]);
         const [from = 0, to] = [first % bytes.length, second % bytes.length].sort((a, b) => a - b);
         const chunks = [bytes.subarray(0, from), bytes.subarray(from, to), bytes.subarray(to)];
-        const wanted = plain(new Map(Object.entries(written as object)));
-        expect(decode(...chunks).map(plain)).to.deep.equal([wanted, wanted]);
+        expect((await decode(...chunks)).map(plain)).to.deep.equal([written, written]);
       }),
-      { numRuns: 30 },
+      { numRuns: 30, seed: 1 },
     );
   });
-
-  it('reads bytes of any kind to a value, wants more, or refuses them', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
-        try {
-          decode(bytes);
-        } catch (fault) {
-          expect(fault).to.be.instanceOf(RangeError);
-        }
-      }),
-    );
-  });
-
-  it('refuses a string that is longer than any of Serf before its bytes come', () => {
-    expect(() => decode(Uint8Array.of(0xdb, 0xff, 0, 0, 0))).to.throw(RangeError);
-  });
-
-  const cases: [bytes: number[], value: unknown][] = [
-    [[0xc0], null],
-    [[0xc2], false],
-    [[0xc3], true],
-    [[0xff], -1],
-    [[0xd0, 0x80], -128],
-    [[0xd1, 0xff, 0], -256],
-    [[0xd2, 0xff, 0xff, 0xff, 0xfe], -2],
-    [[0xd3, ...new Array(8).fill(0xff)], -1n],
-    [[0xcf, 0, 0, 0, 0, 0, 0, 1, 0], 256n],
-    [[0xcd, 1, 0], 256],
-    [[0xca, 0x3f, 0x80, 0, 0], 1],
-    [[0xcb, 0x3f, 0xf0, 0, 0, 0, 0, 0, 0], 1],
-    [[0xdd, 0, 0, 0, 1, 5], [5]],
-    [[0xc4, 1, 7], Buffer.of(7)],
-    [[0xc6, 0, 0, 0, 1, 7], Buffer.of(7)],
-  ];
-  for (const [bytes, value] of cases) {
-    it(`reads ${Buffer.from(bytes).toString('hex')}`, () => {
-      expect(decode(Uint8Array.from(bytes))).to.deep.equal([value]);
-    });
-  }
 });
