@@ -188,6 +188,12 @@ describe('disgover', function () {
       expect(JSON.parse(stderr).code).to.equal('ERR_ARBITER_UNLAWFUL');
     });
 
+    it('passes a plain merge of sets with --write-once', async () => {
+      const args = ['arbiter', 'check', 'test/support/merging-arbiter.mjs', '--runs', '20'];
+      const { code, stdout } = await run(...args, '--write-once', 'data');
+      expect(code, stdout).to.equal(0);
+    });
+
     it('runs nodes and finds with it, whatever it prints', async () => {
       const own = ['--arbiter', byContent];
       const seed = await startNode(...own);

@@ -17,6 +17,7 @@ interface Flags {
   readonly runs?: number;
   readonly timeout?: number;
   readonly strict?: boolean;
+  readonly writeOnce?: string;
 }
 
 const DEFAULT_MS = 10_000;
@@ -50,6 +51,9 @@ export function define(arbiter: Command, { output, interruption }: Context): voi
     .addOption(flag('--runs <count>', 'sets of contacts to test (default: 200)', parseInteger('--runs', 1)))
     .addOption(timeoutFlag())
     .addOption(new Option('--strict', 'notes count as broken laws'))
+    .addOption(
+      flag('--write-once <path>', 'assume that no key of this set gets two values: data.workers', String),
+    )
     .addHelpText('after', NOTES)
     .action(async (file: string, { samples, timeout = DEFAULT_MS, ...options }: Flags) => {
       const given = samples === undefined ? undefined : await readSamples(samples);

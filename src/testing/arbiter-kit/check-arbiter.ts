@@ -4,11 +4,13 @@ import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbite
 import type { ContactInput } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
-import { checkBoolean, checkFields, checkInteger } from '../check.js';
-import { SeededRandom } from '../seeded-random.js';
+import { badOption, checkBoolean, checkFields, checkInteger } from '../check.js';
+import type { Fields } from './fields.js';
+import { lawsOfOrder } from './laws.js';
 import { type ArbiterReport, reportOf } from './report.js';
-import { search } from './search.js';
+import { brokenOf, type Found, type SearchOptions, search } from './search.js';
 import { Subject } from './subject.js';
+import { setAt, setPathsOf } from './write-once.js';
 
 export interface ArbiterCheckOptions {
   /**
@@ -24,9 +26,17 @@ export interface ArbiterCheckOptions {
   readonly timeMs?: number;
   /** Notes count as broken laws. Default false. */
   readonly strict?: boolean;
+  /**
+   * The dotted path of a set, such as `data.workers`, in which a key never gets two different values. The
+   * laws of order are then tested on contacts that differ only in the keys of this set. A violation that
+   * needs other differences is a note. Default: no such assumption.
+   */
+  readonly writeOnce?: string;
 }
 
-const OPTIONS = ['samples', 'seed', 'runs', 'timeMs', 'strict'];
+const OPTIONS = ['samples', 'seed', 'runs', 'timeMs', 'strict', 'writeOnce'];
+/** The number of paths that are tried to suggest `writeOnce`. */
+const MAX_SUGGESTIONS = 8;
 const MAX_MS = 3_600_000;
 
 /**
@@ -45,20 +55,33 @@ export function checkArbiter(
   options: ArbiterCheckOptions = {},
 ): ArbiterReport {
   checkFields('checkArbiter', options, OPTIONS);
-  const { samples, seed = 1, runs = 200, timeMs = 10_000, strict = false } = options;
+  const { samples, seed = 1, runs = 200, timeMs = 10_000, strict = false, writeOnce } = options;
   checkInteger('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   checkInteger('runs', runs, 1, 1_000_000);
   checkInteger('timeMs', timeMs, 1, MAX_MS);
   checkBoolean('strict', strict);
   const runtime = new SystemRuntime();
   const endsAt = runtime.now() + timeMs;
-  const found = search(
-    new Subject(arbiter, samples),
-    new SeededRandom(seed),
-    runs,
-    () => runtime.now() >= endsAt,
-  );
-  return reportOf(found, seed, strict);
+  const subject = new Subject(arbiter, samples);
+  const hasSet = (sample: Fields) => typeof writeOnce === 'string' && setAt(sample, writeOnce) !== undefined;
+  if (writeOnce !== undefined && !subject.samples.some(hasSet))
+    throw badOption('writeOnce must be the dotted path of an object in the samples, such as data.workers');
+  const settings = { seed, runs, writeOnce, isLate: () => runtime.now() >= endsAt };
+  const found = search(subject, settings);
+  return reportOf(found, seed, strict, suggestWriteOnce(subject, found, settings));
+}
+
+/** Returns a path with which `writeOnce` would make a failing arbiter pass, if there is one. */
+function suggestWriteOnce(subject: Subject, found: Found, settings: SearchOptions): string | undefined {
+  const broken = brokenOf(found);
+  const mayHelp = broken.length > 0 && broken.every(({ law }) => lawsOfOrder.includes(law));
+  if (!mayHelp || settings.writeOnce !== undefined) return undefined;
+  const paths = new Set(subject.samples.flatMap((sample) => setPathsOf(sample)));
+  return [...paths]
+    .slice(0, MAX_SUGGESTIONS)
+    .find(
+      (writeOnce) => brokenOf(search(subject, { ...settings, writeOnce })).length === 0 && !settings.isLate(),
+    );
 }
 
 /**

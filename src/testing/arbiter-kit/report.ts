@@ -4,6 +4,7 @@ import type { Contact } from '../../base/contracts/contact.js';
 import type { Fields } from './fields.js';
 import type { LawName, Step } from './laws.js';
 import type { Finding, Found } from './search.js';
+import { brokenOf } from './search.js';
 import type { Text } from './trial.js';
 
 export interface ArbiterReport {
@@ -16,7 +17,7 @@ export interface ArbiterReport {
   /** The fields by which the arbiter orders versions, such as `vectorClock`. */
   readonly clocks: readonly string[];
   readonly broken: readonly Counterexample[];
-  /** Violations that need equal or missing clocks. They are rare if each version has its own clock value. */
+  /** Violations that need equal or missing clocks, or differences outside the set of `writeOnce`. */
   readonly notes: readonly Counterexample[];
   /** The whole report as readable text. */
   readonly text: string;
@@ -44,15 +45,11 @@ export interface ArbiterCall {
 
 const NAMES = ['a', 'b', 'c'] as const;
 
-export function reportOf(
-  { findings, clocks, checks, guessed }: Found,
-  seed: number,
-  isStrict: boolean,
-): ArbiterReport {
-  const broken = findings.filter(({ among }) => among === 'any');
-  const notes = (['equal clocks', 'no clock'] as const).flatMap(
-    (kind) => findings.find(({ among }) => among === kind) ?? [],
-  );
+/** `suggested` is a path with which the option `writeOnce` would make the arbiter pass. */
+export function reportOf(found: Found, seed: number, isStrict: boolean, suggested?: string): ArbiterReport {
+  const { findings, clocks, checks, guessed, writeOnce } = found;
+  const broken = brokenOf(found);
+  const notes = findings.filter(({ among }) => among !== 'any');
   const isOk = broken.length === 0 && (notes.length === 0 || !isStrict);
   const verdict = broken.length === 0 ? 'The arbiter keeps all laws' : 'The arbiter breaks a law';
   const left = findings.length === 0 ? '' : ' All contacts below have the same id, which is left out.';
@@ -67,9 +64,17 @@ export function reportOf(
       `${verdict} (${checks} checks, seed ${seed}).${left}`,
       ...blocksOf(broken, clocks),
       ...notes.map((note) => blockOf(note, clocks)),
+      ...(suggested === undefined ? [] : [suggestionText(suggested)]),
+      ...(writeOnce === undefined
+        ? []
+        : [`Assumed: a key of the set ${writeOnce} never gets two different values.`]),
       ...(guessed ? [guessText(guessed)] : []),
     ].join('\n\n'),
   };
+}
+
+function suggestionText(path: string): string {
+  return `The laws hold for contacts that differ only in the set ${path}, if a key of it never gets two different values. If your application writes each key once, state that with --write-once ${path}, or with the option writeOnce of checkArbiter.`;
 }
 
 function guessText({ transport: _, ...fields }: Fields): string {
@@ -113,6 +118,8 @@ function noteOf(
   const clock = clocks.join(', ');
   const where =
     among === 'equal clocks' ? `Of two contacts with the same ${clock}` : `Where a contact has no ${clock}`;
+  if (among === 'outside the set')
+    return 'Outside the set, the outcome depends on the order or repetition of contacts.';
   if (first?.returned === second?.returned) return `${where}, the outcome depends on what else was heard.`;
   return first?.returned === b
     ? `${where}, the one that arrives last stands.`
@@ -124,6 +131,8 @@ const BY_CONTENT =
 
 function consequenceOf({ law, among }: Finding, clocks: readonly string[]): string {
   if (among === 'any') return law.consequence;
+  if (among === 'outside the set')
+    return 'The sets converge, but nodes may disagree on other fields, such as the transport of a contact that several hosts register. gSet() decides these fields too.';
   const differ =
     'Two nodes that hear of these in another order keep different contacts until a later version arrives.';
   return among === 'equal clocks'

@@ -1,6 +1,6 @@
 // Searches for counterexamples: first among distinct versions, then among equal and missing clocks.
 
-import type { SeededRandom } from '../seeded-random.js';
+import { SeededRandom } from '../seeded-random.js';
 import { areVersions, clocksOf, haveClocks, newer, versionsBy } from './clocks.js';
 import type { Fields } from './fields.js';
 import { broken, type Law, lawOfParts, lawsOfOrder, lawsOfResults, type Step } from './laws.js';
@@ -8,9 +8,10 @@ import { shrink } from './shrink.js';
 import { NODES, type Subject } from './subject.js';
 import type { Text } from './trial.js';
 import { Variation } from './variation.js';
+import { setAt, withAgreeingSets, withSameRest } from './write-once.js';
 
-/** The contacts that a violation needs. The last two kinds are reported as notes. */
-export type Among = 'any' | 'equal clocks' | 'no clock';
+/** The contacts that a violation needs. All kinds but `any` are reported as notes. */
+export type Among = 'any' | 'equal clocks' | 'no clock' | 'outside the set';
 
 export interface Finding {
   readonly law: Law;
@@ -27,6 +28,12 @@ export interface Found {
   readonly guessed?: Fields;
   /** The number of contact sets tried, summed over the laws. */
   readonly checks: number;
+  readonly writeOnce: string | undefined;
+}
+
+/** Returns the findings that are not notes. */
+export function brokenOf({ findings }: Found): Finding[] {
+  return findings.filter(({ among }) => among === 'any');
 }
 
 /** Contacts before and after `register` fills them in. */
@@ -38,8 +45,17 @@ interface ContactSet {
 /** The number of generated contacts that are used to detect clocks. */
 const TRIED_FOR_CLOCKS = 12;
 
-/** Tries `runs` sets of contacts for each law, and stops once `isLate` returns true. */
-export function search(subject: Subject, random: SeededRandom, runs: number, isLate: () => boolean): Found {
+export interface SearchOptions {
+  readonly seed: number;
+  /** The number of contact sets for each law. */
+  readonly runs: number;
+  readonly writeOnce: string | undefined;
+  /** The search stops once this returns true. */
+  readonly isLate: () => boolean;
+}
+
+export function search(subject: Subject, { seed, runs, writeOnce, isLate }: SearchOptions): Found {
+  const random = new SeededRandom(seed);
   const { arbiter } = subject;
   const fill = (contacts: readonly Fields[]) => subject.fill(contacts);
   const variation = new Variation(random, subject.samples, NODES);
@@ -51,6 +67,7 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
     any: (contacts) => areVersions(contacts, clocks),
     'equal clocks': (contacts) => haveClocks(contacts, clocks),
     'no clock': (contacts) => !haveClocks(contacts, clocks),
+    'outside the set': (contacts) => areVersions(contacts, clocks),
   };
 
   function setOf(among: Among): readonly Fields[] {
@@ -73,6 +90,14 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
     });
   }
 
+  /** Fills in the contacts. For a law of order, it first makes them meet the assumption `writeOnce`. */
+  function prepare(law: Law, among: Among, given: readonly Fields[]): readonly Text[] | undefined {
+    if (writeOnce === undefined || !lawsOfOrder.includes(law)) return fill(given);
+    const agreeing = withAgreeingSets(given, writeOnce);
+    const sample = subject.samples.find((one) => setAt(one, writeOnce)) ?? {};
+    return fill(among === 'outside the set' ? agreeing : withSameRest(agreeing, writeOnce, sample, clocks));
+  }
+
   /** Records the first set that breaks the law, after shrinking it. */
   function look(law: Law, among: Among, sets: readonly ContactSet[]): boolean {
     const evidenceOf = (contacts: readonly Text[] | undefined) => {
@@ -84,13 +109,16 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
     for (const { given, contacts } of sets) {
       if (isLate()) return false;
       checks++;
-      const found = evidenceOf(contacts.slice(0, law.size));
+      const tried = given.slice(0, law.size);
+      const found = evidenceOf(
+        writeOnce === undefined ? contacts.slice(0, law.size) : prepare(law, among, tried),
+      );
       if (found === undefined) continue;
       const smallest =
         law === newer
           ? found
-          : shrink(given.slice(0, law.size), found, (simpler) =>
-              isLate() ? undefined : evidenceOf(fill(simpler)),
+          : shrink(tried, found, (simpler) =>
+              isLate() ? undefined : evidenceOf(prepare(law, among, simpler)),
             );
       findings.push({ law, among, ...smallest });
       return true;
@@ -100,7 +128,7 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
 
   const found = (): Found => {
     const [guessed] = subject.isGuessed ? subject.samples : [];
-    return { findings, clocks, checks, ...(guessed && { guessed }) };
+    return { findings, clocks, checks, writeOnce, ...(guessed && { guessed }) };
   };
 
   const versions = setsOf('any');
@@ -114,8 +142,10 @@ export function search(subject: Subject, random: SeededRandom, runs: number, isL
     if (look(newer, 'any', pairs)) break;
   }
 
+  const isKept = (law: Law) => !findings.some((finding) => finding.law === law && finding.among === 'any');
+  if (writeOnce !== undefined)
+    lawsOfOrder.filter(isKept).some((law) => look(law, 'outside the set', versions));
   if (clocks.length > 0) {
-    const isKept = (law: Law) => !findings.some((finding) => finding.law === law && finding.among === 'any');
     for (const among of ['equal clocks', 'no clock'] as const) {
       const sets = setsOf(among);
       for (const law of lawsOfResults) if (isKept(law)) look(law, 'any', sets);

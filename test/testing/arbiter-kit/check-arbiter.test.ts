@@ -129,6 +129,54 @@ describe('checkArbiter', () => {
     );
   });
 
+  describe('with a set whose values are written once', () => {
+    const set = (contact: Contact) => Object(contact.data).workers;
+    const flat: ArbiterFunction = (a, b) =>
+      a ? { ...a, data: { ...Object(a.data), ...Object(b.data) } } : b;
+    const nested: ArbiterFunction = (a, b) =>
+      a ? { ...a, ...b, data: { workers: { ...set(a), ...set(b) } } } : b;
+    const samples = [
+      { data: { workers: { ada: { port: 1 } } } },
+      { data: { workers: { grace: { port: 2 } } } },
+    ];
+
+    for (const [writeOnce, arbiter, options] of [
+      ['data', flat, { runs: 40 }],
+
+      ['data.workers', nested, { runs: 40, samples }],
+    ] as const) {
+      it(`suggests writeOnce for a merge of ${writeOnce}, ${'samples' in options ? 'with' : 'without'} samples, and passes with it`, () => {
+        const plain = checkArbiter(arbiter, options);
+        expect(plain.ok).to.equal(false);
+        expect(plain.text).to.include(`--write-once ${writeOnce},`);
+        const { ok, text } = checkArbiter(arbiter, { ...options, writeOnce });
+        expect(ok, text).to.equal(true);
+        expect(text).to.include(`Assumed: a key of the set ${writeOnce} `);
+      });
+    }
+
+    it('notes a disagreement outside the set, which strict counts as a failure', () => {
+      const { ok, broken, notes } = checkArbiter(flat, { runs: 40, writeOnce: 'data', strict: true });
+      expect([ok, broken.length, notes.length]).to.deep.equal([false, 0, 1]);
+    });
+
+    it('has no note for an arbiter that decides the other fields too', () => {
+      const options = { runs: 30, samples, writeOnce: 'data.workers', strict: true };
+      expect(checkArbiter(gSet({ path: 'workers' }), options).ok).to.equal(true);
+    });
+
+    it('rejects an arbiter that does not merge, and does not suggest the option for it', () => {
+      const last: ArbiterFunction = (_, candidate) => candidate;
+      expect(checkArbiter(last, { runs: 40, samples }).text).not.to.include('write-once');
+      expect(checkArbiter(last, { runs: 40, samples, writeOnce: 'data.workers' }).ok).to.equal(false);
+    });
+
+    it('still tries contacts without the set', () => {
+      const careless: ArbiterFunction = (a, b) => Object.keys(b.data as object) && flat(a, b);
+      expect(checkArbiter(careless, { runs: 40, writeOnce: 'data' }).broken[0]?.law).to.equal('total');
+    });
+  });
+
   it('refuses what is no arbiter, and samples that could not be registered', () => {
     const refused: [unknown, object][] = [
       [undefined, {}],
@@ -141,6 +189,8 @@ describe('checkArbiter', () => {
       [{ arbiter: counters.last, arbiterDefaults: () => undefined }, {}],
       [{ arbiter: counters.last, arbiterDefaults: ({ data }: Contact) => (data as string).trim() }, {}],
       [vectorClock(), { seed: -1 }],
+      [vectorClock(), { writeOnce: true }],
+      [vectorClock(), { samples: workers, writeOnce: 'data.worker' }],
       [vectorClock(), { sample: [] }],
     ];
     for (const [arbiter, options] of refused)
