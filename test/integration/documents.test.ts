@@ -2,7 +2,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { dirname, extname, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
@@ -59,14 +59,20 @@ describe('the documents', function () {
 
   it('have two programs that find each other from two processes', async () => {
     // At a free port, since others may use the one that is written there.
-    const hosting = program('README.md', "console.log('listening'").replace('port: 6742', 'port: 0');
+    const hosting = program('docs/GUIDE-NAMES.md', "console.log('listening'").replace(
+      'port: 6742',
+      'port: 0',
+    );
     host = spawn(process.execPath, inline(hosting), { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
     let port: string | undefined;
     for await (const line of createInterface({ input: host.stdout as NodeJS.ReadableStream })) {
       port = /^listening .*port: (\d+)/.exec(line)?.[1];
       if (port !== undefined) break;
     }
-    const finding = program('README.md', "seeds: ['tcp://127.0.0.1:6742']").replace('6742', port as string);
+    const finding = program('docs/GUIDE-NAMES.md', "seeds: ['tcp://127.0.0.1:6742']").replace(
+      '6742',
+      port as string,
+    );
     expect((await linesOf(inline(finding))).join('')).to.include("data: { url: 'http://10.0.0.7:8080' }");
   });
 
@@ -75,7 +81,7 @@ describe('the documents', function () {
     const agent = new DisgoverCommand(['agent', '--json', '--http', '127.0.0.1:0']);
     try {
       const { http } = JSON.parse(await agent.line());
-      const shell = /^```sh\n(curl .*?)^```$/ms.exec(readInRoot('README.md'))?.[1] as string;
+      const shell = /^```sh\n(curl .*?)^```$/ms.exec(readInRoot('docs/GUIDE-NAMES.md'))?.[1] as string;
       const asking = shell.replaceAll('http://127.0.0.1:8642', http).replaceAll('--watch', '');
       const env = { ...process.env, DISGOVER_AGENT: http };
       const { stdout } = await promisify(execFile)('sh', ['-ec', asking], { cwd: root, env });
@@ -88,7 +94,7 @@ describe('the documents', function () {
   });
 
   it('have a program whose processes share a set', async () => {
-    const left = program('README.md', "path: 'workers'");
+    const left = program('docs/GUIDE-ACTORS.md', "path: 'workers'");
     host = spawn(process.execPath, inline(left), { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
     let seed: string | undefined;
     for await (const line of createInterface({ input: host.stdout as NodeJS.ReadableStream })) {
@@ -101,13 +107,24 @@ describe('the documents', function () {
   });
 
   it('have an arbiter that keeps all laws', async () => {
-    const [arbiter] = program('docs/ARBITERS.md', 'priorityOf').split('const node');
+    const arbiter = program('docs/GUIDE-ARBITER.md', 'priorityOf');
     const check = program('docs/TESTING.md', 'assertArbiter').replace(
       /^import .* from '\.\/mine\.mjs';$/m,
       '',
     );
     const printed = await linesOf(inline([arbiter, check, 'console.log(ok, notes);'].join('\n')));
     expect(printed).to.deep.equal(['true []']);
+  });
+
+  it('have an arbiter under which a later registration loses', async () => {
+    const arbiter = program('docs/GUIDE-ARBITER.md', 'priorityOf');
+    const using = program('docs/GUIDE-ARBITER.md', 'winner').replace(/^import .*priority\.mjs';$/m, '');
+    expect(await linesOf(inline(`${arbiter}\n${using}`))).to.deep.equal(['{ priority: 2 }']);
+  });
+
+  it('have a receptionist that finds the mailbox of an actor', async () => {
+    const printed = await linesOf(inline(program('docs/GUIDE-ACTORS.md', 'waitFor')));
+    expect(printed).to.deep.equal(["[ 'http://10.0.0.7:9000/1' ]"]);
   });
 
   it('show what the check says of an arbiter that breaks one', async () => {
@@ -178,13 +195,16 @@ describe('the documents', function () {
     }
   });
 
-  const documents = [
-    'README.md',
-    'CHANGELOG.md',
-    'bench/README.md',
-    'test/vectors/README.md',
-    ...readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : [])),
-  ];
+  const documents = ['.', 'docs', 'bench', 'test/vectors'].flatMap((folder) =>
+    readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? join(folder, name) : [])),
+  );
+
+  // npm adds these two to the list in package.json.
+  const packed: string[] = ['README.md', 'LICENSE', ...JSON.parse(readInRoot('package.json')).files];
+  const isPacked = (path: string) =>
+    packed.some(
+      (entry) => `${path}/`.startsWith(`${entry}/`) || entry === `${dirname(path)}/*${extname(path)}`,
+    );
 
   const anchorsOf = (text: string) =>
     Array.from(text.matchAll(/^#+ (.+)$/gm), ([, title = '']) =>
@@ -195,11 +215,12 @@ describe('the documents', function () {
     );
 
   for (const document of documents) {
-    it(`link to pages and headings that exist: ${document}`, () => {
+    it(`link to pages and headings that exist, also in the package: ${document}`, () => {
       const isThere = (to: string) => {
         const [path = '', anchor] = to.split('#');
         const target = path === '' ? document : relative(root, join(root, dirname(document), path));
         if (!existsSync(join(root, target))) return false;
+        if (isPacked(document) && !isPacked(target)) return false;
         return anchor === undefined || anchorsOf(readInRoot(target)).includes(anchor);
       };
       const links = Array.from(readInRoot(document).matchAll(/\]\(([^)\s]+)\)/g), ([, to = '']) => to);
