@@ -1,4 +1,4 @@
-// When what has failed is tried again: seeds and sources alike.
+// Exponential backoff with jitter, for seeds and seed sources that fail.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { randomFraction } from '../../base/runtime/random.js';
@@ -6,7 +6,7 @@ import { randomFraction } from '../../base/runtime/random.js';
 export const MIN_BACKOFF_MS = 1_000;
 export const MAX_BACKOFF_MS = 60_000;
 
-/** Milliseconds after so many failures in a row: a second at least, and by chance up to twice as much as the time before, a minute at most. */
+/** A random delay from 1 s to an upper bound. The bound doubles with each failure, up to a minute. */
 export function backoffMs(runtime: Runtime, failures: number): number {
   const maxMs = Math.min(MIN_BACKOFF_MS * 2 ** failures, MAX_BACKOFF_MS);
   return MIN_BACKOFF_MS + randomFraction(runtime) * (maxMs - MIN_BACKOFF_MS);

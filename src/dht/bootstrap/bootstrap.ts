@@ -1,4 +1,4 @@
-// How a node finds its first peers, and goes on finding them: its seeds, the sources of more, and what is done with them.
+// Connects a node to its first peers. Reads the seed sources and passes their seeds to `Join`.
 
 import { type CallOptions, NO_OPTIONS } from '../../base/call-options.js';
 import type { Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
@@ -26,7 +26,6 @@ import { resolveSeed } from './seed.js';
 import type { SeedOrigin } from './seed-list.js';
 import { Sources } from './sources.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface BootstrapParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
@@ -37,11 +36,11 @@ export interface BootstrapParts {
   readonly peers: Peers;
 }
 
-/** What the application names itself. */
+/** The origin of the seeds that the application passes as an option. */
 const OPTION: SeedOrigin = { name: 'option seeds' };
-/** Before what sources seal, so that it is never a proof in a HELLO. */
+/** The prefix of all bytes that a source seals. It keeps a seal from serving as the proof in a HELLO. */
 const SEALED = utf8('disgover seeds\0');
-/** For a program that has started its node to ask for admission. */
+/** The time that an application gets to request admission before the node warns that it is isolated. */
 const ADMITTED_MS = 3_000;
 
 export class Bootstrap implements BootstrapView {
@@ -77,7 +76,7 @@ export class Bootstrap implements BootstrapView {
       hasNewNeighbour: (named) => this.#hasNewNeighbour(named),
       sources: () => this.#sources,
       onState: (state) => {
-        // A group of one that was not asked for is most likely a mistake.
+        // Being alone is probably a mistake, unless the application expects a single node.
         if (state === 'alone' && expected !== 1) logger.warn({ state }, 'alone: a group of its own');
         if (!this.#hasJoined) this.#warnIfIsolated(state);
         reports.state(state);
@@ -94,17 +93,21 @@ export class Bootstrap implements BootstrapView {
     return this.#join.state;
   }
 
-  /** How many seeds there are, and why the last that failed did. */
+  /** The number of seeds, and the last error of a seed. */
   get tried(): { readonly count: number; readonly fault: DisgoverError | undefined } {
     return { count: this.#join.seeds.all.length, fault: this.#join.lastFault };
   }
 
-  /** Whether a seed is at the address, by its key. */
+  /** `address` is the result of `addressKey`. */
   isSeed(address: string): boolean {
     return this.#join.seeds.has(address);
   }
 
-  /** Asks the seeds, and reads the sources from the first time on. Resolves when one has answered, or none does. @throws the signal's reason. */
+  /**
+   * Asks the seeds. The first call also starts the sources. Resolves when one seed has answered or all have
+   * failed.
+   * @throws the signal's reason.
+   */
   async start(signal?: Abortable): Promise<void> {
     if (!this.#isStarted) {
       this.#isStarted = true;
@@ -115,7 +118,7 @@ export class Bootstrap implements BootstrapView {
     await this.#join.join(signal);
   }
 
-  /** In place of those of the options. @throws DisgoverError `ERR_BAD_SEED`. */
+  /** Replaces the seeds of the options. @throws DisgoverError `ERR_BAD_SEED`. */
   setSeeds(seeds: readonly Seed[]): void {
     const { runtime, transports } = this.#parts.options;
     const names = transports.map(({ name }) => name);
@@ -127,12 +130,12 @@ export class Bootstrap implements BootstrapView {
     return this.#join.askAll(signal);
   }
 
-  /** A node has entered the table, through a seed or otherwise. */
+  /** Called when a node enters the routing table. */
   onNode(): void {
     this.#join.onNode();
   }
 
-  /** A node has left the table. */
+  /** Called when a node leaves the routing table. */
   onNodeGone(id: ContactId): void {
     this.#join.onNodeGone(id);
   }
@@ -149,20 +152,20 @@ export class Bootstrap implements BootstrapView {
     });
   }
 
-  /** Resolves when the sources have ended: some of them say goodbye. */
+  /** Resolves when the sources have ended. Some sources send a goodbye first. */
   close(): Promise<void> {
     this.#join.close();
     return this.#sources.close();
   }
 
-  /** Seeds that fail later are told by the log and by the state: the other nodes may just have been stopped. */
+  /** Warns only before the first join. Later the other nodes may simply have been stopped. */
   #warnIfIsolated(state: JoinState): void {
     const { seeds, lastFault } = this.#join;
     const hasFailed = seeds.others.some(({ fault }) => fault !== undefined);
     if (state !== 'isolated' && !(state === 'alone' && hasFailed)) return;
     const warn = () => this.#parts.reports.isolated(hasFailed ? lastFault : undefined);
     if (lastFault?.fault !== 'NOT_ADMITTED') return warn();
-    // Where a control plane lets nodes in, `joinCluster` asks it: that comes after the start.
+    // `joinCluster` asks the control plane for admission only after the node has started.
     this.#parts.alarms.after(ADMITTED_MS, () => {
       if (this.state !== 'joined') warn();
     });

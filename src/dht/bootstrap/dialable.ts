@@ -1,14 +1,15 @@
-// Whether what the application names can be dialled at all: told at once, and not by a dial that fails for ever.
+// Validates an address from the application, so that a typo throws at once and does not cause endless
+// retries.
 
 import { checkHost, checkPort } from '../../base/address/host.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 
-/** Transports whose hosts are IP addresses and names. Other transports read their own hosts. */
+/** Transports whose hosts are IP addresses or DNS names. Other transports have their own host syntax. */
 export const overSockets: ReadonlySet<string> = new Set(['tcp', 'ws']);
 
 /**
- * Returns the target. One good address is enough, since other nodes may have named the others.
+ * Returns the target if at least one address is valid. The other addresses may come from remote nodes.
  * @throws DisgoverError `ERR_BAD_HOST`, `ERR_BAD_PORT`.
  */
 export function checkDialable<Target extends DialTarget>(target: Target): Target {

@@ -1,4 +1,4 @@
-// Why a node is joined or is not, as a value: what each source has said, how each seed has fared, and what to do about it.
+// Builds the report of `bootstrap.explain()`: the state of each source and seed, with hints for the operator.
 
 import { type DisgoverError, type FaultCode, SAID_BY_PEER } from '../../base/errors.js';
 import { addressesOf } from '../../base/wire/addresses.js';
@@ -12,7 +12,7 @@ export interface ExplainInput {
   readonly sources: readonly SourceWatch[];
   readonly expected: number | undefined;
   readonly isKnown: JoinParts['isKnown'];
-  /** From the runtime's `now()` to the Unix epoch, as the machine's clock has it. Milliseconds. */
+  /** Add this to a time from `runtime.now()` to get Unix time in milliseconds. */
   readonly clockShiftMs: number;
 }
 
@@ -40,7 +40,7 @@ const hints: Partial<Record<FaultCode, string>> = {
   RATE_LIMITED: 'it was asked too often: it is asked again',
 };
 
-/** By the code of the system, where it says more than `DIAL_FAILED`. */
+/** Hints for system error codes that are more specific than `DIAL_FAILED`. */
 const systemHints: Readonly<Record<string, string>> = {
   ENOTFOUND: 'there is no such host name: check how it is written',
   EAI_AGAIN: 'the host name cannot be looked up: check the resolver of this machine',
@@ -94,15 +94,14 @@ function stateOf({ isSelf, isAsked, fault, id }: KnownSeed, isKnown: boolean): S
   return id === undefined ? 'waiting' : 'known';
 }
 
-/** The message says what to do: the hints are for seeds. */
+/** The message of a source's error already contains its remedy, so it gets no hint. */
 function sourceFault({ code, message }: DisgoverError): BootstrapFault {
   return { code, message };
 }
 
 function faultReport({ code, fault, message, cause }: DisgoverError): BootstrapFault {
   const { code: systemCode = '' } = (cause ?? {}) as { readonly code?: string };
-  // An HTTP server that answers is neither absent nor behind a firewall.
-  // The refusal by a peer comes with its remedy.
+  // An HTTP status shows that the server is reachable. A peer's refusal already contains its remedy.
   const isPlain = message.includes('HTTP ') || message.includes(`${SAID_BY_PEER}: `);
   const hint = isPlain ? undefined : (systemHints[systemCode] ?? hints[fault]);
   return { code, message, ...(hint !== undefined && { hint }) };

@@ -1,5 +1,6 @@
-// From the first seed to a table, and on from there: asks the seeds, walks to ourselves so that our neighbours know us, and meets the
-// other seeds too, so that two networks which one node was told of become one. Seeds that fail are asked again, joined or not.
+// Joins the network. The node asks a seed and then looks up its own key, so that its neighbours learn of it.
+// Later it asks the other seeds too, which merges separate networks. Failed seeds are retried with backoff,
+// also after the node has joined.
 
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -16,7 +17,7 @@ import { backoffMs, MIN_BACKOFF_MS } from './backoff.js';
 import type { JoinState } from './report.js';
 import { fallbackOf, type KnownSeed, SeedList, type SeedOrigin } from './seed-list.js';
 
-/** The answer of a seed: its id, and the nodes closest to us. */
+/** The id of a seed, and the nodes closest to us that it knows. */
 export interface SeedAnswer {
   readonly id: ContactId | undefined;
   readonly named: readonly EncodedContact[];
@@ -25,46 +26,46 @@ export interface SeedAnswer {
 export interface JoinParts {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
-  /** How many nodes the group begins with, this one included. Absent: however many there are. */
+  /** The initial size of the group, including this node. Absent: any size. */
   readonly expected: number | undefined;
   /** Rejects when the seed does not answer. */
   readonly ask: (seed: DialTarget, fallback: Fallback | undefined) => Promise<SeedAnswer>;
-  /** Walks towards our own key, from those that a seed has named. Does not reject. */
+  /** Looks up our own key, starting from the nodes that a seed has returned. Does not reject. */
   readonly selfLookup: (named: readonly EncodedContact[]) => Promise<unknown>;
   readonly hasNodes: () => boolean;
-  /** Whether the table has the seed's node. `id`: that of the node that has answered there, if any. */
+  /** Whether the routing table has the seed's node. `id` is set once the seed has answered. */
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
-  /** The node that has a session at the seed's address, even if it has refused the question. */
+  /** The id of the peer with a session at the seed's address, even if it has refused our request. */
   readonly idAt?: (seed: DialTarget) => ContactId | undefined;
-  /** Whether one of them is a neighbour of ours that we have not met. */
+  /** Whether the list contains a neighbour that is not in the routing table yet. */
   readonly hasNewNeighbour: (named: readonly EncodedContact[]) => boolean;
-  /** Sources of seeds that have said nothing yet, and whether all is well with those that have. */
+  /** How many sources have not reported yet, and whether all sources work. */
   readonly sources: () => { readonly waitedFor: number; readonly areHealthy: boolean };
   readonly onState: (state: JoinState) => void;
-  /** Another part of the network has been met. */
+  /** Called after the node has discovered a separate part of the network. */
   readonly onMerged: () => void;
   readonly onSeedFailed: (seed: DialTarget, fault: DisgoverError) => void;
 }
 
 /**
- * A node with several seeds is probably one of many that start together. Each waits for a random part of this time, or with
- * `expect` of the time that a seed needs for all of them.
+ * A node with several seeds probably starts together with many others, so it waits a random part of START_MS.
+ * With the option `expect`, the window grows with the size of the group.
  */
 const START_MS = 300;
 const START_MS_PER_NODE = 120;
 const MAX_START_MS = 12_000;
-/** Once joined there is no hurry: the other seeds are met within this, so that a crowd does not meet them together. */
+/** After the join, the remaining seeds are asked at random times within this window, to spread the load. */
 const SPREAD_MS = 10_000;
-/** A seed that answered and has no place in our table is asked again after this, or up to twice as much. */
+/** A seed that has answered but is not in the routing table is asked again after one to two such periods. */
 const REVISIT_MS = 900_000;
 
-/** Codes of seeds that are there, and leave it to a control plane to let this node in. */
+/** Error codes of seeds that are alive, but wait for a control plane to admit this node. */
 const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
 
 export class Join {
   readonly #parts: JoinParts;
   readonly seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
-  /** Whether a seed has answered that is no fallback. */
+  /** Whether a regular seed (not a fallback) has answered. */
   #isAnswered = false;
   #state: JoinState = 'joining';
   #round: ReturnType<typeof newRound> | undefined;
@@ -72,7 +73,7 @@ export class Join {
   #hasRunSelfLookup = false;
   #wasJoined = false;
   #changedAt: number;
-  /** The seed that was asked last goes alone until then. */
+  /** No other seed is asked before this time, so that the last one gets a head start. */
   #headStartUntil = 0;
   #askAlarm: Alarm | undefined;
   #stateAlarm: Alarm | undefined;
@@ -89,12 +90,12 @@ export class Join {
     return this.#state;
   }
 
-  /** Why the last seed that failed did. */
+  /** The most recent error of a seed. */
   get lastFault(): DisgoverError | undefined {
     return this.#lastFault;
   }
 
-  /** The seeds as `by` names them now. A node that has not joined asks new ones at once. */
+  /** Replaces the seeds from one origin. A node that has not joined asks new seeds at once. */
   offer(by: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
     const nextAt = this.#parts.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
@@ -102,7 +103,7 @@ export class Join {
     this.#askDue();
   }
 
-  /** Asks the seeds now, unless that is under way. Resolves when one has answered and home was walked to, or when none did. */
+  /** Starts or joins a round of asking the seeds. Resolves after the self-lookup, or when all have failed. */
   async join(signal?: Abortable): Promise<void> {
     if (this.#isClosed) return;
     if (this.#round === undefined) {
@@ -115,27 +116,27 @@ export class Join {
     await abortable(this.#round?.over ?? Promise.resolve(), signal);
   }
 
-  /** Asks all seeds beside each other, and waits for each. */
+  /** Asks all seeds in parallel and waits for all of them. */
   async askAll(signal?: Abortable): Promise<void> {
     await abortable(Promise.all(this.seeds.others.map((seed) => this.#ask(seed))), signal);
   }
 
-  /** What is known of sources has changed. */
+  /** Called when a source fails. */
   onSource(): void {
     this.#askDue();
   }
 
-  /** A node has entered the routing table. */
+  /** Called when a node enters the routing table. */
   onNode(): void {
     this.#updateState();
   }
 
-  /** A node has left the table. */
+  /** Called when a node leaves the routing table. */
   onNodeGone(id: ContactId): void {
     if (this.#isClosed) return;
     const isAlone = !this.#parts.hasNodes();
     if (isAlone) this.#hasRunSelfLookup = false;
-    // Full jitter, so that a thousand nodes that lost one seed do not come back together.
+    // The jitter keeps nodes that have lost the same seed from retrying together.
     const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
     for (const seed of this.seeds.others)
       if (isAlone || seed.id === id) seed.nextAt = Math.min(seed.nextAt, retryAt);
@@ -153,7 +154,7 @@ export class Join {
     return this.#parts.runtime.now();
   }
 
-  /** Whether a source may still name its first seeds in this round. */
+  /** Whether this round still waits for the first seeds of a source. */
   get #awaitsSources(): boolean {
     return this.#round !== undefined && this.#now < this.#round.until && this.#parts.sources().waitedFor > 0;
   }
@@ -179,7 +180,7 @@ export class Join {
         this.#askAlarm = this.#parts.alarms.at(at, () => this.#askDue());
         break;
       }
-      // One that no source names any more is for a node without peers.
+      // A seed that its source has dropped is asked only while this node has no peers.
       const isFormer = seed.namedBy.size === 0 && this.#parts.hasNodes();
       if (isFormer || this.#parts.isKnown(seed.target, seed.id)) {
         seed.nextAt = this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS;
@@ -214,7 +215,10 @@ export class Join {
     this.#askDue();
   }
 
-  /** A seed may have restarted with another key. It may also be a stranger, so its address alone is the last resort. */
+  /**
+   * A seed may have restarted with another id. The new node may be a stranger, so it is accepted only after
+   * all seeds have failed.
+   */
   #targetOf({ target, fault }: KnownSeed, fallback: Fallback | undefined): DialTarget {
     const isReplaced = fault?.fault === 'ID_MISMATCH' && fallback === undefined;
     return isReplaced && this.seeds.others.every(({ failures }) => failures > 0)
@@ -222,7 +226,7 @@ export class Join {
       : target;
   }
 
-  /** Once; and again where a seed turns out to know others than we have met. */
+  /** Runs after the first answer, and again whenever a seed returns neighbours that we do not know. */
   async #selfLookup(named: readonly EncodedContact[]): Promise<void> {
     while (this.#pendingSelfLookup !== undefined) await this.#pendingSelfLookup;
     const isFirst = !this.#hasRunSelfLookup;
@@ -251,12 +255,12 @@ export class Join {
     return this.#now + backoffMs(this.#parts.runtime, ++seed.failures);
   }
 
-  /** Sets the state, and ends the round once it is decided. */
+  /** Also ends the round once its outcome is clear. */
   #updateState(): void {
     if (this.#isClosed || !this.#isStarted) return;
     this.#stateAlarm?.cancel();
     if (this.#parts.hasNodes()) {
-      // Our own seed has come into the table as it answered: home is walked to first.
+      // A seed enters the table as soon as it answers, but the first join also waits for the self-lookup.
       if (this.#pendingSelfLookup !== undefined && !this.#wasJoined) return;
       const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
       const waitUntil = Math.max(0, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
@@ -270,7 +274,7 @@ export class Join {
     this.#set(this.#stateWithoutNodes());
   }
 
-  /** A round waits once for each seed. The retries of many silent seeds overlap, and would keep it open. */
+  /** A round waits for each seed only once. Overlapping retries of silent seeds would keep it open. */
   #isUndecided({ until, tried }: ReturnType<typeof newRound>): boolean {
     const untried = this.seeds.others.filter((seed) => !tried.has(seed));
     if (untried.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
@@ -286,20 +290,23 @@ export class Join {
     this.#endRound();
   }
 
-  /** There is no hurry any more with those that were not asked yet. */
+  /** Spreads the seeds that were never asked over the next SPREAD_MS. */
   #spread(): void {
     for (const seed of this.seeds.others)
       if (seed.triedAt === undefined) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
   }
 
-  /** `alone` without `expect` when no other node is named; with it, once as many nodes are named, and none of them answers. */
+  /**
+   * Without `expect`, a node is `alone` if there are no other seeds. With `expect`, it is `alone` once the
+   * seed list is long enough and stable, and every seed has failed.
+   */
   #stateWithoutNodes(): JoinState {
     const { expected, sources } = this.#parts;
     const { others, otherNodes } = this.seeds;
     const { waitedFor, areHealthy } = sources();
     if (expected === undefined || this.#wasJoined)
       return otherNodes === 0 && waitedFor === 0 && areHealthy ? 'alone' : 'isolated';
-    // A group of one that is asked for, without seeds, is there at once.
+    // A node that expects only itself and has no seeds need not wait for a stable list.
     const isOne = expected === 1 && otherNodes === 0;
     const stableAt = isOne ? this.#now : this.#changedAt + limits.seedsStableMs;
     if (otherNodes + 1 < expected) return 'joining';

@@ -1,4 +1,4 @@
-// What a node tells of how it has joined.
+// The public types that describe how a node has joined.
 
 import type { CallOptions } from '../../base/call-options.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
@@ -6,40 +6,45 @@ import type { ErrorCode } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 
 /**
- * `joining`: seeds are being asked, or fewer nodes are known of than the group is to begin with. `joined`: a node knows us.
- * `alone`: no other node is named, and none has come: a group of one. `isolated`: no seed answers; they are asked again.
+ * `joining`: the node is asking its seeds, or knows of fewer nodes than it expects.
+ * `joined`: another node knows this one.
+ * `alone`: there are no other nodes, so this one forms a group of one.
+ * `isolated`: no seed answers. The node keeps retrying.
  */
 export type JoinState = 'joining' | 'joined' | 'alone' | 'isolated';
 
 export interface BootstrapFault {
   readonly code: ErrorCode;
-  /** With the code, without `ERR_`, before it. */
+  /** Starts with the error code, without `ERR_`. */
   readonly message: string;
-  /** What to do about it. */
+  /** How to fix the problem. */
   readonly hint?: string;
 }
 
 /** Times are milliseconds since the Unix epoch. */
 export interface SourceReport {
   readonly name: string;
-  /** How many seeds it has named last, and when; absent before it has. */
+  /** The number of seeds in the last update, and its time. Absent before the first update. */
   readonly seeds?: number;
   readonly updatedAt?: number;
-  /** What to check when it names no seeds. */
+  /** What to check if the source has no seeds. */
   readonly hint?: string;
-  /** Why it failed, and when it is asked again. What it said last stands. */
+  /** Why the source has failed, and when it is retried. Its last list of seeds stays in use. */
   readonly fault?: BootstrapFault;
   readonly nextTryAt?: number;
-  /** What of its last word could not be used. */
+  /** The unusable parts of the last update. */
   readonly faults?: readonly BootstrapFault[];
 }
 
 export interface SeedReport {
-  /** Its addresses. */
+  /** The addresses of the seed. */
   readonly transport: readonly TransportInfo[];
-  /** The sources that name it. */
+  /** The sources that list the seed. */
   readonly sources: readonly string[];
-  /** `known`: its node is met. `waiting`: not asked yet. `asked`: it is being asked. `self`: it is this node. `failed`: it did not answer, or refused. */
+  /**
+   * `known`: this node has met the seed. `waiting`: not asked yet. `asked`: a request is in flight.
+   * `self`: the seed is this node. `failed`: the seed has refused or has not answered.
+   */
   readonly state: 'known' | 'waiting' | 'asked' | 'self' | 'failed';
   /** The id of the node that answered. */
   readonly id?: ContactId;
@@ -50,17 +55,17 @@ export interface SeedReport {
 
 export interface BootstrapReport {
   readonly state: JoinState;
-  /** What to do, where the node is not joined. */
+  /** What to do if the node has not joined. */
   readonly hint?: string;
   readonly sources: readonly SourceReport[];
   readonly seeds: readonly SeedReport[];
 }
 
 export interface BootstrapView {
-  /** As `node.state`. */
+  /** The same as `node.state`. */
   readonly state: JoinState;
-  /** What each source has said, how each seed has fared, and what to do about it: a JSON value. In a page the state, and why the last seed failed. */
+  /** The state of each source and seed, with hints for fixing problems. The result is a JSON value. */
   explain(): BootstrapReport;
-  /** Asks all seeds beside each other. Resolves when each has answered or failed. @throws the signal's reason. */
+  /** Asks all seeds in parallel. Resolves when each has answered or failed. @throws the signal's reason. */
   retry(options?: CallOptions): Promise<void>;
 }

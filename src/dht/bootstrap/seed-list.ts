@@ -1,4 +1,4 @@
-// The seeds of all sources as one list, each once, with how each has fared. Decides nothing.
+// The seeds of all sources in one list without duplicates, with the last result of each.
 
 import { isLiteral } from '../../base/address/host.js';
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
@@ -10,7 +10,7 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import { overSockets } from './dialable.js';
 
-/** A source of seeds, or the options of the node. */
+/** A seed source, or the options of the node. */
 export interface SeedOrigin {
   readonly name: string;
   readonly fallback?: Fallback | undefined;
@@ -18,34 +18,34 @@ export interface SeedOrigin {
 
 export interface KnownSeed {
   target: DialTarget;
-  /** The sources that name it, each with its place in their list. Empty for a former seed: it has answered before, and no other node is named. */
+  /** The seed's rank in the list of each origin. Empty if all origins have dropped it; see `offer`. */
   readonly namedBy: Map<SeedOrigin, number>;
   isAsked: boolean;
-  /** It turned out to be this node. */
+  /** Whether the seed has turned out to be this node. */
   isSelf: boolean;
   /** The id of the node that answered. */
   id: ContactId | undefined;
   triedAt: number | undefined;
-  /** Why it failed when it was last asked. */
+  /** The error of the last attempt. */
   fault: DisgoverError | undefined;
-  /** In a row. */
+  /** Consecutive failures. */
   failures: number;
-  /** When it is asked next. */
+  /** The time of the next attempt. */
   nextAt: number;
 }
 
 export class SeedList {
-  // By addresses. Bounded by limits.seedsPerSource for each source.
+  // Keyed by addresses. Bounded by limits.seedsPerSource for each source.
   readonly #byKey = new Map<string, KnownSeed>();
   #addresses: ReadonlySet<string> = new Set();
   readonly #holdsFallback: () => boolean;
 
-  /** `holdsFallback`: whether the seeds of fallbacks have to wait, although all others have failed. */
+  /** `holdsFallback`: whether fallback seeds must wait although all regular seeds have failed. */
   constructor(holdsFallback: () => boolean = () => false) {
     this.#holdsFallback = holdsFallback;
   }
 
-  /** Those that may be asked: all but this node itself, and but those of a fallback while another seed may answer. */
+  /** The seeds that may be asked. Excludes this node, and fallback seeds while a regular one may answer. */
   get others(): readonly KnownSeed[] {
     const others = [...this.#byKey.values()].filter(({ isSelf }) => !isSelf);
     const first = others.filter((seed) => fallbackOf(seed) === undefined);
@@ -54,8 +54,9 @@ export class SeedList {
   }
 
   /**
-   * How many other nodes are named. An address of IPv4 and one of IPv6 may be of one node, as A and AAAA records are: the longer list of the
-   * two counts. Where this node has found itself in one family, one address of the other may be its own, too.
+   * The number of other nodes that the seeds stand for. One node may have both an A and an AAAA record, so
+   * only the larger IP family counts. If this node has found itself in one family, one address of the other
+   * family is assumed to be its own too.
    */
   get otherNodes(): number {
     const named = this.all.filter(({ namedBy }) => namedBy.size > 0);
@@ -71,14 +72,14 @@ export class SeedList {
     return [...this.#byKey.values()];
   }
 
-  /** Whether one of the seeds is at the address. */
+  /** `address` is the result of `addressKey`. */
   has(address: string): boolean {
     return this.#addresses.has(address);
   }
 
   /**
-   * What `by` names now, in the place of what it named before. `nextAt`: of those that are new. Returns whether any came or went. Seeds that
-   * have answered stay as long as no other node is named: a node that loses its last peer asks them.
+   * Replaces the seeds from one origin. New seeds are due at `nextAt`. Returns whether the list has changed.
+   * A dropped seed that has answered stays while no other seed is listed, in case this node loses all peers.
    */
   offer(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
     const before = new Set(this.#byKey.values());
@@ -97,7 +98,7 @@ export class SeedList {
     return all.length !== before.size || all.some((seed) => !before.has(seed));
   }
 
-  /** The seed to ask next: of those that are due, the first of each source, then the second of each; otherwise the one that is due first. */
+  /** The seed that is due first. Among seeds that are due now, the one with the best rank in its source. */
   next(now: number): KnownSeed | undefined {
     let next: KnownSeed | undefined;
     for (const seed of this.others)
@@ -113,7 +114,7 @@ export class SeedList {
       seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, ...fresh };
       this.#byKey.set(key, seed);
     }
-    // Another node has this address by now. A fallback does not narrow what another source has named.
+    // The address has a new id. A fallback must not overwrite a seed from a regular source.
     const isOutranked = by.fallback !== undefined && seed.namedBy.size > 0 && fallbackOf(seed) === undefined;
     if (target instanceof EncodedContact && idOf(seed.target) !== target.id && !isOutranked)
       seed.target = target;
@@ -122,7 +123,7 @@ export class SeedList {
   }
 }
 
-/** Present if only fallbacks name the seed. */
+/** The fallback of a seed that only fallback sources list. */
 export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
   let found: Fallback | undefined;
   for (const { fallback } of namedBy.keys()) {
@@ -132,7 +133,7 @@ export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
   return found;
 }
 
-/** Names of hosts are the same in capitals. */
+/** Host names are case-insensitive. */
 function seedKey(address: TransportInfo): string {
   const { type, host } = address;
   const isName = overSockets.has(type) && typeof host === 'string';

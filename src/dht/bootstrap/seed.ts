@@ -1,4 +1,4 @@
-// Where first addresses come from, as the application writes them.
+// Parses seeds and addresses as the application writes them.
 
 import { addressText } from '../../base/address/address-text.js';
 import { readHost } from '../../base/address/read-host.js';
@@ -12,14 +12,14 @@ import type { DialTarget } from '../../net/session/dial-policy.js';
 import { checkDialable, overSockets } from './dialable.js';
 
 const MAX_PORT = 65_535;
-/** What a URL may say, or not, for the path that is meant when an address has none: docs/PROTOCOL.md 2.4. */
+/** URL paths that mean the default path (docs/PROTOCOL.md 2.4). */
 const assumedPaths = ['', '/', '/disgover', '/disgover/'];
 
-/** Of URLs without one; nodes have no port of their own to be assumed. */
+/** The ports that an error message suggests for a URL without a port. */
 const ASSUMED_PORTS: Readonly<Record<string, number>> = { ws: 80, wss: 443 };
 
 /**
- * A seed that a node with transports of these `names` can dial: one that can never be dialled would have the node try for ever.
+ * Parses a seed and checks that one of the transports in `names` can dial it.
  * @throws DisgoverError as `parseSeed`.
  */
 export function resolveSeed(seed: Seed, names: readonly string[]): DialTarget {
@@ -33,8 +33,8 @@ export function resolveSeed(seed: Seed, names: readonly string[]): DialTarget {
 }
 
 /**
- * `type`: for addresses without one. A contact with an id stays as it is, since it may be signed.
- * @throws DisgoverError `ERR_BAD_SEED`, `ERR_BAD_URL`, `ERR_BAD_HOST`, `ERR_BAD_PORT`; for a contact with an id, what a contact must be.
+ * `type` is the default transport. A contact with an id is not normalised, because it may be signed.
+ * @throws DisgoverError `ERR_BAD_SEED`, `ERR_BAD_URL`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, or a contact error.
  */
 export function parseSeed(seed: Seed, type: string): DialTarget {
   return checkDialable(targetOf(seed, type));
@@ -55,7 +55,7 @@ function targetOf(seed: Seed, type: string): DialTarget {
   return seed.id === undefined ? transport : EncodedContact.from({ ...seed, transport });
 }
 
-/** One that cannot be read stays for `checkDialable` to refuse. */
+/** Normalises the host. An invalid host stays as it is, and `checkDialable` rejects it later. */
 function withReadHost(address: TransportInfo): TransportInfo {
   if (!overSockets.has(address.type)) return address;
   try {
@@ -73,9 +73,9 @@ function parseDialled(text: string, type: string): TransportInfo {
 }
 
 /**
- * `scheme://host:port`, or `host:port` with the scheme of the node's own transport. IPv6 hosts stand in brackets. The port is
- * not checked. `ws` and `wss` may have a path, which is `/disgover` when there is none.
- * @throws DisgoverError `ERR_BAD_SEED`; `ERR_BAD_HOST`; `ERR_BAD_URL` for credentials, queries, fragments, other paths, and for `http`.
+ * Parses `scheme://host:port`, or `host:port` with `type` as the scheme. IPv6 hosts need brackets. The range
+ * of the port is not checked. `ws` and `wss` may have a path; the default is `/disgover`.
+ * @throws DisgoverError `ERR_BAD_SEED`, `ERR_BAD_HOST`, `ERR_BAD_URL`.
  */
 export function parseAddress(written: string, type: string): TransportInfo {
   const text = addressText(written);
@@ -85,7 +85,7 @@ export function parseAddress(written: string, type: string): TransportInfo {
   return parseEndpoint(text, scheme, rest.replace(/\/$/, ''));
 }
 
-/** What reads as a URL and is not one of a WebSocket says so; what it may not have would be lost, or sent to others. */
+/** Rejects credentials, queries and fragments, because they would be lost or sent to other nodes. */
 function parseUrl(text: string, scheme: string, rest: string): TransportInfo {
   if (!scheme.startsWith('ws')) throw badUrl(text, 'ws or wss, where a WebSocket is meant');
   const [, authority = '', path = ''] = /^([^/?#]*)(.*)$/s.exec(rest) ?? [];

@@ -1,4 +1,5 @@
-// One source of seeds, read for as long as the node lives. When it fails it is read again, and its last list stands meanwhile.
+// Reads one seed source until the node closes. After a failure it retries with backoff and keeps the last
+// list.
 
 import type { BootstrapSource, SeedUpdate, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import { asDisgoverError, DisgoverError, typeName } from '../../base/errors.js';
@@ -8,7 +9,7 @@ import type { DialTarget } from '../../net/session/dial-policy.js';
 import { backoffMs, MAX_BACKOFF_MS } from './backoff.js';
 import { resolveSeed } from './seed.js';
 
-/** Least time between two updates. Of several within it, the last counts. */
+/** The minimum time between two updates. */
 const UPDATE_GAP_MS = 100;
 
 export interface SourceWatchParts {
@@ -50,17 +51,17 @@ export class SourceWatch {
     return this.#parts.source.fallback;
   }
 
-  /** Whether an empty list can be believed. A source that fails does not know whether there are other nodes. */
+  /** Whether an empty list can be trusted. A failing source does not know whether other nodes exist. */
   get isHealthy(): boolean {
     return this.fault === undefined && (this.faults.length === 0 || this.seeds !== 0);
   }
 
-  /** Reads until it is closed. */
+  /** Reads the source until `close` is called. */
   start(): void {
     this.#ended = this.#run();
   }
 
-  /** Resolves when the source has ended: it may have a last word. */
+  /** Resolves when the source has ended. It may send a goodbye first. */
   close(): Promise<void> {
     this.#abort.abort();
     this.#endPause();
@@ -79,11 +80,11 @@ export class SourceWatch {
           this.#accept(update);
           await this.#wait(UPDATE_GAP_MS);
         }
-        // It has said all that it will.
+        // The source has ended normally and has no more updates.
         return;
       } catch (error) {
         if (signal.aborted) return;
-        // One that went well for a while is not one that fails again and again.
+        // Reset the backoff of a source that has worked for a while.
         if (context.runtime.now() - startedAt > MAX_BACKOFF_MS) this.#failures = 0;
         await this.#failed(asDisgoverError(error));
       }
@@ -129,7 +130,7 @@ export class SourceWatch {
     await this.#wait(ms);
   }
 
-  /** Resolves when the time has passed, or when the watch is closed. */
+  /** Resolves after `ms`, or when the watch is closed. */
   #wait(ms: number): Promise<void> {
     return new Promise((end) => {
       this.#pause = { alarm: this.#parts.alarms.after(ms, end), end };

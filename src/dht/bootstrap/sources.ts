@@ -1,4 +1,4 @@
-// The sources of a node's seeds, all read at once.
+// All seed sources of a node. They are read in parallel.
 
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.js';
 import { abortable, withTimeout } from '../../base/runtime/abort.js';
 import { SourceWatch, type SourceWatchParts } from './source-watch.js';
 
-/** A source that is closed may have a last word. One that does not end is not waited for any longer. */
+/** How long `close` waits for the sources to send their goodbyes and end. */
 const CLOSE_MS = 500;
 
 export class Sources {
@@ -23,12 +23,11 @@ export class Sources {
     this.all = sources.map((source) => new SourceWatch({ ...parts, source }));
   }
 
-  /** How many have neither named seeds nor failed. */
+  /** The number of sources that have neither delivered an update nor failed. */
   get waitedFor(): number {
     return this.all.filter(({ updatedAt, fault }) => updatedAt === undefined && fault === undefined).length;
   }
 
-  /** Whether none of them has failed. */
   get areHealthy(): boolean {
     return this.all.every(({ isHealthy }) => isHealthy);
   }
@@ -37,7 +36,7 @@ export class Sources {
     for (const watch of this.all) watch.start();
   }
 
-  /** Resolves when all have ended, or have had their time. */
+  /** Resolves when all sources have ended, or after CLOSE_MS. */
   async close(): Promise<void> {
     if (this.all.length === 0) return;
     const ended = Promise.all(this.all.map((watch) => watch.close()));

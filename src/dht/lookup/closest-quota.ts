@@ -1,17 +1,17 @@
-// Which nodes are among the k closest. A node that speaks several transports walks several networks at once, which know little of each
-// other: there it is k of each kind, or else those of one kind, once they are closer, would keep it from asking the others.
+// Counts off the k closest nodes. A node with several transports takes k nodes per transport. Their networks
+// know little of each other, so close nodes of one transport must not crowd out the others.
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { LookupPeer } from './lookup-peer.js';
 
-/** The types of the contact's addresses, as far as they are of use: none for a node that cannot be asked at all. */
+/** The transports by which this node can dial the contact. Empty if there is none. */
 export type KindsOf = (contact: EncodedContact) => readonly string[];
 
-/** Places, handed out closest first. */
+/** Callers offer the peers closest first. */
 export class ClosestQuota {
   readonly #k: number;
   readonly #kindsOf: KindsOf | undefined;
-  #taken: Map<string, number> | undefined; // as many as there are kinds
+  #taken: Map<string, number> | undefined; // by transport
   #count = 0;
 
   constructor(k: number, kindsOf: KindsOf | undefined) {
@@ -24,7 +24,7 @@ export class ClosestQuota {
     return this.#kindsOf === undefined && this.#count >= this.#k;
   }
 
-  /** Whether there is a place for the peer, which it takes: in all, or among its kind. */
+  /** Gives the peer a place if one is free, in total or for one of its transports. Returns whether it did. */
   take(peer: LookupPeer): boolean {
     if (this.#kindsOf === undefined) return this.#count++ < this.#k;
     let isPlaced = false;

@@ -1,8 +1,8 @@
-// The k closest nodes to a target, in two steps: an ordinary walk until the nearest few have answered, then one burst to all of
-// the k closest. A walk that asks three at a time certifies them in 9 to 10 round trips, the burst in 1.
+// Reaches the k closest nodes in two steps: a normal lookup until the alpha closest have answered, then one
+// burst to all k. The burst takes 1 round trip, where a lookup with alpha 3 takes 9 to 10.
 //
-// Only the burst carries what the query announces or withdraws: nodes that a walk merely passes would hold copies that
-// the next announce, coming another way, does not reach.
+// Only the burst carries announces and withdrawals. Otherwise nodes along the way would store replicas that
+// the next announce misses.
 
 import { keyOf } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -11,11 +11,11 @@ import type { LookupRunner, RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
 
 export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count'> {
-  /** Hears of each node that was known or named on the way, whether it works or not. */
+  /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
 }
 
-/** Yields the answers and failures of the burst. `count`: how many of the closest it goes to, default k. @throws as `LookupRunner.steps`. */
+/** Yields the answers and failures of the burst. `count` defaults to k. @throws as `LookupRunner.run`. */
 export async function* converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
@@ -27,7 +27,7 @@ export async function* converge(
   await lookupRunner.run({ target }, { signal, count: lookupRunner.alpha }, (step) => {
     if (step.type === 'failed') return false;
     onNamed(step.nodes.contacts);
-    // It has answered at this address. Another node may have named it at a former one.
+    // Prefer the address at which the node has answered. Other replies may contain an old one.
     nearest.remove(step.peer.key);
     nearest.add(step.peer.contact);
     for (const contact of step.nodes.contacts) if (lookupRunner.isEligible(contact)) nearest.add(contact);

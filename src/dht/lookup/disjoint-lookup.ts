@@ -1,7 +1,7 @@
-// Several lookups that share no node (S/Kademlia: Baumgart, Mies 2007, §4.4): a node that lies can spoil one path only.
+// A lookup over disjoint paths (S/Kademlia: Baumgart, Mies 2007, §4.4). A lying node can spoil only one path.
 //
-// A contact that another path has used counts as a reply that brought nothing, so that the paths do not have to certify k nodes
-// each: the same success for a third to a half of the requests.
+// A node that another path has asked counts as an empty reply, so each path needs fewer than k answers. This
+// gives the same success rate with a third to a half of the requests.
 
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -16,22 +16,22 @@ export class DisjointLookup implements LookupMachine {
   readonly #paths: readonly Lookup[];
   readonly #options: LookupOptions;
   readonly #target: Key;
-  // What some path has asked, by node: at more than one address where paths were told different ones. Bounded by maxRequests.
+  // The requests of all paths, by node. A node may be asked at several addresses. Bounded by maxRequests.
   readonly #used = new Map<ContactId, LookupPeer[]>();
-  // Bounded by the requests in flight: alpha (1) a path.
+  // Bounded by the requests in flight: one per path.
   readonly #pathOf = new Map<LookupPeer, Lookup>();
-  // Contacts that counted as asked and answered, since another path had used them.
+  // The number of contacts that counted as answered because another path had asked them.
   #skipped = 0;
   #turn = 0;
 
-  /** `options.maxRequests` is for all paths together; each asks one node at a time. */
+  /** All paths share `options.maxRequests`. Each path asks one node at a time. */
   constructor(target: Key, paths: number, options: LookupOptions) {
     this.#target = target;
     this.#options = options;
     this.#paths = Array.from({ length: paths }, () => new Lookup(target, { ...options, alpha: 1 }));
   }
 
-  /** Deals the known nodes to the paths, closest first. */
+  /** Distributes the start nodes over the paths, round-robin. */
   hear(contacts: Iterable<EncodedContact>): void {
     let dealt = 0;
     for (const contact of contacts) this.#paths[dealt++ % this.#paths.length]?.hear([contact]);
@@ -62,7 +62,7 @@ export class DisjointLookup implements LookupMachine {
         this.#pathOf.set(move.peer, path);
         return move;
       }
-      // The budget is spent: requests in flight are still awaited.
+      // The budget is spent. Wait only for the requests in flight.
       if (move.type === 'ask') waiting ||= this.#pathOf.size > 0;
       if (move.type === 'wait') {
         waiting = true;
@@ -92,14 +92,14 @@ export class DisjointLookup implements LookupMachine {
     return path?.failed(peer, wasAsked) ?? false;
   }
 
-  /** The path's next move, once what other paths have asked is settled here, too. */
+  /** The path's next move. Skips the nodes that other paths have asked. */
   #nextOf(path: Lookup, now: number): LookupMove {
     for (;;) {
       const move = path.next(now);
       const used = move.type === 'ask' ? this.#usedLike(move.peer.contact) : undefined;
       if (move.type !== 'ask' || used === undefined) return move;
       path.asked(move.peer, now);
-      // It is not there: another address that this path was told may be the right one.
+      // The node has failed at this address. This path may know another address for it.
       if (used.state === 'failed') path.failed(move.peer, false);
       else {
         path.answered(move.peer, []);
@@ -108,7 +108,7 @@ export class DisjointLookup implements LookupMachine {
     }
   }
 
-  /** Where a path has had an answer of the node, or has asked it at the same address. A false address on one path spoils no other. */
+  /** An earlier request that was answered or used the same address. A false address affects only its path. */
   #usedLike(contact: EncodedContact): LookupPeer | undefined {
     return this.#used
       .get(contact.id)

@@ -1,4 +1,4 @@
-// An id → its contact: registrations and held contacts, then the cache, then a walk that stops at the first exact match.
+// Resolves an id to its contact: from the registrations, the replicas or the cache, or else by a lookup.
 
 import type { FindOptions } from '../../base/call-options.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -23,34 +23,33 @@ import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
 import { type HostCheck, type VerifyParts, verifyWithHost } from './verify-with-host.js';
 
 /**
- * So many of the k closest nodes have to deny an id, where they are more. A host announces an entity again within seconds when a quarter of them has
- * not heard, which is 5 of 20.
+ * A find ends after this many of the k closest nodes have answered without the id. The number exceeds 5,
+ * because a host repeats an announce within seconds if a quarter of the 20 closest have missed it.
  */
 const DENIALS = 8;
 
-/** How long a find waits for the host of a contact that holders vouch for. */
+/** How long a find waits for the host if it would keep the contact without an answer. */
 const HOST_MS = 1_000;
 
 const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface FinderParts extends VerifyParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now'>; readonly arbiterAdmission?: unknown };
   readonly contacts: Contacts;
   readonly self: { readonly contact: EncodedContact };
   readonly arbitration: Arbitration;
-  /** What extensions know of an id: the list of a cluster. */
+  /** Extensions may know contacts too, for example from the member list of a cluster. */
   readonly extensions: Pick<Extensions, 'isEmpty' | 'find' | 'areVetted' | 'covers'>;
   readonly lookupRunner: LookupRunner;
   readonly handOver: { isInDoubt(contact: EncodedContact): boolean };
-  /** Contacts that the application found not to work. */
+  /** Contacts that the application has reported as unreachable. */
   readonly unreachable: Quarantine;
   readonly reports: Pick<Reports, 'refused'>;
 }
 
 interface SearchOptions extends Omit<FindOptions, 'signal'> {
   readonly signal?: Abortable | undefined;
-  /** Whether nodes with a wider reach may be asked to search on our behalf. */
+  /** Whether nodes with other transports may be asked to search for us. */
   readonly onBehalf: boolean;
 }
 
@@ -72,7 +71,7 @@ export class Finder {
     };
   }
 
-  /** Walks under way. */
+  /** The number of searches in progress. */
   get size(): number {
     return this.#searches.size;
   }
@@ -82,16 +81,16 @@ export class Finder {
     return this.#parts.extensions.isEmpty ? this.#find(id, search) : this.#findListed(id, search);
   }
 
-  /** Where extensions know contacts, too: theirs come before the cache, and meet what a thorough search brings. */
+  /** An extension's contact takes priority over the cache. The arbiter merges it with a search result. */
   async #findListed(id: ContactId, options: SearchOptions): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
     const { fresh = false, agree = 1 } = options;
     const { contacts, arbitration, extensions } = this.#parts;
-    // Only an extension that vets copies may know better than the host itself, unless others share the id.
+    // A host knows its own contact best, unless an extension vets copies or other hosts share the id.
     const isOwn = !extensions.areVetted && contacts.hosted(id) && !contacts.registrations.isPart(id);
     if (isOwn && !fresh) return this.#find(id, options);
     const known = fresh || agree > 1 ? undefined : this.#listed(id);
-    // The host of a contact may know of nodes outside the list that have displaced it or added to it.
+    // The host may know that a node outside the list has displaced or extended its contact.
     const current = known && contacts.registrations.current(id);
     const rival = current !== contacts.registrations.own(id) ? this.#ifFresh(current) : undefined;
     const found = known === undefined ? await this.#find(id, options) : rival;
@@ -99,7 +98,7 @@ export class Finder {
     return listed && found ? arbitration.decide(listed, found) : (found ?? listed);
   }
 
-  /** What an extension knows of the id. */
+  /** The contact that an extension has for the id. */
   #listed(id: ContactId): EncodedContact | undefined {
     const { contacts, extensions, options, unreachable } = this.#parts;
     const listed = extensions.find(id);
@@ -110,7 +109,7 @@ export class Finder {
     return observed instanceof Refusal ? undefined : this.#ifUsable(observed.current);
   }
 
-  /** On behalf of a node that reaches less: what this node finds itself, and for how long it is vouched for. */
+  /** Finds an id for a node that has fewer transports. Returns the contact with its remaining TTL. */
   async findFor(
     id: ContactId,
     signal: Abortable,
@@ -128,13 +127,13 @@ export class Finder {
     const { fresh = false, agree = 1, paths = 1, timeoutMs, onBehalf } = options;
     const isRegistered = contacts.registrations.has(id);
     if (agree === 1) {
-      // Of the node itself nobody else knows better; an entity that is registered here may have moved.
+      // A fresh find still trusts this node's own contact, but a registered entity may have moved.
       const known = this.#ifFresh(fresh && !isRegistered ? contacts.hosted(id) : contacts.findLocally(id));
       if (known !== undefined && !(fresh && isRegistered) && !handOver.isInDoubt(known)) return known;
       if (!fresh && contacts.cache.isMissing(id)) return undefined;
     }
     const isThorough = fresh || agree > 1 || paths > 1;
-    // An id has no space in it.
+    // Ids contain no spaces.
     const key = `${id} ${agree} ${paths} ${timeoutMs} ${onBehalf} ${isThorough}`;
     return this.#searches.join(key, options.signal, (signal) =>
       this.#search(id, agree, {
@@ -149,7 +148,7 @@ export class Finder {
     );
   }
 
-  /** The steps of a walk to the id, which ends with the first that found it. Asks the network even for what is known here. */
+  /** Yields the steps of a lookup until one finds the id. Asks the network even if the id is known here. */
   async *lookup(id: ContactId, options: RunOptions): AsyncGenerator<LookupStep, LookupOutcome, undefined> {
     const target = { id: bytesOfContactId(id) };
     const key = keyOf(target.id);
@@ -169,7 +168,7 @@ export class Finder {
     );
     try {
       for (let next = await steps.next(); ; next = await steps.next()) {
-        if (next.done) return (next.value ?? 'found') as LookupOutcome; // where nobody is, the walk has thrown
+        if (next.done) return (next.value ?? 'found') as LookupOutcome; // 'no-nodes' throws
         if (revived?.step === next.value) {
           const check = { contact: revived.contact, ifSilent: 'drop' } as const;
           const hosted = await this.#verify(check, deadline, options.signal);
@@ -181,7 +180,7 @@ export class Finder {
         yield stepOf(next.value, key, last?.step === next.value ? last.contact.contact : undefined);
       }
     } finally {
-      // Also where the caller leaves the loop at the step just yielded.
+      // Also stops the lookup if the caller leaves its loop early.
       await steps.return('closest');
     }
   }
@@ -224,7 +223,7 @@ export class Finder {
     return this.#ifUsable(await verifyWithHost(check, this.#parts, ms, signal));
   }
 
-  /** `earlier`: the contact after the answers before this one. */
+  /** Passes the contact in a reply to the arbiter. `earlier` is the result of the previous replies. */
   #replyIn(step: QueryStep, id: ContactId, earlier?: EncodedContact): Reply {
     if (step.type === 'failed' || step.nodes.exact === undefined) return NOTHING;
     const { contact, ttlSeconds } = step.nodes.exact;
@@ -253,7 +252,7 @@ export class Finder {
     return !haveSameAddresses(contact, peer.contact) && !this.#parts.contacts.isShared(contact);
   }
 
-  /** Whether the contact is left from an earlier time as its holder. */
+  /** Whether the local copy may have missed an update. */
   #mayBeOutdated(contact: EncodedContact): boolean {
     const { contacts, handOver } = this.#parts;
     return (
@@ -261,7 +260,7 @@ export class Finder {
     );
   }
 
-  /** The contact, if it is usable without a word from its host. */
+  /** The contact, if it can be used without asking its host. */
   #ifFresh(contact: EncodedContact | undefined): EncodedContact | undefined {
     return contact && this.#parts.contacts.staleness(contact) === undefined
       ? this.#ifUsable(contact)

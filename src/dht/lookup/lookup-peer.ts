@@ -1,45 +1,45 @@
-// A node heard of in a lookup, and the moves that are legal for it.
+// The state of one node within a lookup.
 
 import { equalBytes } from '../../base/id/bytes.js';
 import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** Other contacts of a node that are remembered, each from another teller: a false one must not keep out the right one. */
+/** Alternative contacts kept for a node, one per referrer, so that a false one cannot block the rest. */
 const MAX_OTHERS = 3;
 
-/** A contact, and the node that named it. */
+/** A contact, and the node that returned it. */
 export interface Referral {
   readonly contact: EncodedContact;
   readonly by: LookupPeer | undefined;
 }
 
 /**
- * `heard`: named by another node, not asked. `asked`: a request is in flight. `late`: still in flight, for longer than the peer
- * usually takes; its answer still counts, the next request does not wait for it. `answered`, `failed`: for good.
+ * `heard`: not asked yet. `asked`: a request is in flight. `late`: the request takes longer than usual, so
+ * the next one does not wait for it; its answer still counts. `answered`, `failed`: the request is over.
  */
 export type LookupPeerState = 'heard' | 'asked' | 'late' | 'answered' | 'failed';
 
 export class LookupPeer {
   readonly contact: EncodedContact;
   readonly key: Key;
-  /** The node that named it; absent for a node of our own table. */
+  /** The node that returned this one. Absent for a start node. */
   readonly toldBy: LookupPeer | undefined;
-  /** 1 for a node of our own table, else one more than the depth of the node that named it. */
+  /** The hop number: 1 for a start node, otherwise the depth of `toldBy` plus 1. */
   readonly depth: number;
-  /** Whether it is so close to the target that it is one of its holders, most likely. */
+  /** Whether the node is close enough to the target to be a likely holder. */
   readonly isLikely: boolean;
   state: LookupPeerState = 'heard';
-  /** It is asked alone, as a likely holder. If it has the contact, it need not name its neighbours. */
+  /** Whether the node may leave out its neighbours if it has the target. */
   exactWillDo = false;
-  /** Whether it is one of the k closest that were known when it answered. */
+  /** Whether the node was among the k closest known nodes when it answered. */
   isHolder = true;
   lateAt = 0;
-  /** How it can be dialled; known where that matters. */
+  /** The transports that can dial the node. Set only if this node has several. */
   kinds: readonly string[] | undefined;
-  /** The same node at an address that was tried before this one. */
+  /** The same node at the previously tried address. */
   #before: LookupPeer | undefined;
-  // What others said of the same node. Bounded by MAX_OTHERS.
+  // Other contacts that replies have given for the same node. Bounded by MAX_OTHERS.
   #others: Referral[] | undefined;
 
   constructor(contact: EncodedContact, toldBy?: LookupPeer, isLikely = false) {
@@ -50,7 +50,7 @@ export class LookupPeer {
     this.isLikely = isLikely;
   }
 
-  /** The node was named again. A contact that differs may have the right address where this one has a former or a false one. */
+  /** Records another contact of the node, in case the current one has an old or false address. */
   hear(contact: EncodedContact, by: LookupPeer | undefined): void {
     if (contact === this.contact || this.state === 'answered') return;
     this.#others ??= [];
@@ -58,7 +58,7 @@ export class LookupPeer {
     if (!equalBytes(contact.bytes, this.contact.bytes)) this.#others.push({ contact, by });
   }
 
-  /** The node at the next address that was named and not tried, if there is one. This one is told of it no more. */
+  /** The same node at its next untried address, if any. The result takes over the remaining addresses. */
   elsewhere(): LookupPeer | undefined {
     for (let other = this.#others?.shift(); other !== undefined; other = this.#others?.shift()) {
       if (this.wasTriedAt(other.contact)) continue;

@@ -1,4 +1,4 @@
-// Every walk of a node starts here: a place among the lookups, the nodes to start with, the deadline, and what the driver needs.
+// Starts every lookup of a node. Limits their concurrency, chooses the start nodes and sets the deadline.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -28,27 +28,26 @@ export interface RunOptions {
   /** Default limits.lookupMs. */
   readonly timeoutMs?: number;
   readonly signal?: Abortable | undefined;
-  /** Disjoint paths, default 1. */
+  /** The number of disjoint paths. Default 1. */
   readonly paths?: number;
-  /** How many of the closest must have answered. Default the node's k. */
+  /** How many of the closest nodes must answer. Default k. */
   readonly count?: number;
-  /** Most requests in flight. Default the node's alpha. */
+  /** The maximum number of requests in flight. Default alpha. */
   readonly concurrency?: number;
   /** Once the alpha closest have answered, asks all of the k closest at once. Default false. */
   readonly burst?: boolean;
-  /** One holder of the target is enough: the likeliest is asked alone, until one has denied it. Default false. */
+  /** One holder is enough: asks a likely holder alone, until one lacks the target. Default false. */
   readonly oneWillDo?: boolean;
-  /** Then, how many of the k closest have to deny the target. Default all of them, as always when a node has failed lately. */
+  /** With `oneWillDo`: see `Holders.denials`. Ignored if a node has failed recently. */
   readonly denials?: number;
-  /** Sessions that are opened on the way end with the answers: nobody is to be asked again soon. Default false. */
+  /** Closes each newly opened session after its answer. Default false. */
   readonly once?: boolean;
-  /** The nodes to ask first. Default the closest of our own table. */
+  /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
-  /** At the end, ask nodes that know others beyond our reach to look for the target. Default false. */
+  /** Finally asks nodes with other transports to search for the target. Default false. */
   readonly onBehalf?: boolean;
 }
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface LookupRunnerParts {
   readonly options: Pick<ResolvedOptions, 'k' | 'alpha'> & {
     readonly runtime: Pick<Runtime, 'now'>;
@@ -70,7 +69,7 @@ export interface LookupRunnerParts {
     roundTripOf(id: ContactId): { readonly lateMs: number };
   };
   readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'>;
-  /** `toldBy`: the node that named the contact; absent for one of our own table. */
+  /** `toldBy` is the node that returned the contact. It is absent for a start node. */
   findNode(
     contact: EncodedContact,
     query: NodesQuery,
@@ -85,11 +84,11 @@ export class LookupRunner {
   readonly k: number;
   readonly alpha: number;
   readonly #parts: LookupRunnerParts;
-  /** The transports of the node, where it has several. */
+  /** The names of this node's transports. Absent if it has only one. */
   readonly #kinds: readonly string[] | undefined;
   readonly #driver: Omit<DriverParts, 'findNode'>;
   readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
-  // Ends every walk when the node closes. Bounded by limits.lookups and limits.lookupsQueued.
+  // `close` aborts these. Bounded by limits.lookups plus limits.lookupsQueued.
   readonly #running = new Set<AbortScope>();
   #closed: DisgoverError | undefined;
 
@@ -111,7 +110,7 @@ export class LookupRunner {
     return this.#running.size;
   }
 
-  /** A list for the nodes closest to a target, as many as a walk may need to start with, that begins with those of our own table. */
+  /** Creates a list for the start nodes of a lookup, and fills it from the routing table. */
   nearest(target: Key, count: number): ClosestList<EncodedContact> {
     const capacity = this.#kinds === undefined ? count : this.#kinds.length * limits.lookupCandidates;
     const nearest = new ClosestList<EncodedContact>(target, capacity);
@@ -119,16 +118,13 @@ export class LookupRunner {
     return nearest;
   }
 
-  /** Whether the contact is of another node, which has not failed lately. */
+  /** False for this node itself and for quarantined contacts. */
   isEligible(contact: EncodedContact): boolean {
     const { self, routing } = this.#parts;
     return contact.id !== self.contact.id && !routing.isQuarantined(contact.id, contact);
   }
 
-  /**
-   * The same as `run`, for callers that look at each step: yields each answer and failure, and returns why the walk ended; `undefined` where
-   * `isEnough` has ended it. @throws as `run`.
-   */
+  /** `run` as an async generator of its steps. `isEnough` acts as `visit`. @throws as `run`. */
   steps(
     query: NodesQuery,
     options: RunOptions = {},
@@ -139,10 +135,10 @@ export class LookupRunner {
   }
 
   /**
-   * Walks towards the query's target, and shows each answer and failure to `visit` until that has seen enough. Resolves to why the walk
-   * ended, to `undefined` where `visit` has ended it.
-   * @throws DisgoverError `ERR_NO_NODES` when nobody was reached, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; or the
-   * signal's reason.
+   * Runs a lookup and passes each answer and failure to `visit`. Resolves to the reason for the end, or to
+   * `undefined` if `visit` has ended the lookup.
+   * @throws DisgoverError `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; the signal's
+   * reason.
    */
   async run(query: NodesQuery, options: RunOptions, visit: Visit): Promise<LookupEnd | undefined> {
     if (this.#closed !== undefined) throw this.#closed;
@@ -234,7 +230,7 @@ export class LookupRunner {
       maxCandidates: kinds * limits.lookupCandidates,
       maxRequests: kinds * (paths === 1 ? limits.lookupRequests : limits.lookupPathsRequests),
       kindsOf: this.#kinds && ((contact: EncodedContact) => this.#kindsOf(contact)),
-      // A node that nobody can dial holds nothing.
+      // A node without an address is never a holder.
       own: self.addresses.length > 0 ? self.key : undefined,
       holders: oneWillDo && paths === 1 && kinds === 1 ? this.#holders(target, denials) : undefined,
     };
@@ -250,7 +246,7 @@ export class LookupRunner {
     };
   }
 
-  /** The node's transports by which the contact can be dialled. */
+  /** The transports of this node that can dial the contact. */
   #kindsOf(contact: EncodedContact): readonly string[] {
     const addresses = addressesOf(contact);
     return (this.#kinds ?? []).filter((name) => addresses.some(({ type }) => type === name));
@@ -260,7 +256,7 @@ export class LookupRunner {
     const { peers, bootstrap, routing } = this.#parts;
     const known = peers.start(target, this.k);
     if (known.length > 0) return known;
-    // Nodes that have just dialled this one are known as soon as they answer at their address.
+    // Nodes that have just dialled us enter the table once their address is verified, so wait for that too.
     await Promise.all([bootstrap.start(signal), abortable(routing.settled(), signal)]);
     signal.throwIfAborted();
     const found = peers.start(target, this.k);

@@ -1,12 +1,11 @@
-// The iterative FIND-NODE walk (Maymounkov, Mazières 2002, §2.3) as a pure state machine: no socket, timer or promise. It is
-// asked what to do next and told what came back; time comes in as a number.
+// Kademlia's iterative FIND-NODE lookup (Maymounkov, Mazières 2002, §2.3) as a pure state machine. The caller
+// asks for the next move, reports the replies and passes in the time.
 //
-// Loose form: at most alpha requests in flight, the next goes out with each reply. The walk ends when the k closest nodes known
-// that did not fail have answered, not when a round brings nothing closer. A peer slower than its own usual time does not hold
-// up the next request; only the end waits for it, since "nobody has it" must be true.
+// Parallelism is loose: up to alpha requests are in flight, and each reply triggers the next request. The
+// lookup ends when the k closest live nodes have answered. A slow peer does not delay the next request, but
+// the end waits for it, so that a miss is reliable.
 //
-// Where one holder is enough, a node that most likely is one is asked alone, until one has denied it. That saves a find two requests. The
-// caller may also say how many of the k closest have to deny it.
+// If one holder is enough, a likely holder is asked alone first. This saves a find two requests.
 
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -19,52 +18,50 @@ import type { Holders } from './holders.js';
 import { LookupPeer } from './lookup-peer.js';
 
 export interface LookupOptions {
-  /** How many of the closest must have answered. */
+  /** How many of the closest nodes must answer. */
   readonly k: number;
-  /** Most requests in flight. */
+  /** The maximum number of requests in flight. */
   readonly alpha: number;
-  /** Once the alpha closest have answered, all others of the k closest are asked at once: 1 round trip in place of 6 or 7. */
+  /** Once the alpha closest have answered, asks the rest of the k closest in 1 round trip, not 6 or 7. */
   readonly burst?: boolean | undefined;
-  /** Where one holder will do. */
+  /** Set if one holder is enough. */
   readonly holders?: Holders | undefined;
-  /** The key of the node that looks, where it may be one of the k closest itself. */
+  /** The key of this node, if it can be a holder itself. */
   readonly own?: Key | undefined;
-  /** Most requests in all. */
   readonly maxRequests: number;
-  /** Most nodes remembered as candidates; the furthest are forgotten. */
+  /** The furthest candidates beyond this number are dropped. */
   readonly maxCandidates: number;
-  /** Set when the k closest of each kind must answer. Absent: the k closest of all kinds. */
+  /** If set, the k closest nodes of each transport must answer. */
   readonly kindsOf?: KindsOf | undefined;
 }
 
 export type LookupMove =
   | { readonly type: 'ask'; readonly peer: LookupPeer }
-  /** Nothing to do before a reply, a failure, or this moment. */
+  /** Wait for a reply, a failure or the time `until`. */
   | { readonly type: 'wait'; readonly until: number | undefined }
   | { readonly type: 'end'; readonly reason: LookupEnd };
 
-/** `closest`: the k closest have answered. `requests`: the budget is spent. `nobody`: there is, or was, nobody to ask. */
+/** `closest`: the k closest have answered. `requests`: the budget is spent. `no-nodes`: no node answered. */
 export type LookupEnd = 'closest' | 'requests' | 'no-nodes';
 
 export class Lookup {
   readonly target: Key;
   readonly #options: LookupOptions;
-  // Nodes that may be asked or have answered, closest first. Bounded by maxCandidates.
+  // The candidates and the nodes that have answered, closest first. Bounded by maxCandidates.
   readonly #peers: ClosestList<LookupPeer>;
-  // The nodes that are in the list, or were asked. Bounded by maxCandidates and maxRequests.
+  // The nodes in `#peers` and all nodes that were asked. Bounded by maxCandidates plus maxRequests.
   readonly #seen = new Map<ContactId, LookupPeer>();
-  // What not to ask again. By address and not by id: a node that has moved fails where it was, and others may know where it is. Bounded
-  // by twice maxRequests.
+  // Failed addresses by node. A node that has moved may still answer elsewhere. Bounded by 2 × maxRequests.
   readonly #failed = new Map<ContactId, EncodedContact[]>();
-  // Bounded by alpha, in a burst by k, and by those that have become late.
+  // Bounded by alpha (k in a burst) plus the late requests.
   readonly #inFlight = new Set<LookupPeer>();
   #requests = 0;
-  /** Nodes that may not be dialled. They cost no request, up to maxRequests of them. */
+  /** Nodes that could not be dialled at all. Up to maxRequests of them do not count against the budget. */
   #freeFailures = 0;
   #answers = 0;
-  /** A node that was most likely a holder is none: from then on alpha nodes are asked at once. */
+  /** Set once a likely holder has answered. From then on, alpha nodes are asked at once. */
   #hasDenied: boolean;
-  /** A node has the target, and the caller wants to hear more. */
+  /** Whether a reply has contained the target. */
   #isHeld = false;
 
   constructor(target: Key, options: LookupOptions) {
@@ -82,12 +79,12 @@ export class Lookup {
     return this.#answers;
   }
 
-  /** The closest that answered, at most k, closest first. */
+  /** The k closest nodes that have answered, closest first. */
   get closest(): readonly LookupPeer[] {
     return this.#peers.items.filter(({ state }) => state === 'answered').slice(0, this.#options.k);
   }
 
-  /** Adds nodes that `toldBy` named, or that were known before. */
+  /** Adds candidates from the reply of `toldBy`, or start nodes. */
   hear(contacts: Iterable<EncodedContact>, toldBy?: LookupPeer): void {
     for (const contact of contacts) {
       const known = this.#seen.get(contact.id);
@@ -108,7 +105,7 @@ export class Lookup {
     if (out !== undefined && out.state === 'heard') this.#seen.delete(out.contact.id);
   }
 
-  /** What to do now. To be called again after each `ask`. `now`: the runtime's milliseconds. */
+  /** The next move. Call it again after each `ask`. `now` is in milliseconds. */
   next(now: number): LookupMove {
     for (const peer of this.#inFlight) {
       if (peer.state !== 'asked' || peer.lateAt > now) continue;
@@ -125,20 +122,20 @@ export class Lookup {
     return { type: 'end', reason: 'requests' };
   }
 
-  /** The request that `next` wanted has left. `lateAt`: when the peer is slower than its usual. */
+  /** Records that the request was sent. From `lateAt` on, the peer counts as late. */
   asked(peer: LookupPeer, lateAt: number): void {
     if (peer.state !== 'heard') return;
     peer.state = 'asked';
     peer.lateAt = lateAt;
-    // A node that others have named is asked for its neighbours, too: our table knows few nodes there.
+    // A node from a reply must also return its neighbours, because our table knows few nodes in its region.
     peer.exactWillDo = peer.isLikely && peer.toldBy === undefined && !this.#hasDenied;
     this.#inFlight.add(peer);
     this.#requests++;
   }
 
   /**
-   * The peer named these. `hasTarget`: and has what is looked for. `all`: what it named, with nodes that are not to be asked; default none. Late
-   * answers count like any other; a second one changes nothing and returns false.
+   * Records a reply, even a late one. `contacts` are the eligible nodes among `all` nodes of the reply.
+   * Returns false if the peer has no request in flight.
    */
   answered(
     peer: LookupPeer,
@@ -157,13 +154,13 @@ export class Lookup {
     return true;
   }
 
-  /** The peer has answered, and is to be asked once more, then for its neighbours. */
+  /** Makes a peer that has answered a candidate again, to ask for its neighbours this time. */
   again(peer: LookupPeer): void {
     peer.state = 'heard';
     this.#answers--;
   }
 
-  /** The peer did not answer, or could not be reached. `wasAsked`: false when it may not be dialled, which costs no request. */
+  /** Records a failure. `wasAsked` is false if the peer was not even dialled. */
   failed(peer: LookupPeer, wasAsked = true): boolean {
     if (!this.#inFlight.delete(peer)) return false;
     if (!wasAsked && this.#freeFailures < this.#options.maxRequests) {
@@ -187,23 +184,23 @@ export class Lookup {
     return this.#failed.get(contact.id)?.some((failed) => haveSameAddresses(failed, contact)) ?? false;
   }
 
-  /** Has the node asked at another address that was named, if there is one. */
+  /** Makes the node's next untried address a candidate. Returns false if there is none. */
   #tryElsewhere(peer: LookupPeer): boolean {
     const next = peer.elsewhere();
     if (next !== undefined) this.#setCurrent(next);
     return next !== undefined;
   }
 
-  /** Of several requests to one node, this is the one that counts. */
+  /** Makes `peer` the entry that represents its node. */
   #setCurrent(peer: LookupPeer): void {
     this.#seen.set(peer.contact.id, peer);
-    // A node that was pushed out by closer ones does not come back.
+    // A node that closer ones have pushed out stays out.
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
   }
 
   /**
-   * The closest that was not asked, among the k closest. A late node does not count: the next one takes its place. In a burst, which
-   * asks for nothing but to be sure, all are waited for anyway.
+   * The closest unasked node among the k closest. A late node gives up its place, except in a burst, which
+   * waits for all nodes anyway.
    */
   #candidate(): LookupPeer | undefined {
     const isBurst = this.#isBurst();
@@ -218,14 +215,14 @@ export class Lookup {
     return undefined;
   }
 
-  /** How many of the k closest have to deny the target. `undefined`: all of them. */
+  /** How many of the k closest must answer without the target. `undefined` means all. */
   get #denials(): number | undefined {
     return this.#isHeld ? undefined : this.#options.holders?.denials;
   }
 
   /**
-   * The next of the k closest, while fewer than `denials` of them have answered or are about to: one at hand, or else one that was named by a node
-   * which has named none of these, so that no node chooses all that are asked.
+   * The next of the k closest to ask, until `denials` of them are asked. Prefers a connected node, then a
+   * node from a new referrer, so that no single referrer chooses all of them.
    */
   #nextToDeny(denials: number): LookupPeer | undefined {
     const closest = this.#peers.items.slice(0, this.#options.k);
@@ -240,7 +237,7 @@ export class Lookup {
     );
   }
 
-  /** Whether enough nodes have denied the target. */
+  /** Whether enough nodes have answered without the target. */
   #isDenied(): boolean {
     const { k, alpha } = this.#options;
     const denials = this.#denials;
@@ -249,7 +246,7 @@ export class Lookup {
     return answered.length >= denials;
   }
 
-  /** The closest likely holder that can be asked without a dial; `first` where there is none. */
+  /** The closest likely holder with an open session, or else `first`. */
   #preferConnected(first: LookupPeer): LookupPeer {
     const { holders } = this.#options;
     if (this.#hasDenied || holders === undefined) return first;
@@ -260,7 +257,7 @@ export class Lookup {
     return first;
   }
 
-  /** Whether one more may be in flight. */
+  /** Whether another request may be sent now. */
   #hasRoom(): boolean {
     let awaited = 0;
     let likely = 0;
@@ -284,8 +281,8 @@ export class Lookup {
   }
 
   /**
-   * Whether it is among the k closest, by what is known here and by what it has `named`: of a node that has gone, it may not have heard yet. The node
-   * that looks may be one of the closest itself.
+   * Whether the peer is among the k closest, judging by both our list and its own reply (`named`). The peer
+   * may not know yet that a closer node has left. This node counts as one of the closest too.
    */
   #isHolder(peer: LookupPeer, named: readonly EncodedContact[]): boolean {
     const { own, k, kindsOf } = this.#options;
@@ -295,7 +292,6 @@ export class Lookup {
     return !isFormer && this.#isPlaced(peer, count);
   }
 
-  /** Whether it is among the `count` closest. */
   #isPlaced(peer: LookupPeer, count: number): boolean {
     const quota = this.#quota(count);
     for (const other of this.#peers.items) {

@@ -1,5 +1,5 @@
-// A walk reaches only nodes that this one can dial, and the holders of an id may be none of them. Nodes that
-// have answered say that there are such; then a few of them are asked to look for the id themselves, one after the other.
+// Delegates a find to nodes with other transports. A lookup reaches only nodes that this one can dial, and
+// all holders may be outside that set. After the lookup, a few bridges are asked in turn to search for us.
 
 import { asDisgoverError } from '../../base/errors.js';
 import { ClosestList } from '../../base/id/closest-list.js';
@@ -13,11 +13,11 @@ import type { QueryStep, Visit } from './run-lookup.js';
 
 export interface OnBehalfParts {
   readonly now: () => number;
-  /** Asks the node to look for the target. Rejects when it does not answer, or will not. */
+  /** Asks the node to search for the target. Rejects if it refuses or does not answer. */
   readonly findThrough: (contact: EncodedContact, signal: Abortable) => Promise<Nodes>;
-  /** Whether the node speaks what we do not. */
+  /** Whether the node has a transport that we lack. */
   readonly isBridging: (contact: EncodedContact) => boolean;
-  /** Nodes that do and were met, the last one first. */
+  /** Known nodes with such a transport, most recently met first. */
   readonly bridges: () => readonly EncodedContact[];
 }
 
@@ -31,14 +31,14 @@ export class OnBehalf {
     this.#beyond = new ClosestList(target, limits.onBehalfAsked);
   }
 
-  /** A step of the walk. It may show which nodes to ask afterwards. */
+  /** Collects the nodes to ask from a step of the lookup. */
   note(step: QueryStep): void {
     if (step.type !== 'answered') return;
     if (step.nodes.beyond) this.#beyond.add(step.peer);
     this.#isBridged ||= this.#parts.isBridging(step.peer.contact);
   }
 
-  /** Asks them, until `visit` has seen enough. Resolves to whether it has. @throws the signal's reason. */
+  /** Asks the nodes in turn. Resolves to true once `visit` returns true. @throws the signal's reason. */
   async ask(signal: Abortable, visit: Visit): Promise<boolean> {
     for (const peer of this.#toAsk()) {
       signal.throwIfAborted();
@@ -47,7 +47,7 @@ export class OnBehalf {
     return false;
   }
 
-  /** Nodes that said they know others beyond our reach. Where this walk met none with another transport, nodes met earlier are asked. */
+  /** The nodes that know peers outside our reach. If the lookup met no bridge at all, bridges met earlier. */
   #toAsk(): readonly LookupPeer[] {
     if (this.#beyond.items.length > 0) return this.#beyond.items;
     const met = this.#isBridged ? [] : this.#parts.bridges().slice(0, limits.onBehalfAsked);

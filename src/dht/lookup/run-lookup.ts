@@ -1,7 +1,7 @@
-// Drives a lookup: sends what it wants sent, tells it what came back, and shows each answer and failure as it comes.
+// Drives the state machine of a lookup: sends its requests, feeds it the replies and reports each step.
 //
-// An answer is used in the turn in which it arrives, and brings the next request with it: a promise for each step costs more than
-// the steps (bench: `lookup`).
+// A reply is handled synchronously and triggers the next request. A promise for each step would cost more
+// than the step itself (bench: `lookup`).
 
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -13,7 +13,7 @@ import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { LookupEnd, LookupMove } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
 
-/** What a driver needs of a lookup: one list, or several disjoint ones. */
+/** The methods that `Lookup` and `DisjointLookup` share. */
 export interface LookupMachine {
   next(now: number): LookupMove;
   asked(peer: LookupPeer, lateAt: number): void;
@@ -24,7 +24,7 @@ export interface LookupMachine {
     all?: readonly EncodedContact[],
   ): boolean;
   failed(peer: LookupPeer, wasAsked?: boolean): boolean;
-  /** Of a walk that asks nodes alone. */
+  /** Only `Lookup` has this method. */
   again?(peer: LookupPeer): void;
   readonly requests: number;
   readonly answers: number;
@@ -36,9 +36,9 @@ export interface DriverParts {
   readonly alarms: Alarms;
   /** Sends the request. Rejects when the peer does not answer. */
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
-  /** Milliseconds that the peer usually takes, at most. */
+  /** The time after which a request to the peer counts as late. */
   readonly lateMs: (id: ContactId) => number;
-  /** Whether a contact named by others is to be considered: not ourselves, not quarantined. */
+  /** False for this node itself and for quarantined contacts. */
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
 
@@ -48,19 +48,19 @@ export type QueryStep = (
 ) & {
   readonly peer: LookupPeer;
   readonly ms: number;
-  /** The peer was asked to look for us. */
+  /** Set if the peer was asked to search on our behalf. */
   readonly isOnBehalf?: true;
 };
 
-/** Sees each step. True: enough is known, the walk may end. */
+/** Receives each step. Returns true to end the lookup. */
 export type Visit = (step: QueryStep) => boolean;
 
-/** The reason with which requests still in flight are aborted. No caller sees it, so one object serves all. */
+/** The abort reason for requests that outlast their lookup. No caller sees it, so one object is enough. */
 const ended = new DisgoverError('CLOSED', 'the lookup has ended');
 
 /**
- * Walks until the lookup ends, and resolves to why; to `undefined` where `visit` has ended it. Then, or when `signal` aborts, every
- * request in flight ends in the same turn. Rejects with the signal's reason, or with what `visit` throws.
+ * Resolves to the reason for the end of the lookup, or to `undefined` if `visit` has ended it. Rejects with
+ * the signal's reason or with an error from `visit`. In every case it aborts the requests in flight at once.
  */
 export function runLookup(
   lookup: LookupMachine,
@@ -84,7 +84,7 @@ class Driver implements Waiter {
   readonly #requests = new AbortScope();
   // Bounded by the requests in flight.
   readonly #arrived: QueryStep[] = [];
-  // Rings when the first request in flight is late. An alarm that would ring sooner stays.
+  // Rings when the first request in flight becomes late. It is only ever moved to an earlier time.
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
   #isRunning = false;
@@ -112,7 +112,7 @@ class Driver implements Waiter {
     this.#reject(reason);
   }
 
-  /** As far as it goes without another answer. Called again by what happens meanwhile, it leaves that to the call under way. */
+  /** Proceeds until the lookup needs another reply. A re-entrant call returns at once. */
   run(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -126,7 +126,7 @@ class Driver implements Waiter {
     }
   }
 
-  /** Whether there may be more to do. */
+  /** Returns whether there may be more to do. */
   #step(): boolean {
     const step = this.#arrived.shift();
     if (step !== undefined) {
@@ -147,10 +147,10 @@ class Driver implements Waiter {
       const eligible = contacts.filter(this.#parts.isEligible);
       this.#lookup.answered(step.peer, eligible, exact !== undefined, contacts);
     }
-    // A node without a transport of ours was not asked: there is no step to show.
+    // A node that shares no transport with us was never asked, so there is no step to report.
     if (step.type === 'failed' && step.error.code === 'ERR_NO_TRANSPORT_FOR') return;
     if (this.#visit(step)) return this.#end(undefined);
-    // Its contact is not enough, and it has not named its neighbours.
+    // The caller wants more than this contact, and the peer has left out its neighbours: ask it again.
     const isAlone = step.type === 'answered' && step.nodes.exact && step.nodes.contacts.length === 0;
     if (isAlone && step.peer.exactWillDo) this.#lookup.again?.(step.peer);
   }

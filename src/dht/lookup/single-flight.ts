@@ -1,4 +1,4 @@
-// Identical finds share one walk. Each caller aborts alone; the walk ends when the last one has left.
+// Identical finds share one lookup. A caller can abort alone; the lookup stops when the last caller has left.
 
 import { type Abortable, AbortScope, abortable } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
@@ -17,7 +17,7 @@ export class SingleFlight<Result> {
     return this.#flights.size;
   }
 
-  /** The result of the walk under way for `key`, or of the one that `start` begins. */
+  /** Waits for the call in progress for `key`, or begins one with `start`. */
   async join(
     key: string,
     signal: Abortable | undefined,

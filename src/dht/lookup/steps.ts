@@ -1,16 +1,16 @@
-// A walk as an async generator, for callers that look at each step and may leave early.
+// Turns a lookup into an async generator of its steps.
 
 import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
 import type { LookupEnd } from './lookup.js';
 import type { QueryStep, Visit } from './run-lookup.js';
 
-/** No caller sees it. */
+/** The abort reason when the consumer leaves its loop. No caller sees it. */
 const left = new Error('the loop was left');
 
 /**
- * Yields the steps as they come, and returns how the walk ended. `run` starts it. Leaving the loop, or `signal`, aborts the signal that
- * `run` was given. The walk does not wait for the consumer of its steps: `isEnough` sees them in the turn in which they come, and ends it.
- * @throws what `run` rejects with; the signal's reason.
+ * Starts `run`, yields its steps and returns its result. Leaving the loop aborts `run`. The lookup does not
+ * wait for the consumer, so `isEnough` sees each step synchronously and can end it in time.
+ * @throws the error of `run`; the signal's reason.
  */
 export async function* stepsOf(
   run: (signal: Abortable, visit: Visit) => Promise<LookupEnd | undefined>,
@@ -20,7 +20,7 @@ export async function* stepsOf(
   signal?.throwIfAborted();
   const stop = new AbortScope();
   const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
-  const arrived: QueryStep[] = []; // bounded by the requests of a walk
+  const arrived: QueryStep[] = []; // bounded by the requests of a lookup
   let wake = () => {};
   let end: { readonly reason: LookupEnd | undefined } | { readonly error: unknown } | undefined;
   const settle = (outcome: NonNullable<typeof end>) => {

@@ -1,4 +1,4 @@
-// What a lookup shows of itself: its steps as they come, or all of them as one value.
+// The public view of a lookup: single steps, or a whole trace.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ErrorCode } from '../../base/errors.js';
@@ -8,39 +8,39 @@ import type { Key } from '../../base/id/key.js';
 import type { LookupEnd } from './lookup.js';
 import type { QueryStep } from './run-lookup.js';
 
-/** One node that answered, or did not. */
+/** One request of a lookup, with its result. */
 export interface LookupStep {
   readonly type: 'answered' | 'failed';
   /** The node that was asked. */
   readonly id: ContactId;
-  /** 1 for a node of our own table, else one more than that of the node that told us of it. */
+  /** 1 for a node from our own table, otherwise the hop of `toldBy` plus 1. */
   readonly hop: number;
-  /** The node that told us of it; absent for one of our own table. */
+  /** The node that returned this one. Absent for a node from our own table. */
   readonly toldBy?: ContactId;
-  /** How many of the 256 bits of XOR distance are left between the node's key and the target: 0 only for the target itself. */
+  /** The bit length of the XOR distance from the node to the target, 0 to 256. Only the target has 0. */
   readonly distanceBits: number;
-  /** From the request to its answer, its failure or its deadline; milliseconds. */
+  /** Milliseconds from the request to its answer or failure. */
   readonly ms: number;
-  /** How many nodes it named. */
+  /** The number of nodes in the reply. */
   readonly named?: number;
-  /** The node was asked to look for the id among those that we cannot dial, and did so itself. The nodes that it asked are not told. */
+  /** Set if the node searched for us among nodes that we cannot dial. Its own steps are not reported. */
   readonly onBehalf?: true;
-  /** The contact that was looked for, when the node has it. */
+  /** The target's contact, if the node has it. */
   readonly found?: Contact;
-  /** Why it failed. */
+  /** Why the request failed. */
   readonly code?: ErrorCode;
 }
 
-/** `found`; `closest`: the k closest nodes have answered that they do not know it; `requests`: the budget was spent. */
+/** `closest`: the k closest nodes have answered without the id. `requests`: the budget was spent. */
 export type LookupOutcome = 'found' | Exclude<LookupEnd, 'no-nodes'>;
 
 /** A whole lookup. */
 export interface LookupTrace {
   readonly id: ContactId;
   readonly found?: Contact;
-  /** Hop of the step that found it; of the furthest step when nothing was found. */
+  /** The hop of the step that found the contact, or the highest hop after a miss. */
   readonly hops: number;
-  /** Requests that were settled before the end. */
+  /** The number of requests that were answered or failed before the end. */
   readonly requests: number;
   readonly ms: number;
   readonly end: LookupOutcome;

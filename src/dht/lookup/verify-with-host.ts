@@ -10,21 +10,21 @@ import type { Contacts } from '../contacts/contacts.js';
 export interface VerifyParts {
   readonly alarms: Alarms;
   readonly contacts: Pick<Contacts, 'cache' | 'held' | 'pinged' | 'drop' | 'staleness'>;
-  /** The contact as its host has it now; `undefined` if it does not host the id. @throws as a ping. */
+  /** Resolves to the host's current contact, or `undefined` if it does not host the id. @throws as a ping. */
   askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined>;
 }
 
 export interface HostCheck {
   readonly contact: EncodedContact;
-  /** What becomes of the contact if its host does not answer. It stays if this node may not dial the host. */
+  /** What to do if the host does not answer. The contact is kept if this node may not dial the host. */
   readonly ifSilent: 'keep' | 'drop';
-  /** The same, if nothing listens at its address. Default: `ifSilent`. */
+  /** What to do if the connection is refused. Default: `ifSilent`. */
   readonly ifRefused?: 'keep' | 'drop';
-  /** Whether the holders' word lifts a remembered withdrawal if this node may not dial the host. */
+  /** Whether the holders' replies are enough to lift a tombstone if this node may not dial the host. */
   readonly isUndisputed?: boolean;
 }
 
-/** The current contact; `undefined` if the host no longer has it. @throws the signal's reason. */
+/** Resolves to the current contact, or `undefined` if it is dropped. @throws the signal's reason. */
 export async function verifyWithHost(
   { contact, ifSilent, ifRefused = ifSilent, isUndisputed = false }: HostCheck,
   parts: VerifyParts,

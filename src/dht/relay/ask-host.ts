@@ -1,5 +1,4 @@
-// PING to the host of a contact: at its address, or where nobody can dial it, through the nodes that the contact names as relays,
-// one after the other.
+// Pings the host of a contact: directly, or through each of its relays in turn if the host cannot be dialled.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -16,13 +15,14 @@ interface AskingParts {
   readonly self: OwnNode;
   readonly client: RpcClient;
   readonly routing: Routing;
-  /** For hosts that have announced over a session of their own. */
+  /** Used if this node is itself a relay of the host. */
   readonly relayService: RelayService;
 }
 
 /**
- * Resolves to what `read` makes of the contact as its host has it now, or of `undefined` where it does not host the id, or relays answered and none of
- * them brought a contact. @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`, as a ping does; the signal's reason.
+ * Passes the host's current contact to `read` and resolves to the result. `read` gets `undefined` if the
+ * host, or every relay that answers, does not have the id.
+ * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_ID_MISMATCH`, the errors of a ping; the signal's reason.
  */
 export function askHost<Result>(
   asked: EncodedContact,
@@ -34,7 +34,7 @@ export function askHost<Result>(
   for (const { type } of addresses) {
     if (!parts.self.hasTransport(type)) continue;
     return parts.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
-      // The host is the node that was asked for, so it is no stranger.
+      // The id belongs to the answering node itself, which makes it a candidate for the routing table.
       if (isVisit && peer?.id === asked.id) parts.routing.verify(peer);
       return read(contactIn(pong, asked));
     });
@@ -65,7 +65,7 @@ async function askRelays(
   return undefined;
 }
 
-/** How a relay is asked; `undefined` when there is no way. */
+/** Returns a function that asks the relay, or `undefined` if this node cannot reach the relay. */
 function askerOf(
   { via, address }: RelayAddress,
   asked: EncodedContact,
@@ -79,7 +79,7 @@ function askerOf(
       return passed;
     };
   }
-  // The relay may have other addresses here than for the host.
+  // Prefer our own entry: the relay may have another address for us than for the host.
   const relay = routing.get(via) ?? (self.hasTransport(address.type) ? relayAt(via, address) : undefined);
   if (relay === undefined) return undefined;
   return async () => contactIn(await client.pingThrough(relay, asked.idBytes, { signal }), asked);

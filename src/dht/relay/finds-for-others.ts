@@ -1,4 +1,5 @@
-// Looks for ids on behalf of nodes that reach less: a bounded number at a time, and none for a node that has left.
+// Runs finds for nodes that have fewer transports. Limits their number, and aborts them when the asker
+// leaves.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -12,16 +13,16 @@ interface Finds {
   readonly stop: AbortScope;
 }
 
-/** No caller sees it: the asking node has left. */
+/** The abort reason when the asker's session ends. No caller sees it. */
 const left = new DisgoverError('LINK_LOST', 'the asker has left');
 
 export class FindsForOthers<Found> {
   readonly #find: (id: ContactId, signal: Abortable) => Promise<Found | undefined>;
-  // By the session of the asking node. Bounded by limits.findsForOthers, each by limits.findsForOthersPerSession.
+  // By the asker's session. Bounded by limits.findsForOthers, and per session by findsForOthersPerSession.
   readonly #inFlight = new LazyMap<Session, Finds>();
   #count = 0;
 
-  /** `find` must not ask others in turn, or two nodes would send each other round. */
+  /** `find` must not delegate the search again, or two nodes could pass it back and forth. */
   constructor(find: (id: ContactId, signal: Abortable) => Promise<Found | undefined>) {
     this.#find = find;
   }
@@ -30,7 +31,7 @@ export class FindsForOthers<Found> {
     return this.#count;
   }
 
-  /** Resolves to what was found; to a Refusal, as it returns one, where there is no place for it. Rejects for faults of our own. */
+  /** Resolves to the result, or gives a Refusal if too many finds are running. Rejects on internal errors. */
   run(id: ContactId, asker: Session): Promise<Found | undefined | Refusal> | Refusal {
     const finds = this.#inFlight.get(asker) ?? { count: 0, stop: new AbortScope() };
     if (this.#count >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
@@ -41,7 +42,7 @@ export class FindsForOthers<Found> {
     return this.#run(id, asker, finds);
   }
 
-  /** The session has ended. */
+  /** Aborts the finds of a session that has ended. */
   forget(asker: Session): void {
     this.#inFlight.get(asker)?.stop.abort(left);
   }
@@ -51,7 +52,7 @@ export class FindsForOthers<Found> {
       return await this.#find(id, finds.stop);
     } catch (error) {
       if (!(error instanceof DisgoverError)) throw error;
-      // To the asking node, a lookup that reached no node or took too long has found nothing. Only BUSY is told.
+      // A lookup that reached no node or timed out counts as a miss. Only BUSY becomes a refusal.
       return error.code === 'ERR_BUSY' ? tooMany() : undefined;
     } finally {
       this.#count--;

@@ -1,5 +1,5 @@
-// At a relay: tells what its hosts announce and withdraw to holders that they cannot dial, unchanged and each time that it
-// comes. When a host is gone nothing is withdrawn: other relays may still lead to it, and what is not repeated expires.
+// Runs on a relay. Forwards the announces and withdrawals of its hosts to holders that the hosts cannot dial.
+// When a host disconnects, nothing is withdrawn: other relays may still reach it, and its contacts expire.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -16,9 +16,9 @@ export interface ForwarderParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Whether nodes are known that the host cannot dial. */
+  /** Whether this node knows nodes that the host cannot dial. */
   readonly isBeyond: (host: Session) => boolean;
-  /** Tells the holders. Rejects when nobody heard. */
+  /** Sends the contact to its holders. Rejects if none answers. */
   readonly announce: (contact: EncodedContact) => Promise<unknown>;
   readonly withdraw: (contact: EncodedContact) => Promise<unknown>;
 }
@@ -31,20 +31,20 @@ interface Update {
 }
 
 interface Host {
-  /** The latest of each id, oldest first. Never empty. */
+  /** The latest update of each id, oldest first. Never empty. */
   readonly waiting: Map<ContactId, Update>;
-  /** The slot of its share. */
+  /** The slot of the host's token bucket. */
   readonly slot: number;
 }
 
 export class Forwarder {
   readonly #parts: ForwarderParts;
-  // Hosts of which something waits, also after their sessions have ended; the one served last is last. Bounded by limits.onwardWaiting.
+  // Hosts with waiting updates, in round-robin order. An entry can outlast its session. Bounded like `#size`.
   readonly #hosts = new LazyMap<Session, Host>();
   readonly #buckets: TokenBuckets;
-  // What the holders are being told: the latest of each id. Bounded by limits.onwardAtOnce.
+  // The latest update of each id that is being sent. Bounded by limits.onwardAtOnce.
   readonly #inFlight = new LazyMap<ContactId, Update>();
-  // What waits at all of them. Bounded by limits.onwardWaiting: the host with most gives up its oldest.
+  // The number of waiting updates. Beyond limits.onwardWaiting, the host with the most loses its oldest.
   #size = 0;
   #running = 0;
   #alarm: Alarm | undefined;
@@ -59,17 +59,17 @@ export class Forwarder {
     return this.#size;
   }
 
-  /** Of how many hosts something waits. */
+  /** The number of hosts with waiting updates. */
   get hosts(): number {
     return this.#hosts.size;
   }
 
-  /** How many shares are remembered. */
+  /** The number of token buckets in use. */
   get shares(): number {
     return this.#buckets.size;
   }
 
-  /** The host at the other end of the session has said so of what it hosts. What the holders are being told already is not told again. */
+  /** Queues an update from the session's host, unless the same update is being sent already. */
   add(how: Update['how'], contact: EncodedContact, session: Session): void {
     if (this.#isClosed || !this.#parts.isBeyond(session)) return;
     const update = { how, contact, by: (session.peer as EncodedContact).id };
@@ -83,7 +83,7 @@ export class Forwarder {
     this.#run();
   }
 
-  /** The session has ended. What it has withdrawn is still told. */
+  /** Drops the announces of a session that has ended. Its withdrawals are still forwarded. */
   forget(session: Session): void {
     for (const [id, { how }] of this.#hosts.get(session)?.waiting ?? [])
       if (how === 'announced') this.#drop(session, id);
@@ -96,7 +96,7 @@ export class Forwarder {
     this.#size = 0;
   }
 
-  /** One of each host in turn, for as long as there are places. */
+  /** Sends updates round-robin over the hosts, within the limits on concurrency and rate. */
   #run(): void {
     if (this.#isClosed) return;
     const now = this.#parts.now();
@@ -131,7 +131,7 @@ export class Forwarder {
     try {
       await (how === 'announced' ? announce(contact) : withdraw(contact));
     } catch {
-      // Nobody heard it: the host announces again, and what was withdrawn expires.
+      // No retry is needed: the host republishes, and a withdrawn contact expires.
     } finally {
       this.#running--;
       if (this.#inFlight.get(contact.id) === update) this.#inFlight.delete(contact.id);

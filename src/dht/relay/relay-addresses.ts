@@ -1,4 +1,4 @@
-// The addresses of relays, which the contact of an entity has in place of an address of its host. Pure.
+// Chooses the relay addresses for the contact of an entity whose host cannot be dialled.
 
 import { compareText } from '../../base/arbiter/text.js';
 import type { TransportInfo } from '../../base/contracts/transport.js';
@@ -7,8 +7,8 @@ import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /**
- * One address of each relay, of as many types as possible, since not every node dials every type. The order of the relays does not
- * matter: a changed order would be a changed contact, which is announced anew.
+ * One address per relay, covering as many transports as possible. The relays are sorted by id, because a
+ * different order would change the contact and cause a new announce.
  */
 export function relayAddresses(relays: readonly EncodedContact[]): readonly TransportInfo[] {
   const types = new Set<string>();

@@ -1,5 +1,5 @@
-// What this node does for nodes that reach less than it does: it passes PINGs on to hosts that nobody can dial, tells what they announce to
-// holders that they cannot dial, and looks for ids among nodes beyond their reach.
+// The services of a relay: it passes PINGs on to hosts that cannot be dialled, forwards their announces, and
+// runs finds for nodes that have fewer transports.
 
 import type { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -20,7 +20,6 @@ import { FindsForOthers } from './finds-for-others.js';
 import { Forwarder } from './forwarder.js';
 import { RelayedHosts } from './relayed-hosts.js';
 
-/** The neighbours of this part in the node. Its constructor may use only those that `Engine` makes earlier. */
 export interface RelayServiceParts {
   readonly options: Pick<ResolvedOptions, 'runtime'>;
   readonly self: Pick<OwnNode, 'contact'>;
@@ -54,22 +53,22 @@ export class RelayService {
     });
   }
 
-  /** As `RelayedHosts.ping`. */
+  /** See `RelayedHosts.ping`. */
   ping(id: ContactId, asker?: Session): Promise<EncodedContact | undefined> | Refusal | undefined {
     return this.#hosts.ping(id, asker);
   }
 
-  /** Whether a host with an open session has announced this very contact, and not withdrawn it. */
+  /** Whether a connected host has announced exactly this contact and has not withdrawn it. */
   isRelayed(contact: EncodedContact): boolean {
     return this.#hosts.get(contact.id)?.contact.equals(contact) === true;
   }
 
-  /** As `FindsForOthers.run`. */
+  /** See `FindsForOthers.run`. */
   find(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal {
     return this.#finds.run(id, asker);
   }
 
-  /** A contact that was announced over the session stands here. Where it names this node as a relay, PINGs for it go to that host from now on. */
+  /** Handles an accepted announce. If the contact names this relay, its PINGs now go to the session. */
   announced(contact: EncodedContact, session: Session): void {
     const host = this.#hosts.get(contact.id);
     const isAnother = host !== undefined && host.session.peer?.id !== session.peer?.id;
@@ -82,12 +81,11 @@ export class RelayService {
     if (this.#hosts.remove(contact.id, session)) this.#forwarder.add('withdrawn', contact, session);
   }
 
-  /** The session has ended. */
+  /** Called when the session has ended. */
   forget(session: Session): void {
     for (const part of [this.#hosts, this.#forwarder, this.#finds]) part.forget(session);
   }
 
-  /** How much is kept of each kind. */
   sizes() {
     const { size: waiting, hosts, shares } = this.#forwarder;
     return { finds: this.#finds.size, relayed: this.#hosts.size, onward: { waiting, hosts, shares } };
@@ -101,7 +99,7 @@ export class RelayService {
     if (this.#hosts.add(contact, session)) this.#forwarder.add('announced', contact, session);
   }
 
-  /** Two hosts say the same of an entity: the first one stays as long as it answers for it. */
+  /** The arbiter prefers the current host's contact. The new host takes over only if that host is silent. */
   async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
     const answer = await this.#hosts.ping(contact.id);
     if (answer === undefined && session.endedBy === undefined) this.#take(contact, session);

@@ -1,5 +1,5 @@
-// At a relay: which session leads to the host of an id, and PINGs that are passed on over it. One step and no further: a host
-// that announces over a session of its own is asked there, and nobody else.
+// Runs on a relay. Maps each relayed id to the session of its host, and passes PINGs on over that session. A
+// PING travels one hop only: relays are never chained.
 
 import { Refusal } from '../../base/errors.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
@@ -9,7 +9,6 @@ import { relaysOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
 
-/** The host of an id, and what it has announced. */
 export interface RelayedHost {
   readonly session: Session;
   readonly contact: EncodedContact;
@@ -17,11 +16,11 @@ export interface RelayedHost {
 
 export class RelayedHosts {
   readonly #own: ContactId;
-  // Bounded by limits.relayedIds: beyond it the session that has most gives up its oldest.
+  // Bounded by limits.relayedIds: beyond it, the session with the most ids loses its oldest.
   readonly #hosts = new LazyMap<ContactId, RelayedHost>();
-  // The ids of each session, in the order in which they came. Bounded by limits.sessions and limits.relayedIdsPerSession.
+  // The ids of each session, oldest first. Bounded by limits.sessions and limits.relayedIdsPerSession.
   readonly #ids = new LazyMap<Session, Set<ContactId>>();
-  // How many PINGs of each asker are being passed on. Bounded by limits.sessions, each by limits.requestsInFlightPerPeer.
+  // PINGs in flight per asker. Bounded by limits.sessions and limits.requestsInFlightPerPeer.
   readonly #inFlight = new LazyMap<Session, number>();
 
   constructor(own: ContactId) {
@@ -33,8 +32,8 @@ export class RelayedHosts {
   }
 
   /**
-   * The contact has been announced over the session. Where it names this node as a relay, and its host has no address of its own, the id is
-   * asked for over the session from now on: the latest host of an id counts. Returns whether that is so.
+   * Routes the id to the session if the contact names this relay and the host has no address of its own. The
+   * latest host of an id wins. Returns whether the id is routed to the session.
    */
   add(contact: EncodedContact, session: Session): boolean {
     const { id } = contact;
@@ -56,22 +55,22 @@ export class RelayedHosts {
     return this.#hosts.get(id);
   }
 
-  /** The host has withdrawn the contact. Returns false, and changes nothing, where the id is asked for over another session. */
+  /** Removes the route of a withdrawn id. Returns false if the id is not routed to this session. */
   remove(id: ContactId, session: Session): boolean {
     if (this.#hosts.get(id)?.session !== session) return false;
     this.#drop(id);
     return true;
   }
 
-  /** The session has ended. */
+  /** Removes the routes of a session that has ended. */
   forget(session: Session): void {
     for (const id of this.#ids.get(session) ?? []) this.#hosts.delete(id);
     this.#ids.delete(session);
   }
 
   /**
-   * Asks the host. Resolves to its contact, or to nothing where the host does not have the id, does not answer, is gone, or is the asker.
-   * `asker`: the session that the PING came over, absent where this node asks for itself. A Refusal where it asks for too much.
+   * Pings the host. Gives `undefined` if the host lacks the id, is silent, is gone or is the asker, and a
+   * Refusal if too many PINGs are in flight. `asker` is absent if this node asks for itself.
    */
   ping(id: ContactId, asker?: Session): Promise<EncodedContact | undefined> | Refusal | undefined {
     const host = this.#hosts.get(id)?.session;
@@ -89,7 +88,7 @@ export class RelayedHosts {
       const { contact } = await host.pending.request(make, 'pong', {});
       return contact?.id === id ? contact : undefined;
     } catch {
-      return undefined; // no answer, an ERROR, the end of the session: to the asker all the same
+      return undefined; // a timeout, an ERROR and a closed session look the same to the asker
     } finally {
       if (asker !== undefined) this.#answered(asker);
     }
@@ -114,7 +113,7 @@ export class RelayedHosts {
     if (ids?.size === 0) this.#ids.delete(session);
   }
 
-  /** Takes the oldest id of the host that has most: a host with many ids does not push out those of others. */
+  /** Evicts from the host with the most ids, so that one large host cannot push out the others. */
   #dropOne(): void {
     let largest = new Set<ContactId>();
     for (const ids of this.#ids.values()) if (ids.size > largest.size) largest = ids;

@@ -1,5 +1,5 @@
-// At a node that nobody can dial: a few nodes near its own key, with which it keeps sessions open, so that they pass PINGs on to
-// what is registered here. Nothing of this runs before something is registered, nor on nodes that can be dialled.
+// Runs on a node that cannot be dialled. Keeps sessions open to a few relays near its key, which pass PINGs
+// on to it. It is active only while the node has registrations.
 
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -15,36 +15,36 @@ import { relayAddresses } from './relay-addresses.js';
 export interface RelaysParts {
   readonly now: () => number;
   readonly alarms: Alarms;
-  /** Whether something is registered that nobody could ask for otherwise. */
+  /** Whether this node has registrations that can be reached only through relays. */
   readonly isNeeded: () => boolean;
-  /** Known nodes near our own key, closest first, each of which was dialled. */
+  /** Verified nodes near our own key, closest first. */
   readonly candidates: () => readonly EncodedContact[];
-  /** Asks a node whether it is there. Resolves to the session over which it has answered; rejects when it is not. */
+  /** Resolves to the session over which the node has answered. Rejects if it does not answer. */
   readonly ping: (relay: EncodedContact) => Promise<Session>;
-  /** Tells a relay of all that is registered here. Does not reject. */
+  /** Announces all registrations to one relay. Does not reject. */
   readonly tellAll: (relay: EncodedContact) => Promise<unknown>;
-  /** The addresses are others than before: what is registered must say so. */
+  /** Called when the relay addresses have changed, so that the registered contacts are updated. */
   readonly onChanged: () => void;
 }
 
 interface Relay {
   readonly contact: EncodedContact;
-  /** The session over which it was told what is registered here. */
+  /** The session over which the relay has received our announces. */
   session: Session;
-  /** When that took the place of one that had ended. */
+  /** When that session replaced an earlier one. */
   renewedAt: number;
 }
 
-/** The least time between two checks of the relays. */
+/** The minimum time between two checks of the relays. */
 const CHECK_MS = 1_000;
-/** The least time between two rounds of announces: relays that come and go must not cause announces all the time. */
+/** The minimum time between `onChanged` calls, so that flapping relays do not cause constant announces. */
 const CHANGE_MS = limits.relayKeepAliveMs / 2;
 
 export class Relays {
   readonly #parts: RelaysParts;
   // Bounded by limits.relays.
   readonly #relays = new LazyMap<ContactId, Relay>();
-  // Relays that have failed, with the time until which they are passed over. Bounded by limits.relaysFailed, oldest first.
+  // Failed relays, each with the time until which it is skipped.
   readonly #failed = new LatestMap<ContactId, number>(limits.relaysFailed);
   #addresses: readonly TransportInfo[] = [];
   #check: Promise<void> | undefined;
@@ -63,12 +63,12 @@ export class Relays {
     return this.#relays.size;
   }
 
-  /** How many are passed over. */
+  /** The number of failed relays that are remembered. */
   get failed(): number {
     return this.#failed.size;
   }
 
-  /** What an entity's contact has in place of the address that its host has not. Empty while there are no relays. */
+  /** The addresses to put into registered contacts. Empty until a relay is found. */
   get addresses(): readonly TransportInfo[] {
     return this.#addresses;
   }
@@ -77,13 +77,13 @@ export class Relays {
     return Array.from(this.#relays.values(), ({ contact }) => contact);
   }
 
-  /** Something is about to be registered. Resolves when there are relays, or when nobody can be one now. Does not reject. */
+  /** Call before a registration. Resolves once relays are found or all candidates failed. Does not reject. */
   async ready(): Promise<void> {
     if (this.#isClosed || this.#addresses.length > 0) return;
     await this.#checkNow();
   }
 
-  /** A node has come into the table: it may be the first that can be a relay, or be one again. */
+  /** Called when a node enters the routing table. It may serve as a relay, even if it has failed before. */
   onNode({ id }: EncodedContact): void {
     this.#failed.delete(id);
     if (this.#relays.size < limits.relays && this.#parts.isNeeded()) this.#checkSoon();
@@ -93,7 +93,7 @@ export class Relays {
     for (const relay of this.#relays.values()) if (relay.session === session) this.#checkSoon();
   }
 
-  /** Nothing is registered any more. The sessions end by themselves when they are idle. */
+  /** Releases the relays when nothing is registered any more. Their sessions close once they are idle. */
   rest(): void {
     this.#alarm?.cancel();
     this.#alarmAt = Number.POSITIVE_INFINITY;
@@ -139,7 +139,7 @@ export class Relays {
     const { contact } = relay;
     const session = await this.#sessionWith(contact);
     if (this.#relays.get(contact.id) !== relay || session === relay.session) return;
-    // One whose sessions end again and again is none to rely on.
+    // Drop a relay that is silent or whose sessions keep ending.
     const now = this.#parts.now();
     if (session === undefined || now - relay.renewedAt < limits.relayKeepAliveMs) {
       this.#relays.delete(contact.id);
@@ -156,11 +156,11 @@ export class Relays {
     if (session === undefined) return this.#fail(contact.id);
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, renewedAt: Number.NEGATIVE_INFINITY });
-    // One that is back before what is registered has ceased to name it.
+    // A returning relay that our contacts still name needs the announces again.
     if (this.#addresses.some(({ via }) => via === contact.id)) await this.#parts.tellAll(contact);
   }
 
-  /** The session over which the node has answered; `undefined` where it has not. */
+  /** The session over which the node answers a ping, if it does. */
   async #sessionWith(contact: EncodedContact): Promise<Session | undefined> {
     try {
       const session = await this.#parts.ping(contact);
@@ -174,14 +174,14 @@ export class Relays {
     this.#failed.set(id, this.#parts.now() + limits.relayKeepAliveMs);
   }
 
-  /** While there are none at all, the last ones stand: they may come back. */
+  /** If no relay is left, the last addresses stay, because those relays may come back. */
   #updateAddresses(): void {
     const addresses = relayAddresses(this.contacts);
     if (addresses.length > 0 && textOf(addresses) !== textOf(this.#addresses)) {
       this.#addresses = addresses;
       this.#isChanged = true;
     }
-    if (!this.#parts.isNeeded()) this.#isChanged = false; // nothing has been said yet
+    if (!this.#parts.isNeeded()) this.#isChanged = false; // no contact names the relays yet
     if (!this.#isChanged) return;
     const now = this.#parts.now();
     if (now - this.#changedAt < CHANGE_MS) return this.#checkAt(this.#changedAt + CHANGE_MS);

@@ -1,8 +1,8 @@
-// How one bucket is filled, and spread over its range: which node to ask for what next. Pure.
+// Chooses the requests that fill one bucket evenly over its range. It does no I/O.
 //
-// A walk to one place meets the neighbours of one place; a bucket that holds half of the key space would know a corner of it, and
-// lookups would pay with a hop. So the bucket is cut into sub-ranges by the bits below its own, and what is emptiest is served
-// first (Salah, Roos, Strufe 2014). A request does two things: the answering node is an entry, and its answer names the next.
+// A single lookup finds only the nodes around one key. A large bucket would then cover a small part of its
+// range, which costs later lookups a hop. So the bucket is split into sub-ranges, and the emptiest is served
+// first (Salah, Roos, Strufe 2014). Each request adds the answering node and yields the next candidates.
 
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -13,15 +13,15 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 export interface BucketFillOptions {
   readonly own: Key;
   readonly bucket: number;
-  /** Entries wanted. */
+  /** The size of a full bucket. */
   readonly k: number;
   readonly entries: readonly EncodedContact[];
-  /** Whether a contact that somebody has named may be asked: no entry yet, and nothing against it. */
+  /** Whether a contact from a reply may be asked. */
   readonly isEligible: (contact: EncodedContact) => boolean;
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** `peer`: the node to ask; absent for the one of the table that is closest to the target. */
+/** Without `peer`, the request goes to the table entry that is closest to the target. */
 export interface FillRequest {
   readonly peer: EncodedContact | undefined;
   readonly target: Key;
@@ -29,19 +29,19 @@ export interface FillRequest {
 
 interface SubRange {
   readonly index: number;
-  /** Entries of the table, and those in flight that are to become one. */
+  /** The table entries in the sub-range, plus its candidates that are being asked. */
   taken: number;
-  /** Named by others, and not asked. At most HEARD of them. */
+  /** Nodes from replies that have not been asked yet. Bounded by MAX_CANDIDATES. */
   candidates: EncodedContact[];
-  /** How often a node was asked for this place, or would have named nodes there: at SOUGHT it is left alone. */
+  /** How thoroughly the sub-range has been searched. At FULL_SEARCH it is not searched again. */
   searches: number;
 }
 
-/** Candidates kept for one sub-range: one is asked, another is for when that one does not answer. */
+/** One candidate to ask, and a spare in case the first does not answer. */
 const MAX_CANDIDATES = 2;
-/** A node that was asked for another place names nodes here in passing, and may be new itself: it takes two of them. */
+/** A request for a sub-range counts 2. A reply that only covers it counts 1, since its sender may be new. */
 const FULL_SEARCH = 2;
-/** Requests for each entry that is missing, and beyond: what is dead or silent must not be asked without end. */
+/** The request budget: two per missing entry, plus a few. It ends the fill if most nodes are dead. */
 const REQUESTS_PER_ENTRY = 2;
 const SPARE_REQUESTS = 4;
 
@@ -51,13 +51,13 @@ export class BucketFill {
   readonly #k: number;
   readonly #isEligible: BucketFillOptions['isEligible'];
   readonly #randomBytes: BucketFillOptions['randomBytes'];
-  /** By the bits below that of the bucket. */
+  /** Indexed by the key bits that follow the bucket's bit. */
   readonly #ranges: readonly SubRange[];
-  /** Halvings from the bucket to a sub-range. */
+  /** The number of key bits that select a sub-range. */
   readonly #bits: number;
   // Nodes that are not asked again. Bounded by the requests.
   readonly #asked = new Set<ContactId>();
-  // And where an entry is to come of it. Bounded by the requests in flight.
+  // Each request in flight, with the sub-range that its peer would fill.
   readonly #inFlight = new Map<FillRequest, SubRange | undefined>();
   #taken: number;
   #requestsLeft: number;
@@ -80,15 +80,14 @@ export class BucketFill {
     this.#requestsLeft = REQUESTS_PER_ENTRY * (k - entries.length) + SPARE_REQUESTS;
   }
 
-  /** Whether there is nothing left to ask, and nothing to wait for. */
   get isDone(): boolean {
     return this.#inFlight.size === 0 && !this.#hasMore;
   }
 
-  /** The node to ask now, and for what; it counts as asked. Absent: none, before an answer or at all. */
+  /** The next request, which then counts as sent. `undefined` if there is none at present. */
   next(): FillRequest | undefined {
     if (!this.#hasMore) return undefined;
-    // A candidate for an empty place is best: it becomes an entry. Then somebody for an empty place is looked for.
+    // First ask a candidate for an empty sub-range, then search the empty sub-ranges, then serve the rest.
     const needed = this.#emptiest(isEmptyWithCandidate) ?? this.#emptiest(isEmptyAndUnsearched);
     const range = (needed ?? this.#emptiest(hasCandidate) ?? this.#emptiest(isUnsearched)) as SubRange;
     const peer = range.candidates.shift();
@@ -106,19 +105,18 @@ export class BucketFill {
     return request;
   }
 
-  /** `by` answered the request, and named these. */
+  /** Records the reply of the node with the key `by`. */
   answered(request: FillRequest, by: Key, contacts: readonly EncodedContact[]): void {
     if (!this.#inFlight.delete(request)) return;
     for (const contact of contacts) this.hear(contact);
     if (bucketIndex(this.#own, by) !== this.#bucket) return;
-    // A node of this range knows its neighbours: no other is closer to the target than the last that it named.
+    // A node in this bucket knows its neighbours, so its reply covers all keys up to its furthest contact.
     const furthest = contacts.at(-1);
     if (furthest === undefined || bucketIndex(this.#own, furthest.key) !== this.#bucket)
       for (const range of this.#ranges) range.searches++;
     else this.#markSearched(this.#indexOf(request.target), this.#indexOf(furthest.key));
   }
 
-  /** It was not answered. */
   failed(request: FillRequest): void {
     const range = this.#inFlight.get(request);
     if (!this.#inFlight.delete(request)) return;
@@ -129,7 +127,7 @@ export class BucketFill {
     this.#rangeOf(request.target).searches -= FULL_SEARCH;
   }
 
-  /** Somebody has named the contact. */
+  /** Offers a contact from a reply as a candidate. */
   hear(contact: EncodedContact): void {
     if (bucketIndex(this.#own, contact.key) !== this.#bucket) return;
     const { candidates } = this.#rangeOf(contact.key);
@@ -138,7 +136,7 @@ export class BucketFill {
     if (!this.#asked.has(contact.id) && this.#isEligible(contact)) candidates.push(contact);
   }
 
-  /** The node has left: it is not asked, though it was named. */
+  /** Removes a candidate that has left the network. */
   forget({ id, key }: EncodedContact): void {
     if (bucketIndex(this.#own, key) !== this.#bucket) return;
     const range = this.#rangeOf(key);
@@ -149,7 +147,7 @@ export class BucketFill {
     return this.#taken < this.#k && this.#requestsLeft > 0 && this.#ranges.some(isOpen);
   }
 
-  /** The sub-range that is found by going into the emptier half each time, of those that fit. */
+  /** Finds a matching sub-range by descending into the emptier half each time. Ties are broken at random. */
   #emptiest(isFit: (range: SubRange) => boolean): SubRange | undefined {
     if (!this.#ranges.some(isFit)) return undefined;
     const chance = this.#randomBytes(1)[0] as number;
@@ -200,23 +198,20 @@ export class BucketFill {
     return target;
   }
 
-  /** Of the sub-ranges all of which is closer to the one at `from` than the one at `to` is. */
+  /** Counts a search for each sub-range that is closer to `from` than `to` is. */
   #markSearched(from: number, to: number): void {
     for (const range of this.#ranges) if ((range.index ^ from) < (to ^ from)) range.searches++;
   }
 }
 
-/** Somebody is named for it. */
 function hasCandidate({ candidates }: SubRange): boolean {
   return candidates.length > 0;
 }
 
-/** Nobody has been asked enough whether anybody is there. */
 function isUnsearched({ candidates, searches }: SubRange): boolean {
   return candidates.length === 0 && searches < FULL_SEARCH;
 }
 
-/** The same two, of those without an entry. */
 function isEmptyWithCandidate(range: SubRange): boolean {
   return range.taken === 0 && hasCandidate(range);
 }

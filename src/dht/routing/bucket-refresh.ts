@@ -1,4 +1,4 @@
-// Keeps the buckets of the table filled: walks home, and fills buckets that have room and were not walked to for long.
+// Bucket refresh: runs the self-lookup, and fills buckets that have room and have seen no recent lookup.
 
 import type { Key } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -14,7 +14,7 @@ export class BucketRefresh {
   readonly #parts: BucketRefreshParts;
   readonly #state: RefreshState;
   readonly #filler: Filler;
-  /** When nodes that the walk home has passed over may be asked again. */
+  /** When to repeat the self-lookup, because the nodes that it skipped have left the quarantine by then. */
   #selfLookupAt: number | undefined;
   #isRefreshing = false;
   #isClosed = false;
@@ -31,24 +31,24 @@ export class BucketRefresh {
     });
   }
 
-  /** A lookup has walked towards `target`: its bucket is fresh. */
+  /** Marks the bucket of `target` as fresh. */
   lookedUp(target: Key): void {
     this.#state.lookedUp(target, this.#parts.runtime.now());
   }
 
-  /** The bucket has lost an entry, and no node waits for the place. */
+  /** Called when a bucket has lost an entry and has no replacement. */
   lost(bucket: number): void {
     this.#state.lost(bucket);
   }
 
-  /** The node has left. */
+  /** Called when a node has left the network. */
   forget(contact: EncodedContact): void {
     this.#filler.forget(contact);
   }
 
   /**
-   * This node reaches the network again. Buckets that were filled meanwhile count as not filled, since nobody answered. `passedOverUntil`:
-   * when the last node that has failed may be asked again; another walk home follows then.
+   * Called when this node joins or rejoins. All buckets are filled again, because earlier attempts may have
+   * reached no node. Another self-lookup follows at `passedOverUntil`, the end of the last quarantine.
    */
   joined(passedOverUntil: number | undefined): Promise<void> {
     this.#state.forgetFilled();
@@ -56,7 +56,7 @@ export class BucketRefresh {
     return this.refresh();
   }
 
-  /** Walks home for the first time, or where that is due, and begins to fill the buckets that have room and were not walked to for long. */
+  /** Runs the self-lookup if it is due, and starts to fill the stale buckets. */
   async refresh(): Promise<void> {
     const { table, runtime, peers, fillsBuckets } = this.#parts;
     if (this.#isRefreshing || this.#isClosed || table.size === 0) return;
@@ -64,7 +64,8 @@ export class BucketRefresh {
     try {
       const isDue = runtime.now() >= (this.#selfLookupAt ?? Number.POSITIVE_INFINITY);
       if (isDue) this.#selfLookupAt = undefined;
-      // A restarted node may be dialled before it has asked a seed. It holds nothing all the same.
+      // A restarted node may be dialled before it has asked a seed. It still has no replicas, so it is
+      // joining.
       const isJoining = !this.#state.hasRunSelfLookup;
       if (isDue || isJoining) await peers.selfLookup([], isJoining);
     } finally {

@@ -1,5 +1,5 @@
-// Fills the buckets that have room, at a modest pace, the poorest first: a node that has joined is known to its neighbours and finds
-// everything; what this brings is fewer hops, and a crowd that joins must not flood the network for it. Later it goes slower still.
+// Paces the requests that fill buckets, emptiest bucket first. A node that has joined can already find
+// everything, and full buckets only save hops. So the pace is slow enough for many nodes to join at once.
 
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
@@ -14,37 +14,33 @@ import type { RoutingTable } from './routing-table.js';
 
 export interface FillerParts extends Pick<RoutingParts, 'own' | 'k' | 'runtime' | 'alarms'> {
   readonly table: RoutingTable;
-  /** The buckets that are to be filled now, furthest first. */
+  /** The buckets to fill now, furthest first. */
   readonly due: () => readonly number[];
-  /** Whether the bucket was filled before. */
+  /** Whether the bucket has been filled before. */
   readonly wasFilled: (bucket: number) => boolean;
-  /** The bucket has all that can be found for it. */
+  /** Called when no more nodes can be found for the bucket. */
   readonly onFilled: (bucket: number) => void;
-  /** Whether a contact that somebody has named may be asked: no entry yet, and nothing against it. */
+  /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
   readonly isEligible: (contact: EncodedContact) => boolean;
-  /** Whether a contact has failed a short while ago, and may be asked again soon. */
   readonly isQuarantined: (contact: EncodedContact) => boolean;
-  /** Asks a node for those closest to a key. Rejects when it does not answer. */
+  /** Rejects if the node does not answer. */
   readonly findNode: (contact: EncodedContact, target: Key) => Promise<readonly EncodedContact[]>;
 }
 
-/** Between two requests: for buckets that are filled for the first time, and for others. */
+/** The time between two requests: for the first fill of a bucket, and for later fills. */
 const STEP_MS = 1_000 / limits.fillsPerSecond;
 const LATER_STEP_MS = 30_000;
-/**
- * A step that comes so late has waited for this process, where the application or other nodes have more to do: it asks nothing, and the next
- * one comes after twice the time. Full buckets save hops, and can wait.
- */
+/** A timer that is this late shows a busy process. The step is then skipped, and the interval doubles. */
 const LATE_MS = 20;
 const MAX_STEP_MS = 60_000;
-/** A step that is not late shortens the time to the next one by so much. Slowly, so that a process with hundreds of nodes has time for their lookups. */
+/** Each punctual step multiplies the interval by this. The slow recovery suits processes with many nodes. */
 const RECOVERY = 0.95;
 
 export class Filler {
   readonly #parts: FillerParts;
-  // Bounded by the buckets that are due, some 20 in the largest of networks.
+  // Bounded by the buckets that are due: about 20 in the largest networks.
   readonly #fills = new LazyMap<number, BucketFill>();
-  // Buckets for which there may be more in a while: nobody says of them that they are filled. Bounded likewise.
+  // Buckets with a quarantined candidate. They do not count as filled yet. Bounded like `#fills`.
   readonly #heldBack = new Set<number>();
   #inFlight = 0;
   #stepMs = STEP_MS;
@@ -54,12 +50,12 @@ export class Filler {
     this.#parts = parts;
   }
 
-  /** Begins, unless it is under way. */
+  /** Does nothing if the filler is running already. */
   start(): void {
     this.#alarm ??= this.#stepLater();
   }
 
-  /** The node has left. */
+  /** Called when a node has left the network. */
   forget(contact: EncodedContact): void {
     for (const fill of this.#fills.values()) fill.forget(contact);
   }
@@ -92,7 +88,7 @@ export class Filler {
     this.#heldBack.clear();
   }
 
-  /** False when there is nobody to ask. */
+  /** Returns false if there is no node to ask. */
   #askNext(): boolean {
     const { table, k, due } = this.#parts;
     const emptiestFirst = [...due()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));
@@ -104,7 +100,7 @@ export class Filler {
         void this.#ask(fill, request, peer);
         return true;
       }
-      // All of them have failed of late: another time.
+      // Every table entry has failed recently. Try this bucket again later.
       if (request !== undefined) fill?.failed(request);
       else if (fill?.isDone !== false && !this.#heldBack.has(bucket)) this.#end(bucket);
     }

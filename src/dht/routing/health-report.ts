@@ -1,26 +1,26 @@
-// How well the table is filled, as a value.
+// Builds the report on how well the routing table is filled.
 
 import type { RefreshState } from './refresh-state.js';
 import type { RoutingTable, TableEntry } from './routing-table.js';
 
 export interface BucketHealth {
-  /** The highest bit in which its keys differ from ours: 255 holds half of the key space. */
+  /** The highest bit in which the bucket's keys differ from ours. Bucket 255 covers half of the key space. */
   readonly index: number;
   readonly size: number;
-  /** Entries that left their last request unanswered. */
+  /** The number of entries that did not answer their last request. */
   readonly doubtful: number;
-  /** Milliseconds since an entry of it answered last. */
+  /** Milliseconds since the last answer of any entry. */
   readonly verifiedMsAgo: number;
-  /** Milliseconds since a lookup walked there; absent: never. */
+  /** Milliseconds since the last lookup or refresh in the bucket's range. Absent if there was none. */
   readonly walkedMsAgo?: number;
 }
 
 export interface RoutingHealth {
   readonly size: number;
   readonly doubtful: number;
-  /** Furthest first; only buckets that hold something. */
+  /** The non-empty buckets, furthest first. */
   readonly buckets: readonly BucketHealth[];
-  /** Buckets further than the closest entry that hold nothing: where lookups have to detour. */
+  /** The empty buckets beyond the closest entry. Lookups into their ranges need a detour. */
   readonly gaps: readonly number[];
 }
 

@@ -1,8 +1,8 @@
-// Nodes that have no place in the table, in a budget of bytes: nodes that replies have named, and nodes that have answered at a full bucket. Only
-// walks of this node start from them; no other node is told of the former.
+// A cache of nodes beyond the routing table, within a byte budget. A hint is verified (the node has answered,
+// but its bucket is full) or unverified (it was in a reply). Hints serve only as start nodes of our lookups.
 //
-// By cells of the key space, as many as make some 4 to 8 a cell: the cells in the order of their distance to a target are those numbers whose
-// XOR with the target's own cell is 0, 1, 2 and so on. All is in typed arrays, so that 28,000 hints are a dozen objects.
+// The key space is split into cells of 4 to 8 hints. Cell `own ^ i` is the ith closest to a target in cell
+// `own`. All data is in typed arrays, so 28,000 hints take only a dozen objects.
 
 import { type Key, keyBytes } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
@@ -11,49 +11,49 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { contactIn } from '../../base/wire/contact-interner.js';
 
 const CONTACT_BYTES = limits.hintContactBytes;
-/** What a hint costs: its contact, and an element of each array. */
+/** The size of a hint: its contact plus one element in each array. */
 const HINT_BYTES = CONTACT_BYTES + 4 + 4 + 4 + 4 + 1 + 1 + 1;
 const CELL_BYTES = 4;
-/** Hints in a cell on average, at least, when all places are taken; and at most, so that nobody fills one by choosing keys. */
+/** The minimum mean size of a cell in a full cache, and a cap against attackers who choose their keys. */
 const CELL_MEAN = 4;
 const MAX_CELL = 32;
 const FIRST_CAPACITY = 16;
-/** Cells that are compared to find one that is crowded. */
+/** How many cells an eviction compares to find a crowded one. */
 const CELLS_COMPARED = 4;
-/** Tellers share 256 counts, each of which is for a sixteenth of all hints. */
+/** Referrers are hashed into 256 shares. Each share may hold a sixteenth of all hints. */
 const SHARES = 256;
 const SHARE_OF_ALL = 16;
 const MIN_SHARE = 64;
 
 const NONE = -1;
-/** Before the first hint, which most of the nodes of a test never have. */
+/** Shared placeholders until the first hint arrives. Many nodes never get one. */
 const NO_INT32 = new Int32Array(0);
 const NO_UINT32 = new Uint32Array(0);
 const NO_UINT8 = new Uint8Array(0);
 
 export class Hints {
   readonly #maxSize: number;
-  // Bounded by the budget: all arrays together have at most so many bytes.
+  // Grows up to `#maxSize`.
   #capacity = 0;
   #bits = 1;
   #cells = NO_INT32;
   #next = NO_INT32;
   #high = NO_UINT32;
   #low = NO_UINT32;
-  /** Seconds of the clock. */
+  /** In seconds. */
   #seenAt = NO_UINT32;
   #isVerified = NO_UINT8;
   #share = NO_UINT8;
   #length = NO_UINT8;
   #contacts = NO_UINT8;
-  /** By teller's share. */
+  /** The number of unverified hints in each share. */
   #shareCounts = NO_UINT32;
-  /** The first of the places that nobody has, chained by `#next`. */
+  /** The head of the free list, which is linked through `#next`. */
   #free = NONE;
   #size = 0;
   #hand = 0;
 
-  /** `bytes`: for all of them. Fewer than a hint costs: none is kept. */
+  /** `bytes` is the total budget. If it is too small for one hint, none is kept. */
   constructor(bytes: number) {
     const forHints = bytes - 4 * SHARES - 2 * CELL_BYTES;
     this.#maxSize = Math.max(0, Math.floor(forHints / (HINT_BYTES + CELL_BYTES / CELL_MEAN)));
@@ -63,34 +63,34 @@ export class Hints {
     return this.#size;
   }
 
-  /** How many fit into the budget. */
+  /** The number of hints that fit into the budget. */
   get maxSize(): number {
     return this.#maxSize;
   }
 
-  /** What the arrays take, of the budget. */
+  /** The current size of the arrays. */
   get bytes(): number {
     return this.#capacity * HINT_BYTES + this.#cells.byteLength + this.#shareCounts.byteLength;
   }
 
-  /** `referrer` has named the contact. What is known already of the node stands until it fails. */
+  /** Adds an unverified hint from a reply. It replaces an existing hint only if that one is stale. */
   heard(contact: EncodedContact, referrer: Key, now: number): void {
     this.#put(contact, referrer, now);
   }
 
-  /** The contact has answered, and the table has no place for it. */
+  /** Adds a verified hint. */
   answered(contact: EncodedContact, now: number): void {
     this.#put(contact, undefined, now);
   }
 
-  /** It has failed, or has a place in the table. */
+  /** Removes the hint of a node that has failed or has entered the table. */
   forget(key: Key): void {
     if (this.#size === 0) return;
     const at = this.#find(prefixOf(key), lowOf(key));
     if (at !== NONE) this.#remove(at);
   }
 
-  /** The `count` closest, closest first, of those closer than `bar`. */
+  /** The `count` closest hints, closest first. With `bar`, only hints that are closer than that key. */
   closest(target: Key, count: number, now: number, bar?: Key): readonly EncodedContact[] {
     if (this.#size === 0) return [];
     const high = prefixOf(target);
@@ -102,7 +102,7 @@ export class Hints {
     const places: number[] = [];
     const distances: number[] = [];
     for (let cell = 0; cell < this.#cells.length && places.length < count; cell++) {
-      // Nothing in this cell, or in those after it, is closer than its nearest corner.
+      // This cell and all later ones are entirely beyond the limit.
       if (cell * 2 ** (53 - this.#bits) >= limit) break;
       const begin = places.length;
       for (let at = this.#cells[own ^ cell] as number, next = at; at !== NONE; at = next) {
@@ -164,7 +164,7 @@ export class Hints {
     return Math.max(MIN_SHARE, this.#maxSize / SHARE_OF_ALL);
   }
 
-  /** Whether there is a place now: a new one, that of a stale or crowded hint, or none. */
+  /** Frees a slot by growing the arrays or by evicting a hint. Returns false if neither is possible. */
   #makeRoomFor(high: number, isUnverified: boolean, seconds: number): boolean {
     if (this.#free === NONE && this.#capacity < this.#maxSize) this.#grow();
     const cell = this.#cellOf(high);
@@ -173,7 +173,7 @@ export class Hints {
     return this.#evictFrom(this.#crowded(), isUnverified, seconds);
   }
 
-  /** So that those that stay are spread over the key space: the fullest of the next few cells. */
+  /** The fullest of the next few cells. Evicting there keeps the hints spread over the key space. */
   #crowded(): number {
     const cells = this.#cells.length;
     let fullest = this.#hand;
@@ -184,7 +184,7 @@ export class Hints {
     return fullest;
   }
 
-  /** The oldest goes, hearsay first; hearsay does not take the place of one that has answered. */
+  /** Evicts the oldest hint, unverified ones first. An unverified hint never evicts a fresh verified one. */
   #evictFrom(cell: number, isUnverified: boolean, seconds: number): boolean {
     let victim = NONE;
     for (let at = this.#cells[cell] as number; at !== NONE; at = this.#next[at] as number) {
@@ -240,12 +240,12 @@ export class Hints {
     this.#size--;
   }
 
-  /** The first bits of the key, as many as number the cells. */
+  /** The first `#bits` bits of the key. */
   #cellOf(high: number): number {
     return high >>> (32 - this.#bits);
   }
 
-  /** Twice as many places; every hint finds its cell anew. */
+  /** Doubles the capacity and redistributes the hints over the cells. */
   #grow(): void {
     const before = this.#capacity;
     this.#capacity = Math.min(this.#maxSize, Math.max(FIRST_CAPACITY, 2 * before));
@@ -274,7 +274,7 @@ export class Hints {
   }
 }
 
-/** Of the first 53 bits, which is all that a double holds exactly, and enough to tell two hints apart. */
+/** The XOR distance of the first 53 bits. A double holds them exactly, and they tell hints apart. */
 function distance(highA: number, lowA: number, highB: number, lowB: number): number {
   return ((highA ^ highB) >>> 0) * 2 ** 21 + ((lowA ^ lowB) >>> 11);
 }

@@ -1,4 +1,4 @@
-// How many nodes there are, by how near to each other those around our own key are.
+// Estimates the size of the network from the density of the nodes around our own key.
 
 import type { Key } from '../../base/id/key.js';
 import { PREFIX_BITS, prefixOf } from '../../base/id/prefix.js';
@@ -7,11 +7,11 @@ export interface NetworkSizeParts {
   readonly own: Key;
   readonly k: number;
   readonly now: () => number;
-  /** The keys of the k closest nodes that are known, closest first. */
+  /** The keys of the k closest known nodes, closest first. */
   readonly closest: () => readonly Key[];
 }
 
-/** An estimate is good for so long. */
+/** How long an estimate is reused. */
 const CACHE_MS = 1_000;
 
 export class NetworkSize {
@@ -23,7 +23,7 @@ export class NetworkSize {
     this.#parts = parts;
   }
 
-  /** An estimate: within a quarter of it, mostly, where there are more than k. */
+  /** Usually within 25 % of the true size, in a network of more than k nodes. */
   get size(): number {
     const now = this.#parts.now();
     if (now - this.#madeAt < CACHE_MS) return this.#size;
@@ -36,7 +36,7 @@ export class NetworkSize {
     const { own, k, closest } = this.#parts;
     const keys = closest();
     const furthest = keys[k - 1];
-    // Fewer than k are all that there are.
+    // A node that knows fewer than k nodes knows all of them.
     if (furthest === undefined) return keys.length;
     const distance = ((prefixOf(own) ^ prefixOf(furthest)) >>> 0) + 1;
     return Math.max(k, (k * 2 ** PREFIX_BITS) / distance);

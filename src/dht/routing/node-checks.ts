@@ -1,4 +1,5 @@
-// Asks nodes whether they are there: entries of the table over any session, newcomers at the address that they name.
+// Liveness checks. A table entry may answer over any session. A newcomer must answer at the address it
+// claims.
 
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -10,31 +11,26 @@ import { wasNotDialled } from '../../net/session/dial-policy.js';
 import type { RoutingParts } from './parts.js';
 import { Verifier } from './verifier.js';
 
-/** The routing table, as far as checks read and change it. */
+/** The operations of `Routing` that the checks need. `Routing` documents them. */
 export interface CheckedTable {
-  /** The entry of the contact's node. */
   known(contact: EncodedContact): EncodedContact | undefined;
   closest(target: Key, count: number): readonly EncodedContact[];
-  /** Whether a contact that another node has named may be asked: it is no entry, and did not fail lately. */
   isCandidate(contact: EncodedContact): boolean;
-  /** The node has answered at an address of the contact. */
   add(contact: EncodedContact): void;
   remove(id: ContactId): void;
-  /** Asks at the contact's address, unless that was done a moment ago. */
   verify(contact: EncodedContact): void;
-  /** The node does not answer at the address that was named for it. `wasAsked`: false where this node did not get to ask. */
   claimFailed(contact: EncodedContact, wasAsked: boolean): void;
 }
 
-/** Faults that, beside those of a dial which was not made, say that the node was not asked. */
+/** Local errors: the request was never sent. */
 const NOT_ASKED: ReadonlySet<string> = new Set(['ERR_BUSY', 'ERR_CLOSED']);
 
 export class NodeChecks {
   readonly #parts: RoutingParts;
   readonly #table: CheckedTable;
-  /** Checks of entries, and of nodes that may take their place. */
+  /** Checks of table entries and their replacements. */
   readonly #entries: Verifier;
-  /** Checks of contacts that peers have named. Apart, so that they cannot hold up those of entries. */
+  /** Checks of addresses that peers claim. A separate queue keeps them from delaying the other checks. */
   readonly #claims: Verifier;
   // Bounded by limits.verifications.
   readonly #contested = new Set<ContactId>();
@@ -52,41 +48,38 @@ export class NodeChecks {
     });
   }
 
-  /** How many checks wait. */
+  /** The number of queued checks. */
   get size(): number {
     return this.#entries.size + this.#claims.size;
   }
 
-  /** Asks soon whether an entry, or a node that waits for a place, is there. */
+  /** Queues a check of a table entry or a replacement. */
   add(contact: EncodedContact): void {
     this.#entries.add(contact);
   }
 
-  /** Whether the contact is being asked at its address, or waits for that. */
+  /** Whether a check of the contact's address is queued or running. */
   isClaimPending(contact: EncodedContact): boolean {
     return this.#claims.pending(contact) !== undefined;
   }
 
-  /**
-   * Asks at the contact's address, whether the node is known or not. Resolves to the fault where it does not answer there. `undefined` when
-   * too many checks wait. `isAtAsker`: the contact names the host that has dialled this node.
-   */
+  /** Queues a check of the contact's address; see `Verifier.add`. Resolves to the error if it fails. */
   addClaim(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
     return this.#claims.pending(contact) ?? this.#claims.add(contact, isAtAsker);
   }
 
-  /** Cancels the checks of the contact that have not begun. */
+  /** Cancels the queued checks of the contact. */
   drop(contact: EncodedContact): void {
     this.#entries.drop(contact);
     this.#claims.drop(contact);
   }
 
-  /** Resolves once the contacts that are being asked at their address now have answered, or have not. */
+  /** Resolves when the address checks that are pending now have ended. */
   settled(): Promise<void> {
     return this.#claims.settled();
   }
 
-  /** The arbiter prefers the known contact of a node to the one that it has now. The newcomer wins once the node no longer answers there. */
+  /** The arbiter prefers a node's old contact to its new one. The new one wins if the old address is dead. */
   async contest(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
     const { id } = incumbent;
     if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;
@@ -108,7 +101,6 @@ export class NodeChecks {
     this.#claims.close();
   }
 
-  /** An entry may answer over any session. */
   async #check(contact: EncodedContact): Promise<unknown> {
     const { own, k, peers } = this.#parts;
     if (!this.#table.known(contact)?.equals(contact)) return this.#checkClaim(contact);
@@ -122,7 +114,7 @@ export class NodeChecks {
     return undefined;
   }
 
-  /** Neighbours are also asked which nodes they know near this one: a walk home would ask all of them in one minute. */
+  /** Checks a neighbour by asking for the nodes near us. This spreads the work of a self-lookup over time. */
   async #askNeighbour(neighbour: EncodedContact, neighbours: readonly EncodedContact[]): Promise<void> {
     const { own, k, peers } = this.#parts;
     const furthest = neighbours[k - 1];
@@ -132,7 +124,7 @@ export class NodeChecks {
     }
   }
 
-  /** The node must answer at the address in the contact, though its id is known. Resolves to the fault where it does not. */
+  /** Resolves to the error if the node does not answer at the address in the contact. */
   async #checkClaim(contact: EncodedContact): Promise<unknown> {
     try {
       this.#table.add(await this.#parts.peers.pingAddress(contact));
@@ -144,7 +136,7 @@ export class NodeChecks {
   }
 }
 
-/** Whether this node did not get to ask, which says nothing of the other one. */
+/** Whether the error is local, and so says nothing about the other node. */
 function wasNotAsked(error: unknown): boolean {
   return error instanceof DisgoverError && (wasNotDialled(error) || NOT_ASKED.has(error.code));
 }

@@ -1,4 +1,4 @@
-// Nodes that have failed, and until when no reply brings them back. Each failure in a row doubles the time.
+// Failed nodes, which lookups skip for a while. The backoff doubles with each consecutive failure.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -12,16 +12,18 @@ interface Failed {
 }
 
 export class Quarantine {
-  // Bounded by limits.quarantined: the one that failed longest ago goes.
   readonly #failed = new LatestMap<ContactId, Failed>(limits.quarantined);
   readonly #decayMs: number;
 
-  /** `decayMs`: each such time without a failure halves the next backoff. */
+  /** Each `decayMs` without a failure halves the next backoff. */
   constructor(decayMs = Number.POSITIVE_INFINITY) {
     this.#decayMs = decayMs;
   }
 
-  /** Keeps the id out: for `firstMs`, 5 s, at first, doubling to 10 min. `contact`: the one that failed, where another would do. */
+  /**
+   * Records a failure. The backoff starts at `firstMs` (5 s) and doubles up to 10 minutes. `contact` is the
+   * contact that failed; see `holdsContact`.
+   */
   strike(
     id: ContactId,
     now: number,
@@ -29,10 +31,10 @@ export class Quarantine {
     firstMs: number = limits.quarantineFirstMs,
   ): void {
     const before = this.#failed.get(id);
-    // What was in flight together fails together: that is one failure.
+    // Requests that were in flight together count as one failure.
     const isHeld = before !== undefined && now < before.until;
     if (isHeld && (contact === undefined || before.contact?.equals(contact))) return;
-    // Long after its last failure, or at another address, it starts anew.
+    // The backoff restarts long after the last failure, or for another contact of the id.
     const isInARow =
       before !== undefined &&
       now < before.until + limits.quarantineLastMs &&
@@ -43,7 +45,7 @@ export class Quarantine {
     this.#failed.set(id, { strikes, until: now + ms, contact });
   }
 
-  /** The id has answered: its failures are forgotten. */
+  /** Forgets the failures of the id. */
   clear(id: ContactId): void {
     this.#failed.delete(id);
   }
@@ -53,12 +55,12 @@ export class Quarantine {
     return failed !== undefined && now < failed.until;
   }
 
-  /** Whether this very contact failed: another one of the same id may be tried. */
+  /** Whether exactly this contact is quarantined. Another contact of the same id may be tried. */
   holdsContact(contact: EncodedContact, now: number): boolean {
     return this.holds(contact.id, now) && this.#failed.get(contact.id)?.contact?.equals(contact) === true;
   }
 
-  /** When the last of those that are held now is no longer; `undefined` where none is. */
+  /** When the last current quarantine ends. `undefined` if there is none. */
   lastUntil(now: number): number | undefined {
     let last: number | undefined;
     for (const { until } of this.#failed.values()) if (until > Math.max(now, last ?? 0)) last = until;

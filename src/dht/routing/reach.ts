@@ -1,9 +1,10 @@
-// Which nodes a node can dial, as far as is known: it dials by each transport that it listens on, and by each that it has made a link with.
+// The reach of a node is the set of transports that it can dial, as far as we know: those that it listens on,
+// and the one of its link to us.
 
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** Types of address. */
+/** A set of transport names. */
 export type Reach = ReadonlySet<string>;
 
 interface End {
@@ -11,10 +12,10 @@ interface End {
   readonly linkType: string;
 }
 
-/** Of sessions whose peer is known: asked for with each contact that it announces. */
+/** A cache for sessions with a known peer. The reach is needed for every contact that the peer announces. */
 const reaches = new WeakMap<End, Reach>();
 
-/** What the other end of a session can dial. */
+/** The reach of the session's peer. */
 export function reachOf(session: End): Reach {
   const { peer, linkType } = session;
   if (peer === undefined) return new Set([linkType]);
@@ -29,12 +30,11 @@ export function isWithin(reach: Reach, contact: EncodedContact): boolean {
   return false;
 }
 
-/** Whether the node uses a transport outside `reach`: it may know nodes that are beyond it. */
+/** Whether the node has a transport outside `reach`, and so may know nodes beyond it. */
 export function isBridging(reach: Reach, contact: EncodedContact): boolean {
   return addressesOf(contact).some(({ type }) => !reach.has(type));
 }
 
-/** The types of the contact's addresses, each once. */
 function typesOf(contact: EncodedContact): ReadonlySet<string> {
   return new Set(addressesOf(contact).map(({ type }) => type));
 }
@@ -44,9 +44,9 @@ interface Kind {
   count: number;
 }
 
-/** How many contacts have addresses of which types: whether all can be dialled by somebody is known without a look at each. */
+/** Counts contacts by their set of transports, so that `areAllWithin` need not look at each contact. */
 export class KindCounts {
-  // Bounded by the contacts; mostly there are one to three.
+  // Bounded by the number of contacts. It usually has one to three entries.
   readonly #kinds = new Map<string, Kind>();
 
   add(contact: EncodedContact): void {

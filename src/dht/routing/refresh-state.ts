@@ -1,15 +1,15 @@
-// Which part of the table was not looked at for long. Pure.
+// Tracks which buckets are due for a refresh. It does no I/O.
 
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 
 export class RefreshState {
   readonly #own: Key;
-  // One moment a bucket, at most 256.
+  // By bucket. Each collection here has at most 256 entries.
   readonly #lookedUpAt = new Map<number, number>();
-  // Buckets that were filled, at most 256: until then, that a lookup went there is not enough.
+  // A bucket must be filled once before lookups can keep it fresh.
   readonly #filled = new Set<number>();
-  // Those of them that have lost an entry since, which is as if they had not been.
+  // Buckets that have lost an entry since their last fill.
   readonly #lost = new Set<number>();
   #hasRunSelfLookup = false;
 
@@ -17,43 +17,40 @@ export class RefreshState {
     this.#own = own;
   }
 
-  /** A lookup has walked towards `target`. */
   lookedUp(target: Key, now: number): void {
     const bucket = bucketIndex(this.#own, target);
     if (bucket === undefined) this.#hasRunSelfLookup = true;
     else this.#lookedUpAt.set(bucket, now);
   }
 
-  /** The bucket has all that was found for it. */
+  /** Records that no more nodes can be found for the bucket. */
   filled(bucket: number, now: number): void {
     this.#filled.add(bucket);
     this.#lost.delete(bucket);
     this.#lookedUpAt.set(bucket, now);
   }
 
-  /** All buckets are to be filled anew. */
+  /** Makes all buckets due. */
   forgetFilled(): void {
     this.#filled.clear();
   }
 
-  /** The bucket has lost an entry that nobody replaces. */
+  /** Records that the bucket has lost an entry and has no replacement. */
   lost(bucket: number): void {
     this.#lost.add(bucket);
   }
 
-  /** Whether the bucket was filled once. */
   wasFilled(bucket: number): boolean {
     return this.#filled.has(bucket);
   }
 
-  /** Whether our neighbours were ever looked for. */
   get hasRunSelfLookup(): boolean {
     return this.#hasRunSelfLookup;
   }
 
   /**
-   * The buckets that were never filled, or not walked to within their time, furthest first. `nearest`: the bucket of the furthest of our
-   * neighbours; below it, walking home meets everybody.
+   * The buckets that are unfilled or have seen no lookup within `msOf(bucket)`, furthest first. `nearest` is
+   * the bucket of our kth closest neighbour. The self-lookup covers the buckets below it.
    */
   stale(nearest: number, now: number, msOf: (bucket: number) => number): readonly number[] {
     const stale: number[] = [];

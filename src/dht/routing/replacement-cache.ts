@@ -1,4 +1,5 @@
-// Newcomers that wait at a bucket: at a full one for an entry to go (Kademlia §4.1), at others until there is time to ask them.
+// The replacement cache (Kademlia §4.1): newcomers that wait for a free place in a bucket, or for their
+// check.
 
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
@@ -7,7 +8,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export class ReplacementCache {
   readonly #own: Key;
-  // At most limits.replacementsPerBucket in each of at most 256 buckets; the oldest goes.
+  // Oldest first. Bounded by limits.replacementsPerBucket in each of 256 buckets.
   readonly #byBucket = new Map<number, EncodedContact[]>();
 
   constructor(own: Key) {
@@ -38,12 +39,12 @@ export class ReplacementCache {
     return waiting?.some((other) => other.equals(contact)) ?? false;
   }
 
-  /** How many wait at the bucket of the key. */
+  /** The number of replacements for the bucket of the key. */
   countAt(key: Key): number {
     return this.#byBucket.get(bucketIndex(this.#own, key) ?? -1)?.length ?? 0;
   }
 
-  /** The newest that waits for a place in the bucket that `key` left: it was seen last. */
+  /** Removes and returns the most recently seen replacement for the bucket of the key. */
   take(key: Key): EncodedContact | undefined {
     const bucket = bucketIndex(this.#own, key);
     if (bucket === undefined) return undefined;
@@ -53,7 +54,7 @@ export class ReplacementCache {
     return newest;
   }
 
-  /** A key in each bucket where somebody waits. */
+  /** One key for each bucket that has replacements. */
   keys(): readonly Key[] {
     return Array.from(this.#byBucket.values(), ([first]) => (first as EncodedContact).key);
   }

@@ -1,6 +1,6 @@
-// The nodes that this one knows, each proved by a session. `k-bucket` keeps the buckets (Maymounkov, Mazières 2002, §2.2 and 2.4): at most k
-// nodes that share the same number of first bits with the own key. A flat list beside it answers which nodes are closest to a key, exactly:
-// the distances of `k-bucket` are doubles, in which two keys can be equally far.
+// The routing table of verified nodes. `k-bucket` keeps the buckets (Maymounkov, Mazières 2002, §2.2, §2.4).
+// A flat list of the same entries answers queries for the closest nodes. `k-bucket` cannot do that exactly,
+// because it computes distances as doubles.
 
 import KBucket from 'k-bucket';
 import { ClosestList } from '../../base/id/closest-list.js';
@@ -14,44 +14,43 @@ import { isWithin, KindCounts, type Reach } from './reach.js';
 
 export interface TableEntry {
   readonly key: Key;
-  /** The key again, by the name that `k-bucket` wants. */
+  /** The same as `key`, under the name that `k-bucket` requires. */
   readonly id: Key;
-  /** Of the key. */
+  /** The first 32 bits of the key. */
   readonly prefix: number;
-  /** The index of its bucket. */
   readonly bucket: number;
   readonly contact: EncodedContact;
   /** When the node last answered. */
   verifiedAt: number;
-  /** Requests in a row that it has not answered. */
+  /** Consecutive unanswered requests. */
   failures: number;
-  /** When the last of them was noticed. */
+  /** The time of the last failure. */
   failedAt: number;
 }
 
 export interface RoutingTableOptions {
   readonly own: Key;
-  /** Entries in a bucket. */
+  /** The size of a full bucket. */
   readonly k: number;
-  /** Decides between the contact in the table and one that has just been proved. */
+  /** Decides between the contact in the table and a newly verified one. */
   readonly arbitrate: (incumbent: EncodedContact | undefined, candidate: EncodedContact) => EncodedContact;
-  /** Whether the contact has an address that this node can dial: only such are of use here. */
+  /** Whether the contact has an address that this node can dial. */
   readonly isDialable: (contact: EncodedContact) => boolean;
 }
 
 export interface ClosestOptions {
-  /** Also those that left a request unanswered. Default false. */
+  /** Includes entries that did not answer their last request. Default false. */
   readonly doubtful?: boolean;
-  /** Only those that a node with this reach can dial. Default all. */
+  /** Includes only entries that a node with this reach can dial. Default all. */
   readonly reach?: Reach | undefined;
 }
 
-/** `kept`: the arbiter preferred the contact in the table. `full`: the bucket has no place. */
+/** `kept`: the arbiter preferred the contact in the table. `full`: the bucket is full. */
 export type AddOutcome =
   | { readonly type: 'added' | 'updated' | 'touched' | 'own' | 'full' }
   | { readonly type: 'kept'; readonly incumbent: EncodedContact };
 
-/** What is used of `k-bucket`. Its published types want a clock in each entry, which only its own arbiter reads. */
+/** The part of `k-bucket` that we use. Its own types require a vector clock, which our arbiter ignores. */
 interface Buckets {
   add(entry: TableEntry): unknown;
   get(key: Key): TableEntry | null;
@@ -62,7 +61,7 @@ interface Buckets {
   on(event: 'ping', listener: () => void): unknown;
 }
 
-/** An entry that answers again within this time keeps its place in the order of its bucket: to move it costs more than all else. */
+/** An entry that answers again within this time is not moved to the end of its bucket. Moving is slow. */
 const REORDER_MS = 1_000;
 
 export class RoutingTable {
@@ -70,9 +69,9 @@ export class RoutingTable {
   readonly #arbitrate: RoutingTableOptions['arbitrate'];
   readonly #isDialable: RoutingTableOptions['isDialable'];
   readonly #kinds = new KindCounts();
-  // Bounded: k entries in each of at most 256 buckets, the one that answered longest ago first.
+  // At most k entries in each of 256 buckets, least recently seen first.
   readonly #buckets: Buckets;
-  // The entries of all buckets, in no order.
+  // The entries of all buckets, unordered.
   readonly #entries: TableEntry[] = [];
   #outcome: AddOutcome | undefined;
 
@@ -95,7 +94,7 @@ export class RoutingTable {
     return this.#entries.length;
   }
 
-  /** Adds, updates or freshens the entry of a node that has just proved itself. */
+  /** Adds or updates the entry of a node that has just been verified. */
   add(contact: EncodedContact, now: number): AddOutcome {
     const { key } = contact;
     const bucket = bucketIndex(this.#own, key);
@@ -114,11 +113,11 @@ export class RoutingTable {
       failures: 0,
       failedAt: 0,
     });
-    // Without an event the arbiter has kept the entry.
+    // `k-bucket` emits no event if the arbiter keeps the old entry.
     return this.#outcome ?? { type: 'kept', incumbent: incumbent as EncodedContact };
   }
 
-  /** The node has answered: its entry is fresh. */
+  /** Records an answer of the node. */
   touch(contact: EncodedContact, now: number): void {
     const entry = this.at(contact.key);
     if (!entry?.contact.equals(contact)) return;
@@ -132,7 +131,7 @@ export class RoutingTable {
     return this.at(keyOf(bytesOfContactId(id)));
   }
 
-  /** The same by the key, which costs no digest. */
+  /** Like `get`, but saves hashing the id. */
   at(key: Key): TableEntry | undefined {
     return this.#buckets.get(key) ?? undefined;
   }
@@ -158,7 +157,7 @@ export class RoutingTable {
     return closest.items;
   }
 
-  /** Whether so many entries are closer to a key than another one is. */
+  /** Whether at least `count` healthy entries are closer to `target` than the key `than`. */
   areCloser(count: number, target: Key, than: Key, reach?: Reach): boolean {
     if (this.size < count) return false;
     const filter = this.#filterOf(reach);
@@ -175,49 +174,48 @@ export class RoutingTable {
     return false;
   }
 
-  /** `undefined` where all entries are within the reach. */
+  /** `undefined` if all entries are within the reach, so that none needs to be tested. */
   #filterOf(reach: Reach | undefined): Reach | undefined {
     return reach === undefined || this.#kinds.areAllWithin(reach) ? undefined : reach;
   }
 
-  /** Whether there are entries outside a reach. */
+  /** Whether any entry is outside the reach. */
   isBeyond(reach: Reach): boolean {
     return !this.#kinds.areAllWithin(reach);
   }
 
-  /** The bucket of the last of the `count` entries closest to our own key, or of the furthest entry. */
+  /** The bucket of the furthest among our `count` closest neighbours. */
   bucketOfNearest(count: number): number | undefined {
     return this.closest(this.#own, count, { doubtful: true }).at(-1)?.bucket;
   }
 
-  /** Entries in a bucket. */
   sizeOf(bucket: number): number {
     let size = 0;
     for (const entry of this.#entries) if (entry.bucket === bucket) size++;
     return size;
   }
 
-  /** The entries of a bucket, the one that answered longest ago first. */
+  /** The entries of a bucket, least recently seen first. */
   entriesOf(bucket: number): readonly TableEntry[] {
     return [...this.#buckets.toIterable()].filter((entry) => entry.bucket === bucket);
   }
 
-  /** In no order. Not a copy: the table must not change meanwhile. */
+  /** Unordered. The table must not change during the iteration. */
   entries(): Iterable<TableEntry> {
     return this.#entries.values();
   }
 
-  /** The entry that stands, of one in the table and one with the contact that the node has just proved. */
+  /** The arbiter for `k-bucket`: chooses between an entry and a newly verified one of the same node. */
   #decide(incumbent: TableEntry, candidate: TableEntry): TableEntry {
     if (incumbent === candidate) return incumbent;
     const [stored, latest] = [incumbent.contact, candidate.contact];
     if (stored.equals(latest)) return { ...candidate, contact: stored };
-    // At one address the node speaks for itself, and its latest word stands. Of two addresses the arbiter chooses.
+    // At the same address, the node's latest contact wins. Between two addresses, the arbiter chooses.
     const winner = haveSameAddresses(stored, latest) ? latest : this.#arbitrate(stored, latest);
     return winner === stored ? incumbent : { ...candidate, contact: this.#dialable(winner, latest) };
   }
 
-  /** A merged contact that cannot be dialled is good data about a set, and no node: the one that has proved itself stays. */
+  /** The arbiter may return a merge without a dialable address. The verified contact is used then. */
   #dialable(winner: EncodedContact, proved: EncodedContact): EncodedContact {
     return this.#isDialable(winner) ? winner : proved;
   }

@@ -1,5 +1,5 @@
-// The nodes that this one knows: the table, the nodes that wait for a place in it, hints beyond it, and nodes that have failed. `node-checks.ts`
-// asks whether they are there, `bucket-bucketRefresh.ts` looks for more.
+// The nodes that this one knows: the routing table, the replacement cache, the hints and the quarantine.
+// `node-checks.ts` tests their liveness, and `bucket-refresh.ts` looks for more nodes.
 
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { equalBytes } from '../../base/id/bytes.js';
@@ -27,16 +27,16 @@ import { checkIntervalMs, nextToCheck, TICK_MS } from './schedule.js';
 
 /** How many nodes a walk asks first. A hint must be closer than the last of them. */
 const FIRST_ASKED = 3;
-/** Failures in a row that cost an entry its place. */
+/** An entry is removed after this many consecutive failures. */
 const MAX_FAILURES = 2;
-/** How many newcomers should wait at a full bucket. */
+/** Nodes that dial us are verified until a full bucket has this many replacements. */
 const REPLACEMENTS_WANTED = 2;
-/** A bucket with fewer entries gets new ones at once. Others can wait. */
+/** A bucket with fewer entries verifies a newcomer at once. A fuller one waits for the next tick. */
 const FEW_ENTRIES = 4;
-/** A node that answered within this time is not asked again. */
+/** A node that has answered within this time is not checked again. */
 const FRESH_MS = 60_000;
 
-/** How long after the failure of a node holders may be cut off from each other, and have different contacts. */
+/** For this long after a node fails, holders may be cut off from each other and have different contacts. */
 const CALM_MS = 300_000;
 
 export class Routing implements CheckedTable {
@@ -77,7 +77,7 @@ export class Routing implements CheckedTable {
     return this.#table.size;
   }
 
-  /** Whether no node has failed for some minutes. */
+  /** Whether no node has failed within CALM_MS. */
   get isCalm(): boolean {
     return this.#parts.runtime.now() - this.#failedAt >= CALM_MS;
   }
@@ -87,20 +87,20 @@ export class Routing implements CheckedTable {
     return this.#networkSize.size;
   }
 
-  /** A node has answered at these addresses of its contact. Other nodes that were known there are forgotten. */
+  /** Adds a node that has answered at these addresses, and forgets other nodes that were known there. */
   addAt(contact: EncodedContact, addresses: readonly TransportInfo[]): void {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     for (const address of addresses) this.#claimAddress(contact, address);
     this.add(contact);
   }
 
-  /** The node has proved its id, and has answered at an address of its contact. `contact`: as the node itself gives it. */
+  /** Adds a node that has proved its id and answered at its address. `contact` comes from the node itself. */
   add(contact: EncodedContact): void {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
     const outcome = this.#table.add(contact, this.#parts.runtime.now());
     if (outcome.type === 'added') this.#parts.events.onAdded(contact);
-    // An entry that lives is never evicted: the newcomer waits until the upkeep finds one dead.
+    // A live entry is never evicted. The newcomer waits until a check finds a dead one.
     if (outcome.type === 'full') {
       this.#replacements.add(contact);
       this.#hints.answered(contact, this.#parts.runtime.now());
@@ -114,23 +114,22 @@ export class Routing implements CheckedTable {
   }
 
   /**
-   * A contact was named by its own node or by the application. Asks the node at that address before it enters the table. Nodes that answered a
-   * moment ago, or wait for a place, are not asked: they may dial this node to verify it, and two nodes would dial each other without end.
-   * `isAtAsker`: the contact names the host that has dialled this node.
+   * Checks the contact's address, and adds the node if it answers. Skips fresh entries and waiting
+   * replacements: two nodes would otherwise verify each other forever. See `Verifier.add` for `isAtAsker`.
    */
   verify(contact: EncodedContact, isAtAsker = false): void {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     const isKnown = this.known(contact)?.equals(contact) && this.#isFresh(contact);
     const hasToWait = !this.#hasRoomFor(contact.key) && this.#replacements.has(contact);
-    // While it is being asked, it may dial this node for the same reason.
+    // The node may dial back to verify us while our own check is pending.
     if (!isKnown && !hasToWait && !this.#checks.isClaimPending(contact))
       this.#checks.addClaim(contact, isAtAsker);
   }
 
   /**
-   * A node has dialled this one. Asks it at its address if it could be of use in the table: it is no healthy entry yet, and its bucket has room
-   * or too few nodes that wait. If the bucket has room but some entries already, the node is asked at a later tick: joining nodes are busy,
-   * and visitors are gone by then. `isAtAsker`: as for `verify`. `isBeingAsked`: this node already waits for its answer.
+   * Handles a node that has dialled us. Verifies it if its entry needs an update, its bucket has room, or too
+   * few replacements wait. A bucket that has some entries defers the check to a later tick: joining nodes are
+   * busy, and short-lived ones are gone by then. `isBeingAsked`: we already wait for the node's answer.
    */
   called(contact: EncodedContact, isAtAsker: boolean, isBeingAsked = false): void {
     const bucket = bucketIndex(this.#parts.own, contact.key);
@@ -147,15 +146,12 @@ export class Routing implements CheckedTable {
     if (isWanted) this.verify(contact, isAtAsker);
   }
 
-  /**
-   * Asks a node at its address, whether it is known or not. Resolves to the fault where it does not answer there. `undefined` when there
-   * is too much to do. `isAtAsker`: as for `verify`.
-   */
+  /** Checks the contact's address even if the node is known; see `NodeChecks.addClaim`. */
   askAtAddress(contact: EncodedContact, isAtAsker: boolean): Promise<unknown> | undefined {
     return this.#isClosed ? undefined : this.#checks.addClaim(contact, isAtAsker);
   }
 
-  /** Resolves once the nodes that are being verified now have answered, or have not. */
+  /** Resolves when the address checks that are pending now have ended. */
   settled(): Promise<void> {
     return this.#checks.settled();
   }
@@ -164,7 +160,7 @@ export class Routing implements CheckedTable {
     return this.#table.get(id)?.contact;
   }
 
-  /** The entry of the contact's node. Faster than `get`, since the contact remembers its key. */
+  /** Like `get`, but faster, because the contact has its key already. */
   known({ key }: EncodedContact): EncodedContact | undefined {
     return this.#table.at(key)?.contact;
   }
@@ -175,7 +171,7 @@ export class Routing implements CheckedTable {
     return known !== undefined && !haveSameAddresses(known, contact);
   }
 
-  /** An asked node has named these contacts. They become hints, from which later walks may start. */
+  /** Stores the contacts of a reply as hints. */
   heard(contacts: readonly EncodedContact[], { key: referrer }: EncodedContact): void {
     const { own, runtime, hintBytes } = this.#parts;
     if (hintBytes === 0 || this.#isClosed) return;
@@ -185,14 +181,14 @@ export class Routing implements CheckedTable {
         this.#hints.heard(contact, referrer, now);
   }
 
-  /** A node has answered a request. */
+  /** Records that a node has answered a request. */
   answered(contact: EncodedContact): void {
     if (!this.#isClosed) this.#table.touch(contact, this.#parts.runtime.now());
   }
 
   /**
-   * A node did not answer. `asked`: the contact that was dialled. The entry counts the failure only if it has the same address. `askedAt`:
-   * requests that were in flight together count as one failure.
+   * Records that a node did not answer at the address in `asked`. Its entry counts the failure only if it has
+   * the same address. Requests that were in flight together count once, which `askedAt` shows.
    */
   failed(
     id: ContactId,
@@ -216,24 +212,24 @@ export class Routing implements CheckedTable {
     }
   }
 
-  /** After a dead entry, checks the oldest one of the same bucket if nodes wait for a place there. */
+  /** After a removal, checks the bucket's least recently seen entry if more replacements are waiting. */
   #checkOldest({ key, bucket }: TableEntry): void {
     const [oldest] = this.#replacements.countAt(key) > 0 ? this.#table.entriesOf(bucket) : [];
     if (oldest !== undefined && !this.#isFresh(oldest.contact)) this.#checks.add(oldest.contact);
   }
 
-  /** This node may not, or cannot, dial the contact. It is not named to others, and does not count as failed. */
+  /** Removes a contact that this node may not or cannot dial. This does not count as a failure. */
   denied(contact: EncodedContact): void {
     this.#hints.forget(contact.key);
     if (this.known(contact)?.equals(contact)) this.remove(contact.id);
   }
 
-  /** Whether the node was the last to answer at the address, an hour ago or less. */
+  /** Whether the node was the last to answer at the address, within the last hour. */
   hasAnsweredAt(address: TransportInfo, contact: EncodedContact): boolean {
     return this.#owners.isAt(addressKey(address), contact, this.#parts.runtime.now());
   }
 
-  /** Removes the node from the table. A node that waits for the place is asked next. */
+  /** Removes the node from the table and checks a replacement. */
   remove(id: ContactId): void {
     const entry = this.#table.get(id);
     if (entry === undefined) return;
@@ -242,39 +238,39 @@ export class Routing implements CheckedTable {
     this.#promote(entry.key);
   }
 
-  /** The node has said goodbye. It is no longer named to others; an entry of the same id at another address stays. */
+  /** Removes a node that has said goodbye. An entry of the same id at another address stays. */
   left(contact: EncodedContact): void {
     if (this.#isClosed) return;
     const { id, key } = contact;
     this.#checks.drop(contact);
     if (this.isElsewhere(contact)) return;
-    // Requests that ended with the session have counted as a failure, whose quarantine is shorter.
+    // Requests that ended with the session may have started a shorter quarantine. Replace it.
     this.#quarantine.clear(id);
     this.#quarantine.strike(id, this.#parts.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
     this.#bucketRefresh.forget(contact);
     this.#replacements.remove(contact);
     this.remove(id);
-    // With so few left, the next to go could be the last. Checks of neighbours bring others.
+    // The table is nearly empty. Checking the remaining neighbours brings new nodes.
     if (this.size < FEW_ENTRIES)
       for (const entry of this.closest(this.#parts.own, FEW_ENTRIES)) this.#checks.add(entry);
     this.#parts.events.onReplaced(contact);
   }
 
-  /** Asks an entry whether it is still there. */
+  /** Queues a liveness check if the node is in the table. */
   doubt(contact: EncodedContact): void {
     const known = this.known(contact);
     if (!this.#isClosed && known !== undefined) this.#checks.add(known);
   }
 
-  /** The application says that the contact does not work. */
+  /** Removes and quarantines a node that the application has reported as unreachable. */
   unreachable(id: ContactId): void {
     this.#hints.forget(keyOf(bytesOfContactId(id)));
     this.#quarantine.strike(id, this.#parts.runtime.now(), this.get(id));
     this.remove(id);
   }
 
-  /** Whether a node failed a short while ago. `contact`: only failures at its address; the node may answer at another one. */
+  /** With `contact`, only a failure of exactly that contact counts. */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
     const now = this.#parts.runtime.now();
     return contact === undefined
@@ -282,26 +278,23 @@ export class Routing implements CheckedTable {
       : this.#quarantine.holdsContact(contact, now);
   }
 
-  /**
-   * Whether k nodes are known that are closer to the key than this one, and will hold its contacts. `reach`: counts only nodes that the
-   * announcing node can dial.
-   */
+  /** Whether k known nodes are closer to the key than this one. `reach` is that of the announcing node. */
   isTooFarToHold(key: Key, reach?: Reach): boolean {
     const { own, k } = this.#parts;
     return this.#table.areCloser(k, key, own, reach);
   }
 
-  /** The verified nodes closest to a key, closest first, as other nodes are told them. `reach`: only nodes within it. */
+  /** The healthy entries closest to a key, closest first. Replies to other nodes use this list. */
   closest(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     return this.#table.closest(target, count, { reach }).map(({ contact }) => contact);
   }
 
-  /** Whether nodes are known that a node with the reach cannot dial. */
+  /** Whether the table has nodes outside the reach. */
   isBeyond(reach: Reach): boolean {
     return this.#table.isBeyond(reach);
   }
 
-  /** The nodes from which a walk starts: `closest` and a few hints. Entries that have failed, if there are no others. */
+  /** The start nodes of a lookup: `closest` plus a few hints. Falls back to entries that have failed. */
   start(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     const verified = this.closest(target, count, reach);
     if (verified.length === 0)
@@ -310,7 +303,7 @@ export class Routing implements CheckedTable {
     return hints.length === 0 ? verified : closestOf(target, [...hints, ...verified], count + hints.length);
   }
 
-  /** Only hints closer than the nodes that a walk asks first anyway: those nodes have answered, and a hint may be wrong. */
+  /** A hint may be wrong, so it is used only if it is closer than the entries that a lookup asks first. */
   #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#parts.runtime.now();
     const bar = verified[FIRST_ASKED - 1]?.key;
@@ -320,17 +313,17 @@ export class Routing implements CheckedTable {
       .filter((contact) => reach === undefined || isWithin(reach, contact));
   }
 
-  /** A lookup has walked towards `target`: its bucket is fresh. */
+  /** Marks the bucket of `target` as fresh. */
   lookedUp(target: Key): void {
     this.#bucketRefresh.lookedUp(target);
   }
 
-  /** This node reaches the network again: walks home and fills its buckets anew. */
+  /** Called when this node joins or rejoins the network. Refreshes all buckets. */
   joined(): Promise<void> {
     return this.#bucketRefresh.joined(this.#quarantine.lastUntil(this.#parts.runtime.now()));
   }
 
-  /** Walks home and fills buckets, as far as that is due. */
+  /** Runs the self-lookup and the bucket refresh, if they are due. */
   refresh(): Promise<void> {
     return this.#bucketRefresh.refresh();
   }
@@ -339,7 +332,7 @@ export class Routing implements CheckedTable {
     return this.#bucketRefresh.health();
   }
 
-  /** Whether a contact that another node has named may be asked: it is no entry, and did not fail lately. */
+  /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
   isCandidate(contact: EncodedContact): boolean {
     return (
       this.#table.at(contact.key) === undefined &&
@@ -348,13 +341,12 @@ export class Routing implements CheckedTable {
     );
   }
 
-  /** A node did not answer at the address that was named for it. `wasAsked`: false where this node did not get to ask. */
+  /** Records a failed address check. `wasAsked` is false if the request was never sent. */
   claimFailed(contact: EncodedContact, wasAsked: boolean): void {
     if (wasAsked) this.#quarantine.strike(contact.id, this.#parts.runtime.now(), contact);
     this.#promote(contact.key);
   }
 
-  /** How much each collection holds. */
   sizes() {
     return {
       table: this.#table.size,
@@ -366,7 +358,7 @@ export class Routing implements CheckedTable {
     };
   }
 
-  /** The most hints that `hintBytes` has room for. */
+  /** The number of hints that fit into `hintBytes`. */
   get maxHints(): number {
     return this.#hints.maxSize;
   }
@@ -388,7 +380,7 @@ export class Routing implements CheckedTable {
     const former = this.#owners.answered(key, contact, this.#parts.runtime.now());
     if (former === undefined) return;
     const entry = this.#table.at(former.key)?.contact ?? former;
-    // The former node has moved, and the table has its new address.
+    // The previous owner has moved, and the table already has its new address.
     if (!addressesOf(entry).some((other) => addressKey(other) === key)) return;
     this.#hints.forget(former.key);
     this.#replacements.remove(former);
@@ -396,13 +388,13 @@ export class Routing implements CheckedTable {
     this.#parts.events.onReplaced(former, contact);
   }
 
-  /** Whether the node answered a moment ago. Without this, a crowd that joins through this node would have it asked without end. */
+  /** Whether the node has just answered. This saves repeated checks while many nodes join at once. */
   #isFresh({ key }: EncodedContact): boolean {
     const entry = this.#table.at(key);
     return entry !== undefined && entry.verifiedAt > this.#parts.runtime.now() - FRESH_MS;
   }
 
-  /** If the bucket of `key` has room, checks the newest node that waits for it. */
+  /** If the bucket of `key` has room, checks its newest replacement. */
   #promote(key: Key): void {
     const bucket = bucketIndex(this.#parts.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
@@ -416,7 +408,7 @@ export class Routing implements CheckedTable {
     return bucket !== undefined && this.#table.sizeOf(bucket) < this.#parts.k;
   }
 
-  /** Once a minute: refreshes the buckets, and checks waiting nodes for which there is room. */
+  /** Once a minute: refreshes the buckets and promotes replacements. */
   #scheduleTick(): Alarm {
     return this.#parts.alarms.after(jittered(this.#parts.runtime, TICK_MS, 0.2), () => {
       this.#tick = this.#isClosed ? undefined : this.#scheduleTick();
@@ -426,7 +418,7 @@ export class Routing implements CheckedTable {
     });
   }
 
-  /** Checks the entries one after the other, spread evenly over time. */
+  /** Checks the entries one by one, spread evenly over time. */
   #scheduleCheck(): Alarm {
     const { alarms, runtime } = this.#parts;
     return alarms.after(jittered(runtime, checkIntervalMs(this.size), 0.2), () => {

@@ -1,5 +1,4 @@
-// Checks contacts by asking them: newcomers at their own address, doubtful entries, contacts that the application names. The queue
-// and its rate are bounded, so that no peer can use the node as a port scanner.
+// A queue of contacts to check. Its size and rate are limited, so that no peer can use us as a port scanner.
 
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
@@ -10,16 +9,16 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 export interface VerifierParts {
   readonly now: () => number;
   readonly alarms: Alarms;
-  /** Most checks under way: each may hold a dial for as long as one takes. */
+  /** The maximum number of parallel checks. Each may occupy a dial until it times out. */
   readonly atOnce: number;
-  /** Asks the contact whether it is there. Resolves either way. */
+  /** Does not reject. */
   readonly check: (contact: EncodedContact) => Promise<unknown>;
 }
 
 interface Check {
   readonly key: string;
   readonly contact: EncodedContact;
-  /** The check leads to the host that it was asked from: no third host is scanned, and no rate is needed. */
+  /** The contact names the host that has dialled us. No third party is probed, so no rate limit applies. */
   readonly isAtAsker: boolean;
   readonly done: Promise<unknown>;
   readonly end: (outcome?: unknown) => void;
@@ -27,7 +26,7 @@ interface Check {
 
 export class Verifier {
   readonly #parts: VerifierParts;
-  // Bounded by limits.verifications: what comes later is not checked.
+  // Bounded by limits.verifications. Further contacts are not checked.
   readonly #queue = new LazyMap<string, Check>();
   // Bounded by `atOnce`.
   readonly #inFlight = new Set<Check>();
@@ -40,12 +39,12 @@ export class Verifier {
     this.#filledAt = parts.now();
   }
 
-  /** How many wait. */
+  /** The number of queued checks. */
   get size(): number {
     return this.#queue.size;
   }
 
-  /** The check of the contact that waits or is under way; see `add`. */
+  /** The result of the contact's queued or running check, if there is one. */
   pending(contact: EncodedContact): Promise<unknown> | undefined {
     const key = keyOf(contact);
     const check = this.#queue.get(key) ?? [...this.#inFlight].find((other) => other.key === key);
@@ -53,8 +52,8 @@ export class Verifier {
   }
 
   /**
-   * Checks the contact soon. The promise resolves to the outcome of the check, or when the verifier is closed. `undefined` when the
-   * queue is full. `isAtAsker`: the host in the contact is the one that dialled this node.
+   * Queues a check. The promise resolves with its outcome, or when the verifier closes. Returns `undefined`
+   * if the queue is full. `isAtAsker`: the contact names the host that has dialled us.
    */
   add(contact: EncodedContact, isAtAsker = false): Promise<unknown> | undefined {
     const key = keyOf(contact);
@@ -70,14 +69,14 @@ export class Verifier {
     return done;
   }
 
-  /** A check of the contact that has not begun is not made. */
+  /** Cancels the contact's queued check. */
   drop(contact: EncodedContact): void {
     const key = keyOf(contact);
     this.#queue.get(key)?.end();
     this.#queue.delete(key);
   }
 
-  /** Resolves when nothing waits or is under way that is there now. */
+  /** Resolves when the checks that are queued or running now have ended. */
   async settled(): Promise<void> {
     await Promise.all([...this.#queue.values(), ...this.#inFlight].map(({ done }) => done));
   }
