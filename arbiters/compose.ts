@@ -1,4 +1,4 @@
-// Fields that merge by themselves, each by its own rule, and an arbiter for the rest of the contact.
+// An arbiter that merges some fields by their own rules and leaves the rest to another arbiter.
 
 import {
   type Arbiter,
@@ -17,25 +17,25 @@ import {
 } from '../src/plugin.js';
 import { obstacle, type Path, parsePath, put, read, remove } from './lib/field-path.js';
 
-/** How one field of a contact merges. Lawful: pure, idempotent, commutative and associative, as an arbiter must be. */
+/** Merges one field. Like an arbiter, it must be pure, idempotent, commutative and associative. */
 export interface FieldRule {
-  /** The most bytes of JSON that `merge` returns; kept free in every contact, so that each merge fits. */
+  /** The largest JSON size that `merge` returns. Every contact reserves it, so that each merge fits. */
   readonly maxBytes: number;
   /**
-   * Merges two values of the field, each a JSON value or undefined, which is one side without the field and adds nothing.
-   * Returns a JSON value, or undefined for no field. A lone value comes twice.
+   * Merges two JSON values. `undefined` means that a side lacks the field, and as a result it removes the
+   * field. If there is only one contact, its value is passed as both arguments.
    */
   merge(incumbent: unknown, candidate: unknown): unknown;
-  /** Why a value cannot be registered; asked for values other than undefined. Default: every value can. */
+  /** Refuses a value at registration. It is not called for `undefined`. Default: accepts every value. */
   check?(value: unknown): Refusal | undefined;
 }
 
 export interface ComposeOptions {
-  /** Decides about the contact without the fields: which version of it, transport included, stands. */
+  /** The arbiter for the contact without the fields, including its transport. */
   readonly rest: Arbiter;
   /**
-   * Dotted path in the contact → rule: `{ 'data.workerNodes': union() }`. No path is `id` or lies within another. A key that
-   * has a dot itself cannot be named.
+   * The rules by dotted path: `{ 'data.workerNodes': union() }`. A path must not be `id` or lie within
+   * another path. Keys that contain a dot cannot be named.
    */
   readonly fields: Readonly<Record<string, FieldRule>>;
 }
@@ -46,30 +46,29 @@ interface Part {
   readonly rule: FieldRule;
 }
 
-/** A contact, and what `rest` sees of it. */
+/** A contact that can carry the fields, and its `bare` form without them. */
 interface Carrier {
   readonly contact: Contact;
   readonly bare: Contact;
 }
 
-/** Left for the rest of a contact at the least: the longest id takes 340 characters of JSON. */
+/** The least room for the rest of a contact. The longest id takes 340 characters of JSON. */
 const REST_BYTES = 512;
 
 /**
- * One rule for each field: the result is what `rest` makes of the contacts without their fields, with each field merged by
- * its rule. Lawful when the parts are, `rest` included.
+ * Merges each field by its rule, and lets `rest` decide the remainder of the contact. The result obeys the
+ * arbiter laws if `rest` and all rules do. Empty objects on the path to a field (`data: {}`) are removed.
  *
- * Some contacts cannot carry the fields, since a merge could be too long: those whose `data` is no object, and those that have more
- * beside the fields than 3,072 bytes less `maxBytes` of every rule. Such a contact loses, whole, against any that can carry them,
- * also with a later clock. Between two such contacts `rest` decides, so that entities without any of the fields may have any `data`.
- * An object on the way to a field that holds nothing (`data: {}`) is left out.
+ * A contact cannot carry the fields if its `data` is not an object, or if its remainder exceeds 3,072 bytes
+ * minus the `maxBytes` of all rules. Such a contact loses against any contact that can carry them, even with
+ * a later clock. Between two such contacts `rest` decides, so entities without the fields may have any
+ * `data`.
  *
- * `arbiterDefaults` are those of `rest`. @throws DisgoverError what `rest` throws, and what a rule's `check` refuses. For a contact
- * that cannot carry the fields `ERR_BAD_CONTACT` or `ERR_CONTACT_TOO_LARGE`, when it has one of them, or when the known version of
- * its id would win.
- *
- * `compose` itself throws `ERR_BAD_OPTION` for what is no arbiter or no rule, for paths as above, and for rules whose `maxBytes` are
- * more than 2,560 together.
+ * `arbiterDefaults` calls that of `rest`, and throws what a rule's `check` refuses. If the contact cannot
+ * carry the fields but has one, or would lose to the known version, it throws `ERR_BAD_CONTACT` or
+ * `ERR_CONTACT_TOO_LARGE`.
+ * @throws DisgoverError `ERR_BAD_OPTION` for an invalid arbiter, rule or path, or if the `maxBytes` add up to
+ * more than 2,560.
  */
 export function compose(options: ComposeOptions): Arbiter {
   checkOptionNames('compose', options, ['rest', 'fields']);
@@ -90,7 +89,7 @@ export function compose(options: ComposeOptions): Arbiter {
       if (inTheWay === undefined) continue;
       return new Refusal('BAD_CONTACT', `${name}: expected an object on the way, got ${typeName(inTheWay)}`);
     }
-    // Normal before it is measured: what `rest` drops must not decide whether the rest fits.
+    // Let `rest` normalise the contact first, so that fields that it drops do not count towards the size.
     const bare = rest.arbiter(
       undefined,
       parts.reduce((left, { path }) => remove(left, path) as Contact, contact),
@@ -130,7 +129,7 @@ export function compose(options: ComposeOptions): Arbiter {
     arbiter: description === undefined ? arbiter : described(arbiter, description),
     arbiterDefaults(contact, context) {
       const filled = rest.arbiterDefaults(contact, context);
-      // First of all what is no JSON, so that the rules see none of it and the message says where it is.
+      // Refuse invalid JSON first, so that the rules never see it and the message gives its path.
       canonicalText(filled);
       for (const { name, path, rule } of parts) {
         const value = read(filled, path);
@@ -148,7 +147,7 @@ export function compose(options: ComposeOptions): Arbiter {
   };
 }
 
-/** Undefined where a part is the application's own: nothing is known of what that does. */
+/** `undefined` if `rest` or a rule has no description. */
 function describe(rest: Arbiter, parts: readonly Part[]): string | undefined {
   const ofRest = descriptionOf(rest.arbiter);
   const rules = parts.map(({ name, rule }) => [name, descriptionOf(rule.merge)] as const).sort();
@@ -156,7 +155,7 @@ function describe(rest: Arbiter, parts: readonly Part[]): string | undefined {
   return `compose ${ofRest}, ${rules.map(([name, rule]) => `${name}: ${rule}`).join(', ')}`;
 }
 
-/** Were one field within another, their order would matter. */
+/** If one field lay within another, the order of the rules would matter. */
 function checkApart(parts: readonly Part[]): void {
   for (const outer of parts) {
     const inner = parts.find(({ name }) => name.startsWith(`${outer.name}.`));
@@ -181,7 +180,7 @@ function badOption(detail: string): DisgoverError {
   return new DisgoverError('BAD_OPTION', `compose: ${detail}`);
 }
 
-/** What a rule has returned. An async rule is a mistake whose rejection must not end the process. */
+/** Refuses the result of an async rule, and keeps its rejection from ending the process. */
 function atOnce<Value>(name: string, value: Value): Value {
   if (!(value instanceof Promise)) return value;
   value.catch(() => {});

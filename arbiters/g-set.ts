@@ -1,4 +1,4 @@
-// A set in a contact: what several nodes add under one id is found together.
+// A set in a contact. Several nodes add members under one id, and a find returns all of them.
 
 import {
   type Contact,
@@ -17,22 +17,26 @@ import { boundsOf, type UnionOptions } from './lib/union-options.js';
 import { union } from './union.js';
 
 export interface GSetOptions extends UnionOptions {
-  /** Where the set is in `data`: `'workerNodes'`, or dotted, `'pool.workers'`. */
+  /** The path of the set within `data`: `'workerNodes'` or `'pool.workers'`. */
   readonly path: string;
   /**
-   * Whether members end with their host: what each host has registered leaves the set when the host unregisters it, registers other members
-   * in its place, or has not renewed it in its `ttlMs` (`register`). Default false: the set only grows, until no host announces it.
+   * Whether members expire with their host. A host's members leave the set when the host unregisters or
+   * replaces them, or does not renew them within `ttlMs`. Default false: the set only grows, until no host
+   * announces it.
    */
   readonly leases?: boolean;
 }
 
 /**
- * A set at `path` in `data` to which several hosts add, merged by `union`, which says what a set may be and what it keeps when it is full;
- * the rest of the contact, transport included, by `vectorClock`. By itself it is a grow-only set (G-Set, Shapiro et al. 2011, §3.3.1);
- * with `leases` a host's members end. Read one without `leases` with `find(id, { agree: n })`, so that the sets of several holders are merged.
+ * A set at `path` in `data` to which several hosts add members. `union` merges the set and defines its format
+ * and limits. `vectorClock` decides the rest of the contact, including its transport.
  *
- * `arbiterDefaults` are those of `vectorClock`. @throws DisgoverError those of `vectorClock`, of `union` and of `compose`, for a
- * set that is too long and for a contact that is too long beside its set. `gSet` itself throws `ERR_BAD_OPTION`.
+ * Without `leases` it is a grow-only set (G-Set, Shapiro et al. 2011, §3.3.1). Read such a set with
+ * `find(id, { agree: n })`, which merges the sets of several holders.
+ *
+ * `arbiterDefaults` is that of `vectorClock`. It also throws the errors of `union` and `compose` if the set
+ * or the rest of the contact is too large.
+ * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function gSet(options: GSetOptions): SharedArbiter {
   checkOptionNames('gSet', options, ['path', 'leases', 'maxEntries', 'maxBytes']);
@@ -55,7 +59,7 @@ export function gSet(options: GSetOptions): SharedArbiter {
   };
 }
 
-/** Paths of `compose` begin at the contact, this one within `data`: a set that is found by the other rule would never merge. */
+/** Catches a path that starts with `data.`, as paths of `compose` do. Such a set would never be merged. */
 function checkPlace(contact: Contact, path: string): void {
   if (!path.startsWith('data.') || read(contact, ['data', ...path.split('.')]) !== undefined) return;
   if (read(contact, path.split('.')) === undefined) return;

@@ -1,4 +1,4 @@
-// The contact that was written last wins whole, by the timestamp that its writer gave it.
+// Last write wins, by the timestamp that the writer put into the contact.
 
 import {
   type Arbiter,
@@ -12,20 +12,19 @@ import {
 } from '../src/plugin.js';
 
 /**
- * Keeps the contact with the greater `timestamp`, whole, transport included. Equal timestamps: the larger canonical bytes
- * (RFC 8785) of `{ id, data }`, then of the whole contact. An invalid timestamp counts as 0 and is dropped.
+ * Keeps the whole contact with the greater `timestamp`, including its transport. If the timestamps are equal,
+ * the larger canonical JSON (RFC 8785) wins: first of `{ id, data }`, then of the whole contact. An invalid
+ * timestamp counts as 0 and is removed.
  *
- * The timestamp is a hybrid logical clock (Kulkarni et al. 2014, §3) in one integer from 0 to 2^53 - 1: milliseconds since the
- * Unix epoch × 1,000, plus a logical counter; it lasts until the year 2255. A counter that passes 999 carries into the
- * milliseconds, which keeps the order.
+ * The timestamp is a hybrid logical clock (Kulkarni et al. 2014, §3) in one safe integer: milliseconds since
+ * the Unix epoch × 1,000, plus a counter that carries into the milliseconds. It lasts until the year 2255.
  *
- * `arbiterDefaults` stamps a contact that has none: by the clock, or right after the version that the node knows of, whichever
- * is later, so that an update wins even where this node's clock is behind. Timestamps are never compared with the present:
- * nodes would disagree for as long as their clocks do. A timestamp far in the future therefore wins
- * until it is overwritten; where writers are not trusted, refuse it before it is merged.
+ * `arbiterDefaults` stamps a contact that has no timestamp. It takes the later of the wall clock and the
+ * successor of the known version, so an update wins even if this node's clock is behind.
  *
- * @throws DisgoverError `ERR_BAD_CLOCK` for a given timestamp that is none; `ERR_CLOCK_EXHAUSTED` when the known version has
- * the last one.
+ * The arbiter never compares a timestamp with the present, because nodes' clocks differ. A timestamp far in
+ * the future therefore wins until it is overwritten. If writers are untrusted, refuse it before the merge.
+ * @throws DisgoverError `ERR_BAD_CLOCK` for an invalid timestamp; `ERR_CLOCK_EXHAUSTED` after the last one.
  */
 export function lastWriteWins(): Arbiter {
   return {

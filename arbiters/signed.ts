@@ -1,4 +1,4 @@
-// Contacts that their owners sign: nobody else can change, move, withdraw or bring back what was registered under a key.
+// Signed contacts. Only the owner of a key can change, move, withdraw or restore what it has registered.
 
 import {
   type AdmissionContext,
@@ -34,48 +34,52 @@ import {
 import { SignatureChecks } from './lib/signature-checks.js';
 
 export interface SignedOptions {
-  /** Which of two contacts of one owner with the same `seq` stands, and what is filled in beside the signature. Default `vectorClock()`. */
+  /**
+   * Breaks ties between contacts with the same owner and `seq`, and adds its fields. Default `vectorClock()`.
+   */
   readonly inner?: Arbiter;
-  /** The key pair that signs registrations. Default the node's own. A node's own contact is signed by the node in any case. */
+  /**
+   * The key pair that signs registrations. Default: the node's, which always signs the node's own contact.
+   */
   readonly identity?: Identity;
 }
 
-/** The greatest `seq` that was seen, and when it was last heard of from its owner or a holder. */
+/** The greatest `seq` seen, and when it last came from its owner or a holder. */
 interface Newest {
   readonly seq: number;
   readonly at: number;
 }
 
-/** For `"withdrawn":true,` in the withdrawal of a contact, and a longer `seq`. */
+/** Room for `"withdrawn":true,` and a longer `seq` in the contact's withdrawal. */
 const WITHDRAWAL_BYTES = 20;
 
 /**
- * Signs what is registered, and lets in from elsewhere only what its owner has signed. **One instance serves one node**: it
- * remembers what it has seen.
+ * Signs registrations, and accepts remote contacts only with their owner's signature. **Create one instance
+ * per node**: it remembers the versions that it has seen.
  *
- * `arbiterDefaults` are those of `inner`, and add `seq`, `key` (the public key) and `signature` (Ed25519 over everything else).
- * `seq` is the time in milliseconds, or one more than that of the known version of the same key where that is greater. A contact
- * that the node itself has signed stays as it is, unless a newer version is known. A withdrawal has `withdrawn: true`, no `data`,
- * and a `seq` of one more than the version that it ends, so that it ends no later one.
- * @throws DisgoverError what those of `inner` throw; `ERR_BAD_OPTION` when a second node uses it; `ERR_KEY_REQUIRED` where there
- * is no key; `ERR_ID_KEY_MISMATCH` for an id of 20 bytes that is not the id of the key; `ERR_CLOCK_EXHAUSTED`;
- * `ERR_CONTACT_TOO_LARGE` where its withdrawal would be.
+ * `arbiterDefaults` calls that of `inner`, and adds `seq`, the public `key` and an Ed25519 `signature` over
+ * the rest. `seq` is the time in milliseconds, but at least the known version's `seq` plus one. A contact
+ * that is already signed with the key stays unchanged, unless a newer version is known. A withdrawal has
+ * `withdrawn: true`, no `data`, and the next `seq`, so it cannot end a later version. Besides the errors of
+ * `inner` and `ERR_CLOCK_EXHAUSTED`, it throws:
+ * - `ERR_BAD_OPTION` if a second node uses the instance;
+ * - `ERR_KEY_REQUIRED` if there is no key;
+ * - `ERR_ID_KEY_MISMATCH` for a 20-byte id that is not the key's id;
+ * - `ERR_CONTACT_TOO_LARGE` if the contact's withdrawal would not fit.
  *
- * `arbiterAdmission` refuses:
- * - `BAD_SIGNATURE`: a contact that its key has not signed.
- * - `ID_KEY_MISMATCH`: an id of 20 bytes that is not the hash of the key. Any other id while a contact or a withdrawal by another key
- *   is known of it.
- * - `STALE_SEQ`: a contact of the owner that is older than one seen in the last hour. A contact that another node announces, when a
- *   newer one was ever seen, or when the same one was seen and has expired. Never a contact that its host lists in a cluster.
- * - `RATE_LIMITED`: signatures that there is no time to check.
+ * `arbiterAdmission` accepts a valid contact from any node, and reports two contacts with one `seq` as an
+ * `equivocation`. It refuses with:
+ * - `BAD_SIGNATURE` if the signature is missing or wrong.
+ * - `ID_KEY_MISMATCH` for a 20-byte id that is not the hash of the key, and for any other id while a contact
+ *   or withdrawal by another key is known.
+ * - `STALE_SEQ` if a newer version was seen in the last hour. If a third node announces the contact: also if
+ *   a newer one was ever seen, or this one has expired. Never if its host lists it in a cluster.
+ * - `RATE_LIMITED` if there are too many signatures to verify.
  *
- * What it lets in may come from any node. Two contacts with one `seq` are an `equivocation`.
- *
- * `arbiter`: of two owners the incumbent stays. That depends on the order of arrival, and happens only where a name is claimed
- * twice. Of one owner the greater `seq` stands. Of two with the same `seq` a live contact stands against a withdrawal; otherwise
- * `inner` chooses. Where `inner` merges them, the greater canonical text stands: a merge has no signature, so sets do not grow
- * together.
- *
+ * `arbiter` keeps the incumbent if the owners differ. That depends on the order of arrival, but happens only
+ * if two owners claim one name. For one owner, the greater `seq` wins, then a live contact over a withdrawal,
+ * then the choice of `inner`. If `inner` merges, the greater canonical JSON wins instead: a merge has no
+ * valid signature, so signed sets are not united.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function signed(options: SignedOptions = {}): Required<Arbiter> {
@@ -88,9 +92,9 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
     throw new DisgoverError('BAD_OPTION', `identity must be an Identity, got ${typeName(identity)}`);
 
   const checks = new SignatureChecks();
-  // Of an id and a key. Bounded by limits.seqRemembered.
+  // By id and key.
   const newest = recent<Newest>(limits.seqRemembered);
-  // The id of the node's key pair, once it has filled in a contact.
+  // The id of the node that uses this instance, known after its first registration.
   let servedId: string | undefined;
 
   return {
@@ -139,10 +143,10 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
     const isReplay = isAnnounced && !isByOwner(key, context);
     const slot = `${candidate.id} ${key}`;
     const remembered = newest.get(slot);
-    // An owner whose clock was ahead begins again with a lower `seq`, once the contacts with the greater one have expired.
+    // An owner whose clock was ahead may restart at a lower `seq` once the later contacts have expired.
     const counts = remembered !== undefined && (isReplay || now < remembered.at + limits.registrationMs);
     const seen = Math.max(counts ? remembered.seq : -1, isOwners ? seqOf(known) : -1);
-    // Before what costs: most replays end here.
+    // Check this before the costly signature: most replays end here.
     if (seq < seen && !isListed) return new Refusal('STALE_SEQ', `${seq} < ${seen}`);
     const refusal = checks.refusalOf(read, from, now);
     if (refusal !== undefined) return refusal;
@@ -157,8 +161,8 @@ export function signed(options: SignedOptions = {}): Required<Arbiter> {
 }
 
 /**
- * Of one owner the greater `seq` stands, then what is live: `inner` may count by a clock that begins anew when the owner's process
- * does. It decides only where two versions have one `seq`, which two processes with one key can make.
+ * `seq` decides first, because the clock of `inner` may restart with the owner's process. `inner` only breaks
+ * ties, which arise when two processes share a key.
  */
 function decide(inner: Arbiter, incumbent: Contact | undefined, candidate: Contact): Contact {
   if (incumbent === undefined || incumbent === candidate) return candidate;
@@ -167,9 +171,9 @@ function decide(inner: Arbiter, incumbent: Contact | undefined, candidate: Conta
   if (order !== 0) return order > 0 ? incumbent : candidate;
   const [ofIncumbent, ofCandidate] = [canonicalText(incumbent), canonicalText(candidate)];
   if (isLive(candidate)) {
-    // Copies: `inner` may change what it gets, and the signatures hold for what was signed.
+    // Pass copies: `inner` may mutate its arguments, which would break their signatures.
     const standing = inner.arbiter(JSON.parse(ofIncumbent), JSON.parse(ofCandidate));
-    // What is no contact of this id at all is for the engine to find.
+    // Return an invalid result as it is, so that the engine reports it.
     if (standing?.id !== candidate.id) return standing;
     const text = canonicalText(standing);
     if (text === ofIncumbent) return incumbent;
@@ -182,7 +186,7 @@ function isLive({ withdrawn }: Contact): boolean {
   return withdrawn !== true;
 }
 
-/** The node's own contact has the node's id, which no other key may sign. */
+/** The node's own contact has the node's id, so only the node's key may sign it. */
 function signerOf({ id }: Contact, given: Identity | undefined, ofNode: Identity | undefined): Identity {
   const signer = ofNode?.id === id ? ofNode : (given ?? ofNode);
   if (signer !== undefined) return signer;
@@ -192,7 +196,7 @@ function signerOf({ id }: Contact, given: Identity | undefined, ofNode: Identity
   );
 }
 
-/** The `seq` that follows what is known, where that is the signer's. */
+/** The next `seq` after the known version, if the signer owns that version. */
 function seqOfOwner(known: Contact | undefined, signer: Identity): number | undefined {
   return known !== undefined && known.key === keyOf(signer) ? successor(seqOf(known)) : undefined;
 }
@@ -206,7 +210,7 @@ function isSignedAlready(contact: Contact, signer: Identity, known: Contact | un
   return !isOutdated && read.isGenuine();
 }
 
-/** Whether it comes from a node that has proved the owner's key, or that hosts it. */
+/** Whether the sender has proved the owner's key, or hosts the contact. */
 function isByOwner(key: string, { from, isFromHost }: AdmissionContext): boolean {
   return isFromHost || isIdOf(key, from);
 }

@@ -1,4 +1,4 @@
-// A set that only grows, as a rule for one field.
+// A field rule for a grow-only set.
 
 import {
   canonicalText,
@@ -16,10 +16,10 @@ import { boundsOf, type UnionOptions } from './lib/union-options.js';
 
 export type { UnionOptions };
 
-/** A map's entry or a list's item. The key, in canonical text, is what makes it one of the set. */
+/** An entry of a map or an item of a list. Its `key`, in canonical JSON, identifies it in the set. */
 interface Entry {
   readonly key: string;
-  /** Canonical text; empty for the item of a list. */
+  /** Canonical JSON. Empty for an item of a list. */
   readonly value: string;
   readonly bytes: number;
   /** `[key, value]`, or the item. */
@@ -33,17 +33,17 @@ interface Entries {
 }
 
 /**
- * The union of two sets. A set is an object, key → value, or an array of JSON values, which comes back sorted by canonical
- * bytes and without duplicates. The same key with two values keeps the longer canonical value, then the larger bytes (so
- * of two natural numbers the greater). Anything but an object or an array counts as no set. Where an object meets an array,
- * an empty one yields, otherwise the object stands and the array is dropped: use one of them.
+ * The union of two sets. A set is an object or an array of JSON values; any other value counts as absent. An
+ * array comes back sorted by canonical JSON and without duplicates. If a key has two values, the one with the
+ * longer canonical JSON wins, then the larger bytes, so the greater of two natural numbers. Do not mix the
+ * two forms: an empty set loses, and otherwise the object replaces the array.
  *
- * When full, a set keeps the entries whose keys have the smallest hash (FNV-1a, 32 bit, of the key's canonical UTF-8), so that
- * every node keeps the same ones in any order of merging. **Hashes can be mined:** every writer of the set can make keys that
- * push out all others, with this hash or any other. Use it where writers are trusted.
+ * A full set keeps the keys with the smallest hashes (32-bit FNV-1a of their canonical UTF-8), so all nodes
+ * keep the same entries in any merge order. **Use it only with trusted writers:** a writer can search for
+ * keys that evict all others, with any hash function.
  *
- * `check` refuses what is no set (`BAD_CONTACT`) and a set that does not fit (`CONTACT_TOO_LARGE`). @throws DisgoverError
- * `ERR_BAD_OPTION`.
+ * `check` refuses a value that is not a set (`BAD_CONTACT`) or does not fit (`CONTACT_TOO_LARGE`).
+ * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function union(options: UnionOptions = {}): FieldRule {
   checkOptionNames('union', options, ['maxEntries', 'maxBytes']);
@@ -52,10 +52,10 @@ export function union(options: UnionOptions = {}): FieldRule {
   checkOption('maxBytes', maxBytes, 16, limits.contactBytes);
   const entryBytes = Math.floor(maxBytes / 4);
 
-  // An entry stays while fewer than `maxEntries` entries, and less than three quarters of the bytes, come before it. The one
-  // that crosses the line is kept: were it dropped, nothing would tell the next merge that the set was full, and an
-  // entry that hashes behind it would slip in on one node and not on another. For the same reason no merge makes an
-  // entry shorter. An entry longer than a quarter is never taken, so that the sum keeps to `maxBytes`.
+  // Keeps entries in hash order until `maxEntries` or three quarters of `maxBytes` are reached. The entry
+  // that crosses the line stays. Otherwise the next merge would not see that the set is full, and nodes would
+  // admit different entries. For the same reason a merge never shortens an entry. An entry above a quarter of
+  // `maxBytes` is never taken, so the total fits.
   function bounded({ isMap, byKey }: Entries): Entries {
     const fitting = [...byKey.values()].filter(({ bytes }) => bytes <= entryBytes);
     const ranked = fitting.map((entry) => ({ entry, hash: hashOf(entry.key) }));
@@ -77,7 +77,7 @@ export function union(options: UnionOptions = {}): FieldRule {
       const lone = standing ?? arriving;
       return lone && written(bounded(lone));
     }
-    // Before they meet: an entry too long to be taken must not win over a value that is not.
+    // Bound each side first, so that an oversized value cannot beat one that fits.
     const both = joined(bounded(standing), bounded(arriving));
     return written(bounded(both));
   }
@@ -136,7 +136,7 @@ function written({ isMap, byKey }: Entries): unknown {
   return entries.sort((a, b) => compareText(a.key, b.key)).map(({ source }) => source);
 }
 
-/** FNV-1a, 32 bit (draft-eastlake-fnv): spreads keys evenly enough and needs no package. */
+/** 32-bit FNV-1a (draft-eastlake-fnv). */
 function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (const byte of utf8(text)) hash = Math.imul(hash ^ byte, 0x01000193);

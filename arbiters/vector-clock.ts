@@ -1,5 +1,4 @@
-// The default arbiter, under the name that applications import it by. It lives with the engine, which uses it when no other is
-// given.
+// The entry for the default arbiter. Its code is in the engine, which uses it if no other arbiter is given.
 
 export {
   advance,

@@ -1,4 +1,4 @@
-// What a plugin is written against: a transport, an arbiter, a source of seeds. Types, and the few functions that all of them need.
+// The entry `disgover/plugin`: types and helpers for writing a transport, an arbiter or a bootstrap source.
 
 export { sha256 } from '#platform';
 export {

@@ -1,4 +1,4 @@
-// Where a field is in a contact: the keys that lead to it. Contacts are never changed, only copied.
+// Reads and writes a contact's fields by path. Writes return copies.
 
 import { type Contact, DisgoverError, quote } from '../../src/plugin.js';
 
@@ -6,7 +6,7 @@ export type Path = readonly string[];
 
 const FORBIDDEN = ['', '__proto__', 'constructor', 'prototype'];
 
-/** `'data.workerNodes'` as keys. @throws DisgoverError `ERR_BAD_OPTION`. */
+/** Splits a dotted path such as `'data.workerNodes'`. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function parsePath(name: string): Path {
   const path = name.split('.');
   if (path.some((key) => FORBIDDEN.includes(key)) || path[0] === 'id') {
@@ -15,7 +15,6 @@ export function parsePath(name: string): Path {
   return path;
 }
 
-/** The value at the path, undefined where there is none. */
 export function read(from: unknown, path: Path): unknown {
   return path.reduce<unknown>(
     (at, key) => (isObject(at) && Object.hasOwn(at, key) ? at[key] : undefined),
@@ -23,19 +22,19 @@ export function read(from: unknown, path: Path): unknown {
   );
 }
 
-/** What is on the way to the field where an object is needed; undefined when nothing is. */
+/** The first value on the path to the field that should be an object and is not, if any. */
 export function obstacle(contact: Contact, path: Path): unknown {
   const containers = path.slice(1).map((_, i) => read(contact, path.slice(0, i + 1)));
   return containers.find((container) => container !== undefined && !isObject(container));
 }
 
-/** A copy with the value at the path, and with objects on the way where there are none. */
+/** A copy with the value at the path. Missing objects on the path are created. */
 export function put(into: unknown, [key = '', ...deeper]: Path, value: unknown): object {
   const inner = deeper.length === 0 ? value : put(read(into, [key]), deeper, value);
   return { ...(isObject(into) ? into : undefined), [key]: inner };
 }
 
-/** A copy without the value at the path, and without the objects on the way that hold nothing else. */
+/** A copy without the value at the path. Objects on the path that become empty are removed. */
 export function remove(from: object, [key = '', ...deeper]: Path): object {
   const { [key]: inner, ...others } = from as Record<string, unknown>;
   if (deeper.length === 0 || !isObject(inner)) return others;

@@ -1,10 +1,10 @@
-// Checks signatures, no two times the same one and not more than a part of a core can bear: forged ones cost their sender more.
+// Verifies signatures with a cache and a rate limit. Peers that send forgeries get a lower limit.
 
 import { limits, Refusal } from '../../src/plugin.js';
 import { recent } from './recent.js';
 import type { Signed } from './signature.js';
 
-/** So many at once, and so many a second. */
+/** A token bucket whose burst equals its rate per second. */
 class Allowance {
   readonly #perSecond: number;
   #left: number;
@@ -31,14 +31,14 @@ class Allowance {
 }
 
 export class SignatureChecks {
-  // Digests. Bounded by limits.signaturesRemembered and limits.forgeriesRemembered.
+  // By digest.
   readonly #genuine = recent<true>(limits.signaturesRemembered);
   readonly #forged = recent<true>(limits.forgeriesRemembered);
-  // What peers that have sent a forgery may still send. Bounded by limits.forgersRemembered.
+  // The forgeries that each peer may still send.
   readonly #forgers = recent<Allowance>(limits.forgersRemembered);
   #all: Allowance | undefined;
 
-  /** Why the signature does not count, or nothing. `from`: the node that sent the contact. */
+  /** Returns `undefined` if the signature is valid. `from` is the id of the sending node. */
   refusalOf(signed: Signed, from: string | undefined, now: number): Refusal | undefined {
     const { digest } = signed;
     if (this.#genuine.get(digest)) return undefined;

@@ -1,4 +1,4 @@
-// A contact as its owner signs it: which bytes, by which key, and the way back (docs/PROTOCOL.md, section 14).
+// Signs contacts and reads their signatures (docs/PROTOCOL.md, section 14).
 
 import {
   base64Of,
@@ -22,18 +22,18 @@ export interface Signed {
   readonly key: string;
   /** The owner says that the contact is no longer hosted. */
   readonly isWithdrawal: boolean;
-  /** The same for the same contact with the same signature, and for no other. */
+  /** A hash of the contact and its signature. */
   readonly digest: string;
-  /** Whether the owner of the key has signed it. Costs 0.2 ms. */
+  /** Verifies the signature, which takes 0.2 ms. */
   isGenuine(): boolean;
 }
 
-/** So that what is signed here is not taken for anything else that the key signs. */
+/** Domain separation: a contact's signature is invalid for anything else that the key signs. */
 const PURPOSE = 'disgover contact 1\n';
 const KEY_BYTES = 32;
 const SIGNATURE_BYTES = 64;
 
-/** The contact with its `seq`, the signer's `key`, and the `signature` over all of it. */
+/** Adds `seq`, the signer's `key`, and a `signature` over the whole contact. */
 export function sign(
   { signature: _signature, withdrawn: _withdrawn, ...unsigned }: Contact,
   seq: number,
@@ -50,7 +50,7 @@ export function sign(
   return { ...contact, signature };
 }
 
-/** What a contact says of its owner, unchecked; or why it says nothing. */
+/** Reads the signature fields of a contact without verifying the signature. */
 export function readSigned(contact: Contact): Signed | Refusal {
   const { seq, key, withdrawn, signature, ...rest } = contact;
   const keyBytes = bytesOf(key, KEY_BYTES);
@@ -74,27 +74,27 @@ export function readSigned(contact: Contact): Signed | Refusal {
   };
 }
 
-/** The `key` of a contact that is signed with it. */
+/** The signer's public key as it appears in a contact. */
 export function keyOf({ publicKey }: Identity): string {
   return base64Of(publicKey);
 }
 
-/** Whether the id is the one that is made of the key. */
+/** Whether the id is derived from the key. */
 export function isIdOf(key: string, id: string | undefined): boolean {
   return idOfKey(bytesOfBase64(key)) === id;
 }
 
-/** Whether the id is made of a key, and of another one than this. */
+/** Whether the id has the length of a key's id but is not derived from this key. */
 export function isOfAnotherKey(id: string, key: string): boolean {
   return idLength(id) === KEY_ID_BYTES && !isIdOf(key, id);
 }
 
-/** How many bytes the id has. */
+/** In bytes. */
 export function idLength(id: string): number {
   return bytesOfBase64(id).length;
 }
 
-/** @throws DisgoverError `ERR_ID_KEY_MISMATCH` for an id that is not the signer's to use. */
+/** @throws DisgoverError `ERR_ID_KEY_MISMATCH` if the id belongs to another key. */
 export function checkOwner({ id }: Contact, identity: Identity): void {
   if (!isOfAnotherKey(id, keyOf(identity))) return;
   throw new DisgoverError(
@@ -103,12 +103,12 @@ export function checkOwner({ id }: Contact, identity: Identity): void {
   );
 }
 
-/** @throws DisgoverError for what no contact may hold. */
+/** @throws DisgoverError if the contact holds an invalid value. */
 function signedBytes(contact: Contact): Uint8Array {
   return utf8(PURPOSE + canonicalText(contact));
 }
 
-/** The bytes of a text that is the one spelling of so many bytes. */
+/** Decodes canonical base64 of exactly `length` bytes. */
 function bytesOf(text: unknown, length: number): Uint8Array | undefined {
   if (typeof text !== 'string' || text.length !== 4 * Math.ceil(length / 3)) return undefined;
   try {

@@ -1,18 +1,17 @@
-// What `union` and `gSet` have in common: how large a set may be.
+// The size limits of a set, shared by `union` and `gSet`.
 
 import { limits } from '../../src/plugin.js';
 
 export interface UnionOptions {
-  /** Most entries. Count, 1 to 256, default 256. */
+  /** The largest number of entries, from 1 to 256. Default 256. */
   readonly maxEntries?: number;
   /**
-   * Most bytes of JSON, at least 16, default 2,048; an entry may take a quarter of it. What is given to the set is taken
-   * from the rest of the contact: with the default, 1,024 bytes are left.
+   * The largest JSON size of the set, at least 16. One entry may take a quarter of it. The rest of the
+   * contact must fit beside it: the default of 2,048 leaves 1,024 bytes.
    */
   readonly maxBytes?: number;
 }
 
-/** The options with their defaults. */
 export function boundsOf({
   maxEntries = limits.jsonKeys,
   maxBytes = 2_048,

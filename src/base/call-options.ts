@@ -1,25 +1,26 @@
-// What is passed to a call beside its subject: signals, deadlines, counts. A slip there would be an option that does nothing.
+// The options of a node's calls, and their validation. Unknown options are refused, since they are typos.
 
 import { DisgoverError, shown, typeName } from './errors.js';
 import { limits } from './limits.js';
 import { checkOptionNames } from './option-names.js';
 
 export interface CallOptions {
-  /** Ends the call: it rejects with the signal's reason. */
+  /** Aborts the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
 export interface RegisterOptions extends CallOptions {
   /**
-   * How long other nodes keep the contact after this node has last announced it. The node announces it at least three times within that
-   * time. After a crash of the host, the entity is found for up to this long. Milliseconds from 10000 to 3600000 (an hour, the default).
-   * Each announce costs some 20 requests: use short times for few entities. Nodes of version 0.1.0 keep the contact for an hour.
+   * How long holders keep the contact after its last announce, in milliseconds from 10000 to 3600000 (an
+   * hour, the default). If the host crashes, the entity is still found for up to this long. The node
+   * republishes at least three times per period, at about 20 requests each, so use short times for few
+   * entities. Nodes of version 0.1.0 always keep a contact for an hour.
    */
   readonly ttlMs?: number;
 }
 
 export interface CloseOptions {
-  /** Whether what the node has registered is withdrawn. Default the option `withdrawOnClose` of the node. */
+  /** Whether to withdraw the node's registrations. Default: the node's option `withdrawOnClose`. */
   readonly withdraw?: boolean;
 }
 
@@ -41,7 +42,7 @@ export interface FindOptions extends LookupOptions {
   readonly agree?: number;
 }
 
-/** For calls without any: nothing is left to check. */
+/** The default options of a call, which need no validation. */
 export const NO_OPTIONS: CallOptions = Object.freeze({});
 
 const CALL = ['signal'] satisfies (keyof CallOptions)[];
@@ -49,7 +50,7 @@ const REGISTER = [...CALL, 'ttlMs'] satisfies (keyof RegisterOptions)[];
 const LOOKUP = [...CALL, 'timeoutMs', 'paths'] satisfies (keyof LookupOptions)[];
 const FIND = [...LOOKUP, 'fresh', 'agree'] satisfies (keyof FindOptions)[];
 
-/** Returns them. `call`: its name, for the message. @throws DisgoverError `ERR_BAD_OPTION`. */
+/** `call` names the call in the message. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkCall(call: string, options: CallOptions): CallOptions {
   return options === NO_OPTIONS ? options : checkSignal(call, options, CALL);
 }
@@ -88,7 +89,7 @@ function checkLookupOptions<Options extends LookupOptions>(
   return options;
 }
 
-/** `known`: names of all options of the call. @throws DisgoverError `ERR_BAD_OPTION`. */
+/** Checks the signal, and that all option names are in `known`. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkSignal<Options extends CallOptions>(
   call: string,
   options: Options,

@@ -1,4 +1,4 @@
-// Durations as people write them: `500ms`, `10s`, `2m`, `1h`.
+// Parses durations such as `500ms`, `10s`, `2m` and `1h`.
 
 import { DisgoverError, quote } from './errors.js';
 
@@ -6,7 +6,11 @@ const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
 const MAX_MS = 2 ** 31 - 1;
 const MIN_BARE_MS = 100;
 
-/** Milliseconds; a bare number is one of milliseconds, and one below 100 was surely meant in seconds. @throws DisgoverError `ERR_BAD_DURATION`. */
+/**
+ * Returns milliseconds. A bare number means milliseconds. One below 100 is refused as probably meant in
+ * seconds.
+ * @throws DisgoverError `ERR_BAD_DURATION`.
+ */
 export function parseDuration(text: string): number {
   const [, count, unit = 'ms'] = /^(\d+)(ms|s|m|h)?$/.exec(text) ?? [];
   const ms = Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];

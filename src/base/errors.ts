@@ -1,6 +1,7 @@
-// Every failure has a stable code. Local faults are thrown as DisgoverError; what a peer does wrong is a Refusal, a value.
+// Every failure has a stable code. Local failures are thrown as DisgoverError. A peer's bad input is returned
+// as a Refusal.
 
-/** Each code without its `ERR_` prefix, as it also travels on the wire, with what it means. `docs/ERRORS.md` lists the same. */
+/** All codes, without `ERR_`, as they travel on the wire. `docs/ERRORS.md` explains each of them. */
 export const faults = {
   // Input of the application
   BAD_CONTACT: 'A contact is not an object, or is not laid out as one.',
@@ -221,10 +222,12 @@ export const faults = {
 
 /** A code without `ERR_`. */
 export type FaultCode = keyof typeof faults;
-/** The value of `error.code`. Stable: a code keeps its meaning from the release that introduces it. */
+/** The value of `error.code`. A code keeps its meaning in all later releases. */
 export type ErrorCode = `ERR_${FaultCode}`;
 
-/** All errors of disgover. Only an aborted call rejects with something else: the reason of its signal. */
+/**
+ * The class of all disgover errors. Only an aborted call rejects with something else: its signal's reason.
+ */
 export class DisgoverError extends Error {
   override readonly name = 'DisgoverError';
   readonly code: ErrorCode;
@@ -245,12 +248,14 @@ export class DisgoverError extends Error {
 /** A peer has answered a request with ERROR. */
 export class RequestRefused extends DisgoverError {}
 
-/** Whether the peer refuses a contact that the request carried. It is alive, and has heard the request. */
+/** Whether the peer refused a contact in the request. Such a peer is alive and has received the request. */
 export function isContactRefused(fault: unknown): boolean {
   return fault instanceof RequestRefused && againstContacts.has(fault.fault);
 }
 
-/** Why something that a peer sent is not accepted. Not an Error: a flood of bad frames must not cost a stack trace each. */
+/**
+ * The reason for rejecting a peer's input. It is no Error, so a flood of bad frames costs no stack traces.
+ */
 export class Refusal {
   readonly code: FaultCode;
   readonly detail: string;
@@ -260,13 +265,13 @@ export class Refusal {
     this.detail = detail;
   }
 
-  /** The same within a larger thing: `data.x` becomes `contacts[3].data.x`. */
+  /** Prefixes the detail with the place of the problem, such as `contacts[3]`. */
   within(where: string): Refusal {
     return new Refusal(this.code, `${where}: ${this.detail}`);
   }
 }
 
-/** What may be wrong with a contact that was sent. */
+/** The codes for a malformed contact. */
 const ofContacts = [
   'BAD_CONTACT',
   'BAD_ID',
@@ -282,7 +287,7 @@ const ofContacts = [
   'DUPLICATE_KEY',
 ] as const satisfies readonly FaultCode[];
 
-/** Why a holder may refuse a contact. */
+/** The codes with which a holder may refuse a contact. */
 const againstContacts: ReadonlySet<FaultCode> = new Set([
   ...ofContacts,
   'FOREIGN_TRANSPORT',
@@ -293,8 +298,8 @@ const againstContacts: ReadonlySet<FaultCode> = new Set([
 ]);
 
 /**
- * The codes that a peer can tell, by the message that carries them: docs/PROTOCOL.md, section 11. Not those that speak of this node:
- * a peer that closes is a lost link to us.
+ * The codes that a peer may send, by message type (docs/PROTOCOL.md, section 11). Codes about this node's own
+ * state, such as `CLOSED`, are excluded, so that a peer cannot fake them.
  */
 const toldIn: Readonly<Record<'close' | 'error', ReadonlySet<string>>> = {
   close: new Set([
@@ -340,10 +345,10 @@ const toldIn: Readonly<Record<'close' | 'error', ReadonlySet<string>>> = {
   ] satisfies FaultCode[]),
 };
 
-/** What begins the detail of what a peer told us, and did not do to us. */
+/** Starts the detail of an error that a peer reported. */
 export const SAID_BY_PEER = 'said by the peer';
 
-/** What a refusal by the peer means for this node, where its application can do something about it. */
+/** Advice for the refusals that the application can do something about. */
 const remedies: Partial<Record<FaultCode, string>> = {
   BAD_SECRET: 'its group has another secret, or this node gives none: see the option `secret`',
   GROUP_MISMATCH: 'it belongs to another group: see the option `group`',
@@ -358,10 +363,7 @@ const remedies: Partial<Record<FaultCode, string>> = {
   RATE_LIMITED: 'it was asked too often: try again later',
 };
 
-/**
- * The failure that a peer told us, in a CLOSE or in an ERROR: with its code where that is one that a peer can tell there, else
- * `LINK_LOST` or `UNSUPPORTED`. What it writes never becomes another.
- */
+/** Converts the code in a peer's CLOSE or ERROR. An unexpected code becomes `LINK_LOST` or `UNSUPPORTED`. */
 export function faultOfPeer(code: string, message: 'close' | 'error'): Refusal {
   const otherwise = message === 'close' ? 'LINK_LOST' : 'UNSUPPORTED';
   const fault = toldIn[message].has(code) ? (code as FaultCode) : otherwise;
@@ -369,7 +371,7 @@ export function faultOfPeer(code: string, message: 'close' | 'error'): Refusal {
   return new Refusal(fault, remedy === undefined ? SAID_BY_PEER : `${SAID_BY_PEER}: ${remedy}`);
 }
 
-/** A failure as one of ours: what a plugin threw, or a bug, becomes `ERR_INTERNAL` with its cause. */
+/** Wraps any other thrown value, from a plugin or a bug, in `ERR_INTERNAL`. */
 export function asDisgoverError(fault: unknown): DisgoverError {
   if (fault instanceof DisgoverError) return fault;
   return new DisgoverError('INTERNAL', quoteThrown(fault), { cause: fault });
@@ -380,7 +382,7 @@ export function detailOf({ fault, message }: DisgoverError): string {
   return message.slice(fault.length + 2);
 }
 
-/** Text from elsewhere as it may be shown: control characters escaped, cut to `most` characters. */
+/** Quotes untrusted text for a message: escapes control characters and cuts it to `most` characters. */
 export function quote(text: string, most = 64): string {
   const shown = JSON.stringify(text.length > most ? `${text.slice(0, most)}…` : text);
   return shown.replace(
@@ -389,7 +391,7 @@ export function quote(text: string, most = 64): string {
   );
 }
 
-/** What was thrown, likewise. Total: anything can be thrown, also what has no text. */
+/** Quotes a thrown value. It never throws, even if the value cannot be converted to a string. */
 export function quoteThrown(thrown: unknown): string {
   try {
     return quote(String(thrown));
@@ -398,13 +400,13 @@ export function quoteThrown(thrown: unknown): string {
   }
 }
 
-/** A value that is not what was expected, for messages: `7`, `string "7"`, or the name of its type. */
+/** Describes an unexpected value for a message: `7`, `string "7"`, or the name of its type. */
 export function shown(value: unknown): string {
   if (typeof value === 'number') return String(value);
   return typeof value === 'string' ? `string ${quote(value)}` : typeName(value);
 }
 
-/** The name of a value's type as users know it, for messages: `array`, `null`, `Date`. */
+/** The name of a value's type for a message: `array`, `null`, `Date`. */
 export function typeName(value: unknown): string {
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'array';
@@ -414,8 +416,8 @@ export function typeName(value: unknown): string {
 }
 
 /**
- * Refuses a blank secret, token or key. It usually comes from a variable that is not set, and must not mean
- * "none". `name`: the setting as the user wrote it.
+ * Refuses a blank secret, token or key. It usually comes from an unset variable and must not mean "none".
+ * `name` is the setting as the user wrote it.
  */
 export function checkNotEmpty<Value>(code: FaultCode, name: string, value: Value): Value {
   if (typeof value !== 'string' || value.trim() !== '') return value;

@@ -1,32 +1,32 @@
-// Every ceiling in one place: lengths, counts and depths of what comes in, and the bound of every collection.
+// All limits in one place: the sizes, counts and depths of input, and the bound of every collection.
 
-/** Frozen. Bytes, counts and milliseconds, as the names say. */
+/** A name that ends in `Bytes` or `Ms` gives its unit. Other values are counts. */
 export const limits = Object.freeze({
   // Wire
   frameBytes: 65_536,
-  /** Until the peer is known: HELLO with a full contact, and the first requests that travel with it. */
+  /** Before the handshake ends. It fits a HELLO with the largest contact. */
   frameBeforeHelloBytes: 4_096,
   framesBeforeHello: 8,
-  /** Room in a frame of contacts for all that is beside them. */
+  /** Reserved in a frame of contacts for the other fields. */
   envelopeBytes: 64,
   contactBytes: 3_072,
   idBytes: 255,
   groupBytes: 64,
-  /** What HELLO tells of the arbiter. */
+  /** The arbiter's description in HELLO. */
   arbiterTextBytes: 128,
   errorTextBytes: 256,
   contactsInReply: 20,
   contactsInAnnounce: 512,
   partsInFrame: 16,
   partsBytes: 4_096,
-  /** What extensions add to HELLO, which has 3,664 bytes without it, and to messages that travel anyway. */
+  /** Extension bytes in a HELLO, which takes up to 3,664 bytes without them, and in other messages. */
   greetingBytes: 128,
   extensionBytes: 1_024,
   addressesInContact: 4,
-  /** Contacts that have come in lately and are known again by their bytes, in all nodes of the process together: 4 MiB of longest ones. */
+  /** Entries of the contact interner, shared by all nodes of the process: at most 4 MiB. */
   contactsMet: 16_384,
   contactMetBytes: 256,
-  /** More replies that nobody waits for than this end the session. */
+  /** A session that sends more unsolicited replies is closed. */
   unsolicitedReplies: 10,
 
   // JSON of a contact
@@ -34,9 +34,9 @@ export const limits = Object.freeze({
   jsonKeys: 256,
   jsonItems: 256,
   jsonStringBytes: 16_384,
-  /** Keys whose text is remembered. */
+  /** Entries in the cache of encoded keys. */
   jsonKeysWritten: 256,
-  /** Short texts whose values are remembered. */
+  /** Entries in the cache of parsed JSON texts. */
   jsonTextsRead: 64,
 
   // Links and sessions
@@ -46,53 +46,52 @@ export const limits = Object.freeze({
   sessions: 512,
   unprovedSessions: 64,
   dials: 32,
-  /** Before the next address of a peer is tried beside the last: what RFC 8305 calls the connection attempt delay. */
+  /** The delay before a peer's next address is dialled in parallel (RFC 8305's connection attempt delay). */
   dialHeadStartMs: 250,
   ownAddresses: 64,
-  /** What the hook `admit` has to decide. */
+  /** The deadline of the `admit` hook. */
   admitMs: 5_000,
   secrets: 4,
-  /** Causes of faults that are told once each, of one code: peers that cause many of one do not hide the others. */
+  /** Distinct warnings for each code, so that a flood of one code does not hide the others. */
   warningsOfACode: 8,
-  /** The file of a key or of secrets. */
   keyFileBytes: 4_096,
-  /** Peers whose proof is remembered, so that they come back without a signature: 200 B each. */
+  /** Cached peer keys, 200 B each. A cached peer reconnects without a signature. */
   acquaintances: 10_000,
-  /** Nonces of HELLOs that were seen, against replay: 100 B each. */
+  /** HELLO nonces that are kept to detect replays, 100 B each. */
   noncesRemembered: 4_096,
-  /** Of one turn, what is written at once rather than with all that follows in the turn. */
+  /** A link writes at once when this much is queued. Less waits for the end of the event loop's turn. */
   linkFlushBytes: 2_048,
   linkPauseBytes: 65_536,
   linkCloseBytes: 131_072,
   linkStuckMs: 10_000,
-  /** What is read of one link, in frames or in bytes, before all others have a turn. */
+  /** A link yields to the other links after reading this many frames or bytes. */
   linkTurnFrames: 256,
   linkTurnBytes: 65_536,
-  /** What an encrypted link has, once it is closed, to hand over to the system what it has sent. */
+  /** How long a closed TLS link may take to flush its last frames. */
   lastWordMs: 1_000,
 
   // WebSocket
   wsFragments: 64,
   wsBufferedChunks: 1_024,
-  /** Control frames (ping, pong) from one message to the next; more end the link. */
+  /** Pings and pongs between two messages. More close the link. */
   wsControlFrames: 16,
   httpHeaderBytes: 8_192,
   httpHeaders: 64,
 
   // HTTP interface of the agent
-  /** Each can be raised by configuration. */
+  /** The configuration can raise each of them. */
   http: Object.freeze({
-    /** Of a body: a contact has 3 KiB. */
+    /** A contact has at most 3 KiB. */
     bodyBytes: 65_536,
     headerBytes: 8_192,
     headers: 64,
-    /** From the first byte of a request to the end of its headers, and to its end. */
+    /** From the first byte of a request to the end of its headers, and to the end of its body. */
     headersMs: 10_000,
     requestMs: 15_000,
     /** How long a connection may wait for its next request. */
     keepAliveMs: 5_000,
     requestsPerConnection: 1_000,
-    /** Beside those that watch; and of one client, where it does not share its address with others, as all do on loopback. */
+    /** Watchers do not count. The limit per client does not apply to shared addresses, such as loopback. */
     connections: 256,
     connectionsPerClient: 32,
     watchers: 256,
@@ -103,12 +102,12 @@ export const limits = Object.freeze({
     /** Seconds for which resolvers may keep an answer. */
     ttl: 5,
     maxTtl: 300,
-    /** The largest datagram that no network splits (DNS Flag Day 2020). */
+    /** The largest datagram that is safe from fragmentation (DNS Flag Day 2020). */
     udpBytes: 1_232,
-    /** Records in an answer that is too large for UDP. Some clients never ask again over TCP. */
+    /** Records in a truncated UDP answer. Some clients never retry over TCP. */
     truncatedRecords: 20,
     txtBytes: 1_000,
-    /** Over UDP, from one network that is no configured resolver. */
+    /** UDP queries from one network that is not a configured resolver. */
     queriesPerSecond: 50,
     lookupsPerSecond: 10,
     /** Names and addresses in each cache. */
@@ -118,16 +117,17 @@ export const limits = Object.freeze({
     queriesPerConnection: 100,
     idleMs: 5_000,
   }),
-  /** Contacts on a page of a list: at most, and where nothing is asked for. */
+  /** The largest page of a contact list, and the default page. */
   pageContacts: 1_000,
   pageContactsDefault: 100,
   /** How long a request may wait for a change. */
   waitMs: 600_000,
-  /** Comments in a stream of changes: more often than proxies end a silent one, which is 60 s for most. */
+  /** The keep-alive interval of a change stream. Most proxies close a silent stream after 60 s. */
   heartbeatMs: 15_000,
 
-  // What one peer may have this node do, and what all strangers at one public address may: at once, and a second from then on. A FIND-NODE
-  // is one request. A host with 100,000 registrations announces them all every 20 minutes.
+  // Rate limits, as token buckets: `atOnce` is the burst. `peerShare` applies to each peer, `strangerShare`
+  // to all strangers at one public address. A host with 100,000 registrations republishes them every 20
+  // minutes.
   peerShare: Object.freeze({
     requests: { atOnce: 20_000, perSecond: 10_000 },
     contacts: { atOnce: 500_000, perSecond: 2_000 },
@@ -135,28 +135,28 @@ export const limits = Object.freeze({
   strangerShare: Object.freeze({
     requests: { atOnce: 2_000, perSecond: 200 },
     contacts: { atOnce: 150_000, perSecond: 250 },
-    /** Connections, and addresses that are dialled because a peer says that it is there. */
+    /** Incoming connections, and dial-backs that verify an address that a peer claims. */
     links: { atOnce: 100, perSecond: 10 },
     claims: { atOnce: 100, perSecond: 1 },
   }),
   /** 50 B each. */
   tokenBuckets: 16_384,
 
-  // Dials to nodes that peers have named: at public addresses only, where a dial could hurt a stranger
+  // Dials to public addresses that peers have named. The limits protect third parties.
   dialsPerPrefixPerSecond: 2,
   dialsPerAddressPerMinute: 12,
   dialPrefixes: 4_096,
 
-  // Relays: nodes that pass PINGs on to a node that nobody can dial
+  // Relays, which forward PINGs to a node that cannot be dialled
   relays: 3,
   relayedIds: 10_000,
   relayedIdsPerSession: 1_000,
   relayKeepAliveMs: 20_000,
-  /** Candidates that failed and are passed over. More than the candidates there are. */
+  /** Failed relay candidates to skip. It exceeds the number of candidates. */
   relaysFailed: 64,
-  /** Announces that a relay passes on to holders that the host cannot dial. */
+  /** Announces that a relay forwards to holders that the host cannot dial. */
   onwardPerHostPerMinute: 60,
-  /** Shares of hosts that are remembered, so that a host that reconnects has no new one. */
+  /** Hosts whose forwarding budget is kept, so that reconnecting does not reset it. */
   onwardShares: 4_096,
   onwardAtOnce: 8,
   onwardWaiting: 2_000,
@@ -165,18 +165,20 @@ export const limits = Object.freeze({
   signaturesRemembered: 10_000,
   seqRemembered: 10_000,
   forgeriesRemembered: 1_000,
-  /** A check costs 0.2 ms on Node: so many keep a fifth of a core busy. In a page it costs 0.9 ms; but a page holds nothing for others. */
+  /**
+   * A check takes 0.2 ms on Node, so this is a fifth of a core. Browsers take 0.9 ms but hold no replicas.
+   */
   signaturesPerSecond: 1_000,
-  /** Wrong signatures from one peer; beyond it, its contacts are not checked for the rest of the second. */
+  /** Bad signatures from one peer. Above this rate, its contacts are refused without a check. */
   forgeriesPerPeerPerSecond: 20,
-  /** Peers that have sent some lately. */
+  /** Peers that have recently sent a bad signature. */
   forgersRemembered: 4_096,
 
   // Seeds
   seedsPerSource: 64,
   sources: 16,
   expectedNodes: 1_024,
-  /** How long the list of seeds has not changed before a node with fewer answers than expected begins without the others. */
+  /** If the seed list is unchanged for this long, the node starts even with fewer answers than expected. */
   seedsStableMs: 5_000,
 
   // Requests
@@ -186,8 +188,8 @@ export const limits = Object.freeze({
   requestsInFlightPerPeer: 64,
   requestsInFlight: 1_024,
   /**
-   * What others announce and withdraw is taken in parts of so many contacts: small ones, so that a node with little to say does not wait long for
-   * those with much. After so many parts all else has a turn: 5 to 10 ms.
+   * Incoming announces and withdrawals are processed in parts of this size, so that a small request does not
+   * wait long behind a large one. After `partsInTurn` parts (5 to 10 ms) the node yields to the event loop.
    */
   contactsInPart: 8,
   partsInTurn: 16,
@@ -197,127 +199,131 @@ export const limits = Object.freeze({
   lookupRequests: 64,
   lookupPathsRequests: 128,
   lookupCandidates: 256,
-  /** Nodes that are asked, one after the other, to look for us among nodes that we cannot dial, and how long each may take. */
+  /** How many nodes are asked in turn to search where this node cannot dial, and the deadline of each. */
   onBehalfAsked: 3,
   onBehalfMs: 2_500,
-  /** Nodes that speak what we do not, for when none of those asked does. */
+  /** Known nodes with a transport that this node lacks. They are the fallback for such searches. */
   bridges: 16,
-  /** What we look for on behalf of others. */
+  /** Concurrent lookups on behalf of other nodes. */
   findsForOthers: 16,
   findsForOthersPerSession: 4,
   lookups: 64,
   lookupsQueued: 512,
 
-  // What is kept about contacts
+  // Caches, replicas and the routing table
   cacheEntries: 1_000,
   cacheBytes: 4 * 1_048_576,
-  /** So long a find may answer with where an entity was before it moved. A new search costs 2 to 4 requests. */
+  /** How long a find may return an entity's old address after a move. A new lookup costs 2 to 4 requests. */
   cacheMs: 30_000,
   heldEntries: 50_000,
   heldBytes: 16 * 1_048_576,
   heldEntryOverheadBytes: 200,
-  /** Hosts of one set with leases. When one of them changes its members, so many sets are merged anew, which takes 10 ms. */
+  /** Hosts of one set with leases. A change by one host merges all parts again, which takes 10 ms. */
   partsOfContact: 128,
-  /** How long finds use a cached set: its hosts come and go. */
+  /** How long finds use a cached set. It is short because the hosts of a set change. */
   setMs: 5_000,
   tombstones: 10_000,
-  /** Of announced contacts that wait until their sender has answered at its address. */
+  /** Announced contacts that wait until their sender's address is verified. */
   announcedWaitingBytes: 4 * 1_048_576,
-  /** Of contacts that other holders have handed over, and that wait until their hosts have confirmed them. */
+  /** Contacts that other holders have handed over, and that wait for their hosts' confirmation. */
   handedBytes: 4 * 1_048_576,
-  /** Sets without leases that a new holder has still to look up at other holders. */
+  /** Sets without leases that a new holder still has to fetch from other holders. */
   setsToComplete: 1_024,
-  /** Nodes that have joined or gone, for which contacts are to be handed over. */
+  /** Joins and departures that still need a handover of replicas. */
   changesRemembered: 1_024,
   misses: 1_000,
   missMs: 5_000,
   quarantined: 1_000,
   quarantineFirstMs: 5_000,
   quarantineLastMs: 600_000,
-  /** Each such time without a report halves the next backoff of `node.unreachable`. */
+  /** The backoff of `node.unreachable` halves for each such period without a report. */
   unreachableDecayMs: 10_000,
-  /** For how long others may name a node in vain that has said goodbye. */
+  /** How long a node that said goodbye stays in quarantine, while others may still name it. */
   goodbyeMs: 30_000,
   /** Nodes that an extension has reported dead: 150 B each. */
   deadHosts: 1_024,
   replacementsPerBucket: 10,
-  /** Addresses of which it is known what node answered there last: 300 B each. */
+  /** Addresses for which the node that last answered there is remembered, 300 B each. */
   residents: 8_192,
-  /** Hints: nodes beyond those of the table, that our own walks start from. Default of the option `hintBytes`, and its most. */
+  /** Hints are extra nodes outside the routing table that lookups start from. The default of `hintBytes`. */
   hintBytes: 4 * 1_048_576,
   hintBytesMost: 1_024 * 1_048_576,
-  /** Contacts longer than this are no hints. With an address and little else, one has 60 to 110 bytes. */
+  /** Longer contacts are not kept as hints. A contact with just an address has 60 to 110 bytes. */
   hintContactBytes: 128,
   hintHeardMs: 900_000,
   hintAnsweredMs: 3_600_000,
-  /** Of the hints, how many a walk starts with. */
+  /** The hints that a lookup starts with. */
   hintsAWalk: 6,
   verifications: 64,
   verificationsPerSecond: 10,
-  /** Of entries and of those that may take their place; and of what strangers claim, which must leave dials for all else. */
+  /** Concurrent pings of table entries and replacements, and of addresses that strangers claim. */
   checksAtOnce: 16,
   claimsAtOnce: 8,
-  /** Requests that fill buckets, each of which may open a session, and how many may be in flight. */
+  /** Requests that fill buckets. Each may open a session. */
   fillsPerSecond: 2,
   fillsAtOnce: 3,
 
   // Registrations
   registrationMs: 3_600_000,
-  /** The least that an application may ask for. */
+  /** The smallest `ttlMs`. */
   registrationLeastMs: 10_000,
   republishMs: 1_200_000,
   announcesAtOnce: 16,
-  /** Ended registrations that are listed among the changes of a host. */
+  /** Ended registrations that stay in a host's change log. */
   endedRemembered: 10_000,
 
-  // Sweeps: many registrations that are announced, or withdrawn, together
-  /** Of what a node is told in one request; its answer has as much again to say of it, and names nodes. */
+  // Sweeps, which announce or withdraw many registrations in bulk
+  /** The contacts in one request. The answer must fit as many bytes of conflicts, plus the closest nodes. */
   sweepFrameBytes: 49_152,
-  /** Such requests in flight. */
+  /** Sweep requests in flight. */
   sweepFrames: 32,
-  /** Ids of which the nodes of a region are told before it is settled what they have said. */
+  /** Ids that are sent to the nodes of a region before their answers are evaluated. */
   sweepRegionIds: 1_024,
-  /** Nodes that are remembered around the place that a sweep has reached. */
+  /** Nodes that a sweep remembers around its current position in the key space. */
   sweepNodes: 1_024,
-  /** Hosts of older contacts that are told of ours directly. */
+  /** Hosts of superseded contacts that a sweep notifies directly. */
   sweepHosts: 64,
 
   // Directory of a cluster
-  /** Origins add no more rows beyond it. Some may add the last ones at the same time, so members take twice as many. */
+  /**
+   * Origins stop adding rows at `rows`. Concurrent adds can exceed it, so members accept up to `rowsMost`.
+   */
   rows: 100_000,
   rowsMost: 200_000,
-  /** Rows that have ended are remembered, so that a member that was away hears of them alone. */
+  /** Ended rows are kept, so that a returning member needs only the changes. */
   endedRows: 100_000,
   endedMs: 24 * 3_600_000,
-  /** Tombstones of agents' rows. Beyond the number, the oldest is dropped. */
+  /** Tombstones of agents' rows. The oldest is evicted first. */
   rowTombstones: 50_000,
   rowTombstoneMs: 30 * 24 * 3_600_000,
   /** Forgotten agents whose rows are kept, so that a delete or a move still ends them. */
   retiredOrigins: 256,
   /** The reason of a row's health, in UTF-16 units: at most 240 B. */
   reasonLength: 80,
-  /** Changes that are kept for readers, and lists of one service: beyond it, a slow reader goes on with the whole list. */
+  /** The backlog of changes, and of one service's lists. A reader that falls behind gets the whole list. */
   feedChanges: 10_000,
   serviceLists: 64,
-  /** Services that have ended, of which the number of the last change is remembered. */
+  /** Ended services whose last change number is kept. */
   endedServices: 10_000,
-  /** Contacts that are looked at for one page: where few of them are wanted, the page has fewer. 30 ms. */
+  /** Contacts scanned for one page (30 ms). With a selective filter the page may be short. */
   contactsReadForPage: 10_000,
 
-  // What is registered through an agent
+  // Registrations through an agent
   /** The shortest lease, and the longest. */
   leaseSeconds: Object.freeze([5, 86_400] as const),
 
   // Members of a cluster
-  /** With those that were members within the last day: 300 B each, and their contacts. */
+  /** Includes former members of the last day: 300 B each, plus their contacts. */
   members: 32_768,
-  /** News of members that is still to be told. */
+  /** Membership updates in the gossip queue. */
   memberNews: 1_024,
-  /** In what a peer says: hashes by which lists are compared, and members that suspect another. */
+  /** Limits on a peer's message: hashes for anti-entropy, and members that confirm a suspicion. */
   memberGroups: 256,
   suspecting: 3,
   /** Clusters that a control plane names as its predecessors. They must fit into a member's pass. */
   formerClusters: 8,
-  /** Of the last change of an earlier process, as others say: as many numbers are left for changes to come. */
+  /**
+   * The highest change number of an earlier run that is accepted from peers. Half the safe integers remain.
+   */
   rememberedNumber: 2 ** 52,
 });

@@ -1,11 +1,11 @@
-// Names that the application has written: a wrong one is answered with the one that was meant, and with all there are.
+// Refuses unknown option names, and suggests the closest known one.
 
 import { DisgoverError, quote, typeName } from './errors.js';
 
-/** Longer ones are nobody's slip. */
+/** Longer names get no suggestion. */
 const MAX_NAME = 32;
 
-/** `unknown option "seed" (did you mean "seeds"?); known: transport, seeds`. `what`: what the names are of, `option`. */
+/** A message such as `unknown option "seed" (did you mean "seeds"?); known: transport, seeds`. */
 export function unknownName(what: string, name: string, known: readonly string[]): string {
   const meant = nearest(name, known);
   const hint = meant === undefined ? '' : ` (did you mean ${quote(meant)}?)`;
@@ -13,7 +13,7 @@ export function unknownName(what: string, name: string, known: readonly string[]
 }
 
 /**
- * A plain object with no other fields than those known. `where`: for the message, `gSet`.
+ * Checks that `value` is a plain object with only known fields. `where` prefixes the message.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function checkOptionNames(where: string, value: unknown, known: readonly string[]): void {
@@ -24,7 +24,9 @@ export function checkOptionNames(where: string, value: unknown, known: readonly 
       throw new DisgoverError('BAD_OPTION', `${where}: ${unknownName('option', name, known)}`);
 }
 
-/** The known name that differs least, where that is a slip: a letter in three at most, their case, or an end that is missing. */
+/**
+ * The closest known name, if `name` looks like a typo: one edit in three letters, wrong case, or cut short.
+ */
 export function nearest(name: string, known: readonly string[]): string | undefined {
   if (name.length > MAX_NAME) return undefined;
   const given = name.toLowerCase();
@@ -38,7 +40,7 @@ export function nearest(name: string, known: readonly string[]): string | undefi
   return best?.one;
 }
 
-/** How many letters have to be put in, taken out or changed (Levenshtein). */
+/** The Levenshtein distance. */
 function editsBetween(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, i) => i);
   for (const [i, letter] of [...from].entries()) {

@@ -1,6 +1,5 @@
-// A node's key pair, or its group's secrets, in a file. Node only.
-//
-// A key is written as `openssl genpkey -algorithm ed25519` writes it: PKCS #8 (RFC 8410 §7) in PEM (RFC 7468 §10).
+// Reads and writes a node's key file, and reads a group's secrets. Node only. The key format is that of
+// `openssl genpkey -algorithm ed25519`: PKCS #8 (RFC 8410 §7) in PEM (RFC 7468 §10).
 
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, link, open, unlink } from 'node:fs/promises';
@@ -14,15 +13,15 @@ import { readBytes, reasonOf } from './files/read-file.js';
 import { syncFolder } from './files/sync-folder.js';
 
 export interface KeyFileOptions {
-  /** Told what is not as it should be, and keeps nobody from using the file: `ERR_KEY_FILE_PERMISSIONS`. Default: nobody is. */
+  /** Receives `ERR_KEY_FILE_PERMISSIONS` if other users can access the file. The file is still used. */
   readonly onWarning?: (warning: DisgoverError) => void;
 }
 
 const SECRET_BYTES = 32;
-/** All that comes before the 32 bytes of an Ed25519 key in its PKCS #8, which is 48 bytes long. */
+/** The PKCS #8 header that precedes the 32 bytes of an Ed25519 key. */
 const PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 const PEM = /^-----BEGIN PRIVATE KEY-----([A-Za-z0-9+/=\s]*)-----END PRIVATE KEY-----\s*$/;
-/** Keys in other forms, by what their PEM says, and what to do about them. */
+/** Unsupported key formats by PEM label, with advice. */
 const otherForms: readonly (readonly [label: string, advice: string])[] = [
   ['ENCRYPTED', 'it is encrypted: openssl pkey -in FILE -out PLAIN-FILE'],
   ['OPENSSH', 'it is a key of OpenSSH: openssl genpkey -algorithm ed25519 makes one for a node'],
@@ -31,8 +30,8 @@ const OWNER_ALONE = 0o600;
 const OTHERS = 0o077;
 
 /**
- * The key pair in a file.
- * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE`, with its `cause`; `ERR_BAD_KEY` for a file that holds something else.
+ * Reads a key pair from a file.
+ * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE` with a `cause`; `ERR_BAD_KEY` if the file holds no key.
  */
 export async function loadIdentity(path: string, options: KeyFileOptions = {}): Promise<Identity> {
   const pem = pemOf(await read(path, options));
@@ -40,7 +39,7 @@ export async function loadIdentity(path: string, options: KeyFileOptions = {}): 
   const der = Buffer.from(base64, 'base64');
   const isKey = der.length === PREFIX.length + SECRET_BYTES && der.subarray(0, PREFIX.length).equals(PREFIX);
   if (!isKey) {
-    // Never with what is in it, which may be another secret.
+    // Do not quote the content: it may be another secret.
     const [, advice] = otherForms.find(([label]) => pem.includes(`${label} PRIVATE KEY`)) ?? [];
     const why = advice ?? 'one PKCS #8 key in PEM is needed, not encrypted';
     throw new DisgoverError('BAD_KEY', `${quote(path)} holds no Ed25519 key: ${why}`);
@@ -49,19 +48,18 @@ export async function loadIdentity(path: string, options: KeyFileOptions = {}): 
 }
 
 /**
- * Writes the key pair to a new file, which its owner alone can read. A file that is there already is left as it is: a key that is
- * overwritten is lost.
- * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE`, with its `cause` (`EEXIST` where there is such a file).
+ * Writes the key pair to a new file that only its owner can read. It never overwrites a file.
+ * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE` with a `cause`, which is `EEXIST` if the file exists.
  */
 export async function saveIdentity(identity: Identity, path: string): Promise<void> {
   const der = Buffer.concat([PREFIX, identity.exportSeed()]);
   const text = `-----BEGIN PRIVATE KEY-----\n${der.toString('base64')}\n-----END PRIVATE KEY-----\n`;
-  // Whole before it has its name: nobody reads half a key. In the same folder, or it could not be renamed.
+  // Write a temporary file in the same folder first, so that no process reads half a key.
   const temporary = `${path}.${randomUUID()}.tmp`;
   try {
     try {
       await write(temporary, text);
-      await link(temporary, path); // as a rename that overwrites nothing
+      await link(temporary, path); // unlike `rename`, this fails if the file exists
     } finally {
       await unlink(temporary).catch(() => {});
     }
@@ -72,8 +70,8 @@ export async function saveIdentity(identity: Identity, path: string): Promise<vo
 }
 
 /**
- * The key pair in a file; where there is no such file, a new one, which is written to it. Of several processes that do so at once
- * all end with the same key. @throws DisgoverError as `loadIdentity` and `saveIdentity`.
+ * Reads a key pair, or creates the file with a new one. Concurrent processes all get the same key.
+ * @throws DisgoverError as `loadIdentity` and `saveIdentity`.
  */
 export async function openIdentity(path: string, options: KeyFileOptions = {}): Promise<Identity> {
   try {
@@ -87,14 +85,14 @@ export async function openIdentity(path: string, options: KeyFileOptions = {}): 
     return identity;
   } catch (fault) {
     if (!isFault(fault, 'EEXIST')) throw fault;
-    return loadIdentity(path, options); // another was first
+    return loadIdentity(path, options); // another process created it first
   }
 }
 
 /**
- * The secrets in a file, for the option `secret`: 32 bytes in base64 a line, at most 4; empty lines and those that begin with `#` are
- * passed over.
- * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE`, with its `cause`; `ERR_BAD_KEY` for a line that is no secret, for none, for too many.
+ * Reads 1 to 4 secrets for the option `secret`. Each line holds 32 bytes in base64. Empty lines and lines
+ * that start with `#` are skipped.
+ * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE` with a `cause`; `ERR_BAD_KEY` for a bad line or count.
  */
 export async function loadSecrets(path: string, options: KeyFileOptions = {}): Promise<Uint8Array[]> {
   const { text } = decodeText(await read(path, options));
@@ -135,12 +133,12 @@ async function read(path: string, { onWarning }: KeyFileOptions): Promise<Uint8A
   }
   if (bytes.length > limits.keyFileBytes)
     throw new DisgoverError('BAD_KEY', `${quote(path)} is longer than ${limits.keyFileBytes} B`);
-  // Awaited, since it may be async: what it throws reaches the caller either way.
+  // The callback may be async. Awaiting it passes its rejection to the caller.
   if (warning !== undefined) await onWarning?.(warning);
   return bytes;
 }
 
-/** Windows has no such permissions: it says 0666 of every file. */
+/** Skipped on Windows, which reports mode 0666 for every file. */
 async function exposureOf(file: FileHandle, path: string): Promise<DisgoverError | undefined> {
   const { mode } = await file.stat();
   if ((mode & OTHERS) === 0 || process.platform === 'win32') return undefined;

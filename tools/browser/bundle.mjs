@@ -1,5 +1,5 @@
-// Bundles the entries that a browser can load into plain ES modules that need no bundler: `bundle.mjs DIRECTORY`.
-// What entries share stands once, in chunks: a class that stood in two of them would be two classes.
+// Bundles the browser entries into plain ES modules: `bundle.mjs DIRECTORY`. Shared code goes into chunks,
+// because a class that is bundled twice would break `instanceof`.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const [directory] = process.argv.slice(2);
 
-/** Where an entry lies in the package, and its source. Arbiters are one file each. */
+/** Output path → source. Each arbiter is an entry. */
 const entries = {
   index: 'src/index.ts',
   plugin: 'src/plugin.ts',
@@ -21,7 +21,7 @@ const entries = {
   ),
 };
 
-/** What `k-bucket` takes from Node, as far as the engine uses it: its events, and no random ids. */
+/** Stubs for the Node modules that `k-bucket` imports. The engine uses its events, but not its random ids. */
 const forBuckets = {
   name: 'for k-bucket',
   setup({ onResolve, onLoad }) {
@@ -37,7 +37,7 @@ const forBuckets = {
   },
 };
 
-/** Pages that ask an agent load nothing else: one file, so that the chunks of nodes are not cut smaller for it. */
+/** The agent client is one file of its own: pages that use it load nothing else. */
 const alone = { client: 'src/client/index.ts' };
 
 const settings = {
@@ -46,14 +46,14 @@ const settings = {
   bundle: true,
   format: 'esm',
   platform: 'browser',
-  // The twins of `#…` imports are taken from the sources.
+  // Resolve `#…` imports to the browser versions in the sources.
   conditions: ['browser', 'disgover-source'],
   target: 'es2022',
-  // lru-cache asks for it, to warn of options that are not used here.
+  // lru-cache reads `process` only to warn about options that are not used here.
   define: { process: 'undefined' },
   minify: true,
   sourcemap: true,
-  legalComments: 'none', // in the file of notices
+  legalComments: 'none', // they go into NOTICES.txt
   metafile: true,
   logLevel: 'warning',
   plugins: [forBuckets],
@@ -65,7 +65,7 @@ const built = [
 ];
 const inputs = built.flatMap(({ metafile }) => Object.keys(metafile.inputs));
 
-/** The licences of what is inside: each asks to go with every copy. */
+/** The bundled packages. Their licences must accompany every copy. */
 const packages = new Set(
   inputs.flatMap((path) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []),
 );

@@ -1,10 +1,9 @@
-// The plain network: everything arrives, at once and in order. For tests and examples in one process, in real time.
+// The simplest memory network: every frame arrives at once and in order. For tests and examples.
 
 import type { Attach, MemoryAddress, MemoryNetwork, Wire, WireEnd } from '../../src/plugin.js';
 
-/** What nodes of one process meet at: `memory({ network: hub })`. It keeps nothing but the listeners. */
+/** Connects the nodes of one process: `memory({ network: hub })`. */
 export class Hub implements MemoryNetwork {
-  /** As many as there are transports that listen. */
   readonly listeners = new Map<string, Attach>();
 
   connect(from: MemoryAddress, to: MemoryAddress, attach: Attach, onRefused: () => void): () => void {
@@ -40,7 +39,7 @@ class HubWire implements Wire {
     return this.other?.attached?.isReading ?? false;
   }
 
-  // In a microtask and not in place: a sender must not find itself inside of its receiver.
+  // Deliver in a microtask, so that the receiver never runs inside the sender's call.
   send(frame: Uint8Array): void {
     queueMicrotask(() => this.other?.attached?.onFrame(frame));
   }

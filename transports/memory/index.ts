@@ -13,13 +13,13 @@ export type { Attach, MemoryAddress, MemoryNetwork, Wire, WireEnd } from '../../
 export { Hub } from './hub.js';
 
 export interface MemoryOptions {
-  /** What the nodes meet at: a `Hub`, or a `SimulatedNetwork` of `disgover/testing`. */
+  /** The network that the nodes share: a `Hub`, or a `SimulatedNetwork` of `disgover/testing`. */
   readonly network: MemoryNetwork;
-  /** The host that this node is at; partitions and crashes of a simulation are of hosts. Default `127.0.0.1`. */
+  /** This node's host. A simulation partitions and crashes whole hosts. Default `127.0.0.1`. */
   readonly host?: string;
   /** 0 to 65535; 0, the default, takes a free one. */
   readonly port?: number;
-  /** False for a node that can dial but cannot be dialled, as a browser. Default true. */
+  /** False for a node that only dials, like a browser. Default true. */
   readonly listen?: boolean;
 }
 

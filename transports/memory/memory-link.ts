@@ -1,4 +1,4 @@
-// One end of a wire as the Link that the engine knows: frames wait until it is opened, sizes are bounded, it ends once.
+// A `Link` over one end of a memory wire.
 
 import {
   type Link,
@@ -18,14 +18,14 @@ export class MemoryLink implements Link, WireEnd {
   readonly #onEnded: (link: MemoryLink) => void;
   #handlers: LinkHandlers | undefined;
   #isPaused = false;
-  /** Frames that came before `open` or during a pause; undefined once they are read. At most `limits.linkCloseBytes`, and what was under way. */
+  /** Frames from before `open` or from a pause. Bounded by `limits.linkCloseBytes` plus frames in flight. */
   #waiting: Uint8Array[] | undefined = [];
   /** Bytes sent since the other end was last seen to read. */
   #unreadBytes = 0;
   #isLost = false;
   #end: { readonly reason: LinkCloseReason | undefined } | undefined;
 
-  /** `onEnded` is called once, when the link has ended, before its owner hears of it. */
+  /** `onEnded` runs once, before the `onClose` handler. */
   constructor(wire: Wire, onEnded: (link: MemoryLink) => void) {
     this.#wire = wire;
     this.#onEnded = onEnded;
@@ -88,7 +88,7 @@ export class MemoryLink implements Link, WireEnd {
   }
 
   onEnd(): void {
-    // What arrived before the end is still read.
+    // Frames that arrived before the end are still delivered.
     if (this.#waiting === undefined) this.close({ code: 'LINK_LOST' });
     else this.#isLost = true;
   }
@@ -110,11 +110,11 @@ export class MemoryLink implements Link, WireEnd {
       return this.close({ code: 'FRAME_TOO_LARGE', detail: `${frame.length} B > ${this.maxFrameBytes} B` });
     }
     this.#handlers?.onFrame(frame);
-    // The bytes were only good during the call. Overwriting them reveals a receiver that has kept them without a copy.
+    // Overwrite the frame, to expose a receiver that keeps it without copying.
     frame.fill(0xdb);
   }
 
-  /** Later, as from a socket: nobody is told within his own call. */
+  /** Asynchronous, as with a socket: `onClose` never runs inside `close`. */
   #tellEnd(reason: LinkCloseReason | undefined): void {
     queueMicrotask(() => this.#handlers?.onClose(reason));
   }

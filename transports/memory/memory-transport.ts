@@ -1,4 +1,4 @@
-// Listens at an address of a network in memory, dials others there, and knows the links that are open.
+// A transport that listens and dials in a `MemoryNetwork`.
 
 import {
   type Attach,
@@ -15,7 +15,7 @@ import {
 } from '../../src/plugin.js';
 import { MemoryLink } from './memory-link.js';
 
-/** The first port that is tried where none was asked for. */
+/** The lowest port that is assigned automatically. */
 const FIRST_PORT = 1_024;
 const LAST_PORT = 65_535;
 
@@ -23,10 +23,10 @@ export class MemoryTransport implements Transport {
   readonly name = 'memory';
   readonly #network: MemoryNetwork;
   readonly #doesListen: boolean;
-  /** Where dials come from. The port is 0 as long as nobody listens there. */
+  /** The source address of dials. Its port may be 0 until `listen` has assigned one. */
   #address: MemoryAddress;
   #accept: Attach | undefined;
-  /** As many as the engine keeps: each is taken out when it ends. */
+  /** The open links. Bounded by the engine's limit on sessions. */
   readonly #links = new Set<MemoryLink>();
   readonly #dials = new Dials();
   #wasListened = false;
@@ -75,15 +75,15 @@ export class MemoryTransport implements Transport {
   async close(): Promise<void> {
     this.#isClosed = true;
     const key = `${this.#address.host}:${this.#address.port}`;
-    // Not that of another: an address whose host crashed may have a new owner.
+    // After a simulated crash, the address may belong to a new transport.
     if (this.#network.listeners.get(key) === this.#accept) this.#network.listeners.delete(key);
     this.#dials.close();
     for (const link of this.#links) link.close();
-    // The owners of the links are told in microtasks that stand before this one.
+    // Wait for the microtasks that call the links' `onClose`.
     await Promise.resolve();
   }
 
-  // Shared by all links: functions made by a dial would keep its signal for as long as its link.
+  // Defined outside `dial`: a closure from there would retain the dial's signal for the life of the link.
   readonly #attach = (wire: Wire): MemoryLink => {
     const link = new MemoryLink(wire, this.#forget);
     this.#links.add(link);
@@ -124,7 +124,7 @@ function free({ listeners }: MemoryNetwork, { host, port }: MemoryAddress): Memo
     if (isFree(port)) return { host, port };
     throw new DisgoverError('ADDRESS_IN_USE', `${host}:${port}`);
   }
-  // From where a free port is likely: the many nodes of a test at one host do not each look at all of the others' ports.
+  // Start where a port is probably free, so that many nodes on one host do not each scan all used ports.
   const count = LAST_PORT - FIRST_PORT + 1;
   for (let step = 0; step < count; step++) {
     const candidate = FIRST_PORT + ((listeners.size + step) % count);

@@ -1,5 +1,4 @@
-// Checks keys and certificates before anything listens or dials, so that a mistake is reported at the start and not at the first
-// connection.
+// Validates keys and certificates, so that a mistake is reported at startup and not at the first connection.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { DisgoverError, pemOf, quote, typeName } from '../../src/plugin.js';
 import { refuseOption } from './option-checks.js';
@@ -8,7 +7,7 @@ const certificateBlock =
   /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[\s\S]*?-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g;
 
 /**
- * One or several PEMs as a list of copies, so that a later change of the option does not reach what was checked.
+ * Copies one or several PEMs into a list, so that later changes to the option have no effect.
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_TLS_KEY_MISMATCH`.
  */
 export function pems(option: string, value: unknown): string[] {
@@ -35,7 +34,7 @@ function whyNoPem(given: string | Uint8Array): string {
   return 'no PEM in it';
 }
 
-/** All certificates of a PEM, the first one first. @throws DisgoverError `ERR_TLS_KEY_MISMATCH`. */
+/** All certificates of a PEM, in order. @throws DisgoverError `ERR_TLS_KEY_MISMATCH`. */
 export function readCertificates(option: string, pem: string): [X509Certificate, ...X509Certificate[]] {
   const [first, ...others] = pem.match(certificateBlock) ?? [];
   if (first === undefined) throw mismatch(option, 'no certificate in PEM');
@@ -60,10 +59,7 @@ export function readKey(option: string, pem: string, passphrase: string | undefi
   }
 }
 
-/**
- * Every certificate has its key, and every key its certificate.
- * @throws DisgoverError `ERR_TLS_KEY_MISMATCH`.
- */
+/** Checks that certificates and keys pair up. @throws DisgoverError `ERR_TLS_KEY_MISMATCH`. */
 export function checkPairs(
   option: string,
   leaves: readonly X509Certificate[],

@@ -1,4 +1,4 @@
-// The options of encrypted links, checked and made into what Node takes; what a peer says never changes them.
+// Validates the TLS options and converts them for node:tls.
 import {
   createSecureContext,
   type SecureContext,
@@ -20,11 +20,11 @@ export interface CheckedTls {
 
 const FIELDS = ['cert', 'key', 'passphrase', 'ca', 'requestCert', 'servername'];
 
-/** With TLS 1.3 there is no older version to be talked down to, no renegotiation, and no weak cipher. */
+/** TLS 1.3 rules out downgrades, renegotiation and weak ciphers. */
 const MIN_VERSION = 'TLSv1.3';
 
 /**
- * `transport` for messages; `listens`: whether a certificate is needed.
+ * `transport` prefixes the messages. A transport that `listens` needs a certificate.
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_TLS_KEY_MISMATCH`, `ERR_TLS_EXPIRED`.
  */
 export function checkTls(transport: string, tls: TlsOptions, { listens }: { listens: boolean }): CheckedTls {
@@ -32,7 +32,7 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
   checkFields(option, tls, FIELDS);
   const { requestCert = false, servername } = tls;
   checkBoolean(`${option}.requestCert`, requestCert);
-  // Without it everybody would be let in whose certificate is of an authority that browsers trust.
+  // Without `ca`, any certificate from a public authority would be accepted.
   if (requestCert && tls.ca === undefined) refuseOption(`${option}.requestCert`, 'needs tls.ca');
   const context = {
     minVersion: MIN_VERSION,
@@ -48,7 +48,9 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
 
 let trustOfSystem: CheckedTls | undefined;
 
-/** For dialling peers that want TLS when no TLS is configured here: the authorities of Node.js, no own certificate. Made when first used. */
+/**
+ * For dialling TLS peers when this node has no TLS options: Node's authorities, and no client certificate.
+ */
 export function systemTrust(): CheckedTls {
   trustOfSystem ??= checkTls('transport', {}, { listens: false });
   return trustOfSystem;
@@ -85,7 +87,7 @@ function checkAuthorities(option: string, { ca }: TlsOptions): SecureContextOpti
   return { ca: authorities };
 }
 
-/** The last word has OpenSSL: a key too short, an algorithm that it does not take. */
+/** OpenSSL may still refuse a short key or an unsupported algorithm. */
 function makeContext(option: string, context: SecureContextOptions): SecureContext {
   try {
     return createSecureContext(context);

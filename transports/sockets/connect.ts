@@ -1,4 +1,4 @@
-// From an address to a connected socket, encrypted or not; what is sent over it is the transport's business.
+// Opens a TCP or TLS connection for a transport.
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { type Attempt, connectAny } from '../../src/io/sockets/connect-any.js';
@@ -12,25 +12,25 @@ export interface Destination {
   /** Checked by `checkHost`. */
   readonly host: string;
   readonly port: number;
-  /** Absent: not encrypted. */
+  /** Absent for plain TCP. */
   readonly tls?: CheckedTls | undefined;
 }
 
 export interface ConnectOptions {
   readonly signal: AbortSignal;
   readonly guard?: DialGuard | undefined;
-  /** Told of each socket before it is connected: its owner may destroy it at any time. A name with several addresses has several. */
+  /** Receives each socket before it connects, one per address. The caller may destroy it at any time. */
   readonly onSocket?: (socket: Socket) => void;
 }
 
-/** The link ends its own half of the stream: it may have bytes to send after the peer has ended. */
+/** Half-open, because a link may still have bytes to send after the peer's FIN. */
 export const socketOptions = { allowHalfOpen: true, noDelay: true } as const;
 
 /**
- * Resolves to what `onConnected` makes of the socket. It is called within the event, so that nothing which the socket tells from
- * then on is missed. Certificates are always verified.
- * @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`, `ERR_CLOSED` when the owner destroys the socket; what the guard
- * throws; the signal's reason.
+ * Resolves to the result of `onConnected`, which runs within the connect event so that it misses no later
+ * event. Certificates are always verified.
+ * @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`; `ERR_CLOSED` if the caller destroys the socket;
+ * the guard's error; the signal's reason.
  */
 export async function connect<T>(
   to: Destination,
@@ -80,13 +80,13 @@ export async function connect<T>(
 function open({ host, port, tls }: Destination, attempt: Attempt): Socket {
   const to = { ...socketOptions, ...attempt, port };
   if (!tls) return connectPlain(to);
-  // The name, whichever of its addresses is tried.
+  // Verify the certificate against the host name, and not against the address of this attempt.
   const { secureContext, servername = isLiteral(host) ? undefined : host } = tls;
   const options = {
     ...to,
     secureContext,
     ...(servername !== undefined && { servername }),
-    // Said, since the environment could switch it off otherwise.
+    // Set explicitly, because an environment variable could turn it off.
     rejectUnauthorized: true,
   };
   return connectTls(options).setNoDelay(socketOptions.noDelay);
@@ -98,7 +98,7 @@ function failure(
   isConnected: boolean,
 ): DisgoverError {
   if (!error) return closed();
-  if (error instanceof DisgoverError) return error; // of the guard, when a name was resolved
+  if (error instanceof DisgoverError) return error; // thrown by the guard after DNS resolution
   const [code, why] = isConnected
     ? (['TLS_FAILED', tlsFault(error).detail] as const)
     : (['DIAL_FAILED', error.code ?? error.message] as const);

@@ -1,4 +1,4 @@
-// A link that ended before it could begin. It tells the engine which peer was turned away and why, and is counted like any other.
+// A link that is closed from the start. It reports a rejected connection and its reason to the engine.
 import type { Link, LinkCloseReason, LinkHandlers } from '../../src/plugin.js';
 
 export class EndedLink implements Link {

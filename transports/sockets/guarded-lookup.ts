@@ -1,12 +1,10 @@
-// Resolves each host name once. The connection may only go to the addresses that the guard has checked: a moment later the name may
-// lead elsewhere.
+// Resolves a host name once and connects only to addresses that the guard allows. This defeats DNS rebinding.
 import { type LookupAddress, lookup as systemLookup } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { type DialGuard, DisgoverError, unmapped } from '../../src/plugin.js';
 
 /**
- * The `lookup` of a connection to `port`. What the guard forbids is left out; when nothing is left, the connection fails with
- * what the guard threw first. `resolve`: default the system's, which also reads the hosts file.
+ * A `lookup` function that omits forbidden addresses. If none is left, it fails with the guard's first error.
  */
 export function guardedLookup(
   guard: DialGuard,

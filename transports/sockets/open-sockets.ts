@@ -1,9 +1,9 @@
-// The sockets of one transport, from their first moment to their last, and what each carries.
+// Tracks all sockets of a transport, so that `close` can end them.
 import type { Socket } from 'node:net';
 import { DisgoverError, type Link } from '../../src/plugin.js';
 
 export class OpenSockets {
-  /** With the link of each, once it has one. As many as the engine dials and does not close, and those that are accepted. */
+  /** Each socket with its link, once it has one. Bounded by the engine's dials and sessions. */
   readonly #links = new Map<Socket, Link | undefined>();
 
   add(socket: Socket, link?: Link): void {
@@ -13,17 +13,17 @@ export class OpenSockets {
     socket.on('error', ignore);
   }
 
-  /** The socket carries the link from now on: it is ended by ending that. */
+  /** From now on, `end` closes the link instead of destroying the socket. */
   carries(socket: Socket, link: Link): void {
     this.#links.set(socket, link);
   }
 
-  /** Another one, which stands on it, is ended in its place. */
+  /** Stops tracking a TCP socket, because the TLS socket on top of it is tracked instead. */
   leave(socket: Socket): void {
     this.#links.delete(socket);
   }
 
-  /** Ends all; resolves when they are gone. */
+  /** Closes all sockets, and resolves when they are closed. */
   async end(): Promise<void> {
     const ends = [...this.#links].map(([socket, link]) => {
       const end = new Promise((resolve) => socket.once('close', resolve));
@@ -37,7 +37,7 @@ export class OpenSockets {
 
 function ignore(): void {}
 
-/** What a transport that was closed answers. */
+/** The error of a closed transport. */
 export function closed(): DisgoverError {
   return new DisgoverError('CLOSED', 'the transport is closed');
 }

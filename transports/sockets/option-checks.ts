@@ -1,15 +1,15 @@
-// What the options of all transports over sockets are checked with, and refused in the same words.
+// Option checks that the socket transports share.
 import { DisgoverError, typeName, unknownName } from '../../src/plugin.js';
 
-/** Of a second `listen`: what was to be the transport of another node would end with the first. */
+/** Refuses a second `listen`: closing one node would close the other node's transport too. */
 export const ONE_NODE = 'one instance serves one node, make one for each';
 
-/** `option` as it is reached from the factory: `tcp: advertise.host`. */
+/** `option` is the full path, such as `tcp: advertise.host`. */
 export function refuseOption(option: string, wanted: string): never {
   throw new DisgoverError('BAD_OPTION', `${option}: ${wanted}`);
 }
 
-/** A plain object with no other fields than those known. */
+/** Checks that `value` is a plain object with only known fields. */
 export function checkFields(option: string, value: unknown, known: readonly string[]): void {
   if (typeName(value) !== 'object') refuseOption(option, `object, got ${typeName(value)}`);
   for (const key of Object.keys(value as object)) {

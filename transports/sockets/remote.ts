@@ -11,7 +11,7 @@ export function remoteOf(socket: Socket): string {
   return endpoint(remoteHostOf(socket), socket.remotePort ?? 0);
 }
 
-/** Whether a connection from `remoteHost` attests the address. It cannot prove a port: any valid one passes. */
+/** Whether a connection from `remoteHost` attests the address. It proves no port, so any port passes. */
 export function isAttested({ host, port }: TransportInfo, remoteHost: string): boolean {
   return host === remoteHost && isPort(port) && isPrivate(remoteHost);
 }

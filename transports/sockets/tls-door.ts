@@ -1,4 +1,4 @@
-// Makes an encrypted socket of an accepted one. A peer without TLS is recognised by its first bytes, told so, and disconnected.
+// Runs the TLS handshake on accepted sockets. A peer without TLS gets an explanation and is disconnected.
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { type LinkCloseReason, limits, oldestOfMost } from '../../src/plugin.js';
@@ -15,38 +15,40 @@ import { remoteHostOf, remoteOf } from './remote.js';
 import { tlsFault } from './tls-faults.js';
 
 export interface TlsDoorHandlers {
-  /** The handshake is done, and the other end's certificate is trusted where one is asked for. `beneath` is what was accepted. */
+  /** The handshake succeeded, including any client certificate. `tcpSocket` is the accepted socket. */
   onSecure(socket: TLSSocket, beneath: Socket): void;
-  /** The socket ends by itself. */
+  /** Reports a rejected peer. The acceptor closes the socket. */
   onTurnedAway(remote: string, reason: LinkCloseReason): void;
 }
 
 interface Waiting {
   readonly remote: string;
   readonly host: string;
-  /** As its listener made it. */
+  /** The socket's original setting, which is restored after the handshake. */
   readonly allowHalfOpen: boolean;
 }
 
 export class TlsDoor {
   readonly #handlers: TlsDoorHandlers;
   readonly #isForHttp: boolean;
-  /** Does not listen: it is handed the sockets that begin with TLS. */
+  /** It never listens: `#handshake` passes sockets to it. */
   readonly #server: Server;
-  /** Sockets that are not encrypted yet, oldest first. Bounded by limits.unprovedSessions: beyond it one of a crowd goes. */
+  /** Sockets before the end of their handshake, oldest first. Bounded by limits.unprovedSessions. */
   readonly #waiting = new Map<Socket, Waiting>();
 
-  /** `isForHttp`: HTTP is what is spoken here, once it is encrypted. */
+  /** `isForHttp`: the port serves HTTP over TLS. */
   constructor({ server }: CheckedTls, handlers: TlsDoorHandlers, { isForHttp = false } = {}) {
     this.#handlers = handlers;
     this.#isForHttp = isForHttp;
-    // No callback of the application's for names or protocols: there is none that could throw within the handshake.
+    // There are no SNI or ALPN callbacks, so no application code can throw within the handshake.
     this.#server = createServer(server);
     this.#server.on('secureConnection', (socket) => this.#onSecure(socket));
     this.#server.on('tlsClientError', (error, socket) => this.#onTlsError(error, socket));
   }
 
-  /** Takes over a socket that nothing was read from. It has limits.handshakeMs to say something, and as long to agree on TLS. */
+  /**
+   * Takes over an unread socket. It gets limits.handshakeMs for its first byte, and again for the handshake.
+   */
   enter(socket: Socket): void {
     const { allowHalfOpen } = socket;
     this.#waiting.set(socket, { remote: remoteOf(socket), host: remoteHostOf(socket), allowHalfOpen });
@@ -68,7 +70,7 @@ export class TlsDoor {
     });
   }
 
-  /** One read decides: to wait for more would need a deadline that does not start anew with each byte. */
+  /** The first read decides. Waiting for more would need a deadline that new bytes do not reset. */
   #onFirstBytes(socket: Socket, bytes: Buffer | null): void {
     if (bytes === null) {
       socket.destroy();
@@ -84,19 +86,20 @@ export class TlsDoor {
   }
 
   #shakeHands(socket: Socket, bytes: Buffer): void {
-    // Before the one that forgets it. What is not told otherwise: the other end left, or this one did for its certificate.
+    // Runs before the listener that forgets the socket. It covers failures that raise no `tlsClientError`:
+    // the peer left, or its certificate was rejected.
     socket.prependOnceListener('close', () => {
       const detail = 'ended in the handshake, as when one end does not trust the other';
       this.#report(socket, { code: 'TLS_FAILED', detail });
     });
-    // A peer that ends its half during the handshake ends the connection.
+    // A FIN during the handshake closes the connection.
     socket.allowHalfOpen = false;
     socket.unshift(bytes);
     this.#server.emit('connection', socket);
   }
 
   #onSecure(socket: TLSSocket): void {
-    // An error that nobody listens to would end the process.
+    // An error without a listener would end the process.
     socket.on('error', () => undefined);
     const beneath = this.#beneath(socket);
     if (!beneath) {
@@ -124,14 +127,14 @@ export class TlsDoor {
     socket.destroySoon();
   }
 
-  /** Once for each socket, and never for one whose handshake succeeded. */
+  /** Reports each socket at most once, and never after a successful handshake. */
   #report(socket: Socket, { code, detail = '' }: LinkCloseReason): void {
     const waiting = this.#waiting.get(socket);
     if (waiting && this.#waiting.delete(socket))
       this.#handlers.onTurnedAway(waiting.remote, { code, detail });
   }
 
-  /** What an encrypted socket was made of: both tell the same addresses, as long as they are open. */
+  /** Finds the TCP socket beneath a TLS socket. While they are open, both have the same addresses. */
   #beneath(socket: TLSSocket): Socket | undefined {
     for (const waiting of this.#waiting.keys()) {
       const isSame =

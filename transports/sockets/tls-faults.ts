@@ -1,10 +1,10 @@
-// Why a TLS handshake failed, in words that say what to do. OpenSSL's own are kept as the cause.
+// Translates TLS errors into messages that say what to do.
 import type { DetailedPeerCertificate } from 'node:tls';
 import { quote, Refusal } from '../../src/plugin.js';
 
 interface TlsError extends Error {
   readonly code?: string | undefined;
-  /** Of certificates for another name. */
+  /** Set if the certificate is for another name. */
   readonly cert?: DetailedPeerCertificate;
   readonly host?: string;
 }
@@ -30,12 +30,12 @@ const WORDS: Record<string, string> = {
   ERR_TLS_HANDSHAKE_TIMEOUT: 'the handshake was not done in time',
 };
 
-/** Also for what comes after the handshake: with TLS 1.3 a dialler learns only then that it was refused. */
+/** Also for errors after the handshake: with TLS 1.3, a dialler learns only then that it was refused. */
 export function tlsFault(error: TlsError): Refusal {
   return new Refusal('TLS_FAILED', wordsFor(error));
 }
 
-/** Whether an error of an encrypted socket is of TLS, and not of the connection beneath it. */
+/** Whether the error comes from TLS, as opposed to the TCP connection. */
 export function isTlsError({ code = '' }: { readonly code?: string | undefined }): boolean {
   return Object.hasOwn(WORDS, code) || /^ERR_(?:SSL|TLS)_/.test(code);
 }
@@ -44,7 +44,7 @@ function wordsFor(error: TlsError): string {
   const { code = '' } = error;
   if (Object.hasOwn(WORDS, code)) return WORDS[code] as string;
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherName(error);
-  // What a port that does not speak TLS does with a ClientHello is mostly this.
+  // A port without TLS usually answers a ClientHello with a reset.
   if (code === 'ECONNRESET') return 'the other end ended the handshake, as one that does not speak TLS';
   const alert = /_ALERT_(\w+)$/.exec(code)?.[1];
   if (alert !== undefined) return `the other end says: ${alert.toLowerCase().replaceAll('_', ' ')}`;
@@ -53,7 +53,7 @@ function wordsFor(error: TlsError): string {
 
 function otherName({ cert, host = '' }: TlsError): string {
   const names = cert?.subjectaltname?.replaceAll('IP Address:', '').replaceAll('DNS:', '');
-  // A common name is no name any more (RFC 9525).
+  // The common name no longer counts as a host name (RFC 9525).
   if (names === undefined) return `certificate has no subjectAltName, which must name ${quote(host)}`;
   return `certificate is for ${quote(names)} and not for ${quote(host)}`;
 }

@@ -1,30 +1,25 @@
-// What is said of encrypted links, the same for all transports over sockets. Types alone, and none of Node's: projects for browsers
-// read them, too.
+// The TLS options of the socket transports. They name no Node types, because browser projects import them.
 
-/** PEM, as text or bytes; several of them in an array. */
+/** PEM as text or bytes, or an array of several. */
 export type Pem = string | Uint8Array | readonly (string | Uint8Array)[];
 
-/** TLS 1.3, always with verification of the other end's certificate. The dialled side always shows one; see `requestCert`. */
+/** Links use TLS 1.3, and the dialler always verifies the listener's certificate. See also `requestCert`. */
 export interface TlsOptions {
   /**
-   * The node's certificate, followed by those between it and its authority, in one PEM. Needed to listen, and to dial where
-   * certificates are asked for. An array: several, each with its key.
+   * The node's certificate and its intermediates, in one PEM. Required to listen, and to dial peers that set
+   * `requestCert`. An array holds several certificates, each with its key in `key`.
    */
   readonly cert?: Pem;
   /** The private key of `cert`, in PEM. */
   readonly key?: Pem;
-  /** Of `key`, where it is encrypted. */
+  /** The passphrase of an encrypted `key`. */
   readonly passphrase?: string;
-  /** Certificates of the authorities to trust, in PEM, instead of those that Node.js comes with. */
+  /** The authorities to trust, in PEM. They replace Node's built-in ones. */
   readonly ca?: Pem;
   /**
-   * Whether the dialling side must show a certificate of `ca`, which must be given. Default false: then every peer that
-   * trusts our certificate may connect.
+   * Requires diallers to present a certificate from `ca` (mutual TLS). Default false: any peer may connect.
    */
   readonly requestCert?: boolean;
-  /**
-   * The name that the certificates of all nodes carry, where they do not carry their hosts' names or addresses. Default: the
-   * host that is dialled.
-   */
+  /** The name to expect in every node's certificate. Default: the dialled host. */
   readonly servername?: string;
 }

@@ -1,5 +1,5 @@
-// How much of one link is read before all others have a turn: the system hands over up to 2 MiB of a socket at once, and what a
-// peer may ask for in so many bytes keeps a node busy for a second.
+// Makes a busy link yield to the others. The kernel delivers up to 2 MiB of one socket at once, and that many
+// requests keep a node busy for a second.
 import { setImmediate } from 'node:timers';
 import { limits } from '../../src/plugin.js';
 
@@ -9,17 +9,17 @@ export class Turn {
   #bytes = 0;
   #isOver = false;
 
-  /** `readOn` is called once the others had theirs. */
+  /** `readOn` is called after the other links have had their turn. */
   constructor(readOn: () => void) {
     this.#readOn = readOn;
   }
 
-  /** Whether nothing more is to be read now. */
+  /** Whether the link must stop reading for now. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** A frame was handed over. */
+  /** Counts a delivered frame. */
   count({ length }: Uint8Array): void {
     this.#frames++;
     this.#bytes += length;

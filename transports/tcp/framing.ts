@@ -1,46 +1,47 @@
-// Frames in a stream: 4 bytes of length, big-endian, then the frame. Pure: chunks go in, whole frames are taken out.
-// Deadlines are not kept here.
+// Length-prefixed framing: 4 bytes of length, big-endian, then the frame. It has no I/O and no deadlines.
 import { Refusal } from '../../src/plugin.js';
 import { strangerIn } from '../sockets/first-bytes.js';
 
 export const LENGTH_BYTES = 4;
 
 const NOTHING: Uint8Array = new Uint8Array(0);
-/** What Node reads at once, at most. */
+/** The largest chunk that Node reads. */
 const BLOCK_BYTES = 65_536;
-/** Chunks from here on are moved while they wait. */
+/** Chunks of this size or more are moved to a pooled block while they wait. */
 const LARGE = BLOCK_BYTES / 4;
 const SPARE_BLOCKS = 16;
 
-/** Blocks that are free: 16, 1 MiB. */
+/** The pool of free blocks, at most 1 MiB. */
 const spare: Uint8Array[] = [];
 
 /**
- * Cuts a stream into frames. After each `push`, take frames by `next` until it has none; what is not taken waits. After a
- * Refusal the stream is lost: nobody knows where the next frame starts.
+ * Splits a stream into frames. After each `push`, call `next` until it returns `undefined`. After a Refusal
+ * the stream is unusable, because the start of the next frame is unknown.
  */
 export class FrameReader {
   #chunk = NOTHING;
   #at = 0;
-  /** What the chunk was moved to. */
+  /** The pooled block that holds the chunk, if `wait` has moved it. */
   #block: Uint8Array | undefined;
   #length = 0;
   #lengthRead = 0;
-  /** The part of a frame that earlier chunks brought. At most twice what arrived, and never longer than the frame. */
+  /**
+   * The start of a frame from earlier chunks. Bounded by twice the received bytes and by the frame's length.
+   */
   #part = NOTHING;
   #partRead = 0;
   #isFirst = true;
 
-  /** All frames of the chunk before must have been taken. */
+  /** All frames of the previous chunk must have been taken. */
   push(chunk: Uint8Array): void {
-    // Not as a Buffer, of which each view costs twice as much (bench: `rpc`).
+    // A view of a Buffer costs twice as much as one of a Uint8Array (bench: `rpc`).
     this.#chunk = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length);
     this.#at = 0;
   }
 
   /**
-   * The next whole frame, undefined when more must arrive first, or why the stream is refused: `FRAME_EMPTY`,
-   * `FRAME_TOO_LARGE`, `BAD_MAGIC`. A frame within one chunk is a view of it.
+   * The next frame, `undefined` if it is incomplete, or a Refusal: `FRAME_EMPTY`, `FRAME_TOO_LARGE`,
+   * `BAD_MAGIC`. A frame that lies within one chunk is a view of that chunk.
    */
   next(maxFrameBytes: number): Uint8Array | Refusal | undefined {
     if (this.#lengthRead < LENGTH_BYTES) {
@@ -58,8 +59,8 @@ export class FrameReader {
   }
 
   /**
-   * What is left of the chunk is taken later: it waits in memory that all links use in turn. In that of the chunks, which is only cleared with
-   * all memory, a peer that sends more than is read would make the process grow.
+   * Moves the unread rest of the chunk into a pooled block. Only a full garbage collection frees a chunk that
+   * has waited, so a fast sender would otherwise make the process grow.
    */
   wait(): void {
     const { length } = this.#chunk;
@@ -71,12 +72,12 @@ export class FrameReader {
     this.#at = 0;
   }
 
-  /** Whether a frame has begun: its first byte counts, as does that of its length. */
+  /** Whether any byte of an incomplete frame, or of its length, has arrived. */
   get isWithinFrame(): boolean {
     return this.#lengthRead > 0;
   }
 
-  /** What the end of the stream cuts off: `FRAME_TRUNCATED`, or undefined between two frames. */
+  /** Call it at the end of the stream. Returns `FRAME_TRUNCATED` if a frame is incomplete. */
   end(): Refusal | undefined {
     if (!this.isWithinFrame) return undefined;
     return this.#lengthRead < LENGTH_BYTES
@@ -109,7 +110,7 @@ export class FrameReader {
     return this.#partRead === this.#length ? this.#done(this.#part) : this.#finish();
   }
 
-  /** Grows by doubling: with a copy for each chunk, a frame that trickles in would cost the square of its length. */
+  /** Grows by doubling. A copy per chunk would take quadratic time for a frame that trickles in. */
   #keep(arrived: Uint8Array): void {
     const needed = this.#partRead + arrived.length;
     if (needed > this.#part.length) {
@@ -129,7 +130,7 @@ export class FrameReader {
     return frame;
   }
 
-  /** Lets go of the chunk, so that a waiting link holds no memory of it. */
+  /** Releases the chunk, so that an idle link does not retain it. */
   #finish(): undefined {
     this.#chunk = NOTHING;
     this.#at = 0;

@@ -10,9 +10,10 @@ import { TcpTransport } from './tcp-transport.js';
 export type { TcpOptions, TlsOptions };
 
 /**
- * Links over TCP, encrypted where `tls` is given. Its transport info is `{ type: 'tcp', host, port }`, with `tls: true` where
- * they are: `host` an IP literal or, where `advertise.host` says so, a name. Node only.
- * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, `ERR_TLS_KEY_MISMATCH`, `ERR_TLS_EXPIRED`.
+ * The TCP transport, with TLS if `tls` is given. Node only. Its address is `{ type: 'tcp', host, port }`,
+ * plus `tls: true` with TLS. `host` is an IP address, unless `advertise.host` is a name.
+ * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, `ERR_TLS_KEY_MISMATCH`,
+ * `ERR_TLS_EXPIRED`.
  */
 export function tcp(options: TcpOptions = {}): Transport {
   checkFields('tcp: options', options, ['host', 'port', 'listen', 'advertise', 'tls']);

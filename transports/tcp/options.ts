@@ -1,25 +1,25 @@
-// Options of the factory. Types alone, and none of Node's: they hold in projects that have no types of it.
+// The options of `tcp()`. They name no Node types, so projects without @types/node can import them.
 import type { TlsOptions } from '../sockets/tls-options.js';
 
 export interface TcpOptions {
   /**
-   * Where to listen: an IP address of this host, a wildcard (`0.0.0.0`, or `::` for both families), or a name that
-   * resolves to one. Default `127.0.0.1`: reachable from this host only.
+   * Where to listen: an IP address of this host, a name for one, or a wildcard (`0.0.0.0`, or `::` for both
+   * families). Default `127.0.0.1`, which only this host can reach.
    */
   readonly host?: string;
-  /** Where to listen, 0..65535. Default 0: a free port, which others learn from the node's contact. */
+  /** 0 to 65535. The default 0 takes a free port, which peers learn from the node's contact. */
   readonly port?: number;
-  /** Default true. False: links are only dialled, and the node cannot be dialled over TCP. */
+  /** False makes the transport dial only. Default true. */
   readonly listen?: boolean;
   /**
-   * What others dial, where it is not what is listened on: behind NAT, a load balancer, in a container. Each default is
-   * the bound one; `host` must be given when a wildcard is listened on, since none of several addresses is the right one
-   * by rule, and a wrong guess is found late, by others.
+   * The address that peers dial, if it differs from the bound one: behind NAT, a load balancer or in a
+   * container. Each field defaults to the bound value. `host` is required with a wildcard, because the node
+   * cannot know which of its addresses peers can reach.
    */
   readonly advertise?: { readonly host?: string; readonly port?: number };
   /**
-   * Encrypts all links, in both directions: a peer without TLS is refused. The same in all nodes of a group. Default: not
-   * encrypted, but for contacts that ask for it, which are dialled with the authorities that Node.js trusts.
+   * Encrypts all links in both directions and refuses peers without TLS. Set it on all nodes of a group.
+   * Without it, only addresses with `tls: true` are dialled with TLS, trusting Node's built-in authorities.
    */
   readonly tls?: TlsOptions;
 }

@@ -1,29 +1,31 @@
-// What leaves in one write: the frames of one turn, each behind its length, copied into blocks that all links share.
+// Batches the frames of one turn into one write. Frames are copied into pooled blocks that all links share.
 import { LENGTH_BYTES } from './framing.js';
 
 const NOTHING = Buffer.alloc(0);
 const BLOCK_BYTES = 16_384;
 const SPARE_BLOCKS = 64;
-/** Up to here a loop copies faster than a call. */
+/** Up to this length, a loop copies faster than `set`. */
 const SHORT = 64;
 
-/** Blocks that wait to be filled again: 64, 1 MiB. An idle link holds none. */
+/** The pool of free blocks, at most 1 MiB. An idle link holds none. */
 const spare: Buffer[] = [];
 
-/** Gives back a block of `take`, once the system has copied it: not before, or it would send another link's bytes. */
+/**
+ * Returns a block to the pool. Call it only after the write has finished, or another link's bytes are sent.
+ */
 export function recycle(block: Buffer): void {
-  // A block that was not filled is a view of its beginning.
+  // `block` may be a view of only the filled part.
   if (spare.length < SPARE_BLOCKS) spare.push(Buffer.from(block.buffer));
 }
 
-/** Bounded by its owner, which sends it off at `limits.linkPauseBytes`. */
+/** Bounded by the link, which flushes it at `limits.linkFlushBytes`. */
 export class Outbox {
   #blocks: Buffer[] = [];
   #block: Buffer = NOTHING;
   #used = 0;
   #bytes = 0;
 
-  /** Lengths included. */
+  /** The queued bytes, including the length prefixes. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -53,7 +55,7 @@ export class Outbox {
     }
   }
 
-  /** All that was added, in order; the outbox is empty afterwards. */
+  /** Empties the outbox and returns its blocks in order. */
   take(): Buffer[] {
     this.#closeBlock();
     const blocks = this.#blocks;

@@ -1,5 +1,4 @@
-// A link over one connected socket: frames in and out, back-pressure, the end. Of its socket it uses only what every stream
-// socket has, so that an encrypted one fits as well.
+// A link over a connected TCP or TLS socket: framing, back-pressure and closing.
 import type { Socket } from 'node:net';
 import {
   type Link,
@@ -32,10 +31,10 @@ export class TcpLink implements Link {
   #isClosed = false;
   #isStalled = false;
   #isPaused = false;
-  /** The stream has ended. Also told while it is paused: frames may still wait to be handed over. */
+  /** The peer has sent FIN. Frames may still wait for delivery. */
   #isReadUp = false;
 
-  /** Takes over a connected socket that nothing was read from. */
+  /** Takes over a connected socket that has not been read. */
   constructor(socket: Socket) {
     this.#socket = socket;
     this.#host = remoteHostOf(socket);
@@ -58,7 +57,7 @@ export class TcpLink implements Link {
       process.nextTick(() => handlers.onClose(this.#reason));
       return;
     }
-    // Until a socket has a listener for data, all that arrives waits.
+    // The socket buffers its input until it has a `data` listener.
     this.#socket.on('data', (chunk: Uint8Array) => {
       if (this.#hasEnded) return;
       this.#reader.push(chunk);
@@ -73,11 +72,11 @@ export class TcpLink implements Link {
 
   send(frame: Uint8Array): boolean {
     if (this.#hasEnded) return false;
-    // After all promises of this turn have run: what they send, too, leaves in the same write.
+    // Flush after the promises of this turn, so that their frames leave in the same write.
     if (this.#outbox.bytes === 0) process.nextTick(this.#flush);
     this.#outbox.add(frame);
-    // So much is worth a write of its own: the other end begins while this one goes on (bench: `rpc`). And only what the system refuses
-    // to take shows that the other end is slow; a long turn does not.
+    // Flush early, so that the peer can start while this side continues (bench: `rpc`). Also, only bytes that
+    // the kernel refuses show a slow peer.
     if (this.#outbox.bytes >= limits.linkFlushBytes) this.#flush();
     const queued = this.#queuedBytes;
     if (queued < limits.linkPauseBytes) return true;
@@ -85,7 +84,7 @@ export class TcpLink implements Link {
       this.#end({ code: 'SLOW_READER', detail: `${queued} B queued` });
       this.#socket.destroy();
     } else {
-      // Stop reading a peer that does not read our answers: it would only ask for more.
+      // Stop reading from a peer that does not read our answers: it would only ask for more.
       this.#isStalled = true;
       this.#socket.pause();
     }
@@ -96,7 +95,7 @@ export class TcpLink implements Link {
     if (this.#hasEnded) return;
     this.#flush();
     this.#end(reason);
-    // Bytes that the system does not take now would wait for a peer that may never read them, and no timer ends that wait.
+    // Unsent bytes would wait without a timeout for a peer that may never read them.
     if (this.#isEncrypted) this.#closeEncrypted();
     else if (this.#socket.writableLength > 0) this.#socket.destroy();
     else this.#socket.destroySoon();
@@ -117,9 +116,9 @@ export class TcpLink implements Link {
     return info.type === 'tcp' && isAttested(info, this.#host);
   }
 
-  /** What is encrypted is with the system only in a later turn: an end in this one would cut off the last word. */
+  /** TLS passes bytes to the kernel in a later turn. Destroying the socket now would lose the last frame. */
   #closeEncrypted(): void {
-    // Bytes that come in would start its timer anew; behind a full buffer none are read.
+    // Incoming bytes would reset the timeout. A full read buffer stops the socket from reading.
     this.#socket.pause();
     if (!this.#socket.readableEnded) this.#socket.unshift(Buffer.alloc(this.#socket.readableHighWaterMark));
     this.#socket.setTimeout(limits.lastWordMs, () => this.#socket.destroy());
@@ -129,7 +128,7 @@ export class TcpLink implements Link {
   #onError(error: NodeJS.ErrnoException): void {
     // With TLS 1.3 the dialling side learns only now that its certificate was refused.
     this.#end(this.#isEncrypted && isTlsError(error) ? tlsFault(error) : lost(error.code ?? error.message));
-    // One of TLS leaves the socket as it is.
+    // A TLS error does not close the socket by itself.
     this.#socket.destroy();
   }
 
@@ -137,7 +136,7 @@ export class TcpLink implements Link {
     return this.#socket.writableLength + this.#outbox.bytes;
   }
 
-  /** From here on no frame goes in or out; the first reason counts. */
+  /** Stops all frames in both directions. The first reason is kept. */
   #end(reason: LinkCloseReason | undefined): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;

@@ -1,4 +1,4 @@
-// Listens and dials; what a connected socket carries is the link's business.
+// The TCP transport: listens, dials, and wraps each socket in a `TcpLink`.
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import {
   checkHost,
@@ -44,7 +44,7 @@ export class TcpTransport implements Transport {
     const door = tls && this.#door(tls, onLink);
     const server = createServer(socketOptions, (socket) => {
       this.#sockets.add(socket);
-      // Without an address it has gone again while it waited to be accepted.
+      // A socket without an address was closed while it waited to be accepted.
       if (this.#closing || socket.remoteAddress === undefined) socket.destroy();
       else if (door) door.enter(socket);
       else onLink(this.#link(socket));
@@ -66,7 +66,7 @@ export class TcpTransport implements Transport {
   async dial(info: TransportInfo, { signal, guard }: DialOptions): Promise<Link> {
     signal.throwIfAborted();
     this.#checkOpen();
-    // Where TLS is on, no contact switches it off.
+    // If TLS is configured, no contact can turn it off.
     const tls = this.#options.tls ?? (info.tls === true ? systemTrust() : undefined);
     const to = { host: checkHost(info.host), port: checkPort(info.port), tls };
     const onSocket = (socket: Socket) => this.#sockets.add(socket);
@@ -80,7 +80,7 @@ export class TcpTransport implements Transport {
 
   async #end(): Promise<void> {
     await this.#sockets.end();
-    // A server that is closed before it has bound its port would bind it all the same.
+    // Wait for the bind: a server that is closed earlier would still bind its port.
     await this.#listening?.catch(() => undefined);
     const server = this.#server;
     if (server?.listening) await new Promise((resolve) => server.close(resolve));
@@ -93,7 +93,7 @@ export class TcpTransport implements Transport {
   #door(tls: CheckedTls, onLink: (link: Link) => void): TlsDoor {
     return new TlsDoor(tls, {
       onSecure: (socket, beneath) => {
-        // Both end together; the one to close is the encrypted one, which has a last word.
+        // Track only the TLS socket: closing it flushes the last frame and closes both.
         this.#sockets.leave(beneath);
         this.#sockets.add(socket);
         onLink(this.#link(socket));

@@ -1,4 +1,4 @@
-// The options of the factory, checked where they are given and not when the node starts.
+// Validates the options of `ws()` when it is called, before the node starts.
 import type { Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import { checkUrlPath, quote, typeName } from '../../src/plugin.js';
@@ -11,14 +11,14 @@ import { DEFAULT_PATH } from './url.js';
 export interface CheckedOptions extends ListenOptions {
   readonly path: string;
   readonly advertise: NonNullable<WsOptions['advertise']>;
-  /** In lower case, as browsers write them. As many as were given. */
+  /** In lower case, as browsers send them. */
   readonly origins: ReadonlySet<string>;
   readonly server: HttpServer | HttpsServer | undefined;
   readonly tls: CheckedTls | undefined;
 }
 
 const known = ['host', 'port', 'listen', 'path', 'advertise', 'origins', 'server', 'tls'];
-/** `null`, which many pages share, is none. A `*` stands alone. */
+/** Excludes the origin `null`, which many pages share. `*` is allowed only by itself. */
 const origin = /^(?:\*|[a-z][a-z0-9+.-]*:\/\/[^\s/?#@*]+)$/;
 
 function checkOrigins(origins: unknown): ReadonlySet<string> {
@@ -35,12 +35,12 @@ function checkOrigins(origins: unknown): ReadonlySet<string> {
   );
 }
 
-/** As browsers send it: in lower case and Punycode, without the scheme's own port and a slash at the end. `undefined` for no origin. */
+/** Normalises an origin as browsers send it: lower case, Punycode, no default port, no trailing slash. */
 function originOf(written: string): string | undefined {
   const text = written.trim().toLowerCase().replace(/\/$/, '');
   if (!origin.test(text)) return undefined;
   const read = URL.canParse(text) ? new URL(text).origin : text;
-  // Schemes that are not the web's have no origin for `URL`, and have one for browsers.
+  // `URL` gives no origin for schemes such as `chrome-extension:`, but browsers send one.
   return read === 'null' ? text : read;
 }
 

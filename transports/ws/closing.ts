@@ -1,4 +1,4 @@
-// How a fault is told in the close frame: the status codes of RFC 6455 §7.4, and beside them the code of the fault itself.
+// Maps error codes to the statuses of a close frame (RFC 6455 §7.4).
 import type { FaultCode, LinkCloseReason } from '../../src/plugin.js';
 
 export const NORMAL = 1_000;
@@ -18,7 +18,7 @@ export function statusOfReason(reason: LinkCloseReason | undefined): number {
   return (reason && statusOf[reason.code]) ?? NORMAL;
 }
 
-/** What the library that reads the frames calls a fault, as one of ours. */
+/** Converts an error code of the `ws` package. */
 export function faultOfReader(code: string | undefined): FaultCode {
   if (code === 'WS_ERR_TOO_MANY_BUFFERED_PARTS') return 'TOO_MANY_FRAGMENTS';
   return code?.startsWith('WS_ERR_UNSUPPORTED_') ? 'FRAME_TOO_LARGE' : 'BAD_FRAME';

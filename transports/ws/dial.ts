@@ -1,4 +1,4 @@
-// Dials: a connected socket, encrypted or not, and over it the upgrade to WebSocket.
+// Dials a WebSocket: connects a TCP or TLS socket, then runs the HTTP upgrade over it.
 import type { Socket } from 'node:net';
 import WebSocket from 'ws';
 import { type DialGuard, DisgoverError, endpoint, limits } from '../../src/plugin.js';
@@ -11,25 +11,25 @@ import { WsLink, webSocketOptions } from './ws-link.js';
 export interface DialSettings {
   readonly signal: AbortSignal;
   readonly guard: DialGuard | undefined;
-  /** For all dials. Undefined: peers that ask for TLS are checked against the authorities of Node.js, without an own certificate. */
+  /** Used for all dials. If absent, TLS peers are verified against Node's built-in authorities. */
   readonly tls: CheckedTls | undefined;
-  /** Gets the socket before it is connected. The transport may destroy it at any time. */
+  /** Receives the socket before it connects. The transport may destroy it at any time. */
   readonly onSocket: (socket: Socket) => void;
 }
 
-/** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`, `ERR_CLOSED`; what the guard throws; the signal's reason. */
+/** @throws DisgoverError `ERR_DIAL_FAILED`, `ERR_TLS_FAILED`, `ERR_CLOSED`; the guard's or signal's error. */
 export async function dial(address: WsAddress, settings: DialSettings): Promise<WsLink> {
   const { host, port } = address;
-  // Where TLS is on, no contact switches it off.
+  // If TLS is configured, no contact can turn it off.
   const tls = settings.tls ?? (address.tls ? systemTrust() : undefined);
   return connect({ host, port, tls }, settings, (socket) => upgrade(socket, address, settings.signal));
 }
 
-/** Begins within the event that connects the socket. */
+/** Must start within the socket's connect event. */
 async function upgrade(socket: Socket, address: WsAddress, signal: AbortSignal): Promise<WsLink> {
   const webSocket = new WebSocket(urlOf(address), SUBPROTOCOL, {
     ...webSocketOptions,
-    // No pool of sockets, and none but this one: a redirect leads nowhere.
+    // Use only this socket, so that a redirect cannot reach another address.
     createConnection: () => socket,
     maxHeaderSize: limits.httpHeaderBytes,
   });
@@ -46,7 +46,7 @@ async function upgrade(socket: Socket, address: WsAddress, signal: AbortSignal):
           ),
         ),
       );
-      // Stays for good: it is told of the end of a dial that was given up, too.
+      // Never removed: a cancelled dial also emits `error`.
       webSocket.on('error', (cause: NodeJS.ErrnoException) => reject(failed(address, cause)));
       webSocket.once('open', () => resolve(new WsLink(webSocket, socket, true)));
     });
@@ -58,7 +58,7 @@ async function upgrade(socket: Socket, address: WsAddress, signal: AbortSignal):
   }
 }
 
-/** Of the bytes of HTTP that could not be read. */
+/** `rawPacket` holds the bytes that the HTTP parser refused. */
 type DialError = NodeJS.ErrnoException & { readonly rawPacket?: Uint8Array };
 
 function failed({ host, port }: WsAddress, cause: DialError | string): DisgoverError {
@@ -70,7 +70,7 @@ function failed({ host, port }: WsAddress, cause: DialError | string): DisgoverE
   return new DisgoverError('DIAL_FAILED', `${at}: ${whyNot(cause)}`, { cause });
 }
 
-/** Of an HTTP server that answers, and does not open a WebSocket. */
+/** Describes an HTTP response that is not an upgrade. */
 function refusalOf(status: number | undefined, path: string): string {
   if (status !== 404) return `HTTP ${status}: no WebSocket there`;
   return `HTTP 404: no node at the path ${path}: give the path that it listens at, ws://HOST:PORT/PATH`;

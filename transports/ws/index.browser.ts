@@ -1,4 +1,4 @@
-// The entry `disgover/transports/ws` for browsers: the same function, and links that are only dialled.
+// The entry `disgover/transports/ws` for browsers, where the transport only dials.
 import { DisgoverError, type Transport, typeName } from '../../src/plugin.js';
 import type { WsOptions } from './options.js';
 import { WsTransport } from './ws-transport.browser.js';
@@ -6,9 +6,9 @@ import { WsTransport } from './ws-transport.browser.js';
 export type { WsOptions };
 
 /**
- * Links over the platform's WebSocket, to nodes that listen with `ws()` on Node. Nobody can dial a browser: `listen()` gives no
- * address. The only option is `listen: false`, which is so without it. Addresses are dialled with `wss:` where they say `tls`; a
- * page that came over https can dial no others, but those of its own machine.
+ * Dials nodes that listen with `ws()`, over the platform's WebSocket. A browser cannot be dialled, so the
+ * only valid option is `listen: false`, the default. Addresses with `tls` are dialled as `wss:`. An https
+ * page can dial only those and loopback addresses.
  * @throws DisgoverError `ERR_BAD_OPTION` for any other option.
  */
 export function ws(options: WsOptions = {}): Transport {

@@ -7,8 +7,8 @@ import { WsTransport } from './ws-transport.js';
 export type { WsOptions };
 
 /**
- * Links over WebSocket. Its transport info is `{ type: 'ws', host, port, path?, tls? }`: `path` where it is not `/disgover`,
- * `tls: true` for `wss:`. In a browser the same function only dials.
+ * The WebSocket transport. In a browser it only dials. Its address is `{ type: 'ws', host, port }`, plus
+ * `path` if that is not `/disgover`, and `tls: true` for `wss:`.
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_HOST`, `ERR_BAD_PORT`, `ERR_BAD_URL`.
  */
 export function ws(options: WsOptions = {}): Transport {

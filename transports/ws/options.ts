@@ -1,7 +1,7 @@
-// Options of the factory. Types alone, and none of Node's: projects for browsers read them, too.
+// The options of `ws()`. They name no Node types, because browser projects import them.
 import type { TlsOptions } from '../sockets/tls-options.js';
 
-/** A server of `node:http` or `node:https`, by what sets it apart from other objects. */
+/** The members that identify a server of `node:http` or `node:https`. */
 export interface SharedServer {
   readonly listening: boolean;
   maxHeadersCount: number | null;
@@ -11,22 +11,22 @@ export interface SharedServer {
 
 export interface WsOptions {
   /**
-   * Where to listen: an IP address of this host, a wildcard (`0.0.0.0`, or `::` for both families), or a name that
-   * resolves to one. Default `127.0.0.1`: reachable from this host only.
+   * Where to listen: an IP address of this host, a name for one, or a wildcard (`0.0.0.0`, or `::` for both
+   * families). Default `127.0.0.1`, which only this host can reach.
    */
   readonly host?: string;
-  /** Where to listen, 0..65535. Default 0: a free port, which others learn from the node's contact. */
+  /** 0 to 65535. The default 0 takes a free port, which peers learn from the node's contact. */
   readonly port?: number;
-  /** Default true. False: links are only dialled, and the node cannot be dialled over WebSocket. In a browser always false. */
+  /** False makes the transport dial only. Default true; in a browser always false. */
   readonly listen?: boolean;
   /**
-   * Where links are accepted: `/` and at most 127 characters of `A-Z a-z 0-9 . _ ~ / -`. Default `/disgover`. A slash at its end
-   * makes no difference.
+   * The URL path: `/` and at most 127 characters of `A-Z a-z 0-9 . _ ~ / -`. A trailing slash is ignored.
+   * Default `/disgover`.
    */
   readonly path?: string;
   /**
-   * What others dial, where it is not what is listened on: behind NAT, a proxy that speaks TLS, in a container. Each default is
-   * the bound one; `host` must be given when a wildcard is listened on.
+   * The address that peers dial, if it differs from the bound one: behind NAT, a TLS proxy or in a container.
+   * Each field defaults to the bound value. `host` is required with a wildcard.
    */
   readonly advertise?: {
     readonly host?: string;
@@ -35,21 +35,22 @@ export interface WsOptions {
     readonly tls?: boolean;
   };
   /**
-   * Pages that may open links, by their origin: `https://app.example`; `'*'` for all. Default: none but pages of the very host
-   * and port that are dialled, where that host is an IP literal, `localhost` or the advertised one. Any page that a user of this
-   * machine visits can reach its loopback addresses: what is allowed here is allowed to act as a node. Requests without an
-   * origin, as nodes send them, are not asked for it.
+   * The origins of pages that may open links, such as `https://app.example`, or `'*'` for all. An allowed
+   * page can act as a node, and any page that a user visits can reach that machine's loopback addresses.
+   *
+   * By default only same-origin pages are allowed, and only if the host is an IP address, `localhost` or the
+   * advertised host. Requests without an origin, as nodes send them, always pass.
    */
   readonly origins?: readonly string[];
   /**
-   * A server to share, of `node:http` or `node:https`: links are accepted at its `path`, beside its other services. It is
-   * listened on, timed out and closed by its owner; `host` and `port` are its own. It listens before the node starts, or is being
-   * bound to an IP address: else the start rejects with `ERR_BAD_OPTION`.
+   * An existing `node:http` or `node:https` server that also accepts links at `path`. Its owner sets its
+   * address and timeouts, and closes it. When the node starts, the server must be listening or be binding to
+   * an IP address. Otherwise the start rejects with `ERR_BAD_OPTION`.
    */
   readonly server?: SharedServer;
   /**
-   * Keys and certificates. The own server then speaks TLS, and nothing else; others are dialled with these where their address
-   * says `tls`. Default: not encrypted; peers that want TLS are dialled with the authorities that Node.js trusts.
+   * Keys and certificates. The transport's own server then accepts only TLS, and all dials use TLS. Without
+   * it, only addresses with `tls: true` are dialled with TLS, trusting Node's built-in authorities.
    */
   readonly tls?: TlsOptions;
 }

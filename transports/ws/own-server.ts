@@ -1,4 +1,4 @@
-// An HTTP server that serves nothing but upgrades. What does not get that far is bounded in number, in time and in bytes.
+// An HTTP server that only serves upgrades. It limits the number, time and bytes of connections before that.
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { type LinkCloseReason, limits, oldestOfMost } from '../../src/plugin.js';
@@ -9,13 +9,13 @@ import { remoteOf } from '../sockets/remote.js';
 import { TlsDoor } from '../sockets/tls-door.js';
 import type { CheckedOptions } from './check-options.js';
 
-/** Called for each peer that is turned away. */
+/** Called for each rejected peer. */
 export type OnTurnedAway = (remote: string, reason: LinkCloseReason) => void;
 
-/** How often the server looks for connections beyond their deadline: one that may take 5 s is gone after 6. */
+/** How often the server checks deadlines. A 5 s deadline therefore takes up to 6 s. */
 const CHECK_MS = 1_000;
 
-/** For requests that end before they are one. */
+/** The statuses for requests that fail in the parser. */
 const statuses: Record<string, string> = {
   HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
   ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',
@@ -25,8 +25,8 @@ export class OwnServer {
   readonly server: Server;
   readonly #onTurnedAway: OnTurnedAway;
   /**
-   * Sockets that are not upgraded yet, those in the door among them, oldest first. At most twice `limits.unprovedSessions`: the
-   * door holds no more, and of the others one goes when another is admitted.
+   * Sockets before their upgrade, oldest first. Bounded by twice `limits.unprovedSessions`: once for those in
+   * the TLS handshake, and once for the others.
    */
   readonly #strangers = new Set<Socket>();
   #isClosed = false;
@@ -57,7 +57,7 @@ export class OwnServer {
     this.#strangers.delete(socket);
   }
 
-  /** Ends connections that were not upgraded; resolves when all sockets are gone. */
+  /** Destroys the connections that were not upgraded. Resolves when all sockets are closed. */
   close(): Promise<void> {
     this.#isClosed = true;
     for (const socket of this.#strangers) socket.destroy();
@@ -65,8 +65,7 @@ export class OwnServer {
   }
 
   /**
-   * What is accepted goes through the door first, and only what it lets through to the server. Not a server of `node:https`,
-   * which cannot answer a peer without TLS.
+   * Routes connections through a `TlsAcceptor`. A `node:https` server could not answer a peer without TLS.
    */
   #putBehind(tls: CheckedTls): void {
     const serve = this.server.listeners('connection');
@@ -98,7 +97,7 @@ export class OwnServer {
   #track(socket: Socket): void {
     this.#strangers.add(socket);
     socket.once('close', () => this.#strangers.delete(socket));
-    // In the door nobody else does: an error that nobody listens to would end the process.
+    // An error without a listener would end the process, and `TlsAcceptor` adds none.
     socket.on('error', () => undefined);
     if (this.#isClosed) socket.destroy();
   }
@@ -116,7 +115,7 @@ export class OwnServer {
   }
 }
 
-/** Undefined for a socket that has merely ended. */
+/** `undefined` if the connection simply closed. */
 function reasonOf(code: string, rawPacket: Uint8Array | undefined): LinkCloseReason | undefined {
   if (code === 'ERR_HTTP_REQUEST_TIMEOUT') {
     return { code: 'HANDSHAKE_TIMEOUT', detail: `no upgrade in ${limits.handshakeMs} ms` };

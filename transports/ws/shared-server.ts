@@ -1,5 +1,5 @@
-// A server that the application shares with the transport, and tells to listen itself: before, or in the same turn of the event loop. Where it is
-// told an IP address, it listens by the end of that turn.
+// Waits for the application's HTTP server to listen. The application must call `listen` before the node
+// starts or in the same turn of the event loop. A bind to an IP address completes within that turn.
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { clearImmediate, setImmediate } from 'node:timers';
@@ -8,23 +8,23 @@ import { closed } from '../sockets/open-sockets.js';
 
 export class SharedServer {
   readonly #givenUp = new AbortController();
-  /** Resolves when it listens. @throws DisgoverError `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_BAD_OPTION`, `ERR_CLOSED`. */
+  /** @throws DisgoverError `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_BAD_OPTION`, `ERR_CLOSED`. */
   readonly listening: Promise<void>;
 
-  /** Watches from this moment on: the server may fail in this very turn. */
+  /** Starts watching at once, because the server may fail in this turn. */
   constructor(server: Server) {
     this.listening = server.listening ? Promise.resolve() : this.#watch(server);
     this.listening.catch(() => undefined); // awaited later
   }
 
-  /** Nobody waits for it any longer. */
+  /** Stops waiting. */
   close(): void {
     this.#givenUp.abort(closed());
   }
 
   async #watch(server: Server): Promise<void> {
     const { signal } = this.#givenUp;
-    // Whether it will ever be told to listen is not known.
+    // Give up after this turn: the application may never call `listen`.
     const turn = setImmediate(() => this.#givenUp.abort(notListening()));
     try {
       // Leaves no listener on a server that outlives this transport.

@@ -1,4 +1,4 @@
-// Decides which upgrades may open a WebSocket, by path, origin and subprotocol, before the library sees them.
+// Checks the path, origin and subprotocol of an upgrade request before the `ws` package sees it.
 import type { IncomingMessage } from 'node:http';
 import { isLiteral, type LinkCloseReason, quote } from '../../src/plugin.js';
 import { leadsTo, SUBPROTOCOL } from './url.js';
@@ -6,9 +6,8 @@ import { leadsTo, SUBPROTOCOL } from './url.js';
 export interface Door {
   readonly path: string;
   readonly origins: ReadonlySet<string>;
-  /** What this node calls itself, where it does. */
   readonly advertisedHost: string | undefined;
-  /** Whether pages that are served from the same place come over https. */
+  /** Whether same-origin pages use https. */
   readonly isEncrypted: boolean;
 }
 
@@ -16,11 +15,11 @@ export interface HttpRefusal {
   readonly status: 400 | 403 | 404;
   /** The body of the response. */
   readonly text: string;
-  /** Told here; absent where nobody is at fault. */
+  /** Reported to the engine. Absent for a wrong path, which is not a peer's error. */
   readonly reason?: LinkCloseReason;
 }
 
-/** Why a request is refused; undefined when it may go on. */
+/** Returns `undefined` if the upgrade may proceed. */
 export function judgeUpgrade(request: IncomingMessage, door: Door): HttpRefusal | undefined {
   if (!leadsTo(door.path, request.url)) return { status: 404, text: 'NOT_FOUND' };
   if (!isOriginAllowed(request, door)) {
@@ -33,7 +32,7 @@ export function judgeUpgrade(request: IncomingMessage, door: Door): HttpRefusal 
   return { status: 400, text: `BAD_SUBPROTOCOL: ${detail}`, reason: { code: 'BAD_SUBPROTOCOL', detail } };
 }
 
-/** Browsers always send an origin, and no page can leave it out: a request without one is not from a page. */
+/** Browsers always send an origin, so a request without one does not come from a page. */
 function isOriginAllowed({ headers }: IncomingMessage, door: Door): boolean {
   if (headers.origin === undefined || door.origins.has('*')) return true;
   const origin = headers.origin.toLowerCase();
@@ -43,8 +42,8 @@ function isOriginAllowed({ headers }: IncomingMessage, door: Door): boolean {
 }
 
 /**
- * An origin with the same name as this server proves nothing: the owner of the name can make it lead here (DNS rebinding).
- * Nobody can redirect an address.
+ * A matching host name proves nothing, because its owner can point it here (DNS rebinding). An IP address
+ * cannot be redirected.
  */
 function isKnownHost(at: string, advertised: string | undefined): boolean {
   const [, bracketed, plain = ''] = /^(?:\[([^\]]*)\]|([^:]*))(?::\d*)?$/.exec(at) ?? [];
@@ -54,7 +53,7 @@ function isKnownHost(at: string, advertised: string | undefined): boolean {
 
 const forwarding = ['forwarded', 'x-forwarded-for', 'x-real-ip', 'via'];
 
-/** Whether the request came without a proxy: a proxy adds a header that says so. */
+/** Whether the request has none of the headers that proxies add. */
 export function isDirect({ headers }: IncomingMessage): boolean {
   return forwarding.every((name) => headers[name] === undefined);
 }

@@ -1,4 +1,4 @@
-// Reads and checks the WebSocket address in a transport info. The same on Node and in a browser.
+// Converts between transport addresses and WebSocket URLs, on Node and in browsers.
 import {
   checkHost,
   checkPort,
@@ -10,7 +10,7 @@ import {
 } from '../../src/plugin.js';
 
 export const DEFAULT_PATH = '/disgover';
-/** Named by both sides of an upgrade: what speaks another protocol at the same path is told from a node. */
+/** Both sides name it in the upgrade. This tells a node apart from another service at the same path. */
 export const SUBPROTOCOL = 'disgover.v1';
 
 export interface WsAddress {
@@ -27,15 +27,15 @@ export function addressOf({ host, port, path = DEFAULT_PATH, tls = false }: Tran
 }
 
 /**
- * Whether a request for `asked` is for a node at `path`. A slash at the end makes no difference, and a URL without a path, which means
- * `/disgover`, also leads to a node at `/`.
+ * Whether a request for `asked` reaches a node at `path`. A trailing slash is ignored. A node at `/` also
+ * accepts `/disgover`, because a seed URL without a path means that default.
  */
 export function leadsTo(path: string, asked: string | undefined): boolean {
   const plain = asked?.replace(/(?<=.)\/$/, '');
   return plain === path.replace(/(?<=.)\/$/, '') || (path === '/' && plain === DEFAULT_PATH);
 }
 
-/** What others dial; what they would assume anyway is left out. */
+/** The address that peers dial, without default values. */
 export function infoOf({ host, port, path, tls }: WsAddress): TransportInfo {
   return Object.freeze({
     type: 'ws',

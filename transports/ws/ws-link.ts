@@ -8,7 +8,7 @@ import { isTlsError, tlsFault } from '../sockets/tls-faults.js';
 import { Turn } from '../sockets/turn.js';
 import { faultOfReader, NORMAL, statusOfReason } from './closing.js';
 
-/** What both sides of an upgrade agree on. */
+/** The options of the `ws` package, for both sides. */
 export const webSocketOptions = {
   perMessageDeflate: false,
   maxPayload: limits.frameBytes,
@@ -17,7 +17,7 @@ export const webSocketOptions = {
   autoPong: false,
   // Text frames are refused anyway.
   skipUTF8Validation: true,
-  // For a peer that takes no part in the end; all others are gone sooner.
+  // Applies only to a peer that ignores the closing handshake.
   closeTimeout: limits.lastWordMs,
 };
 
@@ -38,7 +38,7 @@ export class WsLink extends MessageLink {
   /** The peer does not read what this link sends. */
   #isStalled = false;
   #isCorked = false;
-  /** Pings and pongs since the last message. They are not counted by time, because a transport has no clock. */
+  /** Pings and pongs since the last message. A transport has no clock to count them per second. */
   #controlFrames = 0;
 
   /** Call it within the WebSocket's `open` event. `isDirect`: there is no proxy between the two ends. */

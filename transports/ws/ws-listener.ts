@@ -32,7 +32,9 @@ export class WsListener {
   #binding: Promise<void> | undefined;
   #isClosed = false;
 
-  /** `sharedListens`: resolves when the server of the options does, where there is one. `onLink` is called within the event that opens a link. */
+  /**
+   * `sharedListens` resolves when a shared server listens. `onLink` runs within the event that opens a link.
+   */
   constructor(
     options: CheckedOptions,
     sharedListens: Promise<void> | undefined,
@@ -49,7 +51,7 @@ export class WsListener {
   }
 
   /**
-   * Resolves to what others dial.
+   * Resolves to the address that peers dial.
    * @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_BAD_OPTION`, `ERR_CLOSED`.
    */
   async listen(): Promise<TransportInfo> {
@@ -73,18 +75,18 @@ export class WsListener {
     });
   }
 
-  /** Stops to accept. Resolves when the own server is gone; the engine ends the links. */
+  /** Stops accepting, and closes the transport's own server. It does not close the links. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#server.off('upgrade', this.#onUpgrade);
-    // A server that is closed before it has bound its port would bind it all the same.
+    // Wait for the bind: a server that is closed earlier would still bind its port.
     await this.#binding?.catch(() => undefined);
     await this.#own?.close();
   }
 
   readonly #onUpgrade = (request: IncomingMessage, socket: Socket, head: Buffer): void => {
     const { path, origins, advertise } = this.#options;
-    // At other paths of a shared server it is the business of others, where there are any.
+    // On a shared server, leave other paths to the other `upgrade` listeners, if there are any.
     const isOurs = this.#own !== undefined || this.#server.listenerCount('upgrade') === 1;
     if (request.url !== path && !isOurs) return;
     socket.on('error', () => undefined);

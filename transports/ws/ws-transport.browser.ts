@@ -1,4 +1,4 @@
-// Dials from a page or a worker; nobody can be listened to there.
+// The WebSocket transport for pages and workers. It only dials.
 import {
   type DialOptions,
   Dials,
@@ -15,7 +15,7 @@ import {
 import { NORMAL } from './closing.js';
 import { addressOf, SUBPROTOCOL, urlOf, type WsAddress } from './url.js';
 
-/** What is used of the platform's WebSocket. */
+/** The members of the platform's WebSocket that this file uses. */
 interface PlatformSocket {
   binaryType: string;
   readonly bufferedAmount: number;
@@ -32,7 +32,7 @@ declare const location: { readonly protocol: string } | undefined;
 
 export class WsTransport implements Transport {
   readonly name = 'ws';
-  /** As many as the engine keeps: each is taken out when it ends. */
+  /** The open links. Bounded by the engine's limit on sessions. */
   readonly #links = new Set<MessageLink>();
   readonly #dials = new Dials();
   #wasListened = false;
@@ -50,13 +50,13 @@ export class WsTransport implements Transport {
     if (this.#isClosed) throw closed();
     const address = addressOf(info);
     const { host, port } = address;
-    // The platform does not tell which address a name leads to: to allow a name is to allow its address.
+    // Browsers hide the address behind a name, so the guard can check only the name.
     if (isLiteral(host)) guard?.checkAddress(host, port);
     else guard?.checkName(host);
     checkPage(address);
     return this.#dials.run<Link>(signal, (connected, failed) => {
       const socket = openSocket(address);
-      // It tells nothing, and then the end, in which the platform gives no reason either, lest pages look round behind a firewall.
+      // Browsers give no reason for a failed connection, so that pages cannot scan networks. `close` follows.
       socket.onerror = () => undefined;
       socket.onclose = () =>
         failed(failure(address, 'nobody there, no node at this path, the origin or the certificate refused'));
@@ -73,18 +73,18 @@ export class WsTransport implements Transport {
     this.#isClosed = true;
     this.#dials.close();
     for (const link of this.#links) link.close({ code: 'CLOSED' });
-    // The owners of the links are told in microtasks that stand before this one.
+    // Wait for the microtasks that call the links' `onClose`.
     await Promise.resolve();
   }
 
-  /** Apart from the dial, whose signal would otherwise be kept for as long as the link. */
+  /** Kept outside `dial`: a closure from there would retain the dial's signal for the life of the link. */
   #link(socket: PlatformSocket, remote: string): MessageLink {
     const carrier: MessageCarrier = {
       get bufferedAmount() {
         return socket.bufferedAmount;
       },
       send: (message) => socket.send(message),
-      // A page may say no other status; the platform sends what it has, and sees to the rest.
+      // Browsers let a page send no other standard status. They flush the queued messages first.
       close: (reason) => socket.close(NORMAL, reason?.code),
     };
     const link = new MessageLink(remote, carrier, () => this.#links.delete(link));
@@ -100,7 +100,7 @@ export class WsTransport implements Transport {
   }
 }
 
-/** The platform would only say that it is insecure. */
+/** Explains the mixed-content rule. The browser's own error only says "insecure". */
 function checkPage(address: WsAddress): void {
   const isSecurePage = typeof location !== 'undefined' && location.protocol === 'https:';
   // Loopback addresses count as secure.

@@ -1,5 +1,5 @@
-// Listens and dials; what a WebSocket carries is the link's business. Loads the package `ws` with the first of either: it takes as long
-// as half of the engine, and a node may dial over another transport alone.
+// The WebSocket transport on Node. It imports the `ws` package at the first listen or dial, because that
+// takes half as long as loading the engine and a node may never need it.
 import type { Socket } from 'node:net';
 import type { DialOptions, Link, Transport, TransportInfo } from '../../src/plugin.js';
 import { EndedLink } from '../sockets/ended-link.js';
@@ -16,7 +16,7 @@ export class WsTransport implements Transport {
   readonly #options: CheckedOptions;
   readonly #sockets = new OpenSockets();
   #wasListened = false;
-  /** Watched from the start, also while the package loads. */
+  /** Created before the import of `ws`, so that no event of the server is missed. */
   #shared: SharedServer | undefined;
   #listener: WsListener | undefined;
   #listening: Promise<TransportInfo> | undefined;
@@ -45,7 +45,7 @@ export class WsTransport implements Transport {
       this.#shared?.listening,
       (link, socket) => {
         this.#sockets.add(socket, link);
-        // Without an address it has gone again meanwhile.
+        // A socket without an address has already closed.
         if (this.#closing || socket.remoteAddress === undefined) link.close({ code: 'CLOSED' });
         else onLink(link);
       },
@@ -70,7 +70,7 @@ export class WsTransport implements Transport {
       if (socket) this.#sockets.carries(socket, link);
       return link;
     } catch (error) {
-      // That its own end has ended it is all that the socket would tell.
+      // Report that the transport closed, and not the socket error that this caused.
       if (this.#closing && !signal.aborted) throw closed();
       throw error;
     }

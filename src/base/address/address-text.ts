@@ -1,9 +1,9 @@
-// Addresses as they come out of configuration files, variables and spreadsheets.
+// Cleans up addresses that were pasted into configuration files or environment variables.
 
 const around = /^[\s\uFEFF"'`“”‘’]+|[\s,;"'`“”‘’]+$/g;
 const scheme = /^[a-z][a-z0-9+.-]*(?=:)/i;
 
-/** Without blanks, quotes and separators around it, and with its scheme in lower case. */
+/** Strips surrounding spaces, quotes and separators, and lower-cases the scheme. */
 export function addressText(written: string): string {
   return written.replace(around, '').replace(scheme, (found) => found.toLowerCase());
 }

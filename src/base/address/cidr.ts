@@ -1,4 +1,4 @@
-// Blocks of addresses: `10.0.0.0/8`, `fe80::/10`.
+// CIDR blocks: `10.0.0.0/8`, `fe80::/10`.
 
 import { parseIp, printIp, unmappedIp } from './ip.js';
 
@@ -8,8 +8,8 @@ export interface Cidr {
 }
 
 /**
- * A block in canonical text, or a single address. `undefined` for any other text: bits beyond the length must be zero, so that a
- * slip of the pen is seen, and IPv4 is written as such.
+ * Parses a canonical block or a single address. Returns `undefined` for IPv4-mapped addresses, and if host
+ * bits are set, which is usually a typo.
  */
 export function parseCidr(text: string): Cidr | undefined {
   const [, address = '', length] = /^([^/]*)(?:\/(0|[1-9]\d{0,2}))?$/.exec(text) ?? [];
@@ -20,7 +20,7 @@ export function parseCidr(text: string): Cidr | undefined {
   return { bytes, bits };
 }
 
-/** Whether the block holds an address; never one of the other family. */
+/** Whether the block contains the address. Always false across address families. */
 export function holds({ bytes, bits }: Cidr, address: Uint8Array): boolean {
   if (address.length !== bytes.length) return false;
   const whole = bits >> 3;
@@ -28,7 +28,7 @@ export function holds({ bytes, bits }: Cidr, address: Uint8Array): boolean {
   return bits % 8 === 0 || ((at(address, whole) ^ at(bytes, whole)) & maskOf(bits % 8)) === 0;
 }
 
-/** The address with all bits beyond the first `bits` zero: its network. */
+/** The network of an address: its first `bits` bits, followed by zeros. */
 export function masked(address: Uint8Array, bits: number): Uint8Array {
   return address.map((byte, index) => byte & maskOf(Math.max(0, Math.min(8, bits - index * 8))));
 }

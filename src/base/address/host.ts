@@ -1,24 +1,24 @@
-// What may stand in `host` and `port`: one spelling for each address, so that no check is passed by another spelling of it.
+// Validates hosts and ports. Each address has one spelling, so that another spelling cannot bypass a check.
 
 import { DisgoverError, quote, typeName } from '../errors.js';
 import { parseIp, printIp, unmappedIp } from './ip.js';
 import { rangeOf } from './ranges.js';
 import { readHost } from './read-host.js';
 
-/** `::ffff:10.0.0.1` is 10.0.0.1, as a socket for both families tells it; any other host is as it is. */
+/** Turns `::ffff:10.0.0.1`, as dual-stack sockets report it, into `10.0.0.1`. Other hosts are unchanged. */
 export function unmapped(host: string): string {
   const bytes = parseIp(host);
   return bytes === undefined ? host : printIp(unmappedIp(bytes));
 }
 
-/** Whether a checked host is an IP literal, and no name. */
+/** Whether a validated host is an IP address, as opposed to a name. */
 export function isLiteral(host: string): boolean {
   return parseIp(host) !== undefined;
 }
 
 /**
- * A host in its one spelling, as nodes tell it each other; an IPv4 address mapped into IPv6 comes out as IPv4.
- * @throws DisgoverError `ERR_BAD_HOST`, for what has another spelling, too.
+ * Validates a host in the canonical spelling that nodes exchange. An IPv4-mapped address is returned as IPv4.
+ * @throws DisgoverError `ERR_BAD_HOST`, also for a valid host in another spelling.
  */
 export function checkHost(host: unknown): string {
   const read = readHost(host);
@@ -41,13 +41,13 @@ export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }
 
-/** Whether an address leads to this machine from wherever it is dialled: `127.0.0.1`, `::1`, `localhost`. */
+/** True for `127.0.0.0/8`, `::1` and `localhost`. */
 export function isLoopback(host: string): boolean {
   const bytes = parseIp(host);
   return bytes === undefined ? host === 'localhost' : rangeOf(unmappedIp(bytes)).scope === 'loopback';
 }
 
-/** Loopback or a private network (RFC 1918, 6598, 4193), where an address in a completed handshake is its owner's. */
+/** True for loopback and private networks (RFC 1918, 6598, 4193), where source addresses are trusted. */
 export function isPrivate(host: string): boolean {
   const bytes = parseIp(host);
   if (bytes === undefined) return false;
@@ -60,7 +60,7 @@ export function endpoint(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The host in what `endpoint` has made; in what a transport writes otherwise, all before the last colon. */
+/** The inverse of `endpoint`. For other formats it returns the text before the last colon. */
 export function hostOfEndpoint(text: string): string {
   return text.replace(/:[^:]*$/, '').replace(/^\[(.*)\]$/, '$1');
 }

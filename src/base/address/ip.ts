@@ -1,5 +1,4 @@
-// IP addresses: text ⇄ bytes, 4 of them or 16. One spelling for each address, the one that the system prints, so that no check is
-// passed by another spelling of it.
+// Parses and prints IP addresses. The canonical spelling is the one that the operating system prints.
 
 const IPV4_BYTES = 4;
 const IPV6_BYTES = 16;
@@ -12,7 +11,9 @@ const DOT = 0x2e;
 const ZERO = 0x30;
 const group = /^[\da-f]{1,4}$/;
 
-/** The bytes of an address in its canonical text (RFC 5952 for IPv6, no zone); `undefined` for any other text. */
+/**
+ * Parses an address in canonical text (RFC 5952 for IPv6, without a zone). `undefined` for any other text.
+ */
 export function parseIp(text: string): Uint8Array | undefined {
   if (text.length > MAX_TEXT) return undefined;
   if (!text.includes(':')) return parseIPv4(text);
@@ -20,7 +21,7 @@ export function parseIp(text: string): Uint8Array | undefined {
   return bytes !== undefined && printIp(bytes) === text ? bytes : undefined;
 }
 
-/** The canonical text of an address in any spelling, mapped ones as IPv4; `undefined` for any other text. For what other programs print. */
+/** Canonicalises an address in any spelling, IPv4-mapped ones to IPv4. `undefined` if it is no IP address. */
 export function canonicalIp(text: string): string | undefined {
   if (text.length > MAX_TEXT) return undefined;
   const bytes = text.includes(':') ? parseIPv6(text.toLowerCase()) : parseIPv4(text);
@@ -32,7 +33,7 @@ export function printIp(bytes: Uint8Array): string {
   return bytes.length === IPV4_BYTES ? bytes.join('.') : printIPv6(bytes);
 }
 
-/** An IPv4 address mapped into IPv6 (`::ffff:10.0.0.1`) as IPv4; any other as it is. */
+/** Unwraps an IPv4-mapped address (`::ffff:10.0.0.1`). Other addresses are unchanged. */
 export function unmappedIp(bytes: Uint8Array): Uint8Array {
   const isMapped =
     bytes.length === IPV6_BYTES && isZero(bytes, 0, 10) && bytes[10] === 0xff && bytes[11] === 0xff;
@@ -42,7 +43,7 @@ export function unmappedIp(bytes: Uint8Array): Uint8Array {
 function parseIPv4(text: string): Uint8Array | undefined {
   const bytes = new Uint8Array(IPV4_BYTES);
   let at = 0;
-  // Digit by digit, for speed: each dial comes here several times.
+  // Parsed by hand for speed: each dial calls this several times.
   let value = NO_DIGIT;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
@@ -53,7 +54,7 @@ function parseIPv4(text: string): Uint8Array | undefined {
       continue;
     }
     const digit = code - ZERO;
-    // No number begins with a zero but zero itself.
+    // `value === 0` rejects leading zeros.
     if (digit < 0 || digit > 9 || value === 0) return undefined;
     value = value === NO_DIGIT ? digit : 10 * value + digit;
     if (value > 255) return undefined;
@@ -63,7 +64,7 @@ function parseIPv4(text: string): Uint8Array | undefined {
   return bytes;
 }
 
-/** Any spelling; which of them is the canonical one, the printed text says. */
+/** Accepts non-canonical spellings too. */
 function parseIPv6(text: string): Uint8Array | undefined {
   const [head = '', tail, more] = text.split('::', 3);
   if (more !== undefined) return undefined;
@@ -76,7 +77,7 @@ function parseIPv6(text: string): Uint8Array | undefined {
   return Uint8Array.from(groups.flatMap((value) => [value >> 8, value & 0xff]));
 }
 
-/** `canEndInIPv4`: its last part may be an IPv4 address, which fills two groups. */
+/** `canEndInIPv4`: the last part may be an IPv4 address, which fills two groups. */
 function parseGroups(text: string, canEndInIPv4: boolean): number[] | undefined {
   const groups: number[] = [];
   const parts = text === '' ? [] : text.split(':', IPV6_GROUPS + 1);
@@ -92,7 +93,7 @@ function parseGroups(text: string, canEndInIPv4: boolean): number[] | undefined 
 
 function printIPv6(bytes: Uint8Array): string {
   const { start, length } = longestZeroes(bytes);
-  // Addresses that carry an IPv4 one in their end are printed with dots: mapped and compatible ones, as every system does.
+  // Operating systems print IPv4-mapped and IPv4-compatible addresses with a dotted end.
   const isMapped = start === 0 && length === 5 && groupAt(bytes, 5) === 0xffff;
   if (isMapped) return `::ffff:${printIp(bytes.subarray(12))}`;
   if (start === 0 && length === 6) return `::${printIp(bytes.subarray(12))}`;
@@ -100,7 +101,7 @@ function printIPv6(bytes: Uint8Array): string {
   return `${hex(bytes, 0, start)}::${hex(bytes, start + length, IPV6_GROUPS)}`;
 }
 
-/** The first of the longest runs of groups that are zero. */
+/** The longest run of zero groups. The first one wins a tie. */
 function longestZeroes(bytes: Uint8Array): { readonly start: number; readonly length: number } {
   let longest = { start: 0, length: 0 };
   let length = 0;

@@ -1,16 +1,15 @@
-// Picks what to turn away where too many wait: the oldest from the place that most come from, so that a flood pushes out itself.
+// Chooses the connection to evict when too many wait, so that a flood evicts its own connections.
 
 import { masked } from './cidr.js';
 import { parseIp, printIp, unmappedIp } from './ip.js';
 
 const IPV6_PREFIX_BITS = 56;
 
-/** The first of those that share a place with the most others. `hostOf`: where one comes from, `10.0.0.7`. */
+/** The oldest item from the subnet that has the most items. `hostOf` returns an item's IP address. */
 export function oldestOfMost<Item>(
   oldestFirst: Iterable<Item>,
   hostOf: (item: Item) => string,
 ): Item | undefined {
-  // Bounded by the items.
   const places = new Map<string, { readonly oldest: Item; count: number }>();
   for (const item of oldestFirst) {
     const name = subnetOf(hostOf(item));
@@ -23,7 +22,9 @@ export function oldestOfMost<Item>(
   return most?.oldest;
 }
 
-/** Where a host is, for counts: an address of IPv6 is one of many that a single host may have. */
+/**
+ * The key by which hosts are counted: an IPv4 address, or the /56 of an IPv6 address, which one host may own.
+ */
 export function subnetOf(host: string): string {
   const bytes = host.includes(':') ? parseIp(host) : undefined;
   const plain = bytes && unmappedIp(bytes);

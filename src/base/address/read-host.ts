@@ -1,4 +1,4 @@
-// A host as people write it. What they mean comes out in one spelling, or they are told how to write it.
+// Normalises a host that a user wrote, or explains how to write it.
 
 import { DisgoverError, quote, typeName } from '../errors.js';
 import { canonicalIp } from './ip.js';
@@ -6,10 +6,10 @@ import { canonicalIp } from './ip.js';
 const NAME_CHARACTERS = 253;
 const label = /^(?!-)[a-z0-9_-]+(?<!-)$/i;
 const longLabel = /[^.]{64}/;
-/** The system's resolver reads a name whose last label is a number as an IPv4 address: `127.1`, `0x7f.1`, `2130706433`. */
+/** The system resolver reads a name that ends in a number as IPv4: `127.1`, `0x7f.1`, `2130706433`. */
 const endsInNumber = /(?:^|\.)(?:\d+|0x[\da-f]*)$/i;
 
-/** What is often given in the place of a host, and what to write instead. */
+/** Common mistakes, with advice. */
 const mistakes: readonly (readonly [mistake: RegExp, advice: string])[] = [
   [/^\*$/, 'all addresses are 0.0.0.0, with those of IPv6 ::'],
   [/[/\\]/, 'give the host alone, without a scheme or a path'],
@@ -21,8 +21,9 @@ const mistakes: readonly (readonly [mistake: RegExp, advice: string])[] = [
 ];
 
 /**
- * An IP address in the spelling of RFC 5952, an IPv4 address mapped into IPv6 as IPv4, or a host name without the dot at its end.
- * Blanks and brackets around it are left out. @throws DisgoverError `ERR_BAD_HOST`, with the right spelling where it is known.
+ * Returns an IP address in canonical form (RFC 5952; IPv4-mapped as IPv4), or a host name without a trailing
+ * dot. Strips surrounding spaces and brackets.
+ * @throws DisgoverError `ERR_BAD_HOST`, with the right spelling if it is known.
  */
 export function readHost(written: unknown): string {
   if (typeof written !== 'string') throw badHost(`string, got ${typeName(written)}`);
@@ -38,7 +39,7 @@ export function readHost(written: unknown): string {
   throw badHost(`not a host name: ${quote(written)}${inAscii(name)}`);
 }
 
-/** Names with other letters are looked up by their Punycode (RFC 3492). */
+/** Suggests the Punycode form (RFC 3492) of a non-ASCII name. */
 function inAscii(name: string): string {
   const url = `http://${name}/`;
   const isForeign = /^[\p{L}\p{M}\p{N}._-]+$/u.test(name) && URL.canParse(url);

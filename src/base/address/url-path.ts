@@ -1,5 +1,5 @@
-// Paths of addresses that have one: nothing that is escaped, normalised or cut off on its way, so that what is compared is what
-// is asked for.
+// Validates the path of an address. It allows only characters and segments that URL handling leaves
+// unchanged.
 
 import { DisgoverError, quote, typeName } from '../errors.js';
 

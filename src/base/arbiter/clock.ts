@@ -1,4 +1,4 @@
-// What every arbiter here takes for a clock: an integer that still has a successor which differs from it.
+// A clock is a non-negative safe integer.
 
 import { DisgoverError, quote, typeName } from '../errors.js';
 
@@ -8,7 +8,10 @@ export function isClock(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** The clock as it is registered, -0 as 0. @throws DisgoverError `ERR_BAD_CLOCK`; `where` begins its message. */
+/**
+ * Validates a clock and turns -0 into 0. `where` prefixes the message.
+ * @throws DisgoverError `ERR_BAD_CLOCK`.
+ */
 export function checkClock(value: unknown, where = ''): number {
   if (isClock(value)) return value + 0;
   throw new DisgoverError('BAD_CLOCK', `${where}integer 0..${LAST}, got ${shown(value)}`);

@@ -1,38 +1,37 @@
-// What the engine knows of an arbiter beside its functions: its name and options, and that it changes no contact that it gets.
+// Descriptions of arbiters. Nodes exchange them in HELLO to detect that they use different arbiters.
 
 import { sha256 } from '#platform';
 import { base64Of } from '../id/base64.js';
 import { utf8 } from '../id/bytes.js';
 import { limits } from '../limits.js';
 
-// Kept as long as the functions themselves.
 const descriptions = new WeakMap<object, string>();
 
 /**
- * Describes the function `arbiter` of a module, or the `merge` of a field's rule, and returns it. Two promises go with that: the
- * function **never changes the contacts that it gets**, nor parts of them, and functions of one description decide alike. The engine
- * then passes its own frozen contacts, where other functions get copies, and tells the description to other nodes, so that nodes with
- * different arbiters are noticed.
+ * Attaches a description to an `arbiter` function or to a field rule's `merge`, and returns the function. You
+ * promise that the function **never mutates its arguments**, and that functions with the same description
+ * decide alike. The engine then passes frozen contacts instead of copies. It also sends the description to
+ * peers, so that a node with a different arbiter is detected.
  *
- * `description`: the module's name, followed by a space and its options as canonical text where it has any: `g-set {"path":"workers"}`.
+ * `description` is the module's name, then any options as canonical JSON: `g-set {"path":"workers"}`.
  */
 export function described<Decision extends object>(decision: Decision, description: string): Decision {
   descriptions.set(decision, description);
   return decision;
 }
 
-/** Undefined for a function without a description, such as one of the application. */
+/** `undefined` for a function that was not passed to `described`. */
 export function descriptionOf(decision: object): string | undefined {
   return descriptions.get(decision);
 }
 
 const CUSTOM = 'custom';
-/** Before the text of an arbiter whose nodes keep the parts of several hosts apart. */
+/** Prefixes the text if the node has `arbiterParts`. */
 const PARTS = 'parts ';
 
 /**
- * What HELLO tells of an arbiter: `custom` and the name that the application gives it, or its description. One that is too long for
- * HELLO is cut to the module's name and a hash of all of it.
+ * The arbiter's text in HELLO: its description, or `custom` plus the name that the application gave it. A
+ * text that is too long is replaced by the module's name and a hash.
  */
 export function arbiterText(arbiter: object, name?: string, hasParts = false): string {
   const decision = name === undefined ? (descriptionOf(arbiter) ?? CUSTOM) : `${CUSTOM} ${name}`;
@@ -41,7 +40,7 @@ export function arbiterText(arbiter: object, name?: string, hasParts = false): s
   return `${text.split(' ', 1)[0]} #${base64Of(sha256(utf8(text)))}`;
 }
 
-/** Whether the texts are those of different arbiters. `custom` alone may be any that the application wrote. */
+/** Whether two HELLO texts name different arbiters. A bare `custom` matches any custom arbiter. */
 export function areDifferentArbiters(a: string, b: string): boolean {
   if (a === b) return false;
   if (a.startsWith(PARTS) && b.startsWith(PARTS))

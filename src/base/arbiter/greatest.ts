@@ -1,13 +1,13 @@
-// The rule of all arbiters by which one contact wins whole.
+// Builds arbiters that pick one of the two contacts and never merge.
 
 import type { ArbiterFunction } from '../contracts/arbiter.js';
 import type { Contact } from '../contracts/contact.js';
 import { canonicalText, compareText } from './text.js';
 
 /**
- * The arbiter that keeps the greater contact by `compare`, and by content where that is 0. Taking the
- * greatest of a total order is idempotent, commutative and associative. `normal` maps each contact to the form that is
- * compared and kept; it must be idempotent. Of equal contacts the incumbent stays.
+ * An arbiter that keeps the greater contact by `compare`, and breaks ties by content. The maximum of a total
+ * order is idempotent, commutative and associative. `normal` maps a contact to the form that is compared and
+ * stored, and must be idempotent. If the contacts are equal, the incumbent stays.
  */
 export function greatest(
   normal: (contact: Contact) => Contact,
@@ -28,7 +28,7 @@ export function without(field: string, contact: Contact): Contact {
   return others as Contact;
 }
 
-/** The canonical bytes of `{ id, data }`, then of the whole contact: what is said comes before where it is said. */
+/** Compares `{ id, data }` first, so that the data decides before the addresses do. */
 function compareContent(a: Contact, b: Contact): number {
   return (
     compareText(canonicalText({ id: a.id, data: a.data }), canonicalText({ id: b.id, data: b.data })) ||

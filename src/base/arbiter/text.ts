@@ -1,16 +1,16 @@
-// The canonical text of a value, and the order of these texts. Arbiters break ties by it.
+// Canonical JSON and its order. Arbiters use them to break ties.
 
 import { DisgoverError, Refusal } from '../errors.js';
 import { canonicalJson } from '../wire/json.js';
 
-/** The canonical text (RFC 8785) of a value of a contact. @throws DisgoverError for what no contact may hold. */
+/** The canonical JSON (RFC 8785) of a value. @throws DisgoverError if a contact may not hold the value. */
 export function canonicalText(value: unknown): string {
   const text = canonicalJson(value);
   if (text instanceof Refusal) throw DisgoverError.from(text);
   return text;
 }
 
-/** Negative, 0 or positive: the order of the texts' UTF-8 bytes. */
+/** Compares two strings by their UTF-8 bytes. */
 export function compareText(a: string, b: string): number {
   const end = Math.min(a.length, b.length);
   for (let i = 0; i < end; i++) {
@@ -20,7 +20,7 @@ export function compareText(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** UTF-16 puts surrogates below U+E000; UTF-8 puts the characters that they spell above U+FFFF. */
+/** Surrogates sort below U+E000 in UTF-16, but their characters sort above U+FFFF in UTF-8. */
 function utf8Rank(unit: number): number {
   if (unit < 0xd800) return unit;
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;

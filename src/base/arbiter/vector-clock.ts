@@ -1,4 +1,4 @@
-// The default arbiter: the contact with the greater clock wins whole.
+// The default arbiter: the contact with the greater clock wins.
 
 import type { Arbiter } from '../contracts/arbiter.js';
 import type { Contact } from '../contracts/contact.js';
@@ -8,27 +8,26 @@ import { described } from './described.js';
 import { greatest, without } from './greatest.js';
 
 /**
- * The field `vectorClock`: a counter, or a counter for each node that writes the contact. Counts are integers from 0 to
- * 2^53 - 1, absent ones are 0. A plain counter is the component of a node whose name is empty.
+ * The value of the field `vectorClock`: one counter, or one counter per writing node. Counters are integers
+ * from 0 to 2^53 - 1, and absent ones are 0. A plain counter equals `{ '': counter }`.
  */
 export type VectorClock = number | { readonly [node: string]: number };
 
-/** How one version stands to another. `concurrent`: each has seen an update that the other has not. */
+/** The causal order of two versions. `concurrent`: each has an update that the other lacks. */
 export type VectorClockOrder = 'before' | 'after' | 'equal' | 'concurrent';
 
 /**
- * Keeps the contact with the later `vectorClock`, whole, transport included. Equal clocks: the larger canonical bytes (RFC
- * 8785) of `{ id, data }`, then of the whole contact. An invalid clock counts as 0 and is dropped.
+ * Keeps the whole contact with the later `vectorClock`, including its transport. If the clocks are equal, the
+ * larger canonical JSON (RFC 8785) wins: first of `{ id, data }`, then of the whole contact. An invalid clock
+ * counts as 0 and is removed.
  *
- * A version that another dominates (Fidge 1988, Mattern 1989: no component greater, one less) always loses to it. Of
- * concurrent versions one is kept as well: the one with more updates in all, then by content.
- * `compareVectorClocks` tells whether two versions, say those of a `conflict` event, were concurrent.
+ * A version always beats a version that it dominates (Fidge 1988, Mattern 1989). Of concurrent versions, the
+ * one with more updates in total wins, and content breaks a tie. Use `compareVectorClocks` to see whether the
+ * versions of a `conflict` event were concurrent. A plain counter is only a version number and detects no
+ * concurrent writes.
  *
- * As a plain counter it is a version number and detects no concurrent writes.
- *
- * `arbiterDefaults` fills in 0, or where the node knows a version of the contact, the one after it: a registration without a
- * clock replaces the known version. @throws DisgoverError `ERR_BAD_CLOCK` for a clock that is neither a counter nor a map with
- * at least one counter.
+ * If a registration has no clock, `arbiterDefaults` fills in the successor of the known version, or 0.
+ * @throws DisgoverError `ERR_BAD_CLOCK` if a clock is neither a counter nor a non-empty map of counters.
  */
 export function vectorClock(): Arbiter {
   return {
@@ -38,8 +37,8 @@ export function vectorClock(): Arbiter {
 }
 
 /**
- * Compares two values of the field component by component. What is absent or no clock has no updates:
- * `compareVectorClocks({ a: 2 }, { a: 1 })` is `'after'`, `compareVectorClocks({ a: 1 }, { b: 1 })` is `'concurrent'`.
+ * Compares two clocks component by component. An absent or invalid clock counts as 0. `{ a: 2 }` is `'after'`
+ * `{ a: 1 }`, and `{ a: 1 }` is `'concurrent'` with `{ b: 1 }`.
  */
 export function compareVectorClocks(a: unknown, b: unknown): VectorClockOrder {
   const left = componentsOf(a);
@@ -54,8 +53,9 @@ export function compareVectorClocks(a: unknown, b: unknown): VectorClockOrder {
 }
 
 /**
- * The contact as its next version: a copy with one more update by `node`, to be registered. Default: the nameless node, so
- * that a counter stays a counter. @throws DisgoverError `ERR_CLOCK_EXHAUSTED` after 2^53 - 1 updates by that node.
+ * Returns the next version of a contact: a copy in which the counter of `node` is one higher. Without `node`,
+ * a plain counter stays a plain counter.
+ * @throws DisgoverError `ERR_CLOCK_EXHAUSTED` after 2^53 - 1 updates by that node.
  */
 export function advance<Given extends { readonly [field: string]: unknown }>(
   contact: Given,
@@ -70,17 +70,16 @@ export function advance<Given extends { readonly [field: string]: unknown }>(
   };
 }
 
-// "The dominating version, else the larger content" is no order: with a before b, and c concurrent to both and between them
-// by content, a > c > b > a, and what remains depends on which two met first. The sum of the components grows whenever one of them
-// does, so it extends dominance to an order in which any two versions compare. Nor may the winner take over the
-// loser's clock: its sum would grow by being merged, and with it its rank.
+// Compares the sums of the components, which extends dominance to a total order. "Dominance first, then
+// content" would not be transitive, so the result would depend on the order of arrival. The winner must not
+// absorb the loser's clock either, because a merge would then raise its rank.
 function compareUpdates(a: Contact, b: Contact): number {
   const left = updatesIn(a.vectorClock);
   const right = updatesIn(b.vectorClock);
   return left < right ? -1 : Number(left > right);
 }
 
-/** A bigint where a double could not hold the sum; the two compare exactly. */
+/** The sum may exceed a double, so it is a bigint. Numbers and bigints compare exactly. */
 function updatesIn(clock: unknown): number | bigint {
   if (isClock(clock)) return clock;
   let updates = 0n;
@@ -88,7 +87,6 @@ function updatesIn(clock: unknown): number | bigint {
   return updates;
 }
 
-/** Bounded by the 256 keys that an object of a contact may have. */
 function componentsOf(clock: unknown): Map<string, number> {
   if (!isVectorClock(clock)) return new Map();
   const components = typeof clock === 'number' ? [['', clock] as const] : Object.entries(clock);

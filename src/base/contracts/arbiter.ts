@@ -1,111 +1,119 @@
-// The one decision that is the user's: which of two contacts of the same id stands.
+// The arbiter: the application's rule that resolves two contacts with the same id.
 
 import type { Refusal } from '../errors.js';
 import type { Identity } from '../identity/identity.js';
 import type { Contact } from './contact.js';
 
 /**
- * Decides between the stored contact and the one that arrived; both have the same id. Returns the incumbent (nothing
- * changes), the candidate, or a new contact of the same id that merges both. What it returns is what is stored.
+ * Resolves a conflict between the stored contact (the incumbent) and a new one with the same id (the
+ * candidate). Returns the incumbent, the candidate, or a merge of both with the same id. The node stores the
+ * result.
  *
- * Consulted for routing table entries, for contacts that enter the cache or are held for others, for local registrations that
- * meet a remote contact, and for `unregister`. Synchronous, and asked often: keep it below a millisecond.
+ * The node calls it for routing table entries, cached contacts, replicas, local registrations that meet a
+ * remote contact, and `unregister`. It is synchronous and runs often, so keep it below a millisecond.
  *
- * Both contacts are copies that it may change, keep and return: what it returns counts by its content. Only a function that is
- * `described` (`disgover/plugin`) gets the frozen contacts of the engine, which saves the copies.
+ * Both arguments are copies. The function may change, keep and return them, and the node compares the result
+ * by content. A function marked with `described` (`disgover/plugin`) gets frozen contacts instead, which
+ * saves the copies.
  *
- * For all nodes to agree in any order of arrival, it must decide by the two contacts alone (no clock, no chance, no memory)
- * and be *idempotent*, *commutative* and *associative*: ties are decided by content, never by which contact came first.
+ * All nodes must reach the same result in any order of arrival. So the function must be *idempotent*,
+ * *commutative* and *associative*, and must depend on its arguments alone: no clock, no randomness, no state.
+ * Break ties by content, never by which contact came first.
  *
- * A throw, a promise, another id, or a result that no contact may be keeps the incumbent and is reported by the
- * `arbiterFault` event; it never reaches the network code.
+ * If it throws, or returns a promise, another id or an invalid contact, the node keeps the incumbent and
+ * emits `arbiterFault`.
  */
 export type ArbiterFunction = {
-  // Written as a method, so that yours may name the type of your own contacts in its parameters.
+  // Method parameters are bivariant, so your function may declare your own contact type.
   decide(incumbent: Contact | undefined, candidate: Contact): Contact;
 }['decide'];
 
-/** What `arbiterDefaults` may know beside the contact. */
+/** The second argument of `arbiterDefaults`. */
 export interface RegistrationContext {
-  /** Milliseconds since the Unix epoch by the machine's clock, which may be set forward or back at any moment. */
+  /** Milliseconds since the Unix epoch. This is the wall clock, which may jump forward or back. */
   readonly now: number;
-  /** What this node knows of the id at the moment, if anything: a new version can be made to follow it. */
+  /** The version of this id that the node knows, if any. Use it to make the new version newer. */
   readonly known: Contact | undefined;
   /** The node's key pair, if it has one. */
   readonly identity?: Identity | undefined;
-  /** The contact is about to be withdrawn. The fields that are filled in must mark it as a withdrawal. */
+  /** The contact is being withdrawn. The fields that you fill in must mark it as a withdrawal. */
   readonly isWithdrawal?: boolean;
 }
 
 /**
- * Fills the arbiter's own fields of a contact that is about to be registered, and returns it (the same object or a new
- * one). Throws a `DisgoverError` for fields that it cannot accept; `register` then rejects with it.
+ * Fills in the arbiter's fields, such as a clock, before a contact is registered. Returns the same object or
+ * a new one. Throw a `DisgoverError` for invalid fields: `register` then rejects with it.
  */
 export type ArbiterDefaults = {
   fill(contact: Contact, context: RegistrationContext): Contact;
 }['fill'];
 
-/** How a contact came that an arbiter is asked to admit. */
+/** The second argument of `arbiterAdmission`: how the contact reached this node. */
 export interface AdmissionContext {
-  /** Milliseconds since the Unix epoch by the machine's clock, which may be set forward or back at any moment. */
+  /** Milliseconds since the Unix epoch. This is the wall clock, which may jump forward or back. */
   readonly now: number;
-  /** What is known of the id at the moment, withdrawn or not. */
+  /** The version of this id that the node knows, even if it is withdrawn. */
   readonly known: Contact | undefined;
   /** The sender says that the contact is no longer hosted. */
   readonly isWithdrawal: boolean;
-  /** The id of the node that sent it; absent where that is not known. */
+  /** The id of the sending node, if known. */
   readonly from?: string | undefined;
-  /** Whether the sender announces or withdraws the contact. False: it is the answer of a holder. */
+  /** True if the sender announces or withdraws the contact. False if it came in a holder's answer. */
   readonly isAnnounced: boolean;
-  /** It was announced by a node that is known to be at the addresses in it. */
+  /** The announcing node is verified to be at the contact's addresses. */
   readonly isFromHost: boolean;
   /**
-   * Its host lists it in a cluster at this moment, so it is no replay, even if a newer version is known. Members
-   * get rows in any order and have to agree: the verdict must not depend on versions that were seen before.
+   * The contact's host lists it in a cluster right now. It is not a replay, even if a newer version is known.
+   * Members receive rows in any order and must agree, so the verdict must not depend on earlier versions.
    */
   readonly isListed?: boolean;
 }
 
-/** What makes a contact from elsewhere worth considering. */
+/** The result of `arbiterAdmission` for a contact that it accepts. */
 export interface Verdict {
-  /** Its owner vouches for all of it, the transport included: it may come from anybody, not only from the node that hosts it. */
+  /** The owner vouches for the whole contact, including its addresses. Any node may then pass it on. */
   readonly isVouched: boolean;
-  /** Its owner has said something else with the same right: told by the event `equivocation`. */
+  /** The owner has issued a different contact with the same version. The node emits `equivocation`. */
   readonly isEquivocal?: boolean;
-  /** Somebody else repeats what its owner has said before: it changes nothing, and keeps nothing alive. */
+  /** Another node replays a version that the owner issued earlier. It changes nothing and renews no lease. */
   readonly isEcho?: boolean;
 }
 
 /**
- * Looks at a contact from elsewhere before the arbiter meets it with what is known; a `Refusal` keeps it out. Here is the place for
- * what a merge must not do: check signatures, remember what it has seen, look at the time. Synchronous, never throws. A node that
- * nobody can dial asks it of what it has registered, too, as if that came from itself: what others would take for an echo is registered
- * anew.
+ * Checks a contact from another node before the arbiter sees it. Return a `Refusal` to reject the contact.
+ * Unlike the arbiter, this function may verify signatures, keep state and read the time. It is synchronous
+ * and must not throw.
+ *
+ * A node that cannot be dialled also checks its own registrations with it, as their sender. If the verdict is
+ * `isEcho`, the node registers a new version.
  */
 export type ArbiterAdmission = {
   admit(candidate: Contact, context: AdmissionContext): Verdict | Refusal;
 }['admit'];
 
 /**
- * Whether the contact is one host's part of something that several hosts register under one id, such as a set. Holders then keep what each
- * host has announced apart, and answer with the arbiter's merge of all of it. A part ends when its host withdraws it or announces another in
- * its place, when its time is over, and when another node is found at the address of its host. Of other contacts one stands, as ever.
+ * Whether the contact is one host's part of a value that several hosts register under one id, such as a set.
+ * Holders store each host's part separately and answer with the merge of all parts. For other contacts they
+ * store a single version.
  *
- * Decides by the contact alone, which is frozen; true for a merge of parts as well. A throw counts as false, and is reported by the
- * `arbiterFault` event.
+ * A part ends when its host withdraws or replaces it, when it expires, or when another node is found at its
+ * host's address.
+ *
+ * The answer must depend on the (frozen) contact alone, and must be true for a merge of parts too. A throw
+ * counts as false, and the node emits `arbiterFault`.
  */
 export type ArbiterParts = {
   isPart(contact: Contact): boolean;
 }['isPart'];
 
-/** What a module in `arbiters/` returns: spread it into the options, `{ ...vectorClock() }`. */
+/** The result of an arbiter module. Spread it into the node's options: `{ ...vectorClock() }`. */
 export interface Arbiter {
   readonly arbiter: ArbiterFunction;
   readonly arbiterDefaults: ArbiterDefaults;
   readonly arbiterAdmission?: ArbiterAdmission;
 }
 
-/** The arbiter of contacts that several hosts may share. */
+/** An arbiter for contacts that several hosts may share. */
 export interface SharedArbiter extends Arbiter {
   readonly arbiterParts?: ArbiterParts;
 }

@@ -1,28 +1,29 @@
-// What disgover finds. Everything is a contact: nodes, actors, service names.
+// The contact is the one kind of record that disgover finds. Nodes, actors and service names are contacts.
 
 import type { ContactId } from '../id/contact-id.js';
 import type { TransportInfo } from './transport.js';
 
-/** A value that JSON carries unchanged. Numbers are finite and, where whole, safe integers. */
+/** A value that survives JSON unchanged. Numbers are finite, and integers are safe integers. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
 /**
- * A JSON value of at most 3 KiB encoded. Contacts that the engine hands out are frozen at every depth.
+ * A JSON object of at most 3 KiB when encoded. The engine returns contacts deeply frozen.
  *
- * Any property beside these three belongs to the arbiter (`vectorClock`, `timestamp`, …) and travels with the contact
- * everywhere, unchanged.
+ * Any other property belongs to the arbiter (`vectorClock`, `timestamp`, …) and travels unchanged.
  */
 export interface Contact<Data = unknown> {
   /** Canonical padded base64 of 1 to 255 bytes. */
   readonly id: ContactId;
-  /** The application's own, kept small: a contact says where something is, it does not hold it. */
+  /** Application data. Keep it small: a contact says where to find something and does not store it. */
   readonly data?: Data;
-  /** Where the hosting node can be dialled. Absent: nobody dials it (a dial-only node, or data about a set). */
+  /**
+   * The addresses of the hosting node. Absent for a node that only dials, and for plain data such as a set.
+   */
   readonly transport?: TransportInfo | readonly TransportInfo[];
   readonly [field: string]: unknown;
 }
 
-/** A contact as the application writes it. `Id`: the type of its id. */
+/** A contact as the application writes it. */
 export interface ContactInput<Data = unknown, Id = string> {
   readonly id?: Id;
   readonly data?: Data;
@@ -31,7 +32,7 @@ export interface ContactInput<Data = unknown, Id = string> {
 }
 
 /**
- * What calls take for a contact. `id`: the text of an id, or its bytes; `Buffer.from('billing')` is the same as `idOf('billing')`.
- * Without an id, calls take the id of `name`. Without both, `register` makes a random id.
+ * A contact as an argument. `id` is base64 text or bytes: `Buffer.from('billing')` equals `idOf('billing')`.
+ * Without an `id`, the id is derived from `name`. Without both, `register` generates a random id.
  */
 export type GivenContact<Data = unknown> = ContactInput<Data, string | Uint8Array>;

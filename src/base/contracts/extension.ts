@@ -1,49 +1,59 @@
-// What rides on the messages of a node: membership, a directory, a protocol of your own. The engine carries the bytes and does not know what
-// they mean. Without an extension nothing is added to any message.
+// An extension piggybacks its own bytes on a node's messages, for example for membership gossip. The engine
+// carries the bytes without reading them.
 
 import type { DisgoverError, FaultCode } from '../errors.js';
 import type { ContactId } from '../id/contact-id.js';
 import type { Contact, ContactInput } from './contact.js';
 import type { Runtime } from './runtime.js';
 
-/** How a session has ended: the peer's node closes, the link broke or fell silent, or nobody needed the session any more. */
+/**
+ * Why a session ended: the peer closed (`goodbye`), the link broke or timed out (`lost`), or it was unused.
+ */
 export type SessionEnd = 'goodbye' | 'lost' | 'idle';
 
 /**
- * What a peer may do here. `'guest'`: ask extensions, by PINGs that carry bytes for them, and nothing else; it is in no table and holds nothing.
- * `'reader'`: a guest that may also ping and find. A code: the session ends with it.
+ * The rights of a peer.
+ * - `'member'`: all requests.
+ * - `'guest'`: only PINGs that carry extension bytes. A guest enters no routing table and holds no replicas.
+ * - `'reader'`: a guest that may also ping and find.
+ * - An error code: the session ends with that code.
  */
 export type Admission = 'member' | 'guest' | 'reader' | FaultCode;
 
-/** `ended`: finds leave the copy out. `doubtful`: they return it only if its host confirms it. */
+/** `ended`: finds ignore the copy. `doubtful`: finds return it only if its host confirms it. */
 export type Staleness = 'ended' | 'doubtful';
 
 /**
- * Attached by `node.extend`. Peers are nodes that have proved themselves, as far as the group asks for it. What a function throws is
- * reported as `ERR_EXTENSION_FAILED`, and the node goes on without its bytes.
+ * Attach it with `node.extend`. A peer here is a node that has passed the group's authentication. If a method
+ * throws, the node reports `ERR_EXTENSION_FAILED` and continues without the extension's bytes.
  */
 export interface Extension {
-  /** Of the optional part that carries the bytes: 64 to 127. disgover's own have 32 to 63. One extension of a node has a tag. */
+  /**
+   * Identifies the extension's bytes in a message. Unique per node: use 64 to 127; disgover uses 32 to 63.
+   */
   readonly tag: number;
 
   /**
-   * A visit is a link to an address that a stranger may have by now, such as that of a contact's host. True: its peer is none of
-   * `host.peers()`, and it causes no call of `outgoing`, `opened` or `closed`.
+   * Set it to ignore visits. A visit is a link to an address that may now belong to a stranger, such as a
+   * contact's host. Ignored visits are not in `host.peers()` and cause no call of `outgoing`, `opened` or
+   * `closed`.
    */
   readonly shunsVisits?: boolean;
 
-  /** Bytes for the HELLO of each new session, at most 128. The peer may not have proved itself yet. */
+  /** At most 128 bytes for the HELLO of each new session. The peer may not be authenticated yet. */
   greeting?(): Uint8Array | undefined;
 
   /**
-   * Bytes for the next message to the peer, at most `budget`. Asked for each PING, PONG, FIND-NODE and NODES that has room, so it must
-   * return quickly when there is no news.
+   * At most `budget` bytes to piggyback on the next message to the peer. It is called for each PING, PONG,
+   * FIND-NODE and NODES that has room, so return quickly when there is nothing to send.
    */
   outgoing(peer: Contact, budget: number): Uint8Array | undefined;
 
   /**
-   * Bytes that the peer's extension of the same tag has sent; they may be kept. For a request, the result, at most `budget` bytes, travels
-   * with the reply, which waits where it is a promise. `undefined`: `outgoing` is asked. For a reply, the result is ignored.
+   * Receives bytes from the peer's extension with the same tag. You may keep them.
+   *
+   * For a request, return at most `budget` bytes for the reply. A promise delays the reply, and `undefined`
+   * makes the node call `outgoing` instead. For a reply, the result is ignored.
    */
   incoming(
     peer: Contact,
@@ -53,109 +63,127 @@ export interface Extension {
   ): Uint8Array | undefined | Promise<Uint8Array | undefined>;
 
   /**
-   * What the extension knows of an id: `node.find` asks before it looks into its cache and asks the network. With `fresh` it asks the network, too,
-   * and the arbiter decides.
+   * The extension's contact for an id. `node.find` calls it before it tries the cache and the network. With
+   * `fresh`, the node also asks the network, and the arbiter decides.
    */
   find?(id: ContactId): Contact | undefined;
-  /** The newest known version of an id, even if `find` leaves it out. `node.register` follows it. */
+  /** The newest known version of an id, even if `find` omits it. `node.register` creates a newer one. */
   latest?(id: ContactId): Contact | undefined;
   /**
-   * Checks a copy from a holder or from the cache. An extension with this function checks the contacts of its
-   * own `find` with `host.refusalOf`; the node takes them as they are.
+   * Checks whether a copy from a holder or from the cache is stale. If you define it, the node accepts the
+   * results of your `find` unchecked, so check them yourself with `host.refusalOf`.
    */
   vet?(copy: Contact): Staleness | undefined;
-  /** Whether `find` has all that a node hosts. Held parts of sets from that node then give way to `find`. */
+  /**
+   * Whether `find` knows every contact that this node hosts. `find` then overrides that node's held set
+   * parts.
+   */
   covers?(node: ContactId): boolean;
 
   /**
-   * Decides about each peer that has proved itself, after the node's option `admit`, and again whenever `host.judge` is called. Of several extensions all
-   * are asked. `hasKey`: it has proved that it has the key of its id. Absent: every such peer is a member.
+   * Decides the rights of each authenticated peer. It runs after the node's `admit` option, and again at each
+   * `host.judge`. The node asks all its extensions. `hasKey` is true if the peer has proved the key of its
+   * id. Default: every authenticated peer is a member.
    */
   readonly admit?:
     | ((peer: Contact, greeting: Uint8Array | undefined, hasKey: boolean) => Admission)
     | undefined;
 
-  /** A session with the peer has begun. `greeting`: what its extension has said in HELLO. */
+  /** A session with the peer has opened. `greeting` comes from the peer's extension. */
   opened?(peer: Contact, greeting: Uint8Array | undefined): void;
   closed?(peer: Contact, how: SessionEnd): void;
 
-  /** Replaces `greeting` in a HELLO to a node with this node's id. */
+  /** Replaces `greeting` in a HELLO to a twin, which is another process with this node's id. */
   twinGreeting?(): Uint8Array | undefined;
-  /** Another process, at another address, has proved this node's id. Its link ends afterwards. */
+  /** A process at another address has proved this node's id. The link to it closes after the call. */
   metTwin?(twin: Contact, greeting: Uint8Array | undefined): void;
 
   /**
-   * The node closes: timers must end. `isLeaving`: others may be told, since the node does not come back at once (`close({ withdraw })`).
-   * Sessions stay open until the promise settles, for at most a second.
+   * The node is closing: cancel your timers. `isLeaving` is true if the node will not return soon
+   * (`close({ withdraw })`), so you may notify peers. Sessions stay open until the promise settles, for at
+   * most a second.
    */
   closing?(isLeaving: boolean): Promise<void> | void;
 }
 
 export interface AskOptions {
   readonly signal?: AbortSignal;
-  /** Fails with `ERR_TIMEOUT` after so many milliseconds. Default: by the peer's usual time. */
+  /**
+   * Rejects with `ERR_TIMEOUT` after this many milliseconds. Default: derived from the peer's round-trip
+   * time.
+   */
   readonly timeoutMs?: number;
-  /** Over a new link, also where a session is open. Default false. */
+  /** Uses a new link even if a session is open. Default false. */
   readonly anew?: boolean;
-  /** A new link ends with the answer, and introduces neither node to the other: the peer may be of another network by now. Default false. */
+  /**
+   * Makes a new link a visit: it closes after the answer and adds neither node to the other's routing table.
+   * Use it if the peer may have joined another network. Default false.
+   */
   readonly visit?: boolean;
 }
 
-/** What an attached extension can ask of its node. */
+/** The node as an attached extension sees it. */
 export interface ExtensionHost {
-  /** The node's own contact as it is now. */
+  /** The node's current contact. */
   readonly contact: Contact;
-  /** Clock, timers and chance of the node; virtual in a simulation. */
+  /** The node's clock, timers and randomness. They are virtual in a simulation. */
   readonly runtime: Runtime;
   /**
-   * Sends a PING with the bytes, at most 4,096. Resolves to the bytes in the PONG, which `incoming` does not get. Where the peer has no such
-   * extension, to `undefined`. @throws as `node.ping`.
+   * Sends a PING with at most 4,096 bytes. Resolves to the bytes in the PONG, which `incoming` does not see,
+   * or to `undefined` if the peer lacks this extension.
+   * @throws as `node.ping`.
    */
   ask(peer: Contact, bytes: Uint8Array | undefined, options?: AskOptions): Promise<Uint8Array | undefined>;
   /** Peers with an open session. */
   peers(): readonly Contact[];
-  /** Asks `admit` again about each open session: guests may have become members, and members may be none any more. */
+  /** Runs `admit` again for each open session. Call it when the rights of peers may have changed. */
   judge(): void;
-  /** The node of the contact is dead: it leaves the routing table, and what it has hosted is not found until a node answers at its address. */
+  /**
+   * Reports a node as dead. It leaves the routing table, and finds omit the contacts that it hosted until a
+   * node answers at its address.
+   */
   gone(contact: Contact): void;
-  /** The node of the contact is known to live: the routing table need not check it. */
+  /** Reports a node as alive, so that the routing table need not ping it. */
   answered(contact: Contact): void;
-  /** Whether the application has reported the contact by `node.unreachable`, a moment ago. */
+  /** Whether the application has recently passed the contact to `node.unreachable`. */
   isUnreachable(contact: Contact): boolean;
-  /** Which contact stands of two for one id, by the node's arbiter. */
+  /** Resolves two contacts of one id with the node's arbiter. */
   arbitrate(incumbent: Contact, candidate: Contact): Contact;
-  /** Whether both have their part in what stands of the id, as hosts of a set have, and `other` does not stand in the place of `own`. */
+  /** Whether `other` shares the id with `own`, as the hosts of a set do, instead of replacing it. */
   isShared(own: Contact, other: Contact): boolean;
   readonly registrations: Registrations;
-  /** Takes the extension off the node. Idempotent. */
+  /** Detaches the extension from the node. Idempotent. */
   detach(): void;
 }
 
-/** What `node.extend` returns. An extension that needs less can ask for `ExtensionHost`, which is easier to fake. */
+/** The result of `node.extend`. If you need less, depend on `ExtensionHost`, which is easier to fake. */
 export interface NodeExtensionHost extends ExtensionHost {
-  /** The answer of `arbiterParts`: such a contact replaces its host's former one without the arbiter. */
+  /** The answer of `arbiterParts`. A part replaces its host's previous part without the arbiter. */
   isPart(contact: Contact): boolean;
-  /** Why `arbiterAdmission` refuses a contact from another node. Absent if the node has no such option. */
+  /**
+   * The code with which `arbiterAdmission` refuses a remote contact. Absent if the node lacks that option.
+   */
   readonly refusalOf:
     | ((contact: Contact, known: Contact | undefined, isListed?: boolean) => FaultCode | undefined)
     | undefined;
   readonly versions: Versions;
-  /** Adds a warning of the node, which is logged once. */
+  /** Adds a warning to the node. Each warning is logged once. */
   warn(warning: DisgoverError): void;
 }
 
-/** The registrations of the node as a numbered list of changes. */
+/** The node's registrations as a log of numbered changes. */
 export interface Registrations {
-  /** Of the last change. */
+  /** The number of the last change. */
   readonly number: number;
   /**
-   * What has changed after the change with this number, in order and at most `most`; of an id its last change alone. `undefined` where that
-   * is not known any more: read all from 0. Numbers are safe integers, and those of a restarted node are higher.
+   * At most `most` changes after `number`, in order, with only the last change of each id. Returns
+   * `undefined` if the log no longer reaches back that far: then read again from 0. Numbers are safe
+   * integers, and are higher after a restart.
    */
   changesAfter(number: number, most: number): readonly RegistrationChange[] | undefined;
-  /** Numbers of changes to come are higher than this: others remember it from an earlier run. */
+  /** Makes future numbers higher than `number`, which peers remember from an earlier run of this node. */
   continueAfter(number: number): void;
-  /** Calls `listener` at each change, within the call that makes it. Returns what removes it. */
+  /** Calls `listener` synchronously at each change. Returns a function that removes the listener. */
   onChange(listener: (change: RegistrationChange) => void): () => void;
 }
 
@@ -163,7 +191,10 @@ export interface Registrations {
 export interface Versions {
   /** The version that this node hosts, holds or has seen withdrawn, or that an extension knows. */
   latest(id: ContactId): Contact | undefined;
-  /** Adds the address, and the arbiter's fields of the version after `known`. @throws as `node.register`. */
+  /**
+   * Creates the version after `known`: adds the address and the arbiter's fields.
+   * @throws as `node.register`.
+   */
   next(contact: ContactInput, known: Contact | undefined): PackedContact;
   /** The version that is registered here. */
   own(id: ContactId): PackedContact | undefined;
@@ -171,22 +202,22 @@ export interface Versions {
   rival(id: ContactId): Contact | undefined;
   /** Registers exactly this version. `onAnnounced` runs when the holders have answered. */
   publish(contact: PackedContact, onAnnounced?: () => void): void;
-  /** The registered version counts again at this node, since its rival has ended. Sends nothing. */
+  /** Makes the registered version current again on this node after its rival has ended. Sends nothing. */
   reinstate(id: ContactId): void;
-  /** Ends the registration at once, and tells the holders in the background. */
+  /** Ends the registration at once, and notifies the holders in the background. */
   withdraw(id: ContactId): void;
-  /** Tells the holders that a version has ended which an earlier process of this node has announced. */
+  /** Withdraws a version that an earlier process of this node announced. */
   retract(contact: PackedContact): void;
 }
 
 export interface RegistrationChange {
   readonly number: number;
   readonly id: ContactId;
-  /** Absent where the registration has ended. */
+  /** Absent if the registration has ended. */
   readonly contact?: PackedContact;
 }
 
-/** A contact with its bytes, as contacts travel. */
+/** A contact with its wire encoding. */
 export interface PackedContact {
   readonly bytes: Uint8Array;
   /** Parsed when it is first read. */

@@ -1,4 +1,4 @@
-// The shape of `pino`, or of anything with its four methods. The library is silent without one.
+// A `pino` logger, or any object with these four methods. Without a logger the library logs nothing.
 
 export interface Logger {
   debug(fields: object, message: string): void;

@@ -1,43 +1,45 @@
-// What the memory transport asks of a network. `Hub` of disgover/transports/memory and `SimulatedNetwork` of disgover/testing are
-// such networks; they decide when, and whether, something arrives. The rest of a link is the transport's.
+// The network beneath the memory transport. It decides when and whether a frame arrives. `Hub`
+// (disgover/transports/memory) and `SimulatedNetwork` (disgover/testing) implement it.
 
 export interface MemoryAddress {
   readonly host: string;
-  /** 0: an end that only dials, and that nobody can dial. */
+  /** 0 for an end that only dials. */
   readonly port: number;
 }
 
-/** The link's half of one end of a wire: what the network tells it. Neither function throws. */
+/** The callbacks through which the network reaches a link. They must not throw. */
 export interface WireEnd {
-  /** False until somebody reads: frames that arrive wait, and the other end is not to send more than a little. */
+  /** False before the link is opened and while it is paused. The other end should then send little. */
   readonly isReading: boolean;
-  /** A frame has arrived, for the end to keep. */
+  /** A frame has arrived. The link may keep it. */
   onFrame(frame: Uint8Array): void;
-  /** The other end is gone; nothing follows. */
+  /** The other end has closed. No call follows. */
   onEnd(): void;
 }
 
-/** The network's half of one end of a wire. What is sent arrives in order, or not at all. */
+/** One end of a connection, as the network offers it to a link. Frames arrive in order or not at all. */
 export interface Wire {
   readonly remote: MemoryAddress;
   /** Whether the other end reads. */
   readonly isRead: boolean;
-  /** The frame is given away: the sender does not touch it again. */
+  /** Takes ownership of the frame: the sender must not use it again. */
   send(frame: Uint8Array): void;
-  /** This end is gone: the other hears of it after all that was sent, and nothing arrives here any more. */
+  /** Closes this end. The other end is notified after all sent frames, and this end receives nothing more. */
   end(): void;
 }
 
-/** Puts a link at its end of a new wire. */
+/** Creates the link for one end of a new wire. */
 export type Attach = (wire: Wire) => WireEnd;
 
 export interface MemoryNetwork {
-  /** The listener at each `host:port`. Written by the transports, one entry for each that listens. */
+  /** The listeners by `host:port`. Each listening transport adds its own entry. */
   readonly listeners: Map<string, Attach>;
   /**
-   * Lays a wire to the listener at `to`, and attaches both ends, the far one first; or says that nobody accepts it. Never
-   * within the call. Returns what gives up the dial: neither is called then, and a far end that was attached already hears
-   * that the wire has ended.
+   * Connects to the listener at `to` and attaches both ends, the listener's first. Calls `onRefused` if there
+   * is no listener. Neither callback runs synchronously.
+   *
+   * Returns a function that cancels the dial. After that no callback runs, and a listener's end that is
+   * already attached gets `onEnd`.
    */
   connect(from: MemoryAddress, to: MemoryAddress, attach: Attach, onRefused: () => void): () => void;
 }

@@ -1,8 +1,8 @@
-// Where counters and timings go: a few lines adapt any metrics library.
+// Receives the node's counters and timings. A few lines adapt it to any metrics library.
 
 export interface Metrics {
-  /** Adds one to the counter `name`; labels are few and of small range (`code`, `kind`), never ids. */
+  /** Adds one to the counter `name`. Labels have low cardinality (`code`, `kind`) and never hold ids. */
   increment(name: string, labels?: Readonly<Record<string, string>>): void;
-  /** Milliseconds that something took: `request`, from the question to the peer's answer; `find`, however it ended. */
+  /** Records a duration: of a `request` until the peer's answer, or of a `find` with any outcome. */
   timing?(name: 'request' | 'find', ms: number): void;
 }

@@ -1,23 +1,23 @@
-// The only clock, timers and source of randomness. Injected, so that the same engine runs on the system's and on virtual time.
+// The engine's only source of time and randomness. It is injected, so the engine also runs in virtual time.
 
 export interface Timer {
-  /** Idempotent; does nothing once the timer has run. */
+  /** Idempotent. Does nothing once the timer has fired. */
   cancel(): void;
 }
 
 export interface Runtime {
   /**
-   * For durations and deadlines: milliseconds by a clock that never goes back and that nobody sets. The system's begins with the Unix
-   * epoch as the machine knew it when the process started.
+   * A monotonic clock in milliseconds, for durations and deadlines. The system runtime starts it at the Unix
+   * time of the process start.
    */
   now(): number;
   /**
-   * For times that other machines read: milliseconds since the Unix epoch by the machine's clock, which may be set forward or back
-   * at any moment. Default: `now()`.
+   * Milliseconds since the Unix epoch, for times that other machines read. It may jump forward or back.
+   * Default: `now()`.
    */
   wallClock?(): number;
-  /** Runs `run` once, not before `ms` milliseconds have passed. Keeps no process alive, unless `ms` is 0. */
+  /** Calls `run` once, after at least `ms` milliseconds. Keeps the process alive only if `ms` is 0. */
   setTimer(ms: number, run: () => void): Timer;
-  /** `count` bytes, unpredictable in production, repeatable in a simulation. */
+  /** Random bytes: cryptographically secure in production, repeatable in a simulation. */
   randomBytes(count: number): Uint8Array;
 }

@@ -1,10 +1,10 @@
-// What carries frames between nodes. A transport moves whole frames and knows nothing of ids, requests or deadlines.
+// A transport moves whole frames between nodes. It knows nothing of ids, requests or deadlines.
 
 import type { FaultCode } from '../errors.js';
 
 /**
- * One address, opaque to all but the transport of that `type`. `host` and `port` are what nearly all of them have;
- * anything else is the transport's own.
+ * An address. Only the transport named by `type` interprets it. Most addresses have `host` and `port`, and a
+ * transport may add its own fields.
  */
 export interface TransportInfo {
   /** The `name` of the transport that can dial it. */
@@ -12,21 +12,22 @@ export interface TransportInfo {
   readonly host?: string;
   readonly port?: number;
   /**
-   * The id of a node: the host of the contact cannot be dialled, and that node, at this address, passes PINGs on to it. Filled in
-   * by `register`; an address of a node itself has none.
+   * The id of a relay. The address is then the relay's, which forwards PINGs to a host that cannot be
+   * dialled. `register` fills it in. A node's own address never has it.
    */
   readonly via?: string;
   readonly [field: string]: unknown;
 }
 
 /**
- * Asked by a transport on its way to a connection, so that no peer makes the node dial where it must not. Absent in `dial`:
- * nothing is forbidden. Both functions throw a `DisgoverError`, with which the dial rejects.
+ * Enforces the dial policy, so that a peer cannot make the node dial a forbidden address. A transport calls
+ * it before it resolves a name or connects. Both methods throw a `DisgoverError`, and the dial must reject
+ * with it. If `dial` gets no guard, every address is allowed.
  */
 export interface DialGuard {
-  /** Before a host name is resolved: resolving it is an act of its own. */
+  /** Call it before you resolve a host name, because the DNS query itself may be forbidden. */
   checkName(name: string): void;
-  /** The address that is about to be connected to, after resolution: a canonical IP literal. The connection goes there and nowhere else. */
+  /** Call it with the resolved address as a canonical IP literal. Then connect to exactly that address. */
   checkAddress(address: string, port: number): void;
 }
 
@@ -36,90 +37,101 @@ export interface DialOptions {
 }
 
 /**
- * A way to reach other nodes: `tcp({ host, port })`, `memory({ network })`, a stranger's own. Run the compliance suite
- * of `disgover/testing` on it. One instance serves one node.
+ * A way to reach other nodes, such as `tcp({ host, port })` or `memory({ network })`. One instance serves one
+ * node. Test your own transport with the compliance suite of `disgover/testing`.
  */
 export interface Transport {
   /** Matches `TransportInfo.type`: `tcp`, `ws`, `memory`. */
   readonly name: string;
 
   /**
-   * Starts to accept links and resolves to what others dial. Resolves to `undefined` when it cannot be dialled (a browser,
-   * a command-line client): then only `dial` is used. Called once, before any `dial`;
-   * rejects with `ERR_BAD_OPTION` when it is called again, as that is another node's.
-   * `onLink` is called once for each accepted link, before any frame of it is read.
-   * Rejects with `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`, and with `ERR_CLOSED` once `close` was called.
+   * Starts accepting links and resolves to the address that peers dial. Resolves to `undefined` if the
+   * transport only dials, as in a browser. The node calls it once, before any `dial`. Call `onLink` once for
+   * each accepted link, before you deliver any of its frames.
+   *
+   * Rejects with `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_NOT_AVAILABLE`, with `ERR_BAD_OPTION` on a second call,
+   * and with `ERR_CLOSED` after `close`.
    */
   listen(onLink: (link: Link) => void): Promise<TransportInfo | undefined>;
 
   /**
-   * Opens a link. Rejects with `ERR_DIAL_FAILED` (`cause` says why) when it cannot, `ERR_BAD_HOST` or `ERR_BAD_PORT` when
-   * `info` cannot be an address, with `ERR_TLS_FAILED` where an encrypted link was wanted and did not come about, with what the
-   * `guard` throws, and with `signal.reason` as soon as the signal aborts, leaving nothing behind.
-   * A deadline is the caller's business: the signal carries it.
+   * Opens a link. The transport needs no timeout of its own: the signal carries the deadline. A failed dial
+   * leaves nothing open, and rejects with:
+   * - `ERR_BAD_HOST` or `ERR_BAD_PORT` if `info` is invalid;
+   * - `ERR_DIAL_FAILED`, with a `cause`, if the connection fails;
+   * - `ERR_TLS_FAILED` if the TLS handshake fails;
+   * - the error that `guard` throws;
+   * - `signal.reason` as soon as the signal aborts.
    */
   dial(info: TransportInfo, options: DialOptions): Promise<Link>;
 
-  /** Stops listening and ends every link. Resolves when nothing is left open. May be called more than once, at any moment. */
+  /**
+   * Stops listening and closes every link. Resolves when all is closed. Safe to call at any time, and again.
+   */
   close(): Promise<void>;
 }
 
-/** What a link tells its owner. None of the functions throws. */
+/** The callbacks through which a link reaches the engine. They never throw. */
 export interface LinkHandlers {
-  /** One whole frame, in order. The bytes are only good during the call: what is kept must be copied. */
+  /** Receives each whole frame, in order. The bytes are valid only during the call: copy what you keep. */
   onFrame(frame: Uint8Array): void;
   /**
-   * A frame has begun and not yet ended. A stream calls it whenever what it has read ends within a frame, so that the engine can
-   * set a deadline; a transport of whole messages never does.
+   * A stream transport calls it whenever a read ends inside a frame, so that the engine can set a deadline. A
+   * transport of whole messages never calls it.
    */
   onPartialFrame(): void;
-  /** The link has ended, by either side; called exactly once, nothing follows. `reason` is a code where there is one. */
+  /** Either side has closed the link. Called exactly once, as the last callback. */
   onClose(reason?: LinkCloseReason): void;
 }
 
 export interface LinkCloseReason {
-  /** Why, as an error code without `ERR_`: `FRAME_TOO_LARGE`, `SLOW_READER`, …; `LINK_LOST` when the other end went away. */
+  /** An error code without `ERR_`, such as `SLOW_READER`. It is `LINK_LOST` if the remote end went away. */
   readonly code: FaultCode;
   readonly detail?: string;
 }
 
-/** A duplex of whole frames to one remote end. */
+/** A two-way channel of whole frames to one remote end. */
 export interface Link {
   /** The remote end, for logs: `127.0.0.1:53212`. */
   readonly remote: string;
 
   /**
-   * The largest frame to accept, in bytes. A longer one ends the link with `FRAME_TOO_LARGE` before anything is allocated
-   * for it. Starts at 4 KiB; the engine raises it once the peer is known.
+   * The largest frame to accept, in bytes. A longer frame closes the link with `FRAME_TOO_LARGE` before
+   * memory is allocated for it. It starts at 4 KiB, and the engine raises it after the handshake.
    */
   maxFrameBytes: number;
 
-  /** Whether the other end has not caught up since `send` last returned false. The engine ends a link that stays so for 10 s. */
+  /**
+   * True from the time `send` returns false until the peer catches up. The engine closes the link after 10 s.
+   */
   readonly isCongested: boolean;
 
-  /** Called once, by the engine, before any frame is read: frames that arrive earlier wait. */
+  /** Starts delivering frames. The engine calls it once. Frames that arrive earlier must wait. */
   open(handlers: LinkHandlers): void;
 
   /**
-   * Sends one frame, in order. The bytes are copied or written before it returns, so the caller may reuse them. Frames sent in
-   * one turn of the event loop leave together. Returns false when the other end does not keep up (it is not lost: a
-   * hint to stop); a link whose unsent bytes pass the transport's ceiling ends with `SLOW_READER`. Does nothing after the end.
+   * Sends a frame. It copies or writes the bytes before it returns, so the caller may reuse them. Frames from
+   * one turn of the event loop leave together. It does nothing on a closed link.
+   *
+   * Returns false as back-pressure: the frame is queued, but the caller should stop sending. If the queue
+   * exceeds the transport's limit, the link closes with `SLOW_READER`.
    */
   send(frame: Uint8Array): boolean;
 
   /**
-   * Hands over no more frames until `resume`; what arrives waits, and in the end the other end is slowed down. The one whose
-   * handler calls it may be the last. Both idempotent.
+   * Stops delivering frames until `resume`. Incoming frames wait, which eventually slows the sender. A call
+   * from `onFrame` holds back the very next frame. Both methods are idempotent.
    */
   pause(): void;
   resume(): void;
 
-  /** Ends the link after what was sent has left, or at once when the other end does not read. Idempotent. */
+  /** Closes the link after the queued frames have left, or at once if the peer does not read. Idempotent. */
   close(reason?: LinkCloseReason): void;
 
   /**
-   * Whether the link itself shows that its remote end is the host named in `info`: its address, as the network routes it, in
-   * a range where addresses are not forged. Absent or false: the engine dials back before it believes the address.
+   * Whether the connection itself proves that the remote end is the host in `info`: its source address
+   * matches, and lies in a range where addresses are not spoofed. If the method is absent or returns false,
+   * the engine verifies the address by dialling back.
    */
   attests?(info: TransportInfo): boolean;
 }

@@ -1,4 +1,4 @@
-// Padded base64 (RFC 4648, section 4), the text of ids and keys.
+// Padded base64 (RFC 4648 §4), the text form of ids and keys.
 
 import { base64pad } from 'multiformats/bases/base64';
 import { binaryText } from './bytes.js';

@@ -1,4 +1,4 @@
-// What is needed of bytes, without Buffer.
+// Byte helpers that work without Buffer.
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -7,7 +7,7 @@ export function utf8(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** Writes text at a place of `bytes`. Returns where it ends; `undefined` when it does not fit. */
+/** Writes the text at offset `at`. Returns the end offset, or `undefined` if the text does not fit. */
 export function utf8Into(text: string, bytes: Uint8Array, at: number): number | undefined {
   const { read, written } = encoder.encodeInto(text, at === 0 ? bytes : bytes.subarray(at));
   return read === text.length ? at + written : undefined;
@@ -18,13 +18,12 @@ export function textOf(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** A character a byte: a fraction of what an array of so few bytes takes, where there are many. */
+/** One character per byte. For a few bytes, a string takes far less memory than a Uint8Array. */
 export function binaryText(bytes: Uint8Array): string {
   // Spreading the bytes takes twice as long.
   return Reflect.apply(String.fromCharCode, undefined, bytes);
 }
 
-/** The bytes of a `binaryText`. */
 export function bytesOfBinaryText(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

@@ -1,4 +1,4 @@
-// Ids: one text for one string of bytes, checked at the door and never again.
+// Contact ids. Each byte string has exactly one text form, which is validated once, on input.
 
 import { DisgoverError, quote, Refusal, typeName } from '../errors.js';
 import { limits } from '../limits.js';
@@ -9,13 +9,13 @@ declare const contactId: unique symbol;
 /** Canonical padded base64 of 1 to 255 bytes: equal ids are equal strings. */
 export type ContactId = string & { readonly [contactId]: true };
 
-/** An id as an application writes it: the text of a `ContactId`, the bytes themselves, or the name that `idOf` makes it of. */
+/** An id as an argument: base64 text, bytes, or `{ name }`, which is passed through `idOf`. */
 export type IdInput = string | Uint8Array | { readonly name: string };
 
 const ALPHABET = /^[A-Za-z0-9+/]*={0,2}$/;
 const maxTextLength = 4 * Math.ceil(limits.idBytes / 3);
 
-/** The id that is meant by its text or its bytes, or why there is none. Other spellings of the same bytes are refused, not repaired. */
+/** Validates an id given as text or bytes. Non-canonical base64 is refused and not repaired. */
 export function checkContactId(id: unknown): ContactId | Refusal {
   if (isBytes(id)) return checkBytes(id);
   if (typeof id !== 'string' || id === '') {
@@ -34,24 +34,24 @@ export function checkContactId(id: unknown): ContactId | Refusal {
   return id as ContactId;
 }
 
-/** The id of the text of an id, or of its bytes. @throws DisgoverError `ERR_BAD_ID`. */
+/** Like `checkContactId`. @throws DisgoverError `ERR_BAD_ID`. */
 export function parseContactId(id: unknown): ContactId {
   return accepted(checkContactId(id));
 }
 
-/** The id that the application means. @throws DisgoverError `ERR_BAD_ID`. */
+/** Converts any `IdInput`. @throws DisgoverError `ERR_BAD_ID`. */
 export function contactIdOf(input: unknown): ContactId {
   const name = isIdAlone(input) ? nameIn(input) : undefined;
   return name === undefined ? parseContactId(input) : idOf(name);
 }
 
-/** Whether it is an id in one of its forms, and no contact. */
+/** Whether the input is an id in any form, as opposed to a contact. */
 export function isIdAlone(input: unknown): input is IdInput {
   if (typeof input === 'string' || isBytes(input)) return true;
   return nameIn(input) !== undefined && Object.keys(input as object).length === 1;
 }
 
-/** The name in `{ name }`, which stands for an id where there is none. A getter is not run. */
+/** The `name` of an object that has no `id`. It does not run getters. */
 export function nameIn(input: unknown): string | undefined {
   if (typeof input !== 'object' || input === null) return undefined;
   const id = Object.getOwnPropertyDescriptor(input, 'id');
@@ -67,11 +67,12 @@ export function contactIdOfBytes(bytes: Uint8Array): ContactId {
 }
 
 /**
- * The id of a name: the base64 of its UTF-8, in Unicode's composed form (NFC). `idOf('billing')` is `'YmlsbGluZw=='`. A name has the
- * same id whether `é` is written as one character or, as in file names of macOS, as two.
+ * The id of a name: the base64 of its UTF-8 bytes. `idOf('billing')` is `'YmlsbGluZw=='`. The name is
+ * normalised to NFC, so `é` gives the same id as one code point or as two.
  *
- * Pass names through this function, or as `{ name }`. A bare text is taken for an id wherever it is valid base64, as `'mail'` is.
- * @throws DisgoverError `ERR_BAD_ID` for a name that is empty, has half of a surrogate pair, or is longer than 255 bytes.
+ * Always pass names through this function or as `{ name }`. A plain string that is valid base64, such as
+ * `'mail'`, is read as an id.
+ * @throws DisgoverError `ERR_BAD_ID` if the name is empty, has a lone surrogate, or exceeds 255 bytes.
  */
 export function idOf(name: string): ContactId {
   if (typeof name !== 'string')
@@ -95,7 +96,7 @@ function accepted(id: ContactId | Refusal): ContactId {
   return id;
 }
 
-/** Also a Buffer, and bytes of another realm: test runners give each file a global `Uint8Array` of its own. */
+/** Also accepts arrays of another realm: some test runners give each file its own `Uint8Array`. */
 function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === '[object Uint8Array]';
 }
@@ -105,7 +106,7 @@ function checkBytes(bytes: Uint8Array): ContactId | Refusal {
   return new Refusal('BAD_ID', `1..${limits.idBytes} bytes, got ${bytes.length}`);
 }
 
-/** What the writer may have meant: a name, or base64 without its padding or in the url-safe alphabet. */
+/** A hint for an invalid id: it may be a name, unpadded base64 or base64url. */
 function suggestion(text: string): string {
   const bare = text.replace(/\s/g, '').replace(/-/g, '+').replace(/_/g, '/').replace(/=+$/, '');
   const padded = bare + '='.repeat((4 - (bare.length % 4)) % 4);
@@ -116,10 +117,10 @@ function suggestion(text: string): string {
   return isBase64 ? `${asName}, or ${quote(padded)}` : asName;
 }
 
-/** Characters of a name whose id is spelled out in a message. */
+/** The longest name whose id is shown in a message. */
 const MAX_SHOWN = 48;
 
-/** False also where the last character has bits that no byte uses, as `Zh==`, which would stand for the same byte as `Zg==`. */
+/** Also false if the unused trailing bits are not zero: `Zh==` would decode to the same byte as `Zg==`. */
 function isDecodable(padded: string): boolean {
   try {
     bytesOfBase64(padded);

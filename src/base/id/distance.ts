@@ -1,4 +1,4 @@
-// XOR distance (Maymounkov, Mazières 2002, §2.1). The only place that decides which of two keys is closer.
+// XOR distance (Maymounkov and Mazières 2002, §2.1).
 
 import { type Key, keyBytes } from './key.js';
 
@@ -13,8 +13,8 @@ export function compareDistance(target: Key, a: Key, b: Key): number {
 }
 
 /**
- * The highest bit in which two keys differ, 255 for the first: the index of the bucket that `other` belongs to in the table
- * of `own`. `undefined` for equal keys: our own key has no bucket.
+ * The index of the k-bucket for `other` in the routing table of `own`. It is the highest bit in which the
+ * keys differ, 255 for the first bit. `undefined` for equal keys.
  */
 export function bucketIndex(own: Key, other: Key): number | undefined {
   for (let i = 0; i < keyBytes; i++) {
@@ -24,12 +24,12 @@ export function bucketIndex(own: Key, other: Key): number | undefined {
   return undefined;
 }
 
-/** The bit of a bucket in a key: 255 is the first. */
+/** Bit `index` of a key, where 255 is the first bit. */
 export function bitAt(key: Key, index: number): number {
   return ((key[keyBytes - 1 - (index >> 3)] as number) >> (index & 7)) & 1;
 }
 
-/** A key that shares its first bits with `own`, differs in bit `index`, and has the bits of `random` below it. */
+/** A random key in bucket `index` of `own`, for a bucket refresh. `random` supplies the lower bits. */
 export function keyInBucket(own: Key, index: number, random: Uint8Array): Key {
   const made = Uint8Array.from(random.subarray(0, keyBytes));
   const byte = keyBytes - 1 - (index >> 3);

@@ -1,9 +1,9 @@
-// Keys: where ids lie in the space that XOR distance is measured in. Internal, never shown to users.
+// A key is the position of an id in the XOR key space. Users never see keys.
 
 import { sha256 } from '#platform';
 
 declare const key: unique symbol;
-/** 32 bytes: SHA-256 of an id's bytes. Ids may be names, so they are not uniform; keys are. */
+/** The SHA-256 of an id's bytes. Hashing spreads ids evenly, even if they are names. */
 export type Key = Uint8Array & { readonly [key]: true };
 
 export const keyBytes = 32;
@@ -12,7 +12,7 @@ export function keyOf(idBytes: Uint8Array): Key {
   return sha256(idBytes) as Key;
 }
 
-/** Bytes that already are a key: from the wire, or made at a wanted distance. */
+/** Casts bytes that are already a key, such as a target from the wire. */
 export function keyOfBytes(bytes: Uint8Array): Key {
   if (bytes.length !== keyBytes) throw new RangeError(`a key has ${keyBytes} bytes, not ${bytes.length}`);
   return bytes as Key;

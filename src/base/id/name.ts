@@ -1,4 +1,4 @@
-// The name in an id: the reverse of `idOf`.
+// Recovers the name from an id: the inverse of `idOf`.
 
 import { equalBytes, utf8 } from './bytes.js';
 import { bytesOfContactId, type ContactId, idOf } from './contact-id.js';
@@ -10,7 +10,7 @@ export function nameOf(id: ContactId): string | undefined {
   const bytes = bytesOfContactId(id);
   const name = decoder.decode(bytes);
   if (/\p{Cc}/u.test(name) || name.normalize('NFC') !== name) return undefined;
-  // The decoder puts U+FFFD in the place of invalid bytes.
+  // The decoder replaces invalid bytes with U+FFFD.
   return name.includes('\ufffd') && !equalBytes(utf8(name), bytes) ? undefined : name;
 }
 
@@ -28,7 +28,7 @@ export function looksLikeName(id: ContactId): boolean {
   return /^[A-Za-z][a-z0-9]{3,15}$/.test(id) && nameOf(id) === undefined;
 }
 
-/** The name that a caller has probably meant by the id. */
+/** The name that the caller probably meant by this id. */
 export function nameMeantBy(id: ContactId): string | undefined {
   return looksLikeName(id) ? id : nameOf(id);
 }

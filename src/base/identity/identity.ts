@@ -1,4 +1,4 @@
-// The identity of a node: a key pair, and the id that is made of it.
+// The identity of a node: a key pair and the id derived from it.
 
 import { isSignedBy, type PrivateKey, sha256, signBytes, signingKeyOf } from '#platform';
 import { DisgoverError, typeName } from '../errors.js';
@@ -6,24 +6,24 @@ import { type ContactId, contactIdOfBytes } from '../id/contact-id.js';
 import { SystemRuntime } from '../runtime/system-runtime.js';
 
 const KEY_BYTES = 32;
-/** Of the id that is made of a key. */
+/** The length of an id that is derived from a key. */
 export const KEY_ID_BYTES = 20;
 
-/** The id of a public key (32 bytes): the first 20 bytes of its SHA-256. @throws DisgoverError `ERR_BAD_KEY`. */
+/** The id of a 32-byte public key: the first 20 bytes of its SHA-256. @throws DisgoverError `ERR_BAD_KEY`. */
 export function idOfKey(publicKey: Uint8Array): ContactId {
   if (!(publicKey instanceof Uint8Array))
     throw new DisgoverError('BAD_KEY', `need ${KEY_BYTES} bytes, got ${typeName(publicKey)}`);
   return contactIdOfBytes(sha256(publicKey).subarray(0, KEY_ID_BYTES));
 }
 
-/** Whether the owner of a public key has signed the bytes (Ed25519, RFC 8032). False for an invalid key or signature. */
+/** Verifies an Ed25519 signature (RFC 8032). Returns false for an invalid key or signature. */
 export function isSigned(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   return isSignedBy(publicKey, bytes, signature);
 }
 
-/** An Ed25519 key pair. What it signs with is neither printed nor turned into JSON. */
+/** An Ed25519 key pair. The private key appears neither in logs nor in JSON. */
 export class Identity {
-  /** 32 bytes; anybody may know them. */
+  /** 32 bytes. */
   readonly publicKey: Uint8Array;
   /** Canonical base64 of the first 20 bytes of SHA-256 of the public key. */
   readonly id: ContactId;
@@ -44,17 +44,17 @@ export class Identity {
     this.id = idOfKey(this.publicKey);
   }
 
-  /** A new key pair, of the system's randomness. */
+  /** Generates a key pair from the system's randomness. */
   static generate(): Identity {
     return new Identity(new SystemRuntime().randomBytes(KEY_BYTES));
   }
 
-  /** 64 bytes. */
+  /** Returns a 64-byte signature. */
   sign(bytes: Uint8Array): Uint8Array {
     return signBytes(this.#key, bytes);
   }
 
-  /** The 32 secret bytes, to be kept where nobody reads them. */
+  /** The 32 secret bytes of the key. Store them securely. */
   exportSeed(): Uint8Array {
     return this.#seed.slice();
   }

@@ -1,14 +1,15 @@
-// The dials of a transport that are under way. Each settles once: by its connection, its fault, its signal, or the end of the transport.
+// Tracks the pending dials of a transport. Each dial settles once: it connects, fails, aborts or is closed.
 
 import { DisgoverError } from '../errors.js';
 
 export class Dials {
-  // What gives up each dial, with a reason. As many as the engine has under way.
+  // The cancel function of each pending dial. Bounded by the engine's limit on dials.
   readonly #underWay = new Set<(reason: unknown) => void>();
 
   /**
-   * Begins a dial. `begin` gets what to call with the connection, or with the fault, and returns what gives the dial up; it may throw.
-   * Rejects with the fault, with `signal.reason` as soon as the signal aborts, and with the reason of `close`.
+   * Runs a dial. `begin` starts it, later calls `connected` or `failed`, and returns a function that cancels
+   * it. Rejects with the error that `begin` reports or throws, with `signal.reason` as soon as the signal
+   * aborts, or with the reason given to `close`.
    */
   run<Connection>(
     signal: AbortSignal,
@@ -44,7 +45,7 @@ export class Dials {
     });
   }
 
-  /** Gives up all of them. Default reason: `ERR_CLOSED`. */
+  /** Cancels all pending dials. The default reason is `ERR_CLOSED`. */
   close(reason: unknown = new DisgoverError('CLOSED', 'the transport is closed')): void {
     for (const giveUp of this.#underWay) giveUp(reason);
   }

@@ -1,19 +1,19 @@
-// A link over anything that carries whole messages in order: the WebSocket of a browser, a MessagePort, a queue of your own. Frames wait here
-// while they may not be handed over, and the link ends once, after what came before its end.
+// A link over any channel that carries whole messages in order, such as a WebSocket or a MessagePort. It
+// queues frames while they cannot be delivered, and reports the end once, after those frames.
 
 import type { Link, LinkCloseReason, LinkHandlers } from '../contracts/transport.js';
 import { limits } from '../limits.js';
 import { WaitingFrames } from './waiting-frames.js';
 
-/** What a `MessageLink` uses of its connection. */
+/** The connection beneath a `MessageLink`. */
 export interface MessageCarrier {
-  /** Bytes that were sent and have not left. 0 where the connection does not tell: then nothing slows the sending side down. */
+  /** Bytes that are queued for sending. Use 0 if that is unknown; the sender then gets no back-pressure. */
   readonly bufferedAmount: number;
   /** Sends a message after all earlier ones. The bytes must be copied or written before it returns. */
   send(message: Uint8Array): void;
-  /** Ends the connection after what was sent has left. */
+  /** Closes the connection after the queued messages have left. */
   close(reason: LinkCloseReason | undefined): void;
-  /** Stops and goes on to read, where the connection can: so the other end notices that it has to wait. */
+  /** Stop and restart reading, if the connection can. This passes back-pressure on to the sender. */
   pause?(): void;
   resume?(): void;
 }
@@ -26,7 +26,7 @@ export class MessageLink implements Link {
   protected readonly maxWaitingBytes: number = limits.linkCloseBytes;
   readonly #carrier: MessageCarrier;
   readonly #onEnded: (link: MessageLink) => void;
-  /** At most `limits.linkCloseBytes` and a frame: beyond it the link ends, where nothing else slows the other end down. */
+  /** Bounded by `maxWaitingBytes` plus one frame. */
   readonly #waiting = new WaitingFrames();
   #handlers: LinkHandlers | undefined;
   #reason: LinkCloseReason | undefined;
@@ -35,7 +35,7 @@ export class MessageLink implements Link {
   #isReported = false;
   #isPaused = false;
 
-  /** `remote`: the other end, for logs. `onEnded` is called before the owner of the link hears of its end. */
+  /** `remote` names the other end in logs. `onEnded` runs before the `onClose` handler. */
   constructor(remote: string, carrier: MessageCarrier, onEnded: (link: MessageLink) => void = () => {}) {
     this.remote = remote;
     this.#carrier = carrier;
@@ -78,7 +78,7 @@ export class MessageLink implements Link {
     queueMicrotask(() => this.readOn());
   }
 
-  /** For the transport: a message has arrived. Its bytes are copied where they have to wait. */
+  /** The transport calls it for each incoming message. The bytes are copied if they must wait. */
   receive(message: Uint8Array): void {
     if (this.#hasEnded) return;
     if (this.#mayRead && this.#waiting.bytes === 0) return this.#read(message);
@@ -88,7 +88,7 @@ export class MessageLink implements Link {
     this.close({ code: 'RATE_LIMITED', detail: `${this.#waiting.bytes} B came during a pause` });
   }
 
-  /** For the transport: the other end has closed, or is gone. `detail`: what the connection says of it. */
+  /** The transport calls it when the other end has closed or is gone. `detail` gives the cause. */
   lose(detail: string): void {
     if (this.#hasEnded) return;
     this.#isLost = true;

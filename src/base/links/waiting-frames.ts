@@ -1,18 +1,18 @@
-// Frames that may not be handed over yet, one behind the other in one block of bytes: thousands of small ones, each an object of its
-// own, would take many times their length.
+// A queue of frames in one byte buffer. Thousands of small frames as objects would take many times their
+// size.
 
 const LENGTH_BYTES = 4;
 const NOTHING = new Uint8Array(0);
 
-/** Bounded by its owner, which stops to read when it begins to fill. */
+/** The owner bounds it by pausing its connection. */
 export class WaitingFrames {
-  /** At most twice what is used of it. */
+  /** Grows to twice the bytes in use. */
   #block = NOTHING;
   #view = new DataView(NOTHING.buffer);
   #from = 0;
   #to = 0;
 
-  /** Lengths included. */
+  /** The queued bytes, including a 4-byte length for each frame. */
   get bytes(): number {
     return this.#to - this.#from;
   }
@@ -24,7 +24,7 @@ export class WaitingFrames {
     this.#to += LENGTH_BYTES + frame.length;
   }
 
-  /** The frame that waits for longest, as a view that is good until the next call; undefined when there is none. */
+  /** Removes the oldest frame, if any. The view is valid until the next call. */
   take(): Uint8Array | undefined {
     if (this.#from === this.#to) {
       this.clear();

@@ -1,12 +1,12 @@
-// The twin of crypto.ts in browsers. Not WebCrypto, which answers later (a contact is checked where an arbiter decides, at once),
-// is absent from pages that come by plain HTTP, and knows Ed25519 in recent browsers only.
+// The browser version of crypto.ts. It avoids WebCrypto, which is asynchronous while arbiters are not, is
+// missing on plain HTTP pages, and has Ed25519 only in recent browsers.
 
 import { getPublicKey, hashes, Point, sign } from '@noble/ed25519';
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { scalarMult, scalarMultBase } from '@stablelib/x25519';
 
-// Without it the package answers later, by WebCrypto.
+// This enables the package's synchronous functions.
 hashes.sha512 = sha512;
 
 export interface PrivateKey {
@@ -23,8 +23,8 @@ export function signBytes({ handle }: PrivateKey, bytes: Uint8Array): Uint8Array
 }
 
 /**
- * RFC 8032 §5.1.7 as OpenSSL reads it, without the cofactor. The package's own `verify` has it in, and so takes a few signatures of
- * keys made for the purpose that the other twin refuses: nodes would disagree about what is signed.
+ * Verifies without the cofactor, as OpenSSL does (RFC 8032 §5.1.7). The package's `verify` uses the cofactor
+ * and accepts some crafted signatures that Node refuses, so nodes would disagree.
  */
 export function isSignedBy(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== 32 || signature.length !== 64) return false;
@@ -37,7 +37,7 @@ export function isSignedBy(publicKey: Uint8Array, bytes: Uint8Array, signature: 
     const ofBase = Point.BASE.multiply(littleEndian(signature.subarray(32)), false);
     return isSameSecret(ofBase.subtract(key.multiply(k, false)).toBytes(), r);
   } catch {
-    return false; // no point, or a number that is not below the order
+    return false; // an invalid point, or a scalar that is not below the group order
   }
 }
 

@@ -1,4 +1,4 @@
-// What keys are used for, by Node's own implementation. `crypto.browser.ts` is its twin.
+// Signatures, key exchange and HMAC with node:crypto. Browsers use crypto.browser.ts.
 
 import {
   createHmac,
@@ -11,14 +11,14 @@ import {
   verify,
 } from 'node:crypto';
 
-/** A private key of 32 bytes, made ready: Ed25519 to sign with (RFC 8032), X25519 to agree on a secret with (RFC 7748). */
+/** An imported private key: Ed25519 for signing (RFC 8032), or X25519 for key exchange (RFC 7748). */
 export interface PrivateKey {
   /** 32 bytes. */
   readonly publicKey: Uint8Array;
   readonly handle: unknown;
 }
 
-/** All of PKCS #8 (RFC 8410 §7) that comes before the 32 bytes of a private key. */
+/** The PKCS #8 header (RFC 8410 §7) that precedes the 32 bytes of a private key. */
 const PRIVATE_PREFIX = {
   Ed25519: '302e020100300506032b657004220420',
   X25519: '302e020100300506032b656e04220420',
@@ -30,11 +30,11 @@ function privateKeyOf(curve: Curve, seed: Uint8Array): PrivateKey {
   const der = Buffer.concat([Buffer.from(PRIVATE_PREFIX[curve], 'hex'), seed]);
   const handle = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
   const { x = '' } = handle.export({ format: 'jwk' });
-  // A copy: the memory of a Buffer may be that of others, too.
+  // Copy the bytes: a small Buffer shares its memory with others.
   return { publicKey: new Uint8Array(Buffer.from(x, 'base64url')), handle };
 }
 
-/** As a JWK (RFC 8037 §2), which OpenSSL takes as it is: for DER it looks through all its decoders first (bench: `join`). */
+/** Imports the key as a JWK (RFC 8037 §2). For DER, OpenSSL would try all its decoders (bench: `join`). */
 function publicKeyOf(crv: Curve, bytes: Uint8Array): KeyObject {
   const x = Buffer.from(bytes).toString('base64url');
   return createPublicKey({ key: { kty: 'OKP', crv, x }, format: 'jwk' });
@@ -50,7 +50,7 @@ export function signBytes({ handle }: PrivateKey, bytes: Uint8Array): Uint8Array
   return new Uint8Array(sign(null, bytes, handle as KeyObject));
 }
 
-/** Total: false for what is no key and no signature. */
+/** Never throws: an invalid key or signature gives false. */
 export function isSignedBy(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== 32 || signature.length !== 64 || isWeak(publicKey)) return false;
   try {
@@ -60,7 +60,7 @@ export function isSignedBy(publicKey: Uint8Array, bytes: Uint8Array, signature: 
   }
 }
 
-/** The y of the points of small order: 0, 1, -1, and two of order 8. */
+/** The y coordinates of the points of small order: 0, 1, -1, and two of order 8. */
 const WEAK: ReadonlySet<string> = new Set([
   '00'.repeat(32),
   `01${'00'.repeat(31)}`,
@@ -70,12 +70,12 @@ const WEAK: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Keys that OpenSSL takes and should not: of small order, for which one signature fits many messages; and a second spelling of
- * another key, its y not below 2^255 - 19.
+ * Keys that OpenSSL wrongly accepts. For a key of small order, one signature fits many messages. A key with y
+ * ≥ 2^255 - 19 is a second encoding of another key.
  */
 function isWeak(publicKey: Uint8Array): boolean {
   const y = Buffer.from(publicKey);
-  y[31] = (y[31] as number) & 0x7f; // the rest of the byte is the sign of x
+  y[31] = (y[31] as number) & 0x7f; // the top bit is the sign of x
   return WEAK.has(y.toString('hex')) || y.reverse().toString('hex') >= `7f${'ff'.repeat(30)}ed`;
 }
 
@@ -84,7 +84,7 @@ export function exchangeKeyOf(seed: Uint8Array): PrivateKey {
   return privateKeyOf('X25519', seed);
 }
 
-/** The 32 bytes that both ends of an exchange come to; `undefined` where the other's key is none that leads to a secret. */
+/** The 32-byte X25519 shared secret, or `undefined` if the peer's key is invalid. */
 export function agreeOn({ handle }: PrivateKey, publicKey: Uint8Array): Uint8Array | undefined {
   if (publicKey.length !== 32) return undefined;
   try {
@@ -98,14 +98,14 @@ export function agreeOn({ handle }: PrivateKey, publicKey: Uint8Array): Uint8Arr
   }
 }
 
-/** HMAC-SHA256 (RFC 2104) of the parts one after the other: 32 bytes. */
+/** The 32-byte HMAC-SHA256 (RFC 2104) of the concatenated parts. */
 export function keyedHash(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
   const hmac = createHmac('sha256', key);
   for (const part of parts) hmac.update(part);
   return new Uint8Array(hmac.digest());
 }
 
-/** Whether both are the same, in a time that does not tell where they differ. Of different lengths they are not. */
+/** Compares in constant time. */
 export function isSameSecret(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }

@@ -1,4 +1,4 @@
-// Browsers do not tell.
+// Browsers cannot detect a Proxy.
 
 export function mayHoldProxy(_object: object): boolean {
   return true;

@@ -1,9 +1,8 @@
-// Whether a plain object may hold a Proxy, for less than what a structured clone of it costs (bench: `memory`). Its twin for browsers
-// is may-hold-proxy.browser.ts.
+// Whether an object contains a Proxy. This is cheaper than a trial `structuredClone` (bench: `memory`).
 
 import { types } from 'node:util';
 
-/** `object`: without cycles, and of no more depth than a contact may have. */
+/** The object must have no cycles and be no deeper than a contact. */
 export function mayHoldProxy(object: object): boolean {
   if (types.isProxy(object)) return true;
   for (const key of Object.keys(object)) {

@@ -1,4 +1,4 @@
-// What a browser has in place of Node's own modules. The twin for Node is platform.ts, which describes each part.
+// The browser version of platform.ts.
 
 export * from './crypto.browser.js';
 export { mayHoldProxy } from './may-hold-proxy.browser.js';

@@ -1,4 +1,4 @@
-// The console has no codes: the message begins with its own.
+// The message already starts with its code.
 
 export function warn(message: string, _code: string, detail: string | undefined): void {
   console.warn(`disgover: ${message}`, ...(detail === undefined ? [] : [detail]));

@@ -1,6 +1,6 @@
-// Warns the operators of the process where no logger was given. Its twin for browsers is warn.browser.ts.
+// Emits a process warning, for nodes without a logger.
 
-/** `code` is shown, and `detail` stands in the lines below the message. `--no-warnings` and `process.on('warning')` apply. */
+/** `detail` is printed below the message. `--no-warnings` and `process.on('warning')` apply. */
 export function warn(message: string, code: string, detail: string | undefined): void {
   process.emitWarning(message, { type: 'DisgoverWarning', code, ...(detail !== undefined && { detail }) });
 }

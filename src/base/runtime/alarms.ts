@@ -1,23 +1,23 @@
-// Many deadlines, one timer. Deadlines are rounded up to a grid; setting and cancelling one costs a map look-up at most, and the
-// platform's timer is only touched when the earliest of all is set. Requests that are answered in time (nearly all) never touch it.
+// Many deadlines on one timer. Deadlines are rounded up to a 16 ms grid, so setting or cancelling one costs
+// one map lookup. Only a new earliest deadline resets the platform's timer.
 
 import type { Runtime, Timer } from '../contracts/runtime.js';
 
 const GRID_MS = 16;
-/** A timer that is so late has waited for this process. What others have sent meanwhile is read before anybody's time is over. */
+/** A timer this late means that the process stalled. Pending input is then read before any alarm rings. */
 const STALL_MS = 100;
-/** For a process that was stopped for so long, other nodes have gone on without it. */
+/** After a stall this long, other nodes have given up on this one. */
 const ABSENCE_MS = 10_000;
 
 export interface Alarm {
-  /** Idempotent; does nothing once the alarm has rung. */
+  /** Idempotent. Does nothing once the alarm has rung. */
   cancel(): void;
 }
 
-/** The alarms of one point: a list, in the order in which they were set. */
+/** The alarms of one grid point, as a linked list in the order they were set. */
 class Slot {
   readonly point: number;
-  // Bounded by what sets alarms: sessions, lookups, queues.
+  // Bounded by the sessions, lookups and queues that set alarms.
   first: Entry | undefined;
   #last: Entry | undefined;
   readonly onEmpty: (slot: Slot) => void;
@@ -34,7 +34,7 @@ class Slot {
     this.#last = entry;
   }
 
-  /** Takes out one that is in it. */
+  /** Removes an entry of this slot. */
   take(entry: Entry): void {
     const { before, after } = entry;
     if (before === undefined) this.first = after;
@@ -49,7 +49,7 @@ class Slot {
 
 class Entry implements Alarm {
   readonly ring: () => void;
-  /** Absent once it has rung, or was cancelled. */
+  /** Absent once the alarm has rung or was cancelled. */
   slot: Slot | undefined;
   before: Entry | undefined;
   after: Entry | undefined;
@@ -69,14 +69,15 @@ class Entry implements Alarm {
 export class Alarms {
   readonly #runtime: Runtime;
   readonly #onAbsence: () => void;
-  // Bounded by the longest deadline over the grid; empty slots are removed.
+  // Bounded by the longest deadline divided by the grid. Empty slots are removed.
   readonly #slots = new Map<number, Slot>();
-  // At the first point, or at an earlier one whose alarms were all cancelled: most are, and others soon take their place.
+  // Set for the earliest point. Cancelling that point's alarms does not move it, because new ones follow
+  // soon.
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #ringing: Slot | undefined;
 
-  /** `onAbsence`: the process was stopped for 10 seconds or more. */
+  /** `onAbsence` is called after the process has stalled for 10 seconds or more. */
   constructor(runtime: Runtime, onAbsence: () => void = () => {}) {
     this.#runtime = runtime;
     this.#onAbsence = onAbsence;
@@ -100,9 +101,8 @@ export class Alarms {
     return new Promise((resolve) => void this.after(ms, resolve));
   }
 
-  /** Cancels every alarm. */
   clear(): void {
-    // What nobody reaches does not ring.
+    // Dropping the slots cancels their alarms.
     this.#slots.clear();
     this.#ringing = undefined;
     this.#cancelTimer();
@@ -141,7 +141,7 @@ export class Alarms {
 
   #onTimer(reached: number): void {
     this.#timerAt = Number.POSITIVE_INFINITY;
-    // Timers may come late, and then several points have passed.
+    // A late timer may have passed several points.
     const passed = Math.max(reached, Math.floor(this.#runtime.now() / GRID_MS));
     const due = [...this.#slots.keys()].filter((point) => point <= passed).sort((a, b) => a - b);
     const faults: unknown[] = [];
@@ -155,7 +155,7 @@ export class Alarms {
   #ring(point: number, faults: unknown[]): void {
     const slot = this.#slots.get(point);
     if (slot === undefined) return;
-    // What is set for the same point meanwhile has its own time.
+    // An alarm that is set for this point while it rings gets a new slot.
     this.#slots.delete(point);
     this.#ringing = slot;
     for (let { first } = slot; first !== undefined && this.#ringing === slot; { first } = slot) {
@@ -163,7 +163,7 @@ export class Alarms {
       try {
         first.ring();
       } catch (fault) {
-        faults.push(fault); // the others ring all the same
+        faults.push(fault); // the other alarms still ring
       }
     }
   }

@@ -1,8 +1,8 @@
-// Functions of the application may be async even where nothing waits for their result.
+// An application's callback may be async even if the engine does not await it.
 
 /**
- * Hands the rejection to `onFault` where such a function has returned a promise: unhandled, it would end the process. Returns whether it has.
- * Throws what a getter `then` of the result throws.
+ * If `result` is a promise, passes its rejection to `onError` and returns true. An unhandled rejection would
+ * end the process. A `then` getter of the result may throw.
  */
 export function catchRejection(result: unknown, onFault: (cause: unknown) => void = () => {}): boolean {
   const isPromise = typeof (result as PromiseLike<unknown> | null | undefined)?.then === 'function';

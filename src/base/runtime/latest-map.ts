@@ -1,12 +1,12 @@
-// A map of the latest entries: beyond its size, each new entry pushes out the oldest.
+// A bounded map. When it is full, each new entry evicts the oldest one.
 
 import { LazyMap } from './lazy-map.js';
 
 export class LatestMap<Key, Value> extends LazyMap<Key, Value> {
   readonly #most: number;
   /**
-   * Kept from one dropped entry to the next: a new iterator steps over thousands of deleted entries to reach the first. It is not kept for
-   * longer, since an iterator at rest holds on to every table that the Map has had since.
+   * Reused between consecutive evictions, because a new iterator must skip thousands of deleted entries. It
+   * is dropped otherwise, because an idle iterator retains every later hash table of the Map.
    */
   #oldest: Iterator<[Key, Value]> | undefined;
 
@@ -15,7 +15,7 @@ export class LatestMap<Key, Value> extends LazyMap<Key, Value> {
     this.#most = most;
   }
 
-  /** Makes the entry the latest. Returns the value that it has pushed out. */
+  /** Makes the entry the newest. Returns the evicted value, if any. */
   override set(key: Key, value: Value): Value | undefined {
     super.delete(key);
     super.set(key, value);

@@ -1,9 +1,11 @@
-// A Map that takes hardly any memory while it is empty. A node has some 50 that stay empty for most of its life: those of relays, of entities
-// that move, of what is under way. The platform's Map has a table even then, and takes 184 bytes.
+// A Map that takes almost no memory while it is empty. A node has about 50 maps that are mostly empty, and an
+// empty native Map takes 184 bytes.
 
 const EMPTY = new Map<never, never>();
 
-/** Made with the first entry and let go with the last: not for what is filled and emptied with each request. */
+/**
+ * Allocates at the first entry and frees at the last. Avoid it for maps that each request fills and empties.
+ */
 export class LazyMap<Key, Value> implements Iterable<[Key, Value]> {
   #entries: Map<Key, Value> | undefined;
 
@@ -24,7 +26,6 @@ export class LazyMap<Key, Value> implements Iterable<[Key, Value]> {
     this.#entries.set(key, value);
   }
 
-  /** Whether there was such an entry. */
   delete(key: Key): boolean {
     const wasThere = this.#entries?.delete(key) ?? false;
     if (this.#entries?.size === 0) this.#entries = undefined;
@@ -32,7 +33,7 @@ export class LazyMap<Key, Value> implements Iterable<[Key, Value]> {
   }
 
   clear(): void {
-    // Ends the loops that go through it, too.
+    // This also ends running iterations.
     this.#entries?.clear();
     this.#entries = undefined;
   }

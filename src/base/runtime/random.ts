@@ -1,22 +1,22 @@
-// Numbers from the runtime's random bytes.
+// Random numbers, jitter and sampling from the runtime's random bytes.
 
 import type { Runtime } from '../contracts/runtime.js';
 
-/** Uniform in [0, 1), of 32 random bits. */
+/** Uniform in [0, 1), from 32 random bits. */
 export function randomFraction(runtime: Runtime): number {
-  // A DataView would move the bytes off the heap, which costs more than all the rest.
+  // A DataView would move the bytes off the heap, which is slower than this loop.
   const bytes = runtime.randomBytes(4);
   let word = 0;
   for (let i = 0; i < 4; i++) word = word * 256 + (bytes[i] as number);
   return word / 2 ** 32;
 }
 
-/** `ms` more or less by up to `share` of it, so that what starts together does not stay together. */
+/** `ms`, varied at random by up to ± `share` of it, so that nodes do not act in step. */
 export function jittered(runtime: Runtime, ms: number, share: number): number {
   return ms * (1 + share * (2 * randomFraction(runtime) - 1));
 }
 
-/** The same in an order of chance. */
+/** A shuffled copy (Fisher-Yates). */
 export function shuffled<Item>(runtime: Runtime, items: readonly Item[]): Item[] {
   const shuffled = [...items];
   for (let left = shuffled.length; left > 1; left--) {
@@ -26,7 +26,7 @@ export function shuffled<Item>(runtime: Runtime, items: readonly Item[]): Item[]
   return shuffled;
 }
 
-/** Up to `count` of the items, by chance. */
+/** A random sample of up to `count` items. */
 export function picked<Item>(runtime: Runtime, items: readonly Item[], count: number): Item[] {
   const left = [...items];
   const end = Math.min(count, left.length);

@@ -1,4 +1,4 @@
-// So many at once, so many waiting, and no more.
+// A semaphore with a bounded queue.
 
 import { DisgoverError } from '../errors.js';
 import { type Abortable, abortable } from './abort.js';
@@ -7,18 +7,20 @@ export class Semaphore {
   readonly #most: number;
   readonly #mostWaiting: number;
   readonly #what: string;
-  // Bounded by #mostWaiting.
   readonly #waiting = new Set<() => void>();
   #taken = 0;
 
-  /** `what` takes the places, in the message of `ERR_BUSY`: `lookups`. */
+  /** `what` names the holders of the permits in the message of `ERR_BUSY`, such as `lookups`. */
   constructor(most: number, mostWaiting: number, what: string) {
     this.#most = most;
     this.#mostWaiting = mostWaiting;
     this.#what = what;
   }
 
-  /** Resolves, when it is our turn, to what gives the slot back. @throws DisgoverError `ERR_BUSY`; the signal's reason. */
+  /**
+   * Waits for a permit, and resolves to the function that releases it.
+   * @throws DisgoverError `ERR_BUSY` if the queue is full; the signal's reason.
+   */
   async acquire(signal: Abortable): Promise<() => void> {
     signal.throwIfAborted();
     if (this.#taken >= this.#most) {
@@ -36,7 +38,7 @@ export class Semaphore {
       try {
         await abortable(called, signal);
       } catch (reason) {
-        // Called and aborted in the same turn: the next one gets the place.
+        // The permit was granted and the signal aborted in the same turn: pass the permit on.
         if (!this.#waiting.delete(turn)) this.#leave();
         throw reason;
       }
@@ -50,7 +52,7 @@ export class Semaphore {
     };
   }
 
-  /** The place goes to the one that waits for longest; it stays taken. */
+  /** Hands the permit to the oldest waiter, or frees it. */
   #leave(): void {
     const [next] = this.#waiting;
     if (next === undefined) {

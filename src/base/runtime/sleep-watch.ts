@@ -1,9 +1,9 @@
-// Whether the process was suspended: its timers and deadlines stood still, and those of other nodes did not.
+// Detects that the machine was suspended: the wall clock has moved on and the monotonic clock has not.
 
 import type { Runtime } from '../contracts/runtime.js';
 import { wallClock } from './wall-clock.js';
 
-/** More than what timers and small corrections of the clock come to. */
+/** Larger than timer delays and small clock corrections. */
 const MIN_MS = 60_000;
 
 export class SleepWatch {
@@ -15,7 +15,7 @@ export class SleepWatch {
     this.#shiftMs = wallClock(runtime) - runtime.now();
   }
 
-  /** Whether it was since the last call. A clock that is set forward looks the same. */
+  /** Whether the machine has slept since the last call. A clock that was set forward also counts. */
   hasSlept(): boolean {
     const before = this.#shiftMs;
     this.#shiftMs = wallClock(this.#runtime) - this.#runtime.now();

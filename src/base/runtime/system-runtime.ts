@@ -1,19 +1,19 @@
-// The platform's clock, timers and randomness. The only file of the engine that names them.
+// The platform's clock, timers and randomness. No other file of the engine uses them directly.
 
 import type { Runtime, Timer } from '../contracts/runtime.js';
 
-/** Drawn at once: a call to the system for each nonce costs more than the rest of a HELLO (bench: `join`). */
+/** Random bytes are fetched in bulk: a system call per nonce costs more than a HELLO (bench: `join`). */
 const POOL_BYTES = 4_096;
-/** Random bytes for all runtimes of the process, and how many of them are used. */
+/** Shared by all runtimes of the process. */
 const pool = new Uint8Array(POOL_BYTES);
 let used = POOL_BYTES;
 
-/** Longest time that the platform's timers take; beyond it they fire at once. */
+/** The platform's timers fire at once for longer delays. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export class SystemRuntime implements Runtime {
   readonly #origin = performance.timeOrigin;
-  /** From `now()` to the machine's clock. */
+  /** The offset from `now()` to the wall clock. */
   #correction = 0;
 
   now(): number {
@@ -31,7 +31,7 @@ export class SystemRuntime implements Runtime {
 
   setTimer(ms: number, run: () => void): Timer {
     const handle: unknown = setTimeout(run, Math.min(Math.max(ms, 0), MAX_TIMER_MS));
-    // Without a delay it is work that lets others have a turn first: the process does not end before that.
+    // A timer without a delay continues work in progress, so it must keep the process alive.
     if (ms > 0 && typeof handle === 'object') (handle as { unref?(): void }).unref?.();
     return { cancel: () => clearTimeout(handle as number) };
   }
@@ -43,7 +43,7 @@ export class SystemRuntime implements Runtime {
       used = 0;
     }
     const bytes = pool.slice(used, used + count);
-    // What is handed out once is nobody else's, and is not found here later.
+    // Erase the used bytes: they may become a key.
     pool.fill(0, used, used + count);
     used += count;
     return bytes;

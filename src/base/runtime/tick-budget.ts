@@ -1,26 +1,25 @@
-// Splits long work that other nodes cause into parts. Each turn of the event loop does a limited number of parts, taken in turn from each piece
-// of work, and then lets the process do other things.
+// Limits the work that peers cause in one turn of the event loop. Long jobs run in parts, round-robin.
 
 import type { Runtime, Timer } from '../contracts/runtime.js';
 
 export class TickBudget {
   readonly #runtime: Pick<Runtime, 'setTimer'>;
   readonly #most: number;
-  // Bounded by the sessions: of each, one piece of work at a time waits.
+  // Bounded by the sessions: each has at most one waiting job.
   readonly #waiting: (() => void)[] = [];
   #left: number;
   /** Set from the first part of a turn to the end of that turn. */
   #turnEnd: Timer | undefined;
   #isClosed = false;
 
-  /** `most`: parts in one turn. */
+  /** `max` is the number of parts in one turn. */
   constructor(runtime: Pick<Runtime, 'setTimer'>, most: number) {
     this.#runtime = runtime;
     this.#most = most;
     this.#left = most;
   }
 
-  /** Resolves when the next part may be done. `undefined` where that is now. */
+  /** Resolves when the next part may run. Returns `undefined` if it may run now. */
   next(): Promise<void> | undefined {
     this.#count();
     if (this.#left === 0) return new Promise((resolve) => void this.#waiting.push(resolve));
@@ -28,7 +27,7 @@ export class TickBudget {
     return undefined;
   }
 
-  /** Drops the work that waits. */
+  /** Drops the waiting jobs. */
   close(): void {
     this.#isClosed = true;
     this.#turnEnd?.cancel();

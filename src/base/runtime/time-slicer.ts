@@ -1,21 +1,22 @@
-// Works through many items without holding up the event loop: timers and sockets have their turn between two slices.
+// Processes many items without blocking the event loop. Timers and sockets run between the slices.
 
 import type { Runtime } from '../contracts/runtime.js';
 
-/** How long a slice may keep the event loop. */
 const SLICE_MS = 10;
-/** Items with so much time between them came in different turns. */
+/** A longer gap between two items means that they came in different turns of the event loop. */
 const APART_MS = 1;
-/** After so many items, the promises that they have settled run their handlers. That time belongs to the slice. */
+/**
+ * After this many items, the handlers of the promises that they settled run. Their time counts for the slice.
+ */
 const GROUP = 64;
 
 export class TimeSlicer<Item> {
   readonly #runtime: Runtime;
   readonly #work: (item: Item) => void;
-  // Groups of items; first come, first served. Bounded by the application's calls.
+  // A FIFO queue of groups. Bounded by the application's calls.
   readonly #waiting: Item[][] = [];
   #isWorking = false;
-  /** How long the present slice has taken, and when that was last counted. */
+  /** The duration of the current slice, and the time of its last update. */
   #busyMs = 0;
   #countedAt = Number.NEGATIVE_INFINITY;
 
@@ -25,7 +26,7 @@ export class TimeSlicer<Item> {
     this.#work = work;
   }
 
-  /** Works on the item at once, unless others wait or the slice is spent. Returns whether it did. */
+  /** Processes the item now, unless items are queued or the slice is used up. Returns whether it did. */
   tryNow(item: Item): boolean {
     if (this.#isWorking) return false;
     this.#startCounting();
@@ -35,7 +36,7 @@ export class TimeSlicer<Item> {
     return true;
   }
 
-  /** Works on the item after those that wait, and never within this call. */
+  /** Queues the item. It is never processed synchronously. */
   add(item: Item): void {
     const group = this.#waiting.at(-1);
     if (group === undefined || group.length === GROUP) this.#waiting.push([item]);
@@ -47,7 +48,7 @@ export class TimeSlicer<Item> {
     this.#isWorking = true;
     this.#startCounting();
     await undefined;
-    this.#countedAt = this.#runtime.now(); // the rest of the caller's turn is no work of ours
+    this.#countedAt = this.#runtime.now(); // do not count the rest of the caller's turn
     while (this.#waiting.length > 0) {
       for (const item of this.#waiting.shift() as Item[]) {
         this.#count();
@@ -79,10 +80,9 @@ export class TimeSlicer<Item> {
   }
 }
 
-/** Runs a piece of work, at once or in a later slice, and settles as that work does. */
+/** Runs `work` now or in a later slice, and settles like it. */
 export type InSlice = <Result>(work: () => Result | Promise<Result>) => Promise<Result>;
 
-/** Slices for pieces of work that are awaited. */
 export function awaitedSlices(runtime: Runtime): InSlice {
   const slices = new TimeSlicer<() => void>(runtime, (run) => run());
   return (work) =>

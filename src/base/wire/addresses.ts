@@ -1,4 +1,4 @@
-// The addresses in a contact: those of its host, those of its relays, and when two addresses are the same.
+// Reads and compares the addresses in a contact: those of its host and those of its relays.
 
 import type { TransportInfo } from '../contracts/transport.js';
 import { Refusal } from '../errors.js';
@@ -6,13 +6,13 @@ import { equalBytes } from '../id/bytes.js';
 import { type ContactId, checkContactId } from '../id/contact-id.js';
 import { EncodedContact } from './contact-codec.js';
 
-/** A node that passes PINGs on to a host that cannot be dialled, and where that node is. */
+/** The id and the address of a relay, which forwards PINGs to a host that cannot be dialled. */
 export interface RelayAddress {
   readonly via: ContactId;
   readonly address: TransportInfo;
 }
 
-/** The addresses at which a contact says it can be dialled, none when it cannot be parsed; or those that are given. */
+/** The direct addresses of a contact, without those of relays. Given addresses are returned as a list. */
 export function addressesOf(
   target: EncodedContact | TransportInfo | readonly TransportInfo[],
 ): readonly TransportInfo[] {
@@ -23,7 +23,7 @@ export function addressesOf(
   return addresses;
 }
 
-/** The relays that a contact names; one whose id is none is passed over. */
+/** The relays of a contact. Entries with an invalid id are skipped. */
 export function relaysOf(contact: EncodedContact): readonly RelayAddress[] {
   return contact.addresses.flatMap(({ via, ...address }) => {
     const id = via === undefined ? undefined : checkContactId(via);
@@ -31,16 +31,16 @@ export function relaysOf(contact: EncodedContact): readonly RelayAddress[] {
   });
 }
 
-/** Whether there are addresses, and all of them are of relays: the host itself cannot be dialled. */
+/** Whether the contact is reachable only through relays. */
 export function isRelayedOnly(contact: EncodedContact): boolean {
   const { addresses } = contact;
   return addresses.length > 0 && addresses.every(isRelayed);
 }
 
-/** Of addresses that cannot change: a request to an address looks for its session by this. */
+/** Caches the keys of frozen addresses. Each request to an address finds its session by this key. */
 const keys = new WeakMap<TransportInfo, string>();
 
-/** As JSON, which is total for what came as JSON: a peer may send a `host` that no template could turn into text. */
+/** A map key for an address. It is JSON because a peer may send a `host` that cannot become a string. */
 export function addressKey(address: TransportInfo): string {
   const known = keys.get(address);
   if (known !== undefined) return known;
@@ -50,12 +50,12 @@ export function addressKey(address: TransportInfo): string {
   return key;
 }
 
-/** Whether two contacts are at the same place: each address of one is an address of the other. */
+/** Whether two contacts have the same set of addresses. */
 export function haveSameAddresses(a: EncodedContact, b: EncodedContact): boolean {
   return a === b || placeOf(a) === placeOf(b);
 }
 
-/** Whether a contact is another one at a new place: both are equal but for their addresses. */
+/** Whether two versions of a contact differ in their addresses and in nothing else. */
 export function isRelocated(before: EncodedContact, now: EncodedContact): boolean {
   if (equalBytes(before.bytes, now.bytes) || haveSameAddresses(before, now)) return false;
   const [a, b] = [before, now].map(({ id, contact }) => EncodedContact.encodeEntity(id, contact));
@@ -63,7 +63,7 @@ export function isRelocated(before: EncodedContact, now: EncodedContact): boolea
   return a instanceof EncodedContact && b instanceof EncodedContact && a.equals(b);
 }
 
-/** A text that contacts at the same place share; empty where there is no address. */
+/** A map key for all addresses of a contact. Empty if it has none. */
 export function placeOf({ addresses }: EncodedContact): string {
   return addresses.map(addressKey).sort().join();
 }

@@ -1,5 +1,4 @@
-// Reads fields of one frame. Every length is held against what is left before anything is made of it; a field that does not fit
-// throws a Refusal, which `decode` catches.
+// Reads the fields of one frame. A field that runs past the end throws a Refusal, which `decode` catches.
 
 import { Refusal } from '../errors.js';
 
@@ -8,12 +7,12 @@ export class ByteReader {
   #at = 0;
 
   constructor(bytes: Uint8Array) {
-    // A plain view of what may be a Buffer, whose `slice` would share memory where copies are meant.
+    // Never keep a Buffer: its `slice` shares memory instead of copying.
     this.#bytes =
       bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
-  /** The bytes that are read. With `at`, a caller can read a field in place. */
+  /** The whole frame. With `at`, a caller can read a field in place. */
   get bytes(): Uint8Array {
     return this.#bytes;
   }
@@ -22,7 +21,6 @@ export class ByteReader {
     return this.#at;
   }
 
-  /** Passes over a field. */
   skip(length: number, field: string, index?: number): void {
     this.#advance(length, field, index);
   }
@@ -54,7 +52,7 @@ export class ByteReader {
     return this.raw(this.u16(field), field);
   }
 
-  /** Whether all that is left is a count of parts of 0, as in nearly every frame. */
+  /** Whether only a part count of 0 is left, as in nearly every frame. */
   endsWithoutParts(): boolean {
     return this.#at === this.#bytes.length - 1 && this.#bytes[this.#at] === 0;
   }
@@ -77,7 +75,7 @@ export class ByteReader {
   }
 }
 
-/** `contacts[3]`: put together only where it is said. */
+/** A field name such as `contacts[3]`. It is built only for error messages. */
 export function nameOf(field: string, index: number | undefined): string {
   return index === undefined ? field : `${field}[${index}]`;
 }

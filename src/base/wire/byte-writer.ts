@@ -1,15 +1,14 @@
-// Appends fields to one buffer that is used again for every frame. What does not fit is a fault of the caller and throws a
-// RangeError: a wrapped length or a frame cut short would be a frame of other meaning.
+// Writes frames into one reused buffer. A field that does not fit is a bug of the caller and throws a
+// RangeError, because a wrapped length or a truncated frame would change its meaning.
 
 import { limits } from '../limits.js';
 
 const SHORT = 256;
 
 export class ByteWriter {
-  // Bounded by the largest frame.
   readonly #bytes = new Uint8Array(limits.frameBytes);
   readonly #view = new DataView(this.#bytes.buffer);
-  // Views of the beginning, by length: nearly all frames are short, and making a view costs more than filling it.
+  // Ready-made views for short frames, by length. Creating a view costs more than filling it.
   readonly #frames: Uint8Array[] = Array.from({ length: SHORT + 1 }, (_, length) =>
     this.#bytes.subarray(0, length),
   );
@@ -41,7 +40,7 @@ export class ByteWriter {
   raw(bytes: Uint8Array): this {
     const { length } = bytes;
     const at = this.#length;
-    // A call to the engine's own copy costs more than a short loop, which beyond the end would write nothing in silence.
+    // A short loop is faster than `set`. But only `set` throws when the bytes do not fit.
     if (length > SHORT || at + length > limits.frameBytes) this.#bytes.set(bytes, at);
     else for (let i = 0; i < length; i++) this.#bytes[at + i] = bytes[i] as number;
     this.#length = at + length;
@@ -58,7 +57,7 @@ export class ByteWriter {
     return this.u16(bytes.length).raw(bytes);
   }
 
-  /** The frame so far: good until the next `start`. */
+  /** The frame so far. The view is valid until the next `start`. */
   frame(): Uint8Array {
     return this.#frames[this.#length] ?? this.#bytes.subarray(0, this.#length);
   }

@@ -1,4 +1,4 @@
-// How a node asks a host about contacts that it was handed: by the id, and by a hash of the contact's bytes.
+// A claim names a contact by its id and a hash. A new holder sends claims to the host to confirm a handover.
 
 import { sha256 } from '#platform';
 import { equalBytes } from '../id/bytes.js';

@@ -1,6 +1,6 @@
-// A contact as it travels: one string of bytes, encoded once, forwarded verbatim, parsed only when it is dialled or returned.
+// The wire form of a contact. It is encoded once, forwarded verbatim, and parsed only on demand.
 //
-//   id length (1 byte) · id · the other properties as one JSON object in UTF-8 (nothing when there are none)
+// Layout: id length (1 byte), id, the other properties as one UTF-8 JSON object (omitted if there are none).
 
 import type { Contact } from '../contracts/contact.js';
 import type { TransportInfo } from '../contracts/transport.js';
@@ -17,10 +17,10 @@ const NOWHERE: readonly TransportInfo[] = Object.freeze([]);
 const WITHOUT_ID: readonly string[] = Object.freeze(['id']);
 const WITHOUT_ID_AND_TRANSPORT: readonly string[] = Object.freeze(['id', 'transport']);
 
-/** Where a contact is put together. */
+/** The buffer in which contacts are encoded. */
 const scratch = new Uint8Array(limits.contactBytes);
 
-/** Its constructor returns the given object, so that a subclass adds its private fields to that one. */
+/** Returns the given object from its constructor, so that a subclass adds private fields to that object. */
 class Carrier {
   constructor(object: object) {
     // biome-ignore lint/correctness/noConstructorReturn: see above
@@ -29,8 +29,9 @@ class Carrier {
 }
 
 /**
- * Contacts that were parsed here are frozen: one that comes back from the application stands for the same bytes (bench: `rpc`). Each has
- * them in a private field, which no other code can see. A WeakMap would hold up garbage collection (bench: `memory --loop`).
+ * Links a parsed, frozen contact to its encoding through a hidden field. When the application passes the
+ * contact back, it need not be encoded again (bench: `rpc`). A WeakMap would slow down garbage collection
+ * (bench: `memory --loop`).
  */
 class ParsedHere extends Carrier {
   readonly #encoded: EncodedContact;
@@ -40,7 +41,7 @@ class ParsedHere extends Carrier {
     this.#encoded = encoded;
   }
 
-  /** `fields`: all but the id, frozen at every depth. */
+  /** `fields` has all properties except the id, and is deeply frozen. */
   static contactOf(encoded: EncodedContact, fields: object): Contact {
     const contact = { id: encoded.id, ...fields };
     new ParsedHere(contact, encoded);
@@ -52,21 +53,21 @@ class ParsedHere extends Carrier {
   }
 }
 
-/** Marks: the bytes were written here; they have memory of their own; the object is shared. */
+/** Flags: this process encoded the bytes; `keep` has moved them; the interner shares the object. */
 const CANONICAL = 1;
 const KEPT = 2;
 const SHARED = 4;
 
 export class EncodedContact {
-  /** Never changed; `keep` moves them. */
+  /** The content never changes, but `keep` replaces the array. */
   bytes: Uint8Array;
   #id: ContactId | undefined;
   #key: Key | undefined;
-  /** As text where it was written here and is canonical: it need not be checked again. */
+  /** A string is canonical JSON that this process wrote. It is parsed without validation. */
   #parsed: Contact | Refusal | string | undefined;
   #addresses: readonly TransportInfo[] | undefined;
   #idBytes: Uint8Array | undefined;
-  // One field, since there may be a million of them.
+  // The flags share one field, because a node may hold a million contacts.
   #marks = 0;
   #change = 0;
   #lifetimeSeconds: number | undefined;
@@ -76,27 +77,27 @@ export class EncodedContact {
     if (isShared) this.#marks = SHARED;
   }
 
-  /** Bytes from the wire whose lengths the decoder has checked. They are kept, not copied. */
+  /** Wraps bytes whose lengths the decoder has checked. It does not copy them. */
   static ofBytes(bytes: Uint8Array): EncodedContact {
     return new EncodedContact(bytes);
   }
 
-  /** The same, for a caller that gives one object to all senders of the same bytes. */
+  /** Like `ofBytes`, for the interner, which gives one object to all senders of the same bytes. */
   static shared(bytes: Uint8Array): EncodedContact {
     return new EncodedContact(bytes, true);
   }
 
-  /** The same contact as an object that nobody else has, for what is said of this one alone. */
+  /** An unshared object for this contact, on which `lifetimeSeconds` may be set. */
   apart(): EncodedContact {
     return this.isShared ? new EncodedContact(this.bytes) : this;
   }
 
-  /** Whether other senders of the same bytes have been given this same object. */
+  /** Whether the interner shares this object. */
   get isShared(): boolean {
     return (this.#marks & SHARED) > 0;
   }
 
-  /** Checks everything that a contact must be, and encodes it canonically. */
+  /** Validates a contact and encodes it canonically. */
   static encode(contact: unknown): EncodedContact | Refusal {
     if (typeof contact !== 'object' || contact === null) {
       return new Refusal('BAD_CONTACT', `expected object, got ${typeName(contact)}`);
@@ -106,7 +107,7 @@ export class EncodedContact {
     return EncodedContact.#encode(contact, WITHOUT_ID, undefined);
   }
 
-  /** The same, with this id in the place of its own, and without a transport. */
+  /** Like `encode`, but replaces the id and omits the transport. */
   static encodeEntity(id: ContactId, contact: object): EncodedContact | Refusal {
     return EncodedContact.#encode(contact, WITHOUT_ID_AND_TRANSPORT, id);
   }
@@ -144,7 +145,7 @@ export class EncodedContact {
     return encoded;
   }
 
-  /** @throws DisgoverError with the code of the refusal: for contacts of this process. */
+  /** Like `encode`, for local contacts. @throws DisgoverError with the code of the refusal. */
   static from(contact: unknown): EncodedContact {
     const encoded = EncodedContact.encode(contact);
     if (encoded instanceof Refusal) throw DisgoverError.from(encoded);
@@ -152,8 +153,8 @@ export class EncodedContact {
   }
 
   /**
-   * For how many seconds holders are to keep it after each announce; `undefined` for as long as usual. That is no part of the contact, and
-   * travels beside it. Not to be set where the object is shared.
+   * How long holders keep the contact after each announce; `undefined` means the default. It travels beside
+   * the contact and is not part of its bytes. Never set it on a shared object.
    */
   get lifetimeSeconds(): number | undefined {
     return this.#lifetimeSeconds;
@@ -163,7 +164,10 @@ export class EncodedContact {
     this.#lifetimeSeconds = seconds;
   }
 
-  /** At its host: by which change it was registered. Counted from the first, since large numbers take memory of their own. */
+  /**
+   * On the host: the change that registered it, counted from this run's first so that it stays a small
+   * integer.
+   */
   get change(): number {
     return this.#change;
   }
@@ -177,7 +181,7 @@ export class EncodedContact {
     return this.#idBytes;
   }
 
-  /** Whether its id is of these bytes: for less than the id as text costs. */
+  /** Compares the id without creating its text. */
   hasId(idBytes: Uint8Array): boolean {
     const { bytes } = this;
     if (idBytes.length !== bytes[0]) return false;
@@ -195,7 +199,7 @@ export class EncodedContact {
     return this.#key;
   }
 
-  /** The contact, frozen at every depth, or why the bytes are none. Parsed once, unless that is forgotten. */
+  /** The deeply frozen contact, or why the bytes are invalid. The result is cached until `forgetParsed`. */
   parse(): Contact | Refusal {
     if (this.#parsed === undefined || typeof this.#parsed === 'string') {
       const json = this.#parsed ?? this.#canonicalText();
@@ -207,26 +211,28 @@ export class EncodedContact {
     return this.#parsed;
   }
 
-  /** Every address in it, those of relays too; none when it does not parse. */
+  /** All addresses, including those of relays. Empty if the contact is invalid. */
   get addresses(): readonly TransportInfo[] {
     this.#addresses ??= listOfAddresses(this.parse());
     return this.#addresses;
   }
 
-  /** A copy that may be changed. @throws as `contact`. */
+  /** A mutable copy. @throws as `contact`. */
   draft(): Contact {
     const json = this.#parsed;
     return typeof json === 'string' ? { id: this.id, ...JSON.parse(json) } : copyOfJson(this.contact);
   }
 
-  /** Lets go of what was parsed, for contacts that are kept by the thousand: it is parsed again when it is wanted. */
+  /** Drops the parsed form to save memory. It is parsed again on demand. */
   forgetParsed(): void {
     this.#parsed = undefined;
     this.#addresses = undefined;
     this.#idBytes = undefined;
   }
 
-  /** For one of thousands that came in, and is kept for long where most of the others are not: it takes no more memory than its own. */
+  /**
+   * Prepares the contact for long storage: copies it out of the slab that it shares with short-lived ones.
+   */
   keep(): void {
     this.forgetParsed();
     if ((this.#marks & KEPT) > 0) return;
@@ -235,7 +241,7 @@ export class EncodedContact {
     this.bytes = keptCopyOf(this.bytes);
   }
 
-  /** The contact where it is known to parse: one that was encoded here, or parsed before. @throws DisgoverError otherwise. */
+  /** The parsed contact, for bytes that are known to be valid. @throws DisgoverError if they are not. */
   get contact(): Contact {
     const parsed = this.parse();
     if (parsed instanceof Refusal) throw DisgoverError.from(parsed);
@@ -249,7 +255,7 @@ export class EncodedContact {
     return this.id === other.id && equalBytes(this.#canonicalBytes(), other.#canonicalBytes());
   }
 
-  /** Of a contact that was written here: it need not be checked. */
+  /** The JSON of a contact that this process encoded, which needs no validation. */
   #canonicalText(): string | undefined {
     if ((this.#marks & CANONICAL) === 0) return undefined;
     const { bytes } = this;
@@ -259,7 +265,7 @@ export class EncodedContact {
 
   #canonicalBytes(): Uint8Array {
     const parsed = this.parse();
-    // A copy: the parsed contact itself stands for the bytes it came in.
+    // Encode a copy: the parsed contact itself would map back to its original bytes.
     const again = parsed instanceof Refusal ? parsed : EncodedContact.encode({ ...parsed });
     return again instanceof Refusal ? this.bytes : again.bytes;
   }
@@ -283,7 +289,7 @@ function listOfAddresses(parsed: Contact | Refusal): readonly TransportInfo[] {
   return Array.isArray(parsed.transport) ? parsed.transport : [parsed.transport as TransportInfo];
 }
 
-/** Checks of an address only what every transport needs: an object with a type. The transport that dials it checks the rest. */
+/** Checks only that each address is an object with a type. The dialling transport checks the rest. */
 function checkTransport(transport: unknown): Refusal | undefined {
   if (transport === undefined) return undefined;
   const addresses: readonly unknown[] = Array.isArray(transport) ? transport : [transport];

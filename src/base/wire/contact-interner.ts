@@ -1,5 +1,5 @@
-// Contacts that have come in lately: the same bytes are the same object, so that what is named again and again is copied, hashed and
-// parsed once (bench: `micro decode`). Invisible but for the time and the memory that it saves.
+// Interns recently decoded contacts: equal bytes give the same object. A contact that peers name often is
+// then copied, hashed and parsed once (bench: `micro decode`).
 
 import { limits } from '../limits.js';
 import { EncodedContact } from './contact-codec.js';
@@ -8,11 +8,11 @@ import { copyOf } from './slab.js';
 const PAIRS = limits.contactsMet / 2;
 
 export class ContactInterner {
-  // Pairs of places: a new contact takes the first of its pair, and the one from there moves to the second. Bounded by limits.contactsMet.
+  // A two-way set-associative cache. The first slot of each pair holds the more recently used contact.
   readonly #places = new Array<EncodedContact | undefined>(limits.contactsMet);
   #nodes = 0;
 
-  /** A node runs. Returns what says that it has ended: with the last one all that was met is forgotten. */
+  /** Counts a running node and returns its release function. The last release empties the cache. */
   open(): () => void {
     this.#nodes++;
     return () => {
@@ -20,7 +20,7 @@ export class ContactInterner {
     };
   }
 
-  /** The contact that stands in `frame` from `start` to `end`; its lengths have been checked. */
+  /** The contact between `start` and `end` of the frame. The caller has checked its lengths. */
   contactIn(frame: Uint8Array, start: number, end: number): EncodedContact {
     if (end - start > limits.contactMetBytes) return EncodedContact.ofBytes(copyOf(frame, start, end));
     const places = this.#places;
@@ -39,20 +39,19 @@ export class ContactInterner {
   }
 }
 
-/** Of all nodes of the process. */
+/** Shared by all nodes of the process. */
 const met = new ContactInterner();
 
-/** As `ContactInterner.open`. */
+/** Calls `open` on the process's interner. */
 export function retainInterner(): () => void {
   return met.open();
 }
 
-/** As `ContactInterner.contactIn`. */
 export function contactIn(frame: Uint8Array, start: number, end: number): EncodedContact {
   return met.contactIn(frame, start, end);
 }
 
-/** FNV-1a. Ids that are made to collide spoil two places only. */
+/** FNV-1a. Crafted collisions can only evict the two entries of one pair. */
 function hashOfId(frame: Uint8Array, start: number): number {
   const end = start + 1 + (frame[start] as number);
   let hash = 0x811c9dc5;

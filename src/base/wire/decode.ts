@@ -1,4 +1,4 @@
-// Bytes → message, or a Refusal. Never throws. Contacts are cut out, not parsed.
+// Decodes a frame into a message or a `BadFrame`. It never throws. Contacts are copied out but not parsed.
 
 import { Refusal } from '../errors.js';
 import { equalBytes, textOf } from '../id/bytes.js';
@@ -35,10 +35,9 @@ import {
 } from './messages.js';
 import { copyOf } from './slab.js';
 
-/** Gets each optional part that no decoder knows, such as those of extensions. The bytes are only good during the call. */
+/** Receives each unknown optional part, such as an extension's. The bytes are valid only during the call. */
 export type OnUnknownPart = (tag: number, bytes: Uint8Array) => void;
 
-/** Optional parts that no decoder knows are passed over; `onUnknownPart` is told. */
 export function decode(frame: Uint8Array, onUnknownPart?: OnUnknownPart): Message | BadFrame {
   const reader = new ByteReader(frame);
   const kind = frame[0];
@@ -81,13 +80,13 @@ function badFrame(
   return { type: 'bad', code, detail, of, ...(requestId !== undefined && { requestId }) };
 }
 
-/** Reads the optional parts at the end of a frame, for messages that have none of their own. */
+/** Reads the optional parts of a message type that defines none. */
 function finish<M extends Message>(message: M, reader: ByteReader, onUnknownPart?: OnUnknownPart): M {
   if (!reader.endsWithoutParts()) readParts(reader, (tag, bytes) => onUnknownPart?.(tag, bytes));
   return message;
 }
 
-/** Of a repeated tag the first counts. */
+/** If a tag is repeated, the first part counts. */
 function readParts(reader: ByteReader, onPart: (tag: number, bytes: Uint8Array) => void): void {
   const count = reader.u8('parts');
   if (count === 0) return reader.end();
@@ -205,7 +204,7 @@ function readFindNode(reader: ByteReader, requestId: number, onUnknownPart?: OnU
   if (reader.endsWithoutParts()) return message;
   const flags: { -readonly [Name in FindNodePartName]?: FindNode[Name] } = {};
   readParts(reader, (tag, bytes) => {
-    // What a flag may hold in versions to come is passed over.
+    // The content of a flag is ignored, so that later versions can add some.
     if (tag === FindNodePart.onBehalf) flags.onBehalf = true;
     else if (tag === FindNodePart.exactWillDo) flags.exactWillDo = true;
     else if (tag === FindNodePart.lifetimes) readLifetimes(bytes, announced);
@@ -234,7 +233,7 @@ function readHandedOver(bytes: Uint8Array): readonly HandedOver[] {
   return handedOver;
 }
 
-/** Gives each of the announced contacts its lifetime. */
+/** Sets the lifetime of each announced contact. 0 means the default. */
 function readLifetimes(bytes: Uint8Array, announced: EncodedContact[]): void {
   if (bytes.length !== LIFETIME_BYTES * announced.length)
     throw new Refusal('BAD_FRAME', `lifetimes: ${bytes.length} B for ${announced.length} announced contacts`);
@@ -278,7 +277,7 @@ function readNodes(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkn
   };
 }
 
-/** Not as contacts that come again and again: a flood of announces would push those out, and each would stay for longer than it is of use. */
+/** Announced contacts bypass the interner: a flood of them would evict the contacts that recur. */
 function announcedIn(frame: Uint8Array, start: number, end: number): EncodedContact {
   return EncodedContact.ofBytes(copyOf(frame, start, end));
 }
@@ -307,7 +306,7 @@ function readOptional(reader: ByteReader, field: string): EncodedContact | undef
   return present === 1 ? readContact(reader, field) : undefined;
 }
 
-/** `cut`: makes a contact of a part of the frame. */
+/** `cut` creates the contact from a range of the frame. */
 function readContact(reader: ByteReader, field: string, index?: number, cut = contactIn): EncodedContact {
   const length = reader.u16(field, index);
   if (length > limits.contactBytes)

@@ -1,10 +1,10 @@
-// Keys that come twice, which `JSON.parse` passes over in silence.
+// Finds duplicate keys, which `JSON.parse` silently accepts.
 
 import { quote } from '../errors.js';
 
-/** The first key that an object of a valid JSON text has twice. */
+/** The first key that occurs twice in one object. The text must be valid JSON. */
 export function duplicateKey(text: string): string | undefined {
-  // One set of keys for each open object; bounded by the length of the text, at most 3 KiB.
+  // One set of keys for each open object. Bounded by the text, which has at most 3 KiB.
   const open: (Set<string> | undefined)[] = [];
   const tokens = /"(?:[^"\\]|\\.)*"(\s*:)?|[[\]{}]/g;
   for (let token = tokens.exec(text); token !== null; token = tokens.exec(text)) {

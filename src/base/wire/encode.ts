@@ -1,4 +1,4 @@
-// Message → bytes. Each function returns a view of one shared buffer, good until the next call: links copy what they send.
+// Encodes messages. The result is a view of a shared buffer and is valid until the next call.
 
 import { utf8 } from '../id/bytes.js';
 import { ByteWriter } from './byte-writer.js';
@@ -136,7 +136,7 @@ function joined(fields: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-/** Nothing where all of them live as long as usual. */
+/** `undefined` if all contacts have the default lifetime. */
 function lifetimesOf(announced: readonly EncodedContact[]): Uint8Array | undefined {
   if (announced.every(({ lifetimeSeconds }) => lifetimeSeconds === undefined)) return undefined;
   const bytes = new Uint8Array(LIFETIME_BYTES * announced.length);
@@ -165,7 +165,7 @@ function encodeNodes(nodes: Nodes): Uint8Array {
 
 type OptionalPart = readonly [tag: number, bytes: Uint8Array | undefined];
 
-/** Those of the parts that are there, by tag, and what extensions say. */
+/** Writes the parts that are present, and then the parts of extensions. */
 function writeParts(parts: readonly OptionalPart[], extra = NO_EXTRA): ByteWriter {
   writer.u8(parts.filter(([, bytes]) => bytes !== undefined).length + extra.length);
   for (const [tag, bytes] of parts) if (bytes !== undefined) writer.u8(tag).long(bytes);

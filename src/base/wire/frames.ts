@@ -1,9 +1,9 @@
-// What one node is told, in as few FIND-NODEs as fit.
+// Splits the contacts for one node into as few FIND-NODEs as possible.
 
 import { limits } from '../limits.js';
 import type { EncodedContact } from './contact-codec.js';
 
-/** The contacts in their order, cut into lists of which each fits a frame and leaves the answer room for as much again. */
+/** Splits contacts into batches that fit a frame, and whose conflicts fit the answer. */
 export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
   return batchesOf(
     limits.sweepFrameBytes,
@@ -13,7 +13,7 @@ export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly 
   );
 }
 
-/** The items in their order, cut into lists of at most so many bytes, and at most `mostItems`. */
+/** Splits items, in order, into batches of at most `maxBytes` and `maxItems`. */
 export function* batchesOf<Item>(
   mostBytes: number,
   items: Iterable<Item>,
@@ -35,5 +35,5 @@ export function* batchesOf<Item>(
   if (list.length > 0) yield list;
 }
 
-/** Of the length before each contact. */
+/** The length field before each contact. */
 const LENGTH_BYTES = 2;

@@ -1,4 +1,4 @@
-// The JSON part of a contact: what is allowed in it, its one canonical text, and the strict way back.
+// The JSON part of a contact: validation, canonical encoding and strict parsing.
 
 import { mayHoldProxy } from '#platform';
 import { quote, Refusal, typeName } from '../errors.js';
@@ -9,21 +9,21 @@ import { describeJsonError, describeUtf8Error } from './syntax-errors.js';
 
 const LONE_SURROGATE = /[\ud800-\udfff]/u;
 const NOTHING: readonly string[] = Object.freeze([]);
-/** Strings that JSON writes as they are. */
+/** Strings that need no escaping. */
 const AS_IT_IS = /^[ !#-[\]-~]*$/;
-/** Keys that were checked and written before: contacts have few different ones. Bounded by limits.jsonKeysWritten. */
+/** Caches validated, encoded keys. Contacts use few distinct ones. Bounded by limits.jsonKeysWritten. */
 const keysWritten = new Map<string, string>();
 const FORBIDDEN: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
 
 /**
- * The canonical text of a value: keys sorted by UTF-16 code units, no white space, numbers and strings as ECMAScript writes
- * them (RFC 8785). Undefined properties are left out. Values that JSON would silently drop or change are refused.
+ * The canonical JSON of a value (RFC 8785): sorted keys, no white space, ECMAScript's numbers and strings.
+ * Undefined properties are omitted. Other values that JSON would silently drop or change are refused.
  */
 export function canonicalJson(value: unknown): string | Refusal {
   return refusalOf(() => write(value, '', 0, []));
 }
 
-/** The canonical text of an object without some of its own keys: a contact without its id. */
+/** The canonical JSON of an object without the `omitted` keys, such as a contact without its id. */
 export function canonicalJsonWithout(omitted: readonly string[], object: object): string | Refusal {
   return refusalOf(() => {
     if (Array.isArray(object)) throw new Refusal('BAD_CONTACT', 'expected object, got array');
@@ -33,12 +33,12 @@ export function canonicalJsonWithout(omitted: readonly string[], object: object)
   });
 }
 
-/** The value of a canonical text that was written here, frozen at every depth. */
+/** Parses JSON that this process wrote, without validation, and freezes it deeply. */
 export function parseCanonicalJson(text: string): unknown {
   return freeze(JSON.parse(text));
 }
 
-/** A copy of a value of JSON that may be changed. */
+/** A mutable deep copy of a JSON value. */
 export function copyOfJson<Value>(value: Value): Value;
 export function copyOfJson(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
@@ -53,10 +53,10 @@ interface Read {
   readonly value: unknown | Refusal;
 }
 
-/** Texts that were read lately: what a host announces often differs in the ids alone. Each in a place of its own, where the next one replaces it. */
+/** A direct-mapped cache of parsed texts. The contacts of one host often differ only in their ids. */
 const lately: (Read | undefined)[] = new Array(limits.jsonTextsRead);
 
-/** The value of a JSON text that came from elsewhere, frozen at every depth, or why it is none that a contact may hold. */
+/** Parses and validates untrusted JSON. Returns the deeply frozen value or a Refusal. */
 export function parseJson(bytes: Uint8Array): unknown | Refusal {
   if (bytes.length > limits.contactMetBytes) return readJson(bytes);
   let hash = 0;
@@ -95,7 +95,7 @@ function refusalOf<Result>(run: () => Result): Result | Refusal {
     return run();
   } catch (fault) {
     if (fault instanceof Refusal) return fault;
-    // Plain data can be read; only the trap of a Proxy throws, or one that is revoked.
+    // Reading plain data never throws, so this was a Proxy's trap or a revoked Proxy.
     return new Refusal('NOT_PLAIN', 'a value in it cannot be read: it is a Proxy');
   }
 }
@@ -189,7 +189,7 @@ function checkPlain(value: object, path: string): void {
   throw new Refusal(code, `${path === '' ? 'the contact' : shown(path)} is a ${shown(name)}`);
 }
 
-/** A Proxy shows nothing of itself but that it cannot be cloned. */
+/** The portable way to detect a Proxy is that it cannot be cloned. */
 function checkNoProxy(object: object): void {
   if (!mayHoldProxy(object)) return;
   try {
@@ -234,7 +234,7 @@ function freezeChecked(value: unknown, path: string, depth: number): void {
 }
 
 function checkString(text: string, path: string): void {
-  // By its length first: looking through 50 MB would take seconds.
+  // Check the length first: scanning 50 MB would take seconds.
   const isTooLong = text.length > limits.jsonStringBytes;
   if (!isTooLong && LONE_SURROGATE.test(text)) throw new Refusal('BAD_STRING', `lone surrogate${at(path)}`);
   if (isTooLong || (text.length > limits.jsonStringBytes / 3 && utf8(text).length > limits.jsonStringBytes)) {
@@ -262,7 +262,7 @@ function checkCount(count: number, most: number, what: string, path: string): vo
   if (count > most) throw new Refusal('TOO_MANY_KEYS', `${count} > ${most} ${what}${at(path)}`);
 }
 
-/** A path is made of keys that a peer chose: they are joined as they are, and escaped where a message quotes the path. */
+/** A peer chooses the keys of a path, so messages must escape it with `shown`. */
 function within(path: string, key: string): string {
   return path === '' ? key : `${path}.${key}`;
 }

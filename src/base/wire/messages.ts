@@ -1,4 +1,4 @@
-// What nodes say to each other, as one tagged union. docs/PROTOCOL.md is the same in bytes.
+// The messages of the protocol, as one tagged union. docs/PROTOCOL.md specifies their bytes.
 
 import type { FaultCode } from '../errors.js';
 import type { Key } from '../id/key.js';
@@ -12,7 +12,7 @@ export const MAGIC: Uint8Array = Uint8Array.of(0x44, 0x53, 0x47, 0x56);
 
 export const NONCE_BYTES = 16;
 
-/** The first byte of each frame. Replies have the highest bit. */
+/** The first byte of each frame. Replies have the highest bit set. */
 export const Kind = {
   hello: 0x01,
   proof: 0x02,
@@ -42,21 +42,21 @@ export const FindNodePart = {
 } as const;
 export const NodesPart = { beyond: 1, unreached: 2, mark: 3 } as const;
 
-/** Tags of the parts that carry what extensions say: those of disgover's own, and from 64 on those of applications. */
+/** The tags of extension parts. disgover's own extensions use those below 64. */
 export const extensionTags = { first: 32, last: 127 } as const;
 
-/** An optional part as it travels. */
+/** An optional part of a message. */
 export type Part = readonly [tag: number, bytes: Uint8Array];
 
-/** Of each lifetime in the part of FIND-NODE. */
+/** The size of each entry in FIND-NODE's `lifetimes` part. */
 export const LIFETIME_BYTES = 4;
 export const PUBLIC_KEY_BYTES = 32;
 export const KEYED_HASH_BYTES = 32;
 export const SIGNATURE_BYTES = 64;
-/** The first bytes of the SHA-256 of a contact, in a claim. */
+/** A claim carries this many bytes of the contact's SHA-256. */
 export const CLAIM_HASH_BYTES = 16;
 
-/** Names the sending node, and the node that it expects at the other end. The first frame of both sides, once. */
+/** The first frame of each side. It names the sender and the node that the sender expects. */
 export interface Hello {
   readonly type: 'hello';
   readonly minVersion: number;
@@ -64,26 +64,26 @@ export interface Hello {
   /** 16 bytes, fresh for every link. */
   readonly nonce: Uint8Array;
   readonly group: string;
-  /** The bytes of the id that was dialled; absent for a seed known by its address only, and from the side that was dialled. */
+  /** The id that was dialled. Absent if the seed had no id, and in the HELLO of the dialled side. */
   readonly expectedId?: Uint8Array;
   readonly contact: EncodedContact;
-  /** The Ed25519 public key that the id is made of: a PROOF by it follows. */
+  /** The Ed25519 public key from which the id is derived. A PROOF with this key follows. */
   readonly key?: Uint8Array;
-  /** The X25519 public key that keyed proofs are agreed on with; the same for as long as the process runs. Beside `key` only. */
+  /** The X25519 public key for keyed proofs, fixed for the life of the process. Sent only with `key`. */
   readonly exchangeKey?: Uint8Array;
-  /** The exchange key of the other end, where it has proved that it is its own: a keyed proof will do. */
+  /** The receiver's exchange key, if the sender has verified it before. A keyed proof is then enough. */
   readonly remembered?: Uint8Array;
   /** A PROOF of the group's secret follows. */
   readonly provesSecret?: boolean;
-  /** The arbiter by which the node decides, as `arbiterText` names it. Nodes of earlier releases do not say. */
+  /** The node's arbiter, from `arbiterText`. Earlier releases omit it. */
   readonly arbiter?: string;
-  /** The link serves only the dialler's questions. Neither node enters the other in its routing table. */
+  /** The link serves only the dialler's requests. Neither node adds the other to its routing table. */
   readonly isVisit?: boolean;
-  /** What extensions say. Decoders give it to their caller, here and in requests and replies. */
+  /** Parts from extensions. `decode` never sets this field in any message: it calls `onUnknownPart`. */
   readonly extra?: readonly Part[] | undefined;
 }
 
-/** Proves what HELLO claims, over the HELLOs of both sides. Sent once, by a side whose HELLO has announced it. */
+/** Proves the claims of a HELLO over both sides' HELLOs. A side sends it once, if its HELLO announced it. */
 export interface Proof {
   readonly type: 'proof';
   readonly identity?: { readonly how: 'signed' | 'keyed'; readonly bytes: Uint8Array };
@@ -91,13 +91,13 @@ export interface Proof {
   readonly secret?: Uint8Array;
 }
 
-/** The last frame on a link: why it ends. */
+/** The last frame on a link. It gives the reason for closing. */
 export interface Close {
   readonly type: 'close';
   readonly code: string;
 }
 
-/** A contact that another node says the receiver has announced. */
+/** A contact that the receiver has announced, according to a third node. */
 export interface Claim {
   readonly id: Uint8Array;
   /** `CLAIM_HASH_BYTES` of the hash of the contact's bytes. */
@@ -109,12 +109,12 @@ export interface Ping {
   readonly type: 'ping';
   readonly requestId: number;
   readonly id: Uint8Array;
-  /** Asks of each, too, whether the node announces that contact. */
+  /** Also asks whether the node announces each of these contacts. */
   readonly claims?: readonly Claim[] | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
-/** The current contact of the id, or that the node does not host it. */
+/** The current contact of the id. `contact` is absent if the node does not host it. */
 export interface Pong {
   readonly type: 'pong';
   readonly requestId: number;
@@ -124,16 +124,16 @@ export interface Pong {
   readonly extra?: readonly Part[] | undefined;
 }
 
-/** A contact that the sender holds for its host, and for how many seconds more. */
+/** A replica that the sender holds, with its remaining lifetime. */
 export interface HandedOver {
   readonly contact: EncodedContact;
   readonly ttlSeconds: number;
 }
 
-/** An id, which may be found exactly, or a bare key, which is only approached (refresh, sweeps). */
+/** An id, for which a node may return the exact contact, or a bare key (bucket refresh, sweeps). */
 export type Target = { readonly id: Uint8Array } | { readonly key: Key };
 
-/** Asks for the id and for the closest nodes; may announce contacts that the sender hosts, and withdraw such. */
+/** Asks for the id and the closest nodes. It may also announce or withdraw contacts that the sender hosts. */
 export interface FindNode {
   readonly type: 'findNode';
   readonly requestId: number;
@@ -141,20 +141,20 @@ export interface FindNode {
   /** Contacts that the sender hosts, each with its `lifetimeSeconds`. */
   readonly announced: readonly EncodedContact[];
   readonly withdrawn: readonly EncodedContact[];
-  /** The receiver is to look for the id itself, among those too that the sender cannot dial. */
+  /** Asks the receiver to run the lookup itself, including nodes that the sender cannot dial. */
   readonly onBehalf?: boolean;
   /** A node that has the exact contact need not name nodes. */
   readonly exactWillDo?: boolean;
-  /** The sender is joining: its neighbours are to hand over to it what it should hold. */
+  /** The sender is joining, and asks its neighbours to hand over the replicas that it should hold. */
   readonly isJoining?: boolean;
   /** Contacts that the receiver should hold from now on. */
   readonly handedOver?: readonly HandedOver[] | undefined;
-  /** The sender has hosted the announced contacts since it got this `mark` of the receiver. */
+  /** The sender has hosted the announced contacts since it received this `mark` from the receiver. */
   readonly afterMark?: number | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
-/** Whether the request says something of contacts, which only a peer that has proved itself may do. */
+/** Whether the request changes replicas, which only an authenticated peer may do. */
 export function isAnnouncing({ announced, withdrawn, handedOver }: FindNode): boolean {
   return announced.length + withdrawn.length > 0 || handedOver !== undefined;
 }
@@ -162,17 +162,17 @@ export function isAnnouncing({ announced, withdrawn, handedOver }: FindNode): bo
 export interface Nodes {
   readonly type: 'nodes';
   readonly requestId: number;
-  /** The contact of exactly the target id, where the node hosts or holds it, and the seconds for which it will. */
+  /** The contact with the target id and its remaining lifetime, if the node hosts or holds it. */
   readonly exact?: { readonly contact: EncodedContact; readonly ttlSeconds: number };
-  /** The k nodes closest to the target that the answering node has verified; neither itself nor the asker. None where the exact will do. */
+  /** The k closest verified nodes, without the sender and the asker. Empty if `exactWillDo` was satisfied. */
   readonly contacts: readonly EncodedContact[];
-  /** For announced contacts: what the node held for the id before, where that was another contact. */
+  /** The different versions that the node held for the announced ids. */
   readonly conflicts: readonly EncodedContact[];
   /** The answering node knows nodes that the asker cannot dial. */
   readonly beyond?: boolean;
-  /** The asker does not answer at the address in its contact: the answering node holds nothing that is announced there. */
+  /** The asker does not answer at its address, so the node stores no contacts with that address. */
   readonly unreached?: boolean;
-  /** The number of the answering node's last tombstone. Present if the asker may lift one with `afterMark`. */
+  /** The number of the node's last tombstone. Present if the asker may lift one with `afterMark`. */
   readonly mark?: number;
   readonly extra?: readonly Part[] | undefined;
 }
@@ -188,13 +188,13 @@ export type Request = Ping | FindNode;
 export type Reply = Pong | Nodes | Fault;
 export type Message = Hello | Proof | Close | Request | Reply;
 
-/** A frame that cannot be understood: why, and what could be read of it. */
+/** A frame that cannot be decoded: the reason, and the fields that were readable. */
 export interface BadFrame {
   readonly type: 'bad';
   readonly code: FaultCode;
   readonly detail: string;
-  /** What the frame would have been. An unknown kind is taken for a request; `other`: no kind, HELLO, PROOF or CLOSE. */
+  /** An unknown kind counts as a request. `other` means an empty frame, HELLO, PROOF or CLOSE. */
   readonly of: 'request' | 'reply' | 'other';
-  /** Absent when the frame ends before it. */
+  /** Absent if the frame ends before the request id. */
   readonly requestId?: number;
 }

@@ -1,19 +1,18 @@
-// Where a text that came from elsewhere is at fault, told alike by every version of Node. Only asked once it is known to be: nothing
-// here decides what is accepted.
+// Locates the error in invalid UTF-8 or JSON, with the same result on every version of Node. It only serves
+// messages and never decides what is accepted.
 
-/** What is told of bytes that are no UTF-8. */
 export function describeUtf8Error(bytes: Uint8Array): string {
   return `invalid UTF-8 at byte ${validUtf8Length(bytes)}`;
 }
 
-/** How many bytes at the start are valid UTF-8. */
+/** The length of the longest valid prefix, by binary search. */
 function validUtf8Length(bytes: Uint8Array): number {
   let low = 0;
   let high = bytes.length;
   while (low < high) {
     const middle = (low + high + 1) >>> 1;
     try {
-      // A sequence cut at `middle` is not a fault yet.
+      // With `stream`, a sequence that is cut at `middle` is not an error.
       new TextDecoder('utf-8', { fatal: true }).decode(bytes.subarray(0, middle), { stream: true });
       low = middle;
     } catch {
@@ -29,17 +28,16 @@ const STRING = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4}))*"/;
 const SCALAR = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[Ee][+-]?\d+)?|true|false|null/;
 const TOKEN = new RegExp(`(${STRING.source})|(${SCALAR.source})|[[\\]{}:,]`, 'y');
 
-/** What may come next: a value; an item or `]`; a key; a key or `}`; `:`; `,` or the end of what is open. */
+/** The expected token: a value; an item or `]`; a key; a key or `}`; `:`; `,` or a closing bracket. */
 type Wanted = 'value' | 'item' | 'key' | 'property' | 'colon' | 'next';
 
-/** What is told of a text that `JSON.parse` has refused. */
 export function describeJsonError(text: string): string {
   return `position ${jsonErrorPosition(text)}`;
 }
 
-/** Where a text stops being JSON (RFC 8259): the start of the first token that cannot stand there, or the end of the text. */
+/** The offset of the first token that violates RFC 8259, or the end of the text. */
 export function jsonErrorPosition(text: string): number {
-  // Bounded by the length of the text, at most 3 KiB.
+  // The open brackets. Bounded by the length of the text.
   const open: string[] = [];
   let wanted: Wanted | undefined = 'value';
   for (let position = 0; ; ) {

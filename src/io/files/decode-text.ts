@@ -1,15 +1,15 @@
-// Text as editors, shells and spreadsheets save it: UTF-8 or UTF-16, with or without a byte-order mark, with any line ends.
+// Decodes text files: UTF-8 or UTF-16, with or without a byte-order mark, with any line ends.
 
 export interface SavedText {
-  /** Without a byte-order mark; each line ends with `\n`. U+FFFD stands for what cannot be read. */
+  /** Has no byte-order mark and uses `\n`. U+FFFD replaces invalid bytes. */
   readonly text: string;
-  /** Names the first line that cannot be read, and the fix. Absent: all of the text is readable. */
+  /** Names the first invalid line and the fix. Absent if the whole text is valid. */
   readonly fault?: string;
 }
 
 const UNREADABLE = '\uFFFD';
 
-/** `saved`: the bytes of a file, or a string that was made of them. */
+/** `saved` is the content of a file, as bytes or as a string. */
 export function decodeText(saved: string | Uint8Array): SavedText {
   const { decoded, isExact } =
     typeof saved === 'string' ? { decoded: saved, isExact: true } : decode(saved, encodingOf(saved));
@@ -17,7 +17,7 @@ export function decodeText(saved: string | Uint8Array): SavedText {
   const text = decoded
     .replaceAll('\0', UNREADABLE)
     .replace(/\r\n?/g, '\n')
-    // Files that were joined have a mark in the middle.
+    // Concatenated files have byte-order marks in the middle.
     .replace(/^\uFEFF+/gm, '');
   if (isExact && !hasZeros) return { text };
   const line = text.slice(0, text.indexOf(UNREADABLE)).split('\n').length;
@@ -35,7 +35,7 @@ function decode(
   }
 }
 
-/** By the mark. Without one, zeros tell: UTF-16 has one beside each ASCII character, UTF-8 has none. */
+/** Without a byte-order mark, zero bytes reveal UTF-16: it has one beside each ASCII character. */
 function encodingOf(bytes: Uint8Array): string {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'utf-16le';

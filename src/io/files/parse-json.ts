@@ -1,4 +1,4 @@
-// JSON that people write, on a command line or in a file: a mistake is told by its place and its cause.
+// Parses JSON that a user wrote. An error gives the line, the column and the likely cause.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import { jsonErrorPosition } from '../../base/wire/syntax-errors.js';
@@ -6,7 +6,10 @@ import { decodeText } from './decode-text.js';
 
 const SHOWN = 12;
 
-/** `where` begins the message: `--register`, `"seeds.json"`. @throws DisgoverError `ERR_BAD_ENCODING`, `ERR_BAD_JSON`. */
+/**
+ * `where` prefixes the message, as `--register`.
+ * @throws DisgoverError `ERR_BAD_ENCODING`, `ERR_BAD_JSON`.
+ */
 export function parseJson(saved: string | Uint8Array, where: string): unknown {
   const { text, fault } = decodeText(saved);
   if (fault !== undefined) throw new DisgoverError('BAD_ENCODING', `${where}: ${fault}`);
@@ -22,7 +25,7 @@ export function parseJson(saved: string | Uint8Array, where: string): unknown {
   }
 }
 
-/** Describes the character that ends valid JSON. Shells remove quotes, and word processors replace them. */
+/** Describes the first invalid token. Shells often strip quotes, and word processors replace them. */
 function faultAt(text: string, position: number): string {
   const rest = text.slice(position);
   if (rest === '') return 'the text ends too early';

@@ -1,4 +1,4 @@
-// Keys and certificates in PEM (RFC 7468), as they are copied and pasted.
+// Repairs pasted PEM (RFC 7468).
 
 import { decodeText } from './decode-text.js';
 
@@ -6,8 +6,8 @@ const block = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
 const LINE_LENGTH = 64;
 
 /**
- * The PEM blocks of a file or a string, laid out as OpenSSL reads them. Text around the blocks is left out. Variables of the
- * environment often hold `\n` as two characters, or blanks, for line ends. Empty where there is no block.
+ * Extracts the PEM blocks of a text and formats them for OpenSSL. It accepts spaces or a literal `\n` as line
+ * ends, which are common in environment variables. Returns an empty string if there is no block.
  */
 export function pemOf(saved: string | Uint8Array): string {
   const blocks = decodeText(saved).text.matchAll(block);
@@ -18,7 +18,7 @@ export function pemOf(saved: string | Uint8Array): string {
 }
 
 function linesOf(body: string): readonly string[] {
-  // Headers, as of an encrypted key, have lines of their own.
+  // Headers, such as those of an encrypted key, must keep their lines.
   if (body.includes(':')) return body.trim().split(/[^\S\n]*\n[^\S\n]*/);
   return body.replace(/\s+/g, '').match(new RegExp(`.{1,${LINE_LENGTH}}`, 'g')) ?? [];
 }

@@ -1,4 +1,4 @@
-// Files that the user names. Node only.
+// Reads files with a size limit. Node only.
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { DisgoverError, type FaultCode, quote } from '../../base/errors.js';
@@ -12,8 +12,8 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /**
- * All bytes of a file. `code`: of the error, which quotes the path and says why; `ofLength`: of that of a file that is too long.
- * @throws DisgoverError `code`, with the system's error as its `cause`.
+ * Reads a whole file.
+ * @throws DisgoverError `code` with the system's error as `cause`; `tooLongCode` if it exceeds `maxBytes`.
  */
 export async function readFileBytes(
   path: string,
@@ -36,7 +36,7 @@ export async function readFileBytes(
   throw new DisgoverError(ofLength, `${quote(path)} is longer than ${mostBytes} B`);
 }
 
-/** The first `mostBytes` of a file, or all of a shorter one. Counts what arrives: a pipe has no size. */
+/** Reads up to `maxBytes`. It does not ask for the file's size, because a pipe has none. */
 export async function readBytes(file: FileHandle, mostBytes: number): Promise<Uint8Array> {
   const buffer = new Uint8Array(mostBytes);
   let length = 0;
@@ -48,7 +48,7 @@ export async function readBytes(file: FileHandle, mostBytes: number): Promise<Ui
   return buffer.subarray(0, length);
 }
 
-/** Why the system refuses a file, in words where they are known: `ENOENT, no such file or folder`. */
+/** The code of a file system error, explained if it is common: `ENOENT, no such file or folder`. */
 export function reasonOf(fault: unknown): string {
   const { code = 'unknown' } = fault as NodeJS.ErrnoException;
   const reason = reasons[code];

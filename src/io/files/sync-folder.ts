@@ -1,14 +1,12 @@
-// The names of new files, too, have to survive a power cut.
-
 import { open } from 'node:fs/promises';
 
-/** Not every system lets a folder be opened: there it is written as soon as the system sees fit. */
+/** Flushes a folder, so that the names of new files survive a power cut. */
 export async function syncFolder(path: string): Promise<void> {
   const folder = await open(path, 'r').catch(() => undefined);
   try {
     await folder?.sync();
   } catch {
-    // The same.
+    // Best effort: some systems cannot open or sync a folder.
   } finally {
     await folder?.close();
   }

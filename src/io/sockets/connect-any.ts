@@ -1,5 +1,5 @@
-// Connects to a host that may have several addresses. Attempts go on beside each other, and the first connection counts (RFC 8305).
-// Node's own `autoSelectFamily` ends each attempt after 250 ms, before the next: a link that needs longer never connects.
+// Happy Eyeballs (RFC 8305): dials the addresses of a host in parallel and keeps the first connection. Node's
+// `autoSelectFamily` aborts each attempt after 250 ms, so a slower link would never connect.
 
 import { type LookupAddress, lookup as systemLookup } from 'node:dns';
 import type { LookupFunction, Socket } from 'node:net';
@@ -7,7 +7,7 @@ import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 
-/** What `open` hands to `connect` of `node:net` or `node:tls`, along with the port. */
+/** The options that `open` passes to `net.connect` or `tls.connect`, together with the port. */
 export interface Attempt {
   readonly host: string;
   readonly lookup: LookupFunction;
@@ -15,30 +15,30 @@ export interface Attempt {
 }
 
 export interface AttemptHandlers<Connection extends Socket> {
-  /** Called within the event `connect` of the socket. The other sockets are destroyed. */
+  /** Called within the socket's `connect` event, after the other sockets are destroyed. */
   onConnect(socket: Connection): void;
-  /** No address can be reached. Without an error, the owner of a socket has destroyed it. */
+  /** No address is reachable. `error` is `undefined` if the caller destroyed a socket. */
   onFailure(error: Error | undefined): void;
 }
 
 export interface AttemptOptions {
-  /** Default the system's, which also reads the hosts file. */
+  /** Default: the system resolver, which also reads the hosts file. */
   readonly lookup?: LookupFunction | undefined;
   readonly runtime?: Runtime;
 }
 
-/** More are not begun while a dial may take. */
+/** No more attempts can start before the dial times out. */
 const MAX_ADDRESSES = limits.handshakeMs / limits.dialHeadStartMs;
 const systemRuntime = new SystemRuntime();
 
-/** `open` begins to connect to one address. Returns what gives up all attempts, without a call of the handlers. */
+/** `open` starts one attempt. Returns a function that cancels all attempts without calling the handlers. */
 export function connectAny<Connection extends Socket>(
   host: string,
   open: (attempt: Attempt) => Connection,
   handlers: AttemptHandlers<Connection>,
   { lookup = systemLookup, runtime = systemRuntime }: AttemptOptions = {},
 ): () => void {
-  // The name itself, until the first socket has looked it up. Bounded by MAX_ADDRESSES, as `running` is.
+  // Holds the host name until the first socket has resolved it. Bounded by MAX_ADDRESSES.
   let addresses = [host];
   const running = new Set<Connection>();
   const errors: NodeJS.ErrnoException[] = [];
@@ -77,7 +77,7 @@ export function connectAny<Connection extends Socket>(
       error ??= first;
     };
     socket.on('error', onError);
-    // Stays for good: an error without a listener would end the process.
+    // Never removed: an error without a listener would end the process.
     socket.on('error', ignore);
     const onClose = () => {
       if (isOver) return;
@@ -89,7 +89,7 @@ export function connectAny<Connection extends Socket>(
     };
     socket.once('close', onClose);
     socket.once('connect', () => {
-      // The socket keeps nothing of the attempts alive.
+      // Remove the listeners, so that the socket does not retain the state of the dial.
       socket.off('close', onClose);
       socket.off('error', onError);
       running.delete(socket);
@@ -104,7 +104,7 @@ export function connectAny<Connection extends Socket>(
 
 function ignore(): void {}
 
-/** The families in turn, beginning with that of the first address (RFC 8305 §4). */
+/** Interleaves IPv4 and IPv6, starting with the family of the first address (RFC 8305 §4). */
 function alternating(found: readonly LookupAddress[]): LookupAddress[] {
   const [first] = found;
   const same = found.filter(({ family }) => family === first?.family);
@@ -114,7 +114,7 @@ function alternating(found: readonly LookupAddress[]): LookupAddress[] {
   ).flat();
 }
 
-/** That this host has no IPv6 says nothing of the other end. */
+/** Prefers an error about the remote end to one that only shows that this host lacks IPv6. */
 function mostTelling(errors: readonly NodeJS.ErrnoException[]): Error | undefined {
   return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0];
 }

@@ -1,4 +1,4 @@
-// Why a server cannot listen at an address.
+// Explains why a server cannot listen at an address.
 
 import { DisgoverError } from '../../base/errors.js';
 
@@ -8,7 +8,7 @@ const reasons: Readonly<Record<string, string>> = {
   EACCES: 'no right to listen there: ports below 1024 are for root',
 };
 
-/** `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_NOT_AVAILABLE`. `address`: as the user writes it. */
+/** Returns `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_NOT_AVAILABLE`. `address` is for the message. */
 export function listenError(cause: NodeJS.ErrnoException, address: string): DisgoverError {
   const { code = cause.message } = cause;
   const fault = code === 'EADDRINUSE' ? 'ADDRESS_IN_USE' : 'ADDRESS_NOT_AVAILABLE';
