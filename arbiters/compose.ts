@@ -104,24 +104,24 @@ export function compose(options: ComposeOptions): Arbiter {
     );
   }
 
-  function merge(standing: Carrier, arriving: Carrier): Contact {
-    let merged = rest.arbiter(standing.bare, arriving.bare);
+  function merge(current: Carrier, arriving: Carrier): Contact {
+    let merged = rest.arbiter(current.bare, arriving.bare);
     for (const { name, path, rule } of parts) {
-      const value = atOnce(name, rule.merge(read(standing.contact, path), read(arriving.contact, path)));
+      const value = checkSync(name, rule.merge(read(current.contact, path), read(arriving.contact, path)));
       if (value !== undefined) merged = put(merged, path, value) as Contact;
     }
     const text = canonicalText(merged);
-    if (text === canonicalText(standing.contact)) return standing.contact;
+    if (text === canonicalText(current.contact)) return current.contact;
     return text === canonicalText(arriving.contact) ? arriving.contact : merged;
   }
 
   function arbiter(incumbent: Contact | undefined, candidate: Contact): Contact {
     const arriving = carrierOf(candidate);
-    const standing = incumbent === undefined ? arriving : carrierOf(incumbent);
-    if (standing instanceof Refusal) {
+    const current = incumbent === undefined ? arriving : carrierOf(incumbent);
+    if (current instanceof Refusal) {
       return arriving instanceof Refusal ? rest.arbiter(incumbent, candidate) : merge(arriving, arriving);
     }
-    return merge(standing, arriving instanceof Refusal ? standing : arriving);
+    return merge(current, arriving instanceof Refusal ? current : arriving);
   }
 
   const description = describe(rest, parts);
@@ -133,7 +133,7 @@ export function compose(options: ComposeOptions): Arbiter {
       canonicalText(filled);
       for (const { name, path, rule } of parts) {
         const value = read(filled, path);
-        const refusal = value === undefined ? undefined : atOnce(name, rule.check?.(value));
+        const refusal = value === undefined ? undefined : checkSync(name, rule.check?.(value));
         if (refusal !== undefined) throw DisgoverError.from(refusal.within(name));
       }
       const carrier = carrierOf(filled);
@@ -181,7 +181,7 @@ function badOption(detail: string): DisgoverError {
 }
 
 /** Refuses the result of an async rule, and keeps its rejection from ending the process. */
-function atOnce<Value>(name: string, value: Value): Value {
+function checkSync<Value>(name: string, value: Value): Value {
   if (!(value instanceof Promise)) return value;
   value.catch(() => {});
   throw badOption(`the rule of ${quote(name)} is async: it must return its result at once`);

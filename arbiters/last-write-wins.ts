@@ -29,7 +29,7 @@ import {
 export function lastWriteWins(): Arbiter {
   return {
     arbiter: described(
-      greatest(withoutAlienTimestamp, (a, b) => timestampOf(a) - timestampOf(b)),
+      greatest(withoutInvalidTimestamp, (a, b) => timestampOf(a) - timestampOf(b)),
       'last-write-wins',
     ),
     arbiterDefaults(contact, { now, known }) {
@@ -45,7 +45,7 @@ function timestampOf({ timestamp }: Contact): number {
   return isClock(timestamp) ? timestamp : 0;
 }
 
-function withoutAlienTimestamp(contact: Contact): Contact {
+function withoutInvalidTimestamp(contact: Contact): Contact {
   const { timestamp } = contact;
   return timestamp === undefined || isClock(timestamp) ? contact : without('timestamp', contact);
 }

@@ -172,10 +172,10 @@ function decide(inner: Arbiter, incumbent: Contact | undefined, candidate: Conta
   const [ofIncumbent, ofCandidate] = [canonicalText(incumbent), canonicalText(candidate)];
   if (isLive(candidate)) {
     // Pass copies: `inner` may mutate its arguments, which would break their signatures.
-    const standing = inner.arbiter(JSON.parse(ofIncumbent), JSON.parse(ofCandidate));
+    const current = inner.arbiter(JSON.parse(ofIncumbent), JSON.parse(ofCandidate));
     // Return an invalid result as it is, so that the engine reports it.
-    if (standing?.id !== candidate.id) return standing;
-    const text = canonicalText(standing);
+    if (current?.id !== candidate.id) return current;
+    const text = canonicalText(current);
     if (text === ofIncumbent) return incumbent;
     if (text === ofCandidate) return candidate;
   }

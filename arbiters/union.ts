@@ -71,14 +71,14 @@ export function union(options: UnionOptions = {}): FieldRule {
   }
 
   function merge(incumbent: unknown, candidate: unknown): unknown {
-    const standing = entriesOf(incumbent);
+    const current = entriesOf(incumbent);
     const arriving = entriesOf(candidate);
-    if (standing === undefined || arriving === undefined) {
-      const lone = standing ?? arriving;
+    if (current === undefined || arriving === undefined) {
+      const lone = current ?? arriving;
       return lone && written(bounded(lone));
     }
     // Bound each side first, so that an oversized value cannot beat one that fits.
-    const both = joined(bounded(standing), bounded(arriving));
+    const both = joined(bounded(current), bounded(arriving));
     return written(bounded(both));
   }
 
@@ -143,8 +143,8 @@ function hashOf(text: string): number {
   return hash >>> 0;
 }
 
-function checkOption(name: string, value: unknown, least: number, most: number): void {
-  if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most) return;
+function checkOption(name: string, value: unknown, min: number, max: number): void {
+  if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return;
   const got = typeof value === 'number' ? value : typeName(value);
-  throw new DisgoverError('BAD_OPTION', `${name} must be an integer ${least}..${most}, got ${got}`);
+  throw new DisgoverError('BAD_OPTION', `${name} must be an integer ${min}..${max}, got ${got}`);
 }

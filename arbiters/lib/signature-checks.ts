@@ -5,7 +5,7 @@ import { recent } from './recent.js';
 import type { Signed } from './signature.js';
 
 /** A token bucket whose burst equals its rate per second. */
-class Allowance {
+class TokenBucket {
   readonly #perSecond: number;
   #left: number;
   #at: number;
@@ -35,15 +35,15 @@ export class SignatureChecks {
   readonly #genuine = recent<true>(limits.signaturesRemembered);
   readonly #forged = recent<true>(limits.forgeriesRemembered);
   // The forgeries that each peer may still send.
-  readonly #forgers = recent<Allowance>(limits.forgersRemembered);
-  #all: Allowance | undefined;
+  readonly #forgers = recent<TokenBucket>(limits.forgersRemembered);
+  #all: TokenBucket | undefined;
 
   /** Returns `undefined` if the signature is valid. `from` is the id of the sending node. */
   refusalOf(signed: Signed, from: string | undefined, now: number): Refusal | undefined {
     const { digest } = signed;
     if (this.#genuine.get(digest)) return undefined;
     if (this.#forged.get(digest)) return forged();
-    this.#all ??= new Allowance(limits.signaturesPerSecond, now);
+    this.#all ??= new TokenBucket(limits.signaturesPerSecond, now);
     const forger = from === undefined ? undefined : this.#forgers.get(from);
     if (forger?.has(now) === false) return new Refusal('RATE_LIMITED', 'forged signatures');
     if (!this.#all.has(now)) return new Refusal('RATE_LIMITED', 'signatures to be checked');
@@ -57,8 +57,8 @@ export class SignatureChecks {
     return forged();
   }
 
-  #charge(from: string, known: Allowance | undefined, now: number): void {
-    const forger = known ?? new Allowance(limits.forgeriesPerPeerPerSecond, now);
+  #charge(from: string, known: TokenBucket | undefined, now: number): void {
+    const forger = known ?? new TokenBucket(limits.forgeriesPerPeerPerSecond, now);
     forger.take();
     this.#forgers.set(from, forger);
   }

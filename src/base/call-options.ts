@@ -104,13 +104,13 @@ export function checkSignal<Options extends CallOptions>(
 }
 
 function checkCount(name: string, value: number | undefined): void {
-  const most = limits.contactsInReply;
-  if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= most)) return;
-  throw new DisgoverError('BAD_OPTION', `${name} must be an integer 1..${most}, got ${shown(value)}`);
+  const max = limits.contactsInReply;
+  if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= max)) return;
+  throw new DisgoverError('BAD_OPTION', `${name} must be an integer 1..${max}, got ${shown(value)}`);
 }
 
 /** @throws DisgoverError `ERR_BAD_DURATION`. */
-export function checkDuration(name: string, value: number | undefined, least = 1, most = 2 ** 31 - 1): void {
-  if (value === undefined || (Number.isFinite(value) && value >= least && value <= most)) return;
-  throw new DisgoverError('BAD_DURATION', `${name}: ${least}..${most} ms, got ${shown(value)}`);
+export function checkDuration(name: string, value: number | undefined, min = 1, max = 2 ** 31 - 1): void {
+  if (value === undefined || (Number.isFinite(value) && value >= min && value <= max)) return;
+  throw new DisgoverError('BAD_DURATION', `${name}: ${min}..${max} ms, got ${shown(value)}`);
 }

@@ -250,7 +250,7 @@ export class RequestRefused extends DisgoverError {}
 
 /** Whether the peer refused a contact in the request. Such a peer is alive and has received the request. */
 export function isContactRefused(fault: unknown): boolean {
-  return fault instanceof RequestRefused && againstContacts.has(fault.fault);
+  return fault instanceof RequestRefused && refusedContactCodes.has(fault.fault);
 }
 
 /**
@@ -272,7 +272,7 @@ export class Refusal {
 }
 
 /** The codes for a malformed contact. */
-const ofContacts = [
+const malformedContactCodes = [
   'BAD_CONTACT',
   'BAD_ID',
   'BAD_NUMBER',
@@ -288,8 +288,8 @@ const ofContacts = [
 ] as const satisfies readonly FaultCode[];
 
 /** The codes with which a holder may refuse a contact. */
-const againstContacts: ReadonlySet<FaultCode> = new Set([
-  ...ofContacts,
+const refusedContactCodes: ReadonlySet<FaultCode> = new Set([
+  ...malformedContactCodes,
   'FOREIGN_TRANSPORT',
   'BAD_SIGNATURE',
   'ID_KEY_MISMATCH',
@@ -301,9 +301,9 @@ const againstContacts: ReadonlySet<FaultCode> = new Set([
  * The codes that a peer may send, by message type (docs/PROTOCOL.md, section 11). Codes about this node's own
  * state, such as `CLOSED`, are excluded, so that a peer cannot fake them.
  */
-const toldIn: Readonly<Record<'close' | 'error', ReadonlySet<string>>> = {
+const allowedIn: Readonly<Record<'close' | 'error', ReadonlySet<string>>> = {
   close: new Set([
-    ...ofContacts,
+    ...malformedContactCodes,
     'BAD_MAGIC',
     'TLS_REQUIRED',
     'HELLO_EXPECTED',
@@ -333,7 +333,7 @@ const toldIn: Readonly<Record<'close' | 'error', ReadonlySet<string>>> = {
     'INTERNAL',
   ] satisfies FaultCode[]),
   error: new Set([
-    ...againstContacts,
+    ...refusedContactCodes,
     'GUEST',
     'UNSUPPORTED',
     'BAD_REQUEST_ID',
@@ -366,7 +366,7 @@ const remedies: Partial<Record<FaultCode, string>> = {
 /** Converts the code in a peer's CLOSE or ERROR. An unexpected code becomes `LINK_LOST` or `UNSUPPORTED`. */
 export function faultOfPeer(code: string, message: 'close' | 'error'): Refusal {
   const otherwise = message === 'close' ? 'LINK_LOST' : 'UNSUPPORTED';
-  const fault = toldIn[message].has(code) ? (code as FaultCode) : otherwise;
+  const fault = allowedIn[message].has(code) ? (code as FaultCode) : otherwise;
   const remedy = remedies[fault];
   return new Refusal(fault, remedy === undefined ? SAID_BY_PEER : `${SAID_BY_PEER}: ${remedy}`);
 }

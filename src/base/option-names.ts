@@ -30,12 +30,12 @@ export function checkOptionNames(where: string, value: unknown, known: readonly 
 export function nearest(name: string, known: readonly string[]): string | undefined {
   if (name.length > MAX_NAME) return undefined;
   const given = name.toLowerCase();
-  const most = given.length > 2 ? Math.max(1, given.length / 3) : 0;
+  const max = given.length > 2 ? Math.max(1, given.length / 3) : 0;
   let best: { readonly one: string; readonly edits: number } | undefined;
   for (const one of known) {
     const other = one.toLowerCase();
     const edits = given.length > 2 && other.startsWith(given) ? 1 : editsBetween(given, other);
-    if (edits <= most && edits < (best?.edits ?? Number.POSITIVE_INFINITY)) best = { one, edits };
+    if (edits <= max && edits < (best?.edits ?? Number.POSITIVE_INFINITY)) best = { one, edits };
   }
   return best?.one;
 }

@@ -76,15 +76,15 @@ export async function saveIdentity(identity: Identity, path: string): Promise<vo
 export async function openIdentity(path: string, options: KeyFileOptions = {}): Promise<Identity> {
   try {
     return await loadIdentity(path, options);
-  } catch (fault) {
-    if (!isFault(fault, 'ENOENT')) throw fault;
+  } catch (error) {
+    if (!hasCause(error, 'ENOENT')) throw error;
   }
   const identity = Identity.generate();
   try {
     await saveIdentity(identity, path);
     return identity;
-  } catch (fault) {
-    if (!isFault(fault, 'EEXIST')) throw fault;
+  } catch (error) {
+    if (!hasCause(error, 'EEXIST')) throw error;
     return loadIdentity(path, options); // another process created it first
   }
 }
@@ -162,6 +162,6 @@ function unusable(path: string, what: 'read' | 'written', cause: unknown): Disgo
   });
 }
 
-function isFault(fault: unknown, code: string): boolean {
-  return ((fault as DisgoverError).cause as NodeJS.ErrnoException | undefined)?.code === code;
+function hasCause(error: unknown, code: string): boolean {
+  return ((error as DisgoverError).cause as NodeJS.ErrnoException | undefined)?.code === code;
 }

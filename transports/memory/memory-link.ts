@@ -43,7 +43,7 @@ export class MemoryLink implements Link, WireEnd {
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
     if (this.#end === undefined) queueMicrotask(() => this.#readWaiting());
-    else this.#tellEnd(this.#end.reason);
+    else this.#reportEnd(this.#end.reason);
   }
 
   send(frame: Uint8Array): boolean {
@@ -63,7 +63,7 @@ export class MemoryLink implements Link, WireEnd {
     this.#waiting = undefined;
     this.#wire.end();
     this.#onEnded(this);
-    this.#tellEnd(reason);
+    this.#reportEnd(reason);
   }
 
   pause(): void {
@@ -115,7 +115,7 @@ export class MemoryLink implements Link, WireEnd {
   }
 
   /** Asynchronous, as with a socket: `onClose` never runs inside `close`. */
-  #tellEnd(reason: LinkCloseReason | undefined): void {
+  #reportEnd(reason: LinkCloseReason | undefined): void {
     queueMicrotask(() => this.#handlers?.onClose(reason));
   }
 }

@@ -46,14 +46,14 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
   };
 }
 
-let trustOfSystem: CheckedTls | undefined;
+let defaultTls: CheckedTls | undefined;
 
 /**
  * For dialling TLS peers when this node has no TLS options: Node's authorities, and no client certificate.
  */
 export function systemTrust(): CheckedTls {
-  trustOfSystem ??= checkTls('transport', {}, { listens: false });
-  return trustOfSystem;
+  defaultTls ??= checkTls('transport', {}, { listens: false });
+  return defaultTls;
 }
 
 function checkIdentity(

@@ -6,7 +6,7 @@ import { type DialGuard, DisgoverError, endpoint, isLiteral } from '../../src/pl
 import type { CheckedTls } from './check-tls.js';
 import { guardedLookup } from './guarded-lookup.js';
 import { closed } from './open-sockets.js';
-import { tlsFault } from './tls-faults.js';
+import { tlsRefusal } from './tls-errors.js';
 
 export interface Destination {
   /** Checked by `checkHost`. */
@@ -69,9 +69,9 @@ export async function connect<T>(
       const lookup = guard && guardedLookup(guard, to.port);
       giveUp = connectAny(to.host, openOne, { onConnect, onFailure }, { lookup });
     });
-  } catch (fault) {
+  } catch (error) {
     giveUp();
-    throw fault;
+    throw error;
   } finally {
     signal.removeEventListener('abort', onAbort);
   }
@@ -100,7 +100,7 @@ function failure(
   if (!error) return closed();
   if (error instanceof DisgoverError) return error; // thrown by the guard after DNS resolution
   const [code, why] = isConnected
-    ? (['TLS_FAILED', tlsFault(error).detail] as const)
+    ? (['TLS_FAILED', tlsRefusal(error).detail] as const)
     : (['DIAL_FAILED', error.code ?? error.message] as const);
   return new DisgoverError(code, `${endpoint(host, port)}: ${why}`, { cause: error });
 }

@@ -19,13 +19,13 @@ export const lacksTls = new Refusal('TLS_REQUIRED', 'HTTP without TLS');
 export const looksLikeTls = new Refusal('BAD_MAGIC', 'looks like TLS');
 
 /** Detects HTTP or TLS from the first four bytes, big-endian. `undefined` if they may start a frame. */
-export function strangerIn(word: number): Refusal | undefined {
+export function foreignProtocolIn(word: number): Refusal | undefined {
   if (HTTP_METHODS.has(word)) return looksLikeHttp;
   return word >>> 16 === TLS_RECORD ? looksLikeTls : undefined;
 }
 
 /** Guesses the protocol from the first read, which may be a single byte. */
-export function speaks(first: Uint8Array): 'tls' | 'http' | 'frames' | 'something else' {
+export function protocolOf(first: Uint8Array): 'tls' | 'http' | 'frames' | 'something else' {
   if (first[0] === TLS_HANDSHAKE) return 'tls';
   const word = Buffer.alloc(4);
   word.set(first.subarray(0, 4));

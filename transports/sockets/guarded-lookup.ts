@@ -14,7 +14,7 @@ export function guardedLookup(
   return (name, options, done) => {
     resolve(name, { ...options, all: true }, (error, found) => {
       if (error) return done(error, []);
-      const { allowed, denied } = asked(guard, port, found as LookupAddress[]);
+      const { allowed, denied } = filterAddresses(guard, port, found as LookupAddress[]);
       const [first] = allowed;
       if (first === undefined)
         done(denied ?? new DisgoverError('DIAL_FAILED', 'the name has no address'), []);
@@ -24,7 +24,7 @@ export function guardedLookup(
   };
 }
 
-function asked(
+function filterAddresses(
   guard: DialGuard,
   port: number,
   found: readonly LookupAddress[],
@@ -36,8 +36,8 @@ function asked(
     try {
       guard.checkAddress(address, port);
       allowed.push({ address, family: address === text ? family : 4 });
-    } catch (fault) {
-      denied ??= fault as Error;
+    } catch (error) {
+      denied ??= error as Error;
     }
   }
   return { allowed, denied };

@@ -4,14 +4,14 @@ import { setImmediate } from 'node:timers';
 import { limits } from '../../src/plugin.js';
 
 export class Turn {
-  readonly #readOn: () => void;
+  readonly #continueReading: () => void;
   #frames = 0;
   #bytes = 0;
   #isOver = false;
 
-  /** `readOn` is called after the other links have had their turn. */
-  constructor(readOn: () => void) {
-    this.#readOn = readOn;
+  /** `continueReading` is called after the other links have had their turn. */
+  constructor(continueReading: () => void) {
+    this.#continueReading = continueReading;
   }
 
   /** Whether the link must stop reading for now. */
@@ -29,7 +29,7 @@ export class Turn {
       this.#frames = 0;
       this.#bytes = 0;
       this.#isOver = false;
-      this.#readOn();
+      this.#continueReading();
     });
   }
 }

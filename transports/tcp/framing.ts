@@ -1,6 +1,6 @@
 // Length-prefixed framing: 4 bytes of length, big-endian, then the frame. It has no I/O and no deadlines.
 import { Refusal } from '../../src/plugin.js';
-import { strangerIn } from '../sockets/first-bytes.js';
+import { foreignProtocolIn } from '../sockets/first-bytes.js';
 
 export const LENGTH_BYTES = 4;
 
@@ -86,7 +86,7 @@ export class FrameReader {
   }
 
   #refusalOfLength(maxFrameBytes: number): Refusal | undefined {
-    const stranger = this.#isFirst ? strangerIn(this.#length) : undefined;
+    const stranger = this.#isFirst ? foreignProtocolIn(this.#length) : undefined;
     if (stranger) return stranger;
     this.#isFirst = false;
     if (this.#length === 0) return new Refusal('FRAME_EMPTY', '0 B');

@@ -10,7 +10,7 @@ import {
 } from '../../src/plugin.js';
 import { HTTP_ANSWER, looksLikeHttp } from '../sockets/first-bytes.js';
 import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
-import { isTlsError, tlsFault } from '../sockets/tls-faults.js';
+import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
 import { Turn } from '../sockets/turn.js';
 import { FrameReader } from './framing.js';
 import { Outbox, recycle } from './outbox.js';
@@ -24,7 +24,7 @@ export class TcpLink implements Link {
   readonly #isEncrypted: boolean;
   readonly #reader = new FrameReader();
   readonly #outbox = new Outbox();
-  readonly #turn = new Turn(() => this.#readOn());
+  readonly #turn = new Turn(() => this.#continueReading());
   #handlers: LinkHandlers | undefined;
   #reason: LinkCloseReason | undefined;
   #hasEnded = false;
@@ -32,7 +32,7 @@ export class TcpLink implements Link {
   #isStalled = false;
   #isPaused = false;
   /** The peer has sent FIN. Frames may still wait for delivery. */
-  #isReadUp = false;
+  #hasFin = false;
 
   /** Takes over a connected socket that has not been read. */
   constructor(socket: Socket) {
@@ -64,7 +64,7 @@ export class TcpLink implements Link {
       this.#readFrames(handlers);
     });
     this.#socket.on('end', () => {
-      this.#isReadUp = true;
+      this.#hasFin = true;
       this.#readFrames(handlers);
     });
     if (this.#mayRead) this.#socket.resume();
@@ -109,7 +109,7 @@ export class TcpLink implements Link {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    process.nextTick(() => this.#readOn());
+    process.nextTick(() => this.#continueReading());
   }
 
   attests(info: TransportInfo): boolean {
@@ -127,7 +127,7 @@ export class TcpLink implements Link {
 
   #onError(error: NodeJS.ErrnoException): void {
     // With TLS 1.3 the dialling side learns only now that its certificate was refused.
-    this.#end(this.#isEncrypted && isTlsError(error) ? tlsFault(error) : lost(error.code ?? error.message));
+    this.#end(this.#isEncrypted && isTlsError(error) ? tlsRefusal(error) : lost(error.code ?? error.message));
     // A TLS error does not close the socket by itself.
     this.#socket.destroy();
   }
@@ -159,7 +159,7 @@ export class TcpLink implements Link {
   }
 
   #onReadAll(handlers: LinkHandlers): void {
-    if (this.#isReadUp) {
+    if (this.#hasFin) {
       const cut = this.#reader.end();
       this.close(cut ? { code: cut.code, detail: cut.detail } : lost('closed by the other end'));
     } else if (this.#reader.isWithinFrame) handlers.onPartialFrame();
@@ -175,7 +175,7 @@ export class TcpLink implements Link {
         recycle(block);
         if (!this.#isStalled || this.#queuedBytes >= limits.linkPauseBytes) return;
         this.#isStalled = false;
-        this.#readOn();
+        this.#continueReading();
       });
     }
     if (blocks.length > 1) this.#socket.uncork();
@@ -186,7 +186,7 @@ export class TcpLink implements Link {
     return !this.#isStalled && !this.#isPaused && !this.#turn.isOver;
   }
 
-  #readOn(): void {
+  #continueReading(): void {
     if (!this.#handlers || this.#hasEnded || !this.#mayRead) return;
     this.#readFrames(this.#handlers);
     // The answers to frames that waited may have filled the queue again.

@@ -16,7 +16,7 @@ import { EndedLink } from '../sockets/ended-link.js';
 import type { ListenOptions } from '../sockets/listen-options.js';
 import { closed, OpenSockets } from '../sockets/open-sockets.js';
 import { ONE_NODE, refuseOption } from '../sockets/option-checks.js';
-import { TlsDoor } from '../sockets/tls-door.js';
+import { TlsAcceptor } from '../sockets/tls-acceptor.js';
 import { TcpLink } from './tcp-link.js';
 
 type CheckedOptions = ListenOptions & { readonly tls: CheckedTls | undefined };
@@ -41,12 +41,12 @@ export class TcpTransport implements Transport {
     this.#wasListened = true;
     if (!this.#options.listen) return undefined;
     const { tls, advertise } = this.#options;
-    const door = tls && this.#door(tls, onLink);
+    const acceptor = tls && this.#acceptorOf(tls, onLink);
     const server = createServer(socketOptions, (socket) => {
       this.#sockets.add(socket);
       // A socket without an address was closed while it waited to be accepted.
       if (this.#closing || socket.remoteAddress === undefined) socket.destroy();
-      else if (door) door.enter(socket);
+      else if (acceptor) acceptor.accept(socket);
       else onLink(this.#link(socket));
     });
     this.#server = server;
@@ -90,15 +90,15 @@ export class TcpTransport implements Transport {
     if (this.#closing) throw closed();
   }
 
-  #door(tls: CheckedTls, onLink: (link: Link) => void): TlsDoor {
-    return new TlsDoor(tls, {
-      onSecure: (socket, beneath) => {
+  #acceptorOf(tls: CheckedTls, onLink: (link: Link) => void): TlsAcceptor {
+    return new TlsAcceptor(tls, {
+      onSecure: (socket, tcpSocket) => {
         // Track only the TLS socket: closing it flushes the last frame and closes both.
-        this.#sockets.leave(beneath);
+        this.#sockets.leave(tcpSocket);
         this.#sockets.add(socket);
         onLink(this.#link(socket));
       },
-      onTurnedAway: (remote, reason) => {
+      onRejected: (remote, reason) => {
         if (!this.#closing) onLink(new EndedLink(remote, reason));
       },
     });

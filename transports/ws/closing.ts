@@ -19,7 +19,7 @@ export function statusOfReason(reason: LinkCloseReason | undefined): number {
 }
 
 /** Converts an error code of the `ws` package. */
-export function faultOfReader(code: string | undefined): FaultCode {
+export function codeOfWsError(code: string | undefined): FaultCode {
   if (code === 'WS_ERR_TOO_MANY_BUFFERED_PARTS') return 'TOO_MANY_FRAGMENTS';
   return code?.startsWith('WS_ERR_UNSUPPORTED_') ? 'FRAME_TOO_LARGE' : 'BAD_FRAME';
 }

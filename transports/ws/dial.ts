@@ -4,7 +4,7 @@ import WebSocket from 'ws';
 import { type DialGuard, DisgoverError, endpoint, limits } from '../../src/plugin.js';
 import { type CheckedTls, systemTrust } from '../sockets/check-tls.js';
 import { connect } from '../sockets/connect.js';
-import { isTlsError, tlsFault } from '../sockets/tls-faults.js';
+import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
 import { SUBPROTOCOL, urlOf, type WsAddress } from './url.js';
 import { WsLink, webSocketOptions } from './ws-link.js';
 
@@ -66,7 +66,7 @@ function failed({ host, port }: WsAddress, cause: DialError | string): DisgoverE
   if (typeof cause === 'string') return new DisgoverError('DIAL_FAILED', `${at}: ${cause}`);
   // With TLS 1.3 the dialling side learns only now that its certificate was refused.
   if (isTlsError(cause))
-    return new DisgoverError('TLS_FAILED', `${at}: ${tlsFault(cause).detail}`, { cause });
+    return new DisgoverError('TLS_FAILED', `${at}: ${tlsRefusal(cause).detail}`, { cause });
   return new DisgoverError('DIAL_FAILED', `${at}: ${whyNot(cause)}`, { cause });
 }
 

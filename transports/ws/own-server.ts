@@ -4,13 +4,13 @@ import type { Socket } from 'node:net';
 import { type LinkCloseReason, limits, oldestOfMost } from '../../src/plugin.js';
 import { bind } from '../sockets/bind.js';
 import type { CheckedTls } from '../sockets/check-tls.js';
-import { looksLikeTls, speaks } from '../sockets/first-bytes.js';
+import { looksLikeTls, protocolOf } from '../sockets/first-bytes.js';
 import { remoteOf } from '../sockets/remote.js';
-import { TlsDoor } from '../sockets/tls-door.js';
+import { TlsAcceptor } from '../sockets/tls-acceptor.js';
 import type { CheckedOptions } from './check-options.js';
 
 /** Called for each rejected peer. */
-export type OnTurnedAway = (remote: string, reason: LinkCloseReason) => void;
+export type OnRejected = (remote: string, reason: LinkCloseReason) => void;
 
 /** How often the server checks deadlines. A 5 s deadline therefore takes up to 6 s. */
 const CHECK_MS = 1_000;
@@ -23,16 +23,16 @@ const statuses: Record<string, string> = {
 
 export class OwnServer {
   readonly server: Server;
-  readonly #onTurnedAway: OnTurnedAway;
+  readonly #onRejected: OnRejected;
   /**
    * Sockets before their upgrade, oldest first. Bounded by twice `limits.unprovedSessions`: once for those in
    * the TLS handshake, and once for the others.
    */
-  readonly #strangers = new Set<Socket>();
+  readonly #pending = new Set<Socket>();
   #isClosed = false;
 
-  constructor({ path, tls }: CheckedOptions, onTurnedAway: OnTurnedAway) {
-    this.#onTurnedAway = onTurnedAway;
+  constructor({ path, tls }: CheckedOptions, onRejected: OnRejected) {
+    this.#onRejected = onRejected;
     this.server = createServer({
       maxHeaderSize: limits.httpHeaderBytes,
       headersTimeout: limits.handshakeMs,
@@ -43,7 +43,7 @@ export class OwnServer {
     this.server.maxHeadersCount = limits.httpHeaders;
     this.server.on('request', (_request, response) => answer(response, path));
     this.server.on('clientError', (error, socket) => this.#onClientError(error, socket as Socket));
-    if (tls) this.#putBehind(tls);
+    if (tls) this.#requireTls(tls);
     else this.server.prependListener('connection', (socket) => this.#admit(socket));
   }
 
@@ -54,49 +54,49 @@ export class OwnServer {
 
   /** The socket has become a link. */
   release(socket: Socket): void {
-    this.#strangers.delete(socket);
+    this.#pending.delete(socket);
   }
 
   /** Destroys the connections that were not upgraded. Resolves when all sockets are closed. */
   close(): Promise<void> {
     this.#isClosed = true;
-    for (const socket of this.#strangers) socket.destroy();
+    for (const socket of this.#pending) socket.destroy();
     return new Promise((resolve) => this.server.close(() => resolve()));
   }
 
   /**
    * Routes connections through a `TlsAcceptor`. A `node:https` server could not answer a peer without TLS.
    */
-  #putBehind(tls: CheckedTls): void {
+  #requireTls(tls: CheckedTls): void {
     const serve = this.server.listeners('connection');
     this.server.removeAllListeners('connection');
-    const door = new TlsDoor(
+    const acceptor = new TlsAcceptor(
       tls,
       {
-        onSecure: (socket, beneath) => {
-          this.release(beneath);
+        onSecure: (socket, tcpSocket) => {
+          this.release(tcpSocket);
           this.#admit(socket);
           for (const listener of serve) listener.call(this.server, socket);
         },
-        onTurnedAway: this.#onTurnedAway,
+        onRejected: this.#onRejected,
       },
       { isForHttp: true },
     );
     this.server.on('connection', (socket) => {
       this.#track(socket);
-      door.enter(socket);
+      acceptor.accept(socket);
     });
   }
 
   #admit(socket: Socket): void {
-    if (this.#strangers.size >= limits.unprovedSessions)
-      oldestOfMost(this.#strangers, ({ remoteAddress = '' }) => remoteAddress)?.destroy();
+    if (this.#pending.size >= limits.unprovedSessions)
+      oldestOfMost(this.#pending, ({ remoteAddress = '' }) => remoteAddress)?.destroy();
     this.#track(socket);
   }
 
   #track(socket: Socket): void {
-    this.#strangers.add(socket);
-    socket.once('close', () => this.#strangers.delete(socket));
+    this.#pending.add(socket);
+    socket.once('close', () => this.#pending.delete(socket));
     // An error without a listener would end the process, and `TlsAcceptor` adds none.
     socket.on('error', () => undefined);
     if (this.#isClosed) socket.destroy();
@@ -105,7 +105,7 @@ export class OwnServer {
   #onClientError(error: Error & { code?: string; rawPacket?: Uint8Array }, socket: Socket): void {
     const { code = '', rawPacket } = error;
     const reason = reasonOf(code, rawPacket);
-    if (reason && socket.remoteAddress !== undefined) this.#onTurnedAway(remoteOf(socket), reason);
+    if (reason && socket.remoteAddress !== undefined) this.#onRejected(remoteOf(socket), reason);
     if (!socket.writable) {
       socket.destroy();
       return;
@@ -121,7 +121,7 @@ function reasonOf(code: string, rawPacket: Uint8Array | undefined): LinkCloseRea
     return { code: 'HANDSHAKE_TIMEOUT', detail: `no upgrade in ${limits.handshakeMs} ms` };
   }
   if (!code.startsWith('HPE_')) return undefined;
-  return rawPacket && speaks(rawPacket) === 'tls'
+  return rawPacket && protocolOf(rawPacket) === 'tls'
     ? looksLikeTls
     : { code: 'BAD_MAGIC', detail: `no request of HTTP: ${code}` };
 }

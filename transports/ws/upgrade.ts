@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { isLiteral, type LinkCloseReason, quote } from '../../src/plugin.js';
 import { leadsTo, SUBPROTOCOL } from './url.js';
 
-export interface Door {
+export interface UpgradeRules {
   readonly path: string;
   readonly origins: ReadonlySet<string>;
   readonly advertisedHost: string | undefined;
@@ -20,9 +20,9 @@ export interface HttpRefusal {
 }
 
 /** Returns `undefined` if the upgrade may proceed. */
-export function judgeUpgrade(request: IncomingMessage, door: Door): HttpRefusal | undefined {
-  if (!leadsTo(door.path, request.url)) return { status: 404, text: 'NOT_FOUND' };
-  if (!isOriginAllowed(request, door)) {
+export function judgeUpgrade(request: IncomingMessage, rules: UpgradeRules): HttpRefusal | undefined {
+  if (!leadsTo(rules.path, request.url)) return { status: 404, text: 'NOT_FOUND' };
+  if (!isOriginAllowed(request, rules)) {
     const detail = quote(request.headers.origin ?? '');
     return { status: 403, text: 'ORIGIN_NOT_ALLOWED', reason: { code: 'ORIGIN_NOT_ALLOWED', detail } };
   }
@@ -33,12 +33,14 @@ export function judgeUpgrade(request: IncomingMessage, door: Door): HttpRefusal 
 }
 
 /** Browsers always send an origin, so a request without one does not come from a page. */
-function isOriginAllowed({ headers }: IncomingMessage, door: Door): boolean {
-  if (headers.origin === undefined || door.origins.has('*')) return true;
+function isOriginAllowed({ headers }: IncomingMessage, rules: UpgradeRules): boolean {
+  if (headers.origin === undefined || rules.origins.has('*')) return true;
   const origin = headers.origin.toLowerCase();
-  if (door.origins.has(origin)) return true;
+  if (rules.origins.has(origin)) return true;
   const at = headers.host?.toLowerCase() ?? '';
-  return origin === `${door.isEncrypted ? 'https' : 'http'}://${at}` && isKnownHost(at, door.advertisedHost);
+  return (
+    origin === `${rules.isEncrypted ? 'https' : 'http'}://${at}` && isKnownHost(at, rules.advertisedHost)
+  );
 }
 
 /**

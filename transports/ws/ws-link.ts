@@ -4,9 +4,9 @@ import type { Socket } from 'node:net';
 import WebSocket from 'ws';
 import { type LinkCloseReason, limits, MessageLink, quote, type TransportInfo } from '../../src/plugin.js';
 import { isAttested, remoteHostOf, remoteOf } from '../sockets/remote.js';
-import { isTlsError, tlsFault } from '../sockets/tls-faults.js';
+import { isTlsError, tlsRefusal } from '../sockets/tls-errors.js';
 import { Turn } from '../sockets/turn.js';
-import { faultOfReader, NORMAL, statusOfReason } from './closing.js';
+import { codeOfWsError, NORMAL, statusOfReason } from './closing.js';
 
 /** The options of the `ws` package, for both sides. */
 export const webSocketOptions = {
@@ -32,7 +32,7 @@ export class WsLink extends MessageLink {
   readonly #socket: Socket;
   readonly #host: string;
   readonly #isDirect: boolean;
-  readonly #turn = new Turn(() => this.readOn());
+  readonly #turn = new Turn(() => this.continueReading());
   #socketError: string | undefined;
   #isClosed = false;
   /** The peer does not read what this link sends. */
@@ -65,10 +65,10 @@ export class WsLink extends MessageLink {
     webSocket.on('ping', (data) => this.#onControlFrame(() => webSocket.pong(data)));
     webSocket.on('pong', () => this.#onControlFrame());
     webSocket.on('error', (error: NodeJS.ErrnoException) => {
-      this.close({ code: faultOfReader(error.code), detail: error.message });
+      this.close({ code: codeOfWsError(error.code), detail: error.message });
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (isTlsError(error)) this.close(tlsFault(error));
+      if (isTlsError(error)) this.close(tlsRefusal(error));
       else this.#socketError ??= error.code ?? error.message;
     });
     // Our close frame has left. Do not wait for the peer to close its side.
@@ -149,7 +149,7 @@ export class WsLink extends MessageLink {
   readonly #onSent = (error?: Error | null): void => {
     if (error || !this.#isStalled || this.#socket.writableLength >= limits.linkPauseBytes) return;
     this.#isStalled = false;
-    this.readOn();
+    this.continueReading();
   };
 
   #onClosed(status: number, text: string): void {
@@ -158,6 +158,6 @@ export class WsLink extends MessageLink {
     const why = status === NORMAL || status === NO_STATUS || status === NO_CLOSE_FRAME ? '' : `: ${status}`;
     this.lose(this.#socketError ?? `closed by the other end${why}${text === '' ? '' : ` ${quote(text)}`}`);
     // `lose` ignores a link that was closed from this side, and its end is still to be reported.
-    this.readOn();
+    this.continueReading();
   }
 }

@@ -8,7 +8,7 @@ import { closed } from '../sockets/open-sockets.js';
 import { refuseOption } from '../sockets/option-checks.js';
 import { remoteOf } from '../sockets/remote.js';
 import type { CheckedOptions } from './check-options.js';
-import { type OnTurnedAway, OwnServer } from './own-server.js';
+import { type OnRejected, OwnServer } from './own-server.js';
 import { type HttpRefusal, isDirect, judgeUpgrade } from './upgrade.js';
 import { infoOf, SUBPROTOCOL } from './url.js';
 import { WsLink, webSocketOptions } from './ws-link.js';
@@ -18,7 +18,7 @@ const statusTexts = { 400: 'Bad Request', 403: 'Forbidden', 404: 'Not Found' } a
 export class WsListener {
   readonly #options: CheckedOptions;
   readonly #onLink: (link: WsLink, socket: Socket) => void;
-  readonly #onTurnedAway: OnTurnedAway;
+  readonly #onRejected: OnRejected;
   readonly #own: OwnServer | undefined;
   readonly #sharedListens: Promise<void> | undefined;
   readonly #server: Server;
@@ -39,13 +39,13 @@ export class WsListener {
     options: CheckedOptions,
     sharedListens: Promise<void> | undefined,
     onLink: (link: WsLink, socket: Socket) => void,
-    onTurnedAway: OnTurnedAway,
+    onRejected: OnRejected,
   ) {
     this.#options = options;
     this.#sharedListens = sharedListens;
     this.#onLink = onLink;
-    this.#onTurnedAway = onTurnedAway;
-    this.#own = options.server ? undefined : new OwnServer(options, onTurnedAway);
+    this.#onRejected = onRejected;
+    this.#own = options.server ? undefined : new OwnServer(options, onRejected);
     this.#server = options.server ?? (this.#own as OwnServer).server;
     this.#isEncrypted = options.server ? options.server instanceof TlsServer : options.tls !== undefined;
   }
@@ -97,7 +97,7 @@ export class WsListener {
       isEncrypted: advertise.tls ?? this.#isEncrypted,
     });
     if (refusal) {
-      if (refusal.reason) this.#onTurnedAway(remoteOf(socket), refusal.reason);
+      if (refusal.reason) this.#onRejected(remoteOf(socket), refusal.reason);
       return answer(socket, refusal);
     }
     this.#upgrades.handleUpgrade(request, socket, head, (webSocket) => {

@@ -10,16 +10,17 @@ export function oldestOfMost<Item>(
   oldestFirst: Iterable<Item>,
   hostOf: (item: Item) => string,
 ): Item | undefined {
-  const places = new Map<string, { readonly oldest: Item; count: number }>();
+  const subnets = new Map<string, { readonly oldest: Item; count: number }>();
   for (const item of oldestFirst) {
     const name = subnetOf(hostOf(item));
-    const place = places.get(name);
-    if (place === undefined) places.set(name, { oldest: item, count: 1 });
-    else place.count++;
+    const subnet = subnets.get(name);
+    if (subnet === undefined) subnets.set(name, { oldest: item, count: 1 });
+    else subnet.count++;
   }
-  let most: { readonly oldest: Item; readonly count: number } | undefined;
-  for (const place of places.values()) if (most === undefined || place.count > most.count) most = place;
-  return most?.oldest;
+  let largest: { readonly oldest: Item; readonly count: number } | undefined;
+  for (const subnet of subnets.values())
+    if (largest === undefined || subnet.count > largest.count) largest = subnet;
+  return largest?.oldest;
 }
 
 /**

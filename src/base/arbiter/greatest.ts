@@ -15,10 +15,10 @@ export function greatest(
 ): ArbiterFunction {
   return (incumbent, candidate) => {
     if (incumbent === undefined || incumbent === candidate) return normal(candidate);
-    const standing = normal(incumbent);
+    const current = normal(incumbent);
     const arriving = normal(candidate);
-    const order = compare(standing, arriving) || compareContent(standing, arriving);
-    return order < 0 ? arriving : standing;
+    const order = compare(current, arriving) || compareContent(current, arriving);
+    return order < 0 ? arriving : current;
   };
 }
 

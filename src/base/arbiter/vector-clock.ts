@@ -31,7 +31,7 @@ export type VectorClockOrder = 'before' | 'after' | 'equal' | 'concurrent';
  */
 export function vectorClock(): Arbiter {
   return {
-    arbiter: described(greatest(withoutAlienClock, compareUpdates), 'vector-clock'),
+    arbiter: described(greatest(withoutInvalidClock, compareUpdates), 'vector-clock'),
     arbiterDefaults: (contact, { known }) => ({ ...contact, vectorClock: clockOf(contact, known) }),
   };
 }
@@ -103,7 +103,7 @@ function isMap(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function withoutAlienClock(contact: Contact): Contact {
+function withoutInvalidClock(contact: Contact): Contact {
   const { vectorClock: clock } = contact;
   return clock === undefined || isVectorClock(clock) ? contact : without('vectorClock', contact);
 }

@@ -13,7 +13,7 @@ export class Dials {
    */
   run<Connection>(
     signal: AbortSignal,
-    begin: (connected: (connection: Connection) => void, failed: (fault: unknown) => void) => () => void,
+    begin: (connected: (connection: Connection) => void, failed: (error: unknown) => void) => () => void,
   ): Promise<Connection> {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
@@ -26,9 +26,9 @@ export class Dials {
         settled();
         resolve(connection);
       };
-      const failed = (fault: unknown) => {
+      const failed = (error: unknown) => {
         settled();
-        reject(fault);
+        reject(error);
       };
       const giveUp = (reason: unknown) => {
         cancel();
@@ -39,8 +39,8 @@ export class Dials {
       this.#underWay.add(giveUp);
       try {
         cancel = begin(connected, failed);
-      } catch (fault) {
-        failed(fault);
+      } catch (error) {
+        failed(error);
       }
     });
   }

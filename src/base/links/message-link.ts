@@ -48,7 +48,7 @@ export class MessageLink implements Link {
 
   open(handlers: LinkHandlers): void {
     this.#handlers = handlers;
-    queueMicrotask(() => this.readOn());
+    queueMicrotask(() => this.continueReading());
   }
 
   send(frame: Uint8Array): boolean {
@@ -75,7 +75,7 @@ export class MessageLink implements Link {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    queueMicrotask(() => this.readOn());
+    queueMicrotask(() => this.continueReading());
   }
 
   /** The transport calls it for each incoming message. The bytes are copied if they must wait. */
@@ -93,7 +93,7 @@ export class MessageLink implements Link {
     if (this.#hasEnded) return;
     this.#isLost = true;
     this.#reason = { code: 'LINK_LOST', detail };
-    this.readOn();
+    this.continueReading();
   }
 
   /** For subclasses: frames wait while this is true, as they do during a pause. */
@@ -123,7 +123,7 @@ export class MessageLink implements Link {
   }
 
   /** For subclasses: delivers the waiting frames, or reports the end. Call it when a hook has changed. */
-  protected readOn(): void {
+  protected continueReading(): void {
     while (this.#mayRead) {
       const frame = this.#waiting.take();
       if (frame === undefined) break;

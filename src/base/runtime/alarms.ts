@@ -144,15 +144,15 @@ export class Alarms {
     // A late timer may have passed several points.
     const passed = Math.max(reached, Math.floor(this.#runtime.now() / GRID_MS));
     const due = [...this.#slots.keys()].filter((point) => point <= passed).sort((a, b) => a - b);
-    const faults: unknown[] = [];
-    for (const point of due) this.#ring(point, faults);
+    const errors: unknown[] = [];
+    for (const point of due) this.#ring(point, errors);
     let next = Number.POSITIVE_INFINITY;
     for (const point of this.#slots.keys()) if (point < next) next = point;
     if (next < this.#timerAt) this.#setTimer(next);
-    if (faults.length > 0) throw faults[0];
+    if (errors.length > 0) throw errors[0];
   }
 
-  #ring(point: number, faults: unknown[]): void {
+  #ring(point: number, errors: unknown[]): void {
     const slot = this.#slots.get(point);
     if (slot === undefined) return;
     // An alarm that is set for this point while it rings gets a new slot.
@@ -162,8 +162,8 @@ export class Alarms {
       slot.take(first);
       try {
         first.ring();
-      } catch (fault) {
-        faults.push(fault); // the other alarms still ring
+      } catch (error) {
+        errors.push(error); // the other alarms still ring
       }
     }
   }

@@ -4,8 +4,8 @@
  * If `result` is a promise, passes its rejection to `onError` and returns true. An unhandled rejection would
  * end the process. A `then` getter of the result may throw.
  */
-export function catchRejection(result: unknown, onFault: (cause: unknown) => void = () => {}): boolean {
+export function catchRejection(result: unknown, onError: (cause: unknown) => void = () => {}): boolean {
   const isPromise = typeof (result as PromiseLike<unknown> | null | undefined)?.then === 'function';
-  if (isPromise) Promise.resolve(result).catch(onFault);
+  if (isPromise) Promise.resolve(result).catch(onError);
   return isPromise;
 }

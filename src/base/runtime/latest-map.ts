@@ -3,23 +3,23 @@
 import { LazyMap } from './lazy-map.js';
 
 export class LatestMap<Key, Value> extends LazyMap<Key, Value> {
-  readonly #most: number;
+  readonly #max: number;
   /**
    * Reused between consecutive evictions, because a new iterator must skip thousands of deleted entries. It
    * is dropped otherwise, because an idle iterator retains every later hash table of the Map.
    */
   #oldest: Iterator<[Key, Value]> | undefined;
 
-  constructor(most: number) {
+  constructor(max: number) {
     super();
-    this.#most = most;
+    this.#max = max;
   }
 
   /** Makes the entry the newest. Returns the evicted value, if any. */
   override set(key: Key, value: Value): Value | undefined {
     super.delete(key);
     super.set(key, value);
-    if (this.size <= this.#most) {
+    if (this.size <= this.#max) {
       this.#oldest = undefined;
       return undefined;
     }

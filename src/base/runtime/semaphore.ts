@@ -4,16 +4,16 @@ import { DisgoverError } from '../errors.js';
 import { type Abortable, abortable } from './abort.js';
 
 export class Semaphore {
-  readonly #most: number;
-  readonly #mostWaiting: number;
+  readonly #max: number;
+  readonly #maxWaiting: number;
   readonly #what: string;
   readonly #waiting = new Set<() => void>();
   #taken = 0;
 
   /** `what` names the holders of the permits in the message of `ERR_BUSY`, such as `lookups`. */
-  constructor(most: number, mostWaiting: number, what: string) {
-    this.#most = most;
-    this.#mostWaiting = mostWaiting;
+  constructor(max: number, maxWaiting: number, what: string) {
+    this.#max = max;
+    this.#maxWaiting = maxWaiting;
     this.#what = what;
   }
 
@@ -23,37 +23,37 @@ export class Semaphore {
    */
   async acquire(signal: Abortable): Promise<() => void> {
     signal.throwIfAborted();
-    if (this.#taken >= this.#most) {
-      if (this.#waiting.size >= this.#mostWaiting) {
+    if (this.#taken >= this.#max) {
+      if (this.#waiting.size >= this.#maxWaiting) {
         throw new DisgoverError(
           'BUSY',
           `${this.#taken} ${this.#what} under way, ${this.#waiting.size} waiting`,
         );
       }
-      let turn = () => {};
-      const called = new Promise<void>((resolve) => {
-        turn = resolve;
+      let grant = () => {};
+      const granted = new Promise<void>((resolve) => {
+        grant = resolve;
       });
-      this.#waiting.add(turn);
+      this.#waiting.add(grant);
       try {
-        await abortable(called, signal);
+        await abortable(granted, signal);
       } catch (reason) {
         // The permit was granted and the signal aborted in the same turn: pass the permit on.
-        if (!this.#waiting.delete(turn)) this.#leave();
+        if (!this.#waiting.delete(grant)) this.#release();
         throw reason;
       }
     } else {
       this.#taken++;
     }
-    let isLeft = false;
+    let isReleased = false;
     return () => {
-      if (!isLeft) this.#leave();
-      isLeft = true;
+      if (!isReleased) this.#release();
+      isReleased = true;
     };
   }
 
   /** Hands the permit to the oldest waiter, or frees it. */
-  #leave(): void {
+  #release(): void {
     const [next] = this.#waiting;
     if (next === undefined) {
       this.#taken--;

@@ -4,7 +4,7 @@ import type { Runtime, Timer } from '../contracts/runtime.js';
 
 export class TickBudget {
   readonly #runtime: Pick<Runtime, 'setTimer'>;
-  readonly #most: number;
+  readonly #max: number;
   // Bounded by the sessions: each has at most one waiting job.
   readonly #waiting: (() => void)[] = [];
   #left: number;
@@ -13,10 +13,10 @@ export class TickBudget {
   #isClosed = false;
 
   /** `max` is the number of parts in one turn. */
-  constructor(runtime: Pick<Runtime, 'setTimer'>, most: number) {
+  constructor(runtime: Pick<Runtime, 'setTimer'>, max: number) {
     this.#runtime = runtime;
-    this.#most = most;
-    this.#left = most;
+    this.#max = max;
+    this.#left = max;
   }
 
   /** Resolves when the next part may run. Returns `undefined` if it may run now. */
@@ -37,8 +37,8 @@ export class TickBudget {
     if (this.#isClosed) return;
     this.#turnEnd ??= this.#runtime.setTimer(0, () => {
       this.#turnEnd = undefined;
-      const due = this.#waiting.splice(0, this.#most);
-      this.#left = this.#most - due.length;
+      const due = this.#waiting.splice(0, this.#max);
+      this.#left = this.#max - due.length;
       if (due.length > 0) this.#count();
       for (const resolve of due) resolve();
     });

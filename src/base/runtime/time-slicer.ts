@@ -90,8 +90,8 @@ export function awaitedSlices(runtime: Runtime): InSlice {
       const run = () => {
         try {
           resolve(work());
-        } catch (fault) {
-          reject(fault);
+        } catch (error) {
+          reject(error);
         }
       };
       if (!slices.tryNow(run)) slices.add(run);

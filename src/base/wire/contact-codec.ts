@@ -124,8 +124,8 @@ export class EncodedContact {
     const fields = contact as Contact;
     const id = given ?? checkContactId(fields.id);
     if (id instanceof Refusal) return id;
-    const transportFault = given === undefined ? checkTransport(fields.transport) : undefined;
-    if (transportFault !== undefined) return transportFault;
+    const refusal = given === undefined ? checkTransport(fields.transport) : undefined;
+    if (refusal !== undefined) return refusal;
     const idBytes = bytesOfContactId(id);
     scratch[0] = idBytes.length;
     scratch.set(idBytes, 1);
@@ -280,8 +280,8 @@ function parseContact(encoded: EncodedContact): Contact | Refusal {
     return new Refusal('BAD_CONTACT', `expected object, got ${typeName(fields)}`);
   }
   if (Object.hasOwn(fields, 'id')) return new Refusal('DUPLICATE_KEY', 'id');
-  const transportFault = checkTransport((fields as Contact).transport);
-  return transportFault ?? ParsedHere.contactOf(encoded, fields);
+  const refusal = checkTransport((fields as Contact).transport);
+  return refusal ?? ParsedHere.contactOf(encoded, fields);
 }
 
 function listOfAddresses(parsed: Contact | Refusal): readonly TransportInfo[] {

@@ -9,46 +9,46 @@ const PAIRS = limits.contactsMet / 2;
 
 export class ContactInterner {
   // A two-way set-associative cache. The first slot of each pair holds the more recently used contact.
-  readonly #places = new Array<EncodedContact | undefined>(limits.contactsMet);
+  readonly #slots = new Array<EncodedContact | undefined>(limits.contactsMet);
   #nodes = 0;
 
   /** Counts a running node and returns its release function. The last release empties the cache. */
   open(): () => void {
     this.#nodes++;
     return () => {
-      if (--this.#nodes === 0) this.#places.fill(undefined);
+      if (--this.#nodes === 0) this.#slots.fill(undefined);
     };
   }
 
   /** The contact between `start` and `end` of the frame. The caller has checked its lengths. */
   contactIn(frame: Uint8Array, start: number, end: number): EncodedContact {
     if (end - start > limits.contactMetBytes) return EncodedContact.ofBytes(copyOf(frame, start, end));
-    const places = this.#places;
+    const slots = this.#slots;
     const first = 2 * (hashOfId(frame, start) % PAIRS);
-    const newer = places[first];
+    const newer = slots[first];
     if (newer !== undefined && holds(newer.bytes, frame, start, end)) return newer;
-    const older = places[first + 1];
-    places[first + 1] = newer;
+    const older = slots[first + 1];
+    slots[first + 1] = newer;
     if (older !== undefined && holds(older.bytes, frame, start, end)) {
-      places[first] = older;
+      slots[first] = older;
       return older;
     }
     const contact = EncodedContact.shared(copyOf(frame, start, end));
-    places[first] = contact;
+    slots[first] = contact;
     return contact;
   }
 }
 
 /** Shared by all nodes of the process. */
-const met = new ContactInterner();
+const interner = new ContactInterner();
 
 /** Calls `open` on the process's interner. */
 export function retainInterner(): () => void {
-  return met.open();
+  return interner.open();
 }
 
 export function contactIn(frame: Uint8Array, start: number, end: number): EncodedContact {
-  return met.contactIn(frame, start, end);
+  return interner.contactIn(frame, start, end);
 }
 
 /** FNV-1a. Crafted collisions can only evict the two entries of one pair. */

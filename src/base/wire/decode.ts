@@ -63,9 +63,9 @@ export function decode(frame: Uint8Array, onUnknownPart?: OnUnknownPart): Messag
       default:
         throw new Refusal('UNSUPPORTED', `request kind 0x${(kind as number).toString(16).padStart(2, '0')}`);
     }
-  } catch (fault) {
-    if (!(fault instanceof Refusal)) throw fault;
-    return badFrame(fault, kind, requestId);
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    return badFrame(error, kind, requestId);
   }
 }
 
@@ -290,10 +290,10 @@ function readList(
   reader: ByteReader,
   field: string,
   count: number,
-  most: number,
+  max: number,
   cut = contactIn,
 ): EncodedContact[] {
-  if (count > most) throw new Refusal('TOO_MANY_CONTACTS', `${count} > ${most} in ${field}`);
+  if (count > max) throw new Refusal('TOO_MANY_CONTACTS', `${count} > ${max} in ${field}`);
   const contacts: EncodedContact[] = [];
   for (let i = 0; i < count; i++) contacts.push(readContact(reader, field, i, cut));
   return contacts;
@@ -331,9 +331,9 @@ function readId(reader: ByteReader): Uint8Array {
   return copyOf(reader.bytes, start, start + length);
 }
 
-function readText(reader: ByteReader, field: string, most: number = limits.errorTextBytes): string {
+function readText(reader: ByteReader, field: string, max: number = limits.errorTextBytes): string {
   const bytes = reader.short(field);
-  if (bytes.length > most) throw new Refusal('BAD_FRAME', `${field}: ${bytes.length} B > ${most} B`);
+  if (bytes.length > max) throw new Refusal('BAD_FRAME', `${field}: ${bytes.length} B > ${max} B`);
   return textIn(bytes, field);
 }
 

@@ -15,16 +15,16 @@ export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly 
 
 /** Splits items, in order, into batches of at most `maxBytes` and `maxItems`. */
 export function* batchesOf<Item>(
-  mostBytes: number,
+  maxBytes: number,
   items: Iterable<Item>,
   bytesOf: (item: Item) => number,
-  mostItems = Number.POSITIVE_INFINITY,
+  maxItems = Number.POSITIVE_INFINITY,
 ): Iterable<readonly Item[]> {
   let list: Item[] = [];
   let bytes = 0;
   for (const item of items) {
     const length = bytesOf(item);
-    if (list.length === mostItems || (list.length > 0 && bytes + length > mostBytes)) {
+    if (list.length === maxItems || (list.length > 0 && bytes + length > maxBytes)) {
       yield list;
       list = [];
       bytes = 0;

@@ -54,18 +54,18 @@ interface Read {
 }
 
 /** A direct-mapped cache of parsed texts. The contacts of one host often differ only in their ids. */
-const lately: (Read | undefined)[] = new Array(limits.jsonTextsRead);
+const parsedCache: (Read | undefined)[] = new Array(limits.jsonTextsRead);
 
 /** Parses and validates untrusted JSON. Returns the deeply frozen value or a Refusal. */
 export function parseJson(bytes: Uint8Array): unknown | Refusal {
   if (bytes.length > limits.contactMetBytes) return readJson(bytes);
   let hash = 0;
   for (let i = 0; i < bytes.length; i++) hash = (Math.imul(hash, 31) + (bytes[i] as number)) | 0;
-  const place = (hash >>> 0) % lately.length;
-  const read = lately[place];
+  const slot = (hash >>> 0) % parsedCache.length;
+  const read = parsedCache[slot];
   if (read !== undefined && equalBytes(read.bytes, bytes)) return read.value;
   const value = readJson(bytes);
-  lately[place] = { bytes: bytes.slice(), value };
+  parsedCache[slot] = { bytes: bytes.slice(), value };
   return value;
 }
 
@@ -93,8 +93,8 @@ function readJson(bytes: Uint8Array): unknown | Refusal {
 function refusalOf<Result>(run: () => Result): Result | Refusal {
   try {
     return run();
-  } catch (fault) {
-    if (fault instanceof Refusal) return fault;
+  } catch (error) {
+    if (error instanceof Refusal) return error;
     // Reading plain data never throws, so this was a Proxy's trap or a revoked Proxy.
     return new Refusal('NOT_PLAIN', 'a value in it cannot be read: it is a Proxy');
   }
@@ -258,8 +258,8 @@ function checkDepth(depth: number, path: string): void {
   if (depth > limits.jsonDepth) throw new Refusal('TOO_DEEP', `${depth} > ${limits.jsonDepth}${at(path)}`);
 }
 
-function checkCount(count: number, most: number, what: string, path: string): void {
-  if (count > most) throw new Refusal('TOO_MANY_KEYS', `${count} > ${most} ${what}${at(path)}`);
+function checkCount(count: number, max: number, what: string, path: string): void {
+  if (count > max) throw new Refusal('TOO_MANY_KEYS', `${count} > ${max} ${what}${at(path)}`);
 }
 
 /** A peer chooses the keys of a path, so messages must escape it with `shown`. */

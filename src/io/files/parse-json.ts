@@ -19,14 +19,14 @@ export function parseJson(saved: string | Uint8Array, where: string): unknown {
     const position = jsonErrorPosition(text);
     const lines = text.slice(0, position).split('\n');
     const at = `${lines.length}:${(lines.at(-1) ?? '').length + 1}`;
-    throw new DisgoverError('BAD_JSON', `${where}: line:column ${at}: ${faultAt(text, position)}`, {
+    throw new DisgoverError('BAD_JSON', `${where}: line:column ${at}: ${describeErrorAt(text, position)}`, {
       cause,
     });
   }
 }
 
 /** Describes the first invalid token. Shells often strip quotes, and word processors replace them. */
-function faultAt(text: string, position: number): string {
+function describeErrorAt(text: string, position: number): string {
   const rest = text.slice(position);
   if (rest === '') return 'the text ends too early';
   const unexpected = `unexpected ${quote(rest.length > SHOWN ? `${rest.slice(0, SHOWN)}…` : rest)}`;

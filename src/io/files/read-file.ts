@@ -18,30 +18,30 @@ const reasons: Readonly<Record<string, string>> = {
 export async function readFileBytes(
   path: string,
   code: FaultCode,
-  mostBytes = MAX_BYTES,
-  ofLength = code,
+  maxBytes = MAX_BYTES,
+  tooLongCode = code,
 ): Promise<Uint8Array> {
   let bytes: Uint8Array;
   try {
     const file = await open(path, 'r');
     try {
-      bytes = await readBytes(file, mostBytes + 1);
+      bytes = await readBytes(file, maxBytes + 1);
     } finally {
       await file.close();
     }
   } catch (cause) {
     throw new DisgoverError(code, `${quote(path)} cannot be read: ${reasonOf(cause)}`, { cause });
   }
-  if (bytes.length <= mostBytes) return bytes;
-  throw new DisgoverError(ofLength, `${quote(path)} is longer than ${mostBytes} B`);
+  if (bytes.length <= maxBytes) return bytes;
+  throw new DisgoverError(tooLongCode, `${quote(path)} is longer than ${maxBytes} B`);
 }
 
 /** Reads up to `maxBytes`. It does not ask for the file's size, because a pipe has none. */
-export async function readBytes(file: FileHandle, mostBytes: number): Promise<Uint8Array> {
-  const buffer = new Uint8Array(mostBytes);
+export async function readBytes(file: FileHandle, maxBytes: number): Promise<Uint8Array> {
+  const buffer = new Uint8Array(maxBytes);
   let length = 0;
-  while (length < mostBytes) {
-    const { bytesRead } = await file.read(buffer, length, mostBytes - length);
+  while (length < maxBytes) {
+    const { bytesRead } = await file.read(buffer, length, maxBytes - length);
     if (bytesRead === 0) break;
     length += bytesRead;
   }
@@ -49,8 +49,8 @@ export async function readBytes(file: FileHandle, mostBytes: number): Promise<Ui
 }
 
 /** The code of a file system error, explained if it is common: `ENOENT, no such file or folder`. */
-export function reasonOf(fault: unknown): string {
-  const { code = 'unknown' } = fault as NodeJS.ErrnoException;
+export function reasonOf(error: unknown): string {
+  const { code = 'unknown' } = error as NodeJS.ErrnoException;
   const reason = reasons[code];
   return reason === undefined ? code : `${code}, ${reason}`;
 }

@@ -85,7 +85,7 @@ export function connectAny<Connection extends Socket>(
       if (error === undefined) return fail(undefined);
       errors.push(error);
       if (begun < addresses.length) begin();
-      else if (running.size === 0) fail(mostTelling(errors));
+      else if (running.size === 0) fail(mostRelevant(errors));
     };
     socket.once('close', onClose);
     socket.once('connect', () => {
@@ -115,6 +115,6 @@ function alternating(found: readonly LookupAddress[]): LookupAddress[] {
 }
 
 /** Prefers an error about the remote end to one that only shows that this host lacks IPv6. */
-function mostTelling(errors: readonly NodeJS.ErrnoException[]): Error | undefined {
+function mostRelevant(errors: readonly NodeJS.ErrnoException[]): Error | undefined {
   return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0];
 }

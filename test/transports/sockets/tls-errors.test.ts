@@ -1,11 +1,11 @@
 import type { DetailedPeerCertificate } from 'node:tls';
 import { expect } from 'chai';
-import { tlsFault } from '../../../transports/sockets/tls-faults.js';
+import { tlsRefusal } from '../../../transports/sockets/tls-errors.js';
 
-describe('tlsFault', () => {
+describe('tlsRefusal', () => {
   const otherName = (fields: object) => {
     const cert = fields as DetailedPeerCertificate;
-    return tlsFault(
+    return tlsRefusal(
       Object.assign(new Error('x'), { code: 'ERR_TLS_CERT_ALTNAME_INVALID', cert, host: 'a.example' }),
     );
   };

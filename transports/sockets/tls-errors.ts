@@ -9,7 +9,7 @@ interface TlsError extends Error {
   readonly host?: string;
 }
 
-const WORDS: Record<string, string> = {
+const MESSAGES: Record<string, string> = {
   CERT_HAS_EXPIRED: 'its certificate has expired',
   CERT_NOT_YET_VALID: 'its certificate is not yet valid',
   DEPTH_ZERO_SELF_SIGNED_CERT: 'self-signed certificate: give its CA as tls.ca',
@@ -31,18 +31,18 @@ const WORDS: Record<string, string> = {
 };
 
 /** Also for errors after the handshake: with TLS 1.3, a dialler learns only then that it was refused. */
-export function tlsFault(error: TlsError): Refusal {
-  return new Refusal('TLS_FAILED', wordsFor(error));
+export function tlsRefusal(error: TlsError): Refusal {
+  return new Refusal('TLS_FAILED', messageOf(error));
 }
 
 /** Whether the error comes from TLS, as opposed to the TCP connection. */
 export function isTlsError({ code = '' }: { readonly code?: string | undefined }): boolean {
-  return Object.hasOwn(WORDS, code) || /^ERR_(?:SSL|TLS)_/.test(code);
+  return Object.hasOwn(MESSAGES, code) || /^ERR_(?:SSL|TLS)_/.test(code);
 }
 
-function wordsFor(error: TlsError): string {
+function messageOf(error: TlsError): string {
   const { code = '' } = error;
-  if (Object.hasOwn(WORDS, code)) return WORDS[code] as string;
+  if (Object.hasOwn(MESSAGES, code)) return MESSAGES[code] as string;
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherName(error);
   // A port without TLS usually answers a ClientHello with a reset.
   if (code === 'ECONNRESET') return 'the other end ended the handshake, as one that does not speak TLS';

@@ -9,16 +9,16 @@ import {
   HTTP_ANSWER_TLS_REQUIRED,
   lacksTls,
   looksLikeHttp,
-  speaks,
+  protocolOf,
 } from './first-bytes.js';
 import { remoteHostOf, remoteOf } from './remote.js';
-import { tlsFault } from './tls-faults.js';
+import { tlsRefusal } from './tls-errors.js';
 
-export interface TlsDoorHandlers {
+export interface TlsAcceptorHandlers {
   /** The handshake succeeded, including any client certificate. `tcpSocket` is the accepted socket. */
-  onSecure(socket: TLSSocket, beneath: Socket): void;
+  onSecure(socket: TLSSocket, tcpSocket: Socket): void;
   /** Reports a rejected peer. The acceptor closes the socket. */
-  onTurnedAway(remote: string, reason: LinkCloseReason): void;
+  onRejected(remote: string, reason: LinkCloseReason): void;
 }
 
 interface Waiting {
@@ -28,8 +28,8 @@ interface Waiting {
   readonly allowHalfOpen: boolean;
 }
 
-export class TlsDoor {
-  readonly #handlers: TlsDoorHandlers;
+export class TlsAcceptor {
+  readonly #handlers: TlsAcceptorHandlers;
   readonly #isForHttp: boolean;
   /** It never listens: `#handshake` passes sockets to it. */
   readonly #server: Server;
@@ -37,7 +37,7 @@ export class TlsDoor {
   readonly #waiting = new Map<Socket, Waiting>();
 
   /** `isForHttp`: the port serves HTTP over TLS. */
-  constructor({ server }: CheckedTls, handlers: TlsDoorHandlers, { isForHttp = false } = {}) {
+  constructor({ server }: CheckedTls, handlers: TlsAcceptorHandlers, { isForHttp = false } = {}) {
     this.#handlers = handlers;
     this.#isForHttp = isForHttp;
     // There are no SNI or ALPN callbacks, so no application code can throw within the handshake.
@@ -49,17 +49,17 @@ export class TlsDoor {
   /**
    * Takes over an unread socket. It gets limits.handshakeMs for its first byte, and again for the handshake.
    */
-  enter(socket: Socket): void {
+  accept(socket: Socket): void {
     const { allowHalfOpen } = socket;
     this.#waiting.set(socket, { remote: remoteOf(socket), host: remoteHostOf(socket), allowHalfOpen });
     socket.once('close', () => this.#waiting.delete(socket));
     if (this.#waiting.size > limits.unprovedSessions) {
       const [one] = oldestOfMost(this.#waiting, ([, waiting]) => waiting.host) ?? [];
       const detail = `more than ${limits.unprovedSessions} not encrypted yet`;
-      if (one) this.#turnAway(one, { code: 'TOO_MANY_SESSIONS', detail });
+      if (one) this.#reject(one, { code: 'TOO_MANY_SESSIONS', detail });
     }
     const onSilence = () =>
-      this.#turnAway(socket, {
+      this.#reject(socket, {
         code: 'HANDSHAKE_TIMEOUT',
         detail: `nothing said in ${limits.handshakeMs} ms`,
       });
@@ -76,16 +76,16 @@ export class TlsDoor {
       socket.destroy();
       return;
     }
-    const said = speaks(bytes);
-    if (said === 'tls') this.#shakeHands(socket, bytes);
+    const said = protocolOf(bytes);
+    if (said === 'tls') this.#handshake(socket, bytes);
     else if (said === 'frames')
-      this.#turnAway(socket, { code: 'TLS_REQUIRED', detail: 'a frame without TLS' }, CLOSE_TLS_REQUIRED);
-    else if (said === 'http' && this.#isForHttp) this.#turnAway(socket, lacksTls, HTTP_ANSWER_TLS_REQUIRED);
-    else if (said === 'http') this.#turnAway(socket, looksLikeHttp, HTTP_ANSWER_OF_TLS);
-    else this.#turnAway(socket, { code: 'BAD_MAGIC', detail: 'neither TLS nor a frame' });
+      this.#reject(socket, { code: 'TLS_REQUIRED', detail: 'a frame without TLS' }, CLOSE_TLS_REQUIRED);
+    else if (said === 'http' && this.#isForHttp) this.#reject(socket, lacksTls, HTTP_ANSWER_TLS_REQUIRED);
+    else if (said === 'http') this.#reject(socket, looksLikeHttp, HTTP_ANSWER_OF_TLS);
+    else this.#reject(socket, { code: 'BAD_MAGIC', detail: 'neither TLS nor a frame' });
   }
 
-  #shakeHands(socket: Socket, bytes: Buffer): void {
+  #handshake(socket: Socket, bytes: Buffer): void {
     // Runs before the listener that forgets the socket. It covers failures that raise no `tlsClientError`:
     // the peer left, or its certificate was rejected.
     socket.prependOnceListener('close', () => {
@@ -101,23 +101,23 @@ export class TlsDoor {
   #onSecure(socket: TLSSocket): void {
     // An error without a listener would end the process.
     socket.on('error', () => undefined);
-    const beneath = this.#beneath(socket);
-    if (!beneath) {
+    const tcpSocket = this.#tcpSocketOf(socket);
+    if (!tcpSocket) {
       socket.destroy();
       return;
     }
-    socket.allowHalfOpen = this.#waiting.get(beneath)?.allowHalfOpen ?? false;
-    this.#waiting.delete(beneath);
-    this.#handlers.onSecure(socket, beneath);
+    socket.allowHalfOpen = this.#waiting.get(tcpSocket)?.allowHalfOpen ?? false;
+    this.#waiting.delete(tcpSocket);
+    this.#handlers.onSecure(socket, tcpSocket);
   }
 
   #onTlsError(error: Error, socket: TLSSocket): void {
-    const beneath = this.#beneath(socket);
-    if (beneath) this.#report(beneath, tlsFault(error));
+    const tcpSocket = this.#tcpSocketOf(socket);
+    if (tcpSocket) this.#report(tcpSocket, tlsRefusal(error));
     socket.destroy();
   }
 
-  #turnAway(socket: Socket, reason: LinkCloseReason, answer?: Uint8Array): void {
+  #reject(socket: Socket, reason: LinkCloseReason, answer?: Uint8Array): void {
     this.#report(socket, reason);
     if (!answer) {
       socket.destroy();
@@ -130,12 +130,11 @@ export class TlsDoor {
   /** Reports each socket at most once, and never after a successful handshake. */
   #report(socket: Socket, { code, detail = '' }: LinkCloseReason): void {
     const waiting = this.#waiting.get(socket);
-    if (waiting && this.#waiting.delete(socket))
-      this.#handlers.onTurnedAway(waiting.remote, { code, detail });
+    if (waiting && this.#waiting.delete(socket)) this.#handlers.onRejected(waiting.remote, { code, detail });
   }
 
   /** Finds the TCP socket beneath a TLS socket. While they are open, both have the same addresses. */
-  #beneath(socket: TLSSocket): Socket | undefined {
+  #tcpSocketOf(socket: TLSSocket): Socket | undefined {
     for (const waiting of this.#waiting.keys()) {
       const isSame =
         waiting.remotePort === socket.remotePort &&
