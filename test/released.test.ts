@@ -11,7 +11,7 @@ import { keyNames } from '../src/agent/config/keys.js';
 import { makeApp } from '../src/agent/http/app.js';
 import type { HttpParts } from '../src/agent/http/parts.js';
 import { startAgent } from '../src/agent/index.js';
-import { faults } from '../src/base/errors.js';
+import { faultCodes } from '../src/base/errors.js';
 import { AgentClient } from '../src/client/index.js';
 
 const fixture = (name: string) => new URL(`./fixtures/released-${name}`, import.meta.url);
@@ -42,7 +42,7 @@ function itKeepsInterfaceOf(release: string): void {
   });
 
   it('is a code of a fault', () => {
-    expect(Object.keys(faults)).to.include.members(released.codes);
+    expect(faultCodes).to.include.members(released.codes);
   });
 
   for (const [name, flags] of Object.entries<string[]>(released.flags)) {

@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import {
   asDisgoverError,
   DisgoverError,
+  faultCodes,
   faultOfPeer,
-  faults,
   quote,
   Refusal,
   typeName,
@@ -36,9 +36,9 @@ function documented(): Map<string, string[][]> {
 function declared(): Map<string, string[]> {
   const groups = new Map<string, string[]>();
   let codes: string[] = [];
-  const [, body = ''] = /export const faults = \{\n([\s\S]*?)\n\} as const/.exec(source) ?? [];
+  const [, body = ''] = /export const faultCodes = \[\n([\s\S]*?)\n\] as const/.exec(source) ?? [];
   for (const line of body.split('\n')) {
-    const [, heading, code] = /^ {2}(?:\/\/ (.*)|([A-Z0-9_]+):)/.exec(line) ?? [];
+    const [, heading, code] = /^ {2}(?:\/\/ (.*)|'([A-Z0-9_]+)')/.exec(line) ?? [];
     if (heading !== undefined) {
       codes = [];
       groups.set(heading, codes);
@@ -47,7 +47,7 @@ function declared(): Map<string, string[]> {
   return groups;
 }
 
-describe('faults', () => {
+describe('the error codes', () => {
   it('are what docs/ERRORS.md lists, in the same groups', () => {
     const inDocument = [...documented()].map(([heading, rows]) => [heading, rows.map(([code]) => code)]);
     const inSource = [...declared()].map(([heading, codes]) => [
@@ -58,7 +58,7 @@ describe('faults', () => {
   });
 
   it('are all seen by this test', () => {
-    expect([...declared().values()].flat()).to.deep.equal(Object.keys(faults));
+    expect([...declared().values()].flat()).to.deep.equal(faultCodes);
   });
 
   it('are each explained: what it means, where it comes from, what to do', () => {
@@ -69,7 +69,7 @@ describe('faults', () => {
   });
 
   it('have names of upper-case letters that travel in one short field', () => {
-    for (const code of Object.keys(faults)) expect(code).to.match(/^[A-Z][A-Z0-9_]{1,63}$/);
+    for (const code of faultCodes) expect(code).to.match(/^[A-Z][A-Z0-9_]{1,63}$/);
   });
 });
 
@@ -137,7 +137,7 @@ describe('faultOfPeer', () => {
       ]),
     );
     const known = (message: 'close' | 'error') =>
-      Object.keys(faults).filter((code) => faultOfPeer(code, message).code === code);
+      faultCodes.filter((code) => faultOfPeer(code, message).code === code);
     for (const [message, where] of [
       ['close', 'CLOSE'],
       ['error', 'ERROR'],

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { faults, Refusal } from '../../src/base/errors.js';
+import { faultCodes, Refusal } from '../../src/base/errors.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
@@ -27,7 +27,7 @@ function contactsOf(decoded: Message): EncodedContact[] {
 function check(frame: Uint8Array): Message | BadFrame {
   const decoded = decode(frame);
   if (decoded.type === 'bad') {
-    expect(Object.hasOwn(faults, decoded.code), decoded.code).to.equal(true);
+    expect(faultCodes.includes(decoded.code), decoded.code).to.equal(true);
     // biome-ignore lint/suspicious/noControlCharactersInRegex: none may be in what is shown
     expect(decoded.detail).to.match(/^[^\u0000-\u001f\u007f-\u009f]{1,200}$/);
     if (decoded.requestId !== undefined) expect(decoded.of).to.not.equal('other');
