@@ -220,7 +220,7 @@ function checkRoomToWithdraw({ id, data: _, ...rest }: Contact): void {
   if (bytes <= limits.contactBytes) return;
   throw new DisgoverError(
     'CONTACT_TOO_LARGE',
-    `${bytes} B without data > ${limits.contactBytes} B, with what it takes to withdraw it`,
+    `${bytes} B without data > ${limits.contactBytes} B, including the fields of its withdrawal`,
   );
 }
 

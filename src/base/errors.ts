@@ -351,7 +351,7 @@ const remedies: Partial<Record<FaultCode, string>> = {
     'it admits only members of its cluster, or its hook `admit` says no: ask an agent, or give its controllers the option `readers`',
   CLUSTER_MISMATCH: 'it belongs to another control plane: give all controllers one store',
   VERSION_MISMATCH: 'it speaks another version of the protocol: upgrade the older node',
-  TOO_MANY_SESSIONS: 'it has as many sessions as it may: try again later',
+  TOO_MANY_SESSIONS: 'it has too many sessions: try again later',
   RATE_LIMITED: 'it was asked too often: try again later',
 };
 

@@ -65,7 +65,7 @@ describe('AgentClient', function () {
     }
     expect(warnings).to.deep.equal([
       'NOT_FOUND: no entity has the name "printing", but a service has: call instances("printing")',
-      'NOT_FOUND: nobody has the id "mail", which looks like a name: pass { name: "mail" }',
+      'NOT_FOUND: no contact has the id "mail", which looks like a name: pass { name: "mail" }',
     ]);
     expect(reasons).to.deep.equal([
       'CONTACT_NOT_FOUND: nobody has printing; for a name ask /v1/names/printing; a service has this name: ask /v1/services/printing',

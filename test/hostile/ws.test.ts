@@ -341,8 +341,8 @@ describe('hostile WebSockets', () => {
       ],
       'that refuses': [['HTTP/1.1 403 No'], 'HTTP 403: no WebSocket there'],
       'that points elsewhere': [['HTTP/1.1 302 There', 'Location: http://127.0.0.1:1/'], 'HTTP 302'],
-      'that speaks no HTTP': [['\0\0\0\x01'], 'no HTTP is spoken there'],
-      'whose headers are too long': [['HTTP/1.1 101 Yes', `X: ${'x'.repeat(9_000)}`], 'no HTTP'],
+      'that speaks no HTTP': [['\0\0\0\x01'], 'the server does not speak HTTP'],
+      'whose headers are too long': [['HTTP/1.1 101 Yes', `X: ${'x'.repeat(9_000)}`], 'does not speak HTTP'],
     };
     for (const [title, [[first = '', ...headers], words]] of Object.entries(cases)) {
       it(`reject with ERR_DIAL_FAILED for one ${title}`, async () => {

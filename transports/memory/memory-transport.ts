@@ -66,8 +66,7 @@ export class MemoryTransport implements Transport {
         connected(link);
         return link;
       };
-      const refused = () =>
-        failed(new DisgoverError('DIAL_FAILED', `nobody accepts links at ${to.host}:${to.port}`));
+      const refused = () => failed(new DisgoverError('DIAL_FAILED', `no listener at ${to.host}:${to.port}`));
       return this.#network.connect(from, to, attach, refused);
     });
   }

@@ -67,7 +67,7 @@ export function checkPairs(
 ): void {
   for (const leaf of leaves) {
     if (keys.some((key) => leaf.checkPrivateKey(key))) continue;
-    const hint = leaves.length > 1 ? '; a chain stands in one PEM' : '';
+    const hint = leaves.length > 1 ? '; put a whole chain into one PEM' : '';
     throw mismatch(`${option}.cert`, `${nameOf(leaf)} has another key than tls.key${hint}`);
   }
   if (keys.length > leaves.length) throw mismatch(`${option}.key`, 'more keys than certificates');

@@ -61,7 +61,7 @@ export class TlsAcceptor {
     const onSilence = () =>
       this.#reject(socket, {
         code: 'HANDSHAKE_TIMEOUT',
-        detail: `nothing said in ${limits.handshakeMs} ms`,
+        detail: `no data in ${limits.handshakeMs} ms`,
       });
     socket.setTimeout(limits.handshakeMs, onSilence);
     socket.once('readable', () => {
@@ -89,7 +89,7 @@ export class TlsAcceptor {
     // Runs before the listener that forgets the socket. It covers failures that raise no `tlsClientError`:
     // the peer left, or its certificate was rejected.
     socket.prependOnceListener('close', () => {
-      const detail = 'ended in the handshake, as when one end does not trust the other';
+      const detail = 'closed during the handshake: one end may not trust the other';
       this.#report(socket, { code: 'TLS_FAILED', detail });
     });
     // A FIN during the handshake closes the connection.

@@ -25,7 +25,7 @@ const MESSAGES: Record<string, string> = {
   ERR_SSL_UNSUPPORTED_PROTOCOL: 'the other end speaks no TLS 1.3',
   ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: 'the other end speaks no TLS 1.3',
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-    'the other end wants a certificate of ours: give tls.cert and tls.key',
+    'the other end requires a client certificate: give tls.cert and tls.key',
   ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: 'the other end shows no certificate',
   ERR_TLS_HANDSHAKE_TIMEOUT: 'the handshake was not done in time',
 };
@@ -45,7 +45,7 @@ function messageOf(error: TlsError): string {
   if (Object.hasOwn(MESSAGES, code)) return MESSAGES[code] as string;
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherName(error);
   // A port without TLS usually answers a ClientHello with a reset.
-  if (code === 'ECONNRESET') return 'the other end ended the handshake, as one that does not speak TLS';
+  if (code === 'ECONNRESET') return 'the other end reset the handshake: it probably does not speak TLS';
   const alert = /_ALERT_(\w+)$/.exec(code)?.[1];
   if (alert !== undefined) return `the other end says: ${alert.toLowerCase().replaceAll('_', ' ')}`;
   return code === '' ? quote(error.message) : code;

@@ -77,11 +77,11 @@ function refusalOf(status: number | undefined, path: string): string {
 }
 
 const TLS_ALERT = 0x15;
-const LACKS_TLS = 'TLS is spoken there, and its address does not say so';
+const LACKS_TLS = 'the server uses TLS, but its address does not say so';
 
 function whyNot({ code, message, rawPacket }: DialError): string {
   if (rawPacket?.[0] === TLS_ALERT) return LACKS_TLS;
-  if (code?.startsWith('HPE_')) return 'no HTTP is spoken there';
+  if (code?.startsWith('HPE_')) return 'the server does not speak HTTP';
   if (code !== undefined) return code;
   return message.includes('subprotocol') ? `not a disgover node: no subprotocol ${SUBPROTOCOL}` : message;
 }

@@ -15,7 +15,7 @@ export function ws(options: WsOptions = {}): Transport {
   if (typeName(options) !== 'object') refuse('options', `object, got ${typeName(options)}`);
   for (const [name, value] of Object.entries(options)) {
     const isHarmless = value === undefined || (name === 'listen' && value === false);
-    if (!isHarmless) refuse(name, 'not in a browser, where links are only dialled');
+    if (!isHarmless) refuse(name, 'not available in a browser, which can only dial');
   }
   return new WsTransport();
 }

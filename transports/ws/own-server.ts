@@ -123,7 +123,7 @@ function reasonOf(code: string, rawPacket: Uint8Array | undefined): LinkCloseRea
   if (!code.startsWith('HPE_')) return undefined;
   return rawPacket && protocolOf(rawPacket) === 'tls'
     ? looksLikeTls
-    : { code: 'BAD_MAGIC', detail: `no request of HTTP: ${code}` };
+    : { code: 'BAD_MAGIC', detail: `not an HTTP request: ${code}` };
 }
 
 function answer(response: ServerResponse<IncomingMessage>, path: string): void {

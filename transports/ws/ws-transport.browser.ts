@@ -59,7 +59,7 @@ export class WsTransport implements Transport {
       // Browsers give no reason for a failed connection, so that pages cannot scan networks. `close` follows.
       socket.onerror = () => undefined;
       socket.onclose = () =>
-        failed(failure(address, 'nobody there, no node at this path, the origin or the certificate refused'));
+        failed(failure(address, 'no server, no node at this path, or the origin or certificate was refused'));
       socket.onopen = () => connected(this.#link(socket, endpoint(host, port)));
       return () => {
         socket.onopen = null;
@@ -106,7 +106,7 @@ function checkPage(address: WsAddress): void {
   // Loopback addresses count as secure.
   const isLoopback = address.host === 'localhost' || address.host === '::1' || /^127\./.test(address.host);
   if (!isSecurePage || address.tls || isLoopback) return;
-  throw failure(address, 'a page that came over https may dial wss only: the node must listen with tls');
+  throw failure(address, 'an https page may dial only wss: the node must listen with tls');
 }
 
 function openSocket(address: WsAddress): PlatformSocket {

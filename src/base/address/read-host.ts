@@ -11,9 +11,9 @@ const endsInNumber = /(?:^|\.)(?:\d+|0x[\da-f]*)$/i;
 
 /** Common mistakes, with advice. */
 const mistakes: readonly (readonly [mistake: RegExp, advice: string])[] = [
-  [/^\*$/, 'all addresses are 0.0.0.0, with those of IPv6 ::'],
+  [/^\*$/, 'for all addresses write 0.0.0.0, or :: to include IPv6'],
   [/[/\\]/, 'give the host alone, without a scheme or a path'],
-  [/%/, 'an address with a zone holds on one machine only: give one without'],
+  [/%/, 'an address with a zone is valid on one machine only: remove the zone'],
   [/^(?:\[.*\]|[^:]*):\d*$/, 'give the port by itself, and not with the host'],
   [/^\d+(?:\.\d+){3}$/, 'an IPv4 address is four numbers from 0 to 255, without leading zeros'],
   [/:/, 'no IPv6 address'],

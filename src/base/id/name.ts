@@ -35,5 +35,5 @@ export function nameMeantBy(id: ContactId): string | undefined {
 
 /** The warning for a find that was given a bare name. */
 export function bareNameText(id: string): string {
-  return `nobody has the id "${id}", which looks like a name: pass { name: "${id}" }`;
+  return `no contact has the id "${id}", which looks like a name: pass { name: "${id}" }`;
 }

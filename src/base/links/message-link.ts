@@ -85,7 +85,7 @@ export class MessageLink implements Link {
     this.#waiting.add(message);
     if (this.#waiting.bytes >= limits.linkPauseBytes) this.#carrier.pause?.();
     if (this.#waiting.bytes <= this.maxWaitingBytes) return;
-    this.close({ code: 'RATE_LIMITED', detail: `${this.#waiting.bytes} B came during a pause` });
+    this.close({ code: 'RATE_LIMITED', detail: `${this.#waiting.bytes} B arrived during a pause` });
   }
 
   /** The transport calls it when the other end has closed or is gone. `detail` gives the cause. */

@@ -32,5 +32,5 @@ function describeErrorAt(text: string, position: number): string {
   const unexpected = `unexpected ${quote(rest.length > SHOWN ? `${rest.slice(0, SHOWN)}…` : rest)}`;
   if (/^[\]}]/.test(rest) && /,\s*$/.test(text.slice(0, position)))
     return `${unexpected} (remove the comma before it)`;
-  return /^[\w'‘’“”„«»]/.test(rest) ? `${unexpected} (keys and texts stand in double quotes)` : unexpected;
+  return /^[\w'‘’“”„«»]/.test(rest) ? `${unexpected} (keys and strings need double quotes)` : unexpected;
 }

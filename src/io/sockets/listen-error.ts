@@ -5,7 +5,7 @@ import { DisgoverError } from '../../base/errors.js';
 const reasons: Readonly<Record<string, string>> = {
   EADDRINUSE: 'another program listens there, such as an agent: name a free port',
   EADDRNOTAVAIL: 'this host has no such address',
-  EACCES: 'no right to listen there: ports below 1024 are for root',
+  EACCES: 'permission denied: ports below 1024 need root',
 };
 
 /** Returns `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_NOT_AVAILABLE`. `address` is for the message. */

@@ -15,7 +15,7 @@ describe('parseJson', () => {
   it('names the line and the column of a mistake', () => {
     const { message } = expectThrowsCode(() => parseJson('{\r\n  "a": 1,\r\n  b: 2}', 'x'), 'ERR_BAD_JSON');
     expect(message).to.equal(
-      'BAD_JSON: x: line:column 3:3: unexpected "b: 2}" (keys and texts stand in double quotes)',
+      'BAD_JSON: x: line:column 3:3: unexpected "b: 2}" (keys and strings need double quotes)',
     );
   });
 

@@ -324,7 +324,7 @@ describe('tcp with tls', () => {
       const link = await dial(info, trusting);
       expect(await listenTo(link).closed).to.deep.equal({
         code: 'TLS_FAILED',
-        detail: 'the other end wants a certificate of ours: give tls.cert and tls.key',
+        detail: 'the other end requires a client certificate: give tls.cert and tls.key',
       });
       expect(await ended()).to.deep.equal([
         { code: 'TLS_FAILED', detail: 'the other end shows no certificate' },
@@ -338,7 +338,7 @@ describe('tcp with tls', () => {
       const [reason] = await ended();
       expect(reason).to.deep.equal({
         code: 'TLS_FAILED',
-        detail: 'ended in the handshake, as when one end does not trust the other',
+        detail: 'closed during the handshake: one end may not trust the other',
       });
       expect(links[0]?.send(Buffer.from('a'))).to.equal(false);
       expect(links).to.have.length(1);
@@ -438,7 +438,7 @@ describe('tcp with tls', () => {
       clearInterval(trickle);
       const ends = (await ended(3)).map((reason) => `${reason?.code}: ${reason?.detail}`);
       expect(ends.sort()).to.deep.equal([
-        'HANDSHAKE_TIMEOUT: nothing said in 5000 ms',
+        'HANDSHAKE_TIMEOUT: no data in 5000 ms',
         'TLS_FAILED: the handshake was not done in time',
         'TLS_FAILED: the handshake was not done in time',
       ]);

@@ -149,7 +149,7 @@ describe('ws in a browser', () => {
     it('says why a page that came over https cannot dial without TLS', async () => {
       platform.location = { protocol: 'https:' };
       const { message } = await expectCode(browserWs().dial(at, { signal }), 'ERR_DIAL_FAILED');
-      expect(message).to.contain('wss only');
+      expect(message).to.contain('only wss');
       for (const info of [
         { ...at, tls: true },
         { ...at, host: '127.0.0.1' },

@@ -329,7 +329,7 @@ describe('ws', () => {
     it('names TLS to a peer that dials without it, and notes TLS_REQUIRED', async () => {
       const { info, ends } = await listening();
       const { message } = await expectCode(dial({ ...info, tls: false }), 'ERR_DIAL_FAILED');
-      expect(message).to.contain('TLS is spoken there');
+      expect(message).to.contain('the server uses TLS');
       expect(ends).to.have.length(1);
       expect(await ends[0]).to.include({ code: 'TLS_REQUIRED' });
     });
