@@ -150,12 +150,10 @@ export class Peers {
    * @throws as `RpcClient.ping`, or `ERR_ID_MISMATCH`.
    */
   async pingAddress(contact: EncodedContact): Promise<EncodedContact> {
-    const { dialPolicy, client, routing } = this.#parts;
+    const { dialPolicy, client } = this.#parts;
     const isGiven = dialPolicy.isGiven(contact);
     const pong = checkId(contact, await client.pingAt(contact));
-    // The table may hold another object for the same node and address. That one is dialled, so trust it.
-    const known = routing.known(contact);
-    if (isGiven && known !== undefined && haveSameAddresses(known, contact)) dialPolicy.trust(known);
+    if (isGiven) dialPolicy.trustKnown(contact);
     return verifiedContact(contact, pong);
   }
 

@@ -23,12 +23,9 @@ export class Warnings {
   /** Counts the error. Returns true if its cause is new and should be reported. */
   add({ code, message }: DisgoverError): boolean {
     const count = this.#byMessage.get(message)?.count ?? 0;
-    if (count === 0 && this.#countOf(code) >= limits.warningsOfACode) return false;
+    const causesOfCode = () => this.all.filter((warning) => warning.code === code).length;
+    if (count === 0 && causesOfCode() >= limits.warningsOfACode) return false;
     this.#byMessage.set(message, { code, message, count: count + 1 });
     return count === 0;
-  }
-
-  #countOf(code: ErrorCode): number {
-    return this.all.filter((warning) => warning.code === code).length;
   }
 }

@@ -29,6 +29,7 @@ import { withId } from '../dht/contact-input.js';
 import { type DisgoverEvents, eventNames } from '../dht/events.js';
 import { collectTrace, type LookupOutcome, type LookupStep, type LookupTrace } from '../dht/lookup/trace.js';
 import { type DisgoverOptions, resolveOptions } from '../dht/options.js';
+import { askHost } from '../dht/relay/ask-host.js';
 import type { RoutingHealth } from '../dht/routing/health-report.js';
 import type { SecretRing } from '../net/session/group-secrets.js';
 import { Engine } from './engine.js';
@@ -228,7 +229,7 @@ export class Disgover {
     if (isIdAlone(target)) return this.#pingHost(target, signal);
     const asked = EncodedContact.from(withId(target));
     if (engine.isHostOf(asked)) return Promise.resolve(engine.contacts.hosted(asked.id)?.contact);
-    const answer = engine.ask(asked, signal, (contact) => this.#pinged(asked, contact));
+    const answer = askHost(asked, engine, signal, (contact) => this.#pinged(asked, contact));
     return abortable(answer, this.#closed);
   }
 

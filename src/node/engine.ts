@@ -188,16 +188,7 @@ export class Engine {
   /** The host's current contact, or `undefined` if it does not host the id. @throws as `RpcClient.ping`. */
   async askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined> {
     if (this.isHostOf(contact)) return this.contacts.hosted(contact.id);
-    return this.ask(contact, signal, (current) => current);
-  }
-
-  /** Like `askHost`, for a remote host. `read` maps the result. */
-  ask<Result>(
-    contact: EncodedContact,
-    signal: Abortable | undefined,
-    read: (contact: EncodedContact | undefined) => Result,
-  ): Promise<Result> {
-    return askHost(contact, this, signal, read);
+    return askHost(contact, this, signal, (current) => current);
   }
 
   /** The contact of the node at an address. @throws as `RpcClient.ping`. */
@@ -214,9 +205,7 @@ export class Engine {
   add(named: EncodedContact): void {
     const contact = named.apart();
     this.dialPolicy.trust(contact);
-    // The table may hold another object for the same node and address. That one is dialled, so trust it.
-    const known = this.routing.known(contact);
-    if (known !== undefined && haveSameAddresses(known, contact)) this.dialPolicy.trust(known);
+    this.dialPolicy.trustKnown(contact);
     this.routing.verify(contact);
   }
 

@@ -109,9 +109,8 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
 
   isUnreachable(contact: Contact): boolean {
     const { unreachable, options } = this.#engine;
-    return (
-      unreachable.size > 0 && unreachable.holdsContact(EncodedContact.from(contact), options.runtime.now())
-    );
+    if (unreachable.size === 0) return false;
+    return unreachable.holdsContact(EncodedContact.from(contact), options.runtime.now());
   }
 
   arbitrate(incumbent: Contact, candidate: Contact): Contact {

@@ -194,11 +194,7 @@ export class Inbound implements SessionHost, ReceiveParts {
     return holder.ready(request, session) ?? peers.ready(request, session);
   }
 
-  announced(
-    contact: EncodedContact,
-    session: Session,
-    afterMark?: number,
-  ): EncodedContact | Refusal | undefined {
+  announced(contact: EncodedContact, session: Session, afterMark?: number): ReturnType<Holder['announced']> {
     return this.#parts.holder.announced(contact, session, afterMark);
   }
 

@@ -121,9 +121,8 @@ export class Contacts implements ContactStores {
 
   /** Whether this node is neither the host nor one of the k holders. A former holder misses later changes. */
   isHeldElsewhere(contact: EncodedContact): boolean {
-    return (
-      this.hosted(contact.id) === undefined && this.#parts.routing.isTooFarToHold(contact.key, undefined)
-    );
+    const { id, key } = contact;
+    return this.hosted(id) === undefined && this.#parts.routing.isTooFarToHold(key, undefined);
   }
 
   /** The contact that displaces our registration: the newer of the current contact and the tombstone. */

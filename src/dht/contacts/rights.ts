@@ -46,11 +46,7 @@ export function refusalIfForeign(contact: EncodedContact, { from }: Sender): Ref
  * Whether the sender may withdraw the current contact: it announced it, is one of its relays, or has answered
  * at its address (a host that restarted with another id).
  */
-export function mayWithdraw(
-  current: EncodedContact,
-  announcer: ContactId | undefined,
-  sender: Sender,
-): boolean {
+export function mayWithdraw(current: EncodedContact, announcer: ContactId | undefined, sender: Sender) {
   return announcer === sender.from.id || isHostOrRelay(current, sender);
 }
 

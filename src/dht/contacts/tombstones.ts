@@ -85,11 +85,8 @@ export class Tombstones {
 
 /** Whether the contact's host made the tombstone. After a restart its id, its address or both may differ. */
 function isOwn({ contact: withdrawn, by }: Tombstone, contact: EncodedContact, from?: ContactId): boolean {
-  return (
-    (by !== undefined && by === from) ||
-    haveSameAddresses(withdrawn, contact) ||
-    isRelocated(withdrawn, contact)
-  );
+  if (by !== undefined && by === from) return true;
+  return haveSameAddresses(withdrawn, contact) || isRelocated(withdrawn, contact);
 }
 
 /** Ids contain no spaces, so keys cannot collide. */

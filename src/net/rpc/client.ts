@@ -69,11 +69,7 @@ export class RpcClient {
    * Pings an id through a relay. The outcome is not reported for the relay, because the host behind it may be
    * the one that is slow or gone. @throws as `ping`.
    */
-  pingThrough(
-    relay: EncodedContact,
-    id: Uint8Array,
-    { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
-  ): Promise<Pong> {
+  pingThrough(relay: EncodedContact, id: Uint8Array, { signal } = NO_OPTIONS): Promise<Pong> {
     const options = { signal, extraMs: limits.requestFirstMs };
     return this.#ask<Pong, Pong>(relay, pingOf(id), options, unchanged);
   }
@@ -118,11 +114,7 @@ export class RpcClient {
   }
 
   /** Asks a bridge to run the lookup for us. The outcome is not reported for it. @throws as `ping`. */
-  findThrough(
-    bridge: EncodedContact,
-    target: Target,
-    { signal }: Pick<AskOptions, 'signal'> = NO_OPTIONS,
-  ): Promise<Nodes> {
+  findThrough(bridge: EncodedContact, target: Target, { signal } = NO_OPTIONS): Promise<Nodes> {
     const options = { signal, extraMs: limits.onBehalfMs };
     return this.#ask<Nodes, Nodes>(bridge, findNodeOf({ target }, true), options, unchanged);
   }

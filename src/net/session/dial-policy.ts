@@ -91,6 +91,12 @@ export class DialPolicy {
     this.#given.add(target);
   }
 
+  /** Trusts the table's own object for the same node and addresses, since that is the one to be dialled. */
+  trustKnown(contact: EncodedContact): void {
+    const known = this.#known(contact);
+    if (known !== undefined) this.trust(known);
+  }
+
   /** Whether the application gave this object, or gave a node that the table has at the same addresses. */
   isGiven(target: DialTarget): boolean {
     if (!(target instanceof EncodedContact)) return this.#given.has(target);
@@ -119,7 +125,9 @@ export class DialPolicy {
         // The network of a seed may be dialled. For a host name it is known only now, after resolving.
         if (isSeed && HOMES.has(destination.range.scope)) this.#homes.set(destination.home, true);
         if (!isGiven && !isSeed) this.#checkRange(destination);
-        if (!isGiven && !this.#isTrusted(target, destination)) this.#checkRate(destination);
+        // Only dials to unknown strangers are rate limited: they may be victims of a forged contact.
+        const isKnown = () => target instanceof EncodedContact && this.#known(target) !== undefined;
+        if (!isGiven && this.#isForeign(destination) && !isKnown()) this.#checkRate(destination);
       },
     };
   }
@@ -159,12 +167,6 @@ export class DialPolicy {
   #isForeign(destination: Destination): boolean {
     const isClosedGroup = this.#parts.options.secrets.isRequired;
     return destination.range.scope === 'public' && !destination.isIn(this.#rules.allow) && !isClosedGroup;
-  }
-
-  /** Only dials to strangers are rate limited: a stranger may be the victim of a forged contact. */
-  #isTrusted(target: DialTarget, destination: Destination): boolean {
-    const isKnown = target instanceof EncodedContact && this.#known(target) !== undefined;
-    return isKnown || !this.#isForeign(destination);
   }
 
   #checkRate(destination: Destination): void {

@@ -185,9 +185,8 @@ export class Dialler {
   /** The addresses for which we have a transport, in the order of our transports, except our own. */
   #choose(target: DialTarget): readonly TransportInfo[] {
     const addresses = addressesOf(target);
-    const supported = this.#parts.transports.flatMap(({ name }) =>
-      addresses.filter(({ type }) => type === name),
-    );
+    const { transports } = this.#parts;
+    const supported = transports.flatMap(({ name }) => addresses.filter(({ type }) => type === name));
     if (supported.length === 0) {
       const types = addresses.map(({ type }) => JSON.stringify(type)).join(', ');
       throw new DisgoverError('NO_TRANSPORT_FOR', types === '' ? 'a contact without an address' : types);

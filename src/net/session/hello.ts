@@ -21,17 +21,11 @@ export interface HelloSide {
 }
 
 /** The optional fields of HELLO. */
-export type HelloParts = Pick<
-  Hello,
-  'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit'
->;
+type HelloParts = Pick<Hello, 'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit'>;
 
 /** `nonce`: 16 fresh random bytes. */
-export function makeHello(
-  { own, group, dialledId }: HelloSide,
-  nonce: Uint8Array,
-  parts: HelloParts = {},
-): Hello {
+export function makeHello(side: HelloSide, nonce: Uint8Array, parts: HelloParts = {}): Hello {
+  const { own, group, dialledId } = side;
   return {
     type: 'hello',
     minVersion: protocolVersions.min,
@@ -67,13 +61,10 @@ export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
   return judgeProofParts(hello, side);
 }
 
-function judgeProofParts(
-  { key, contact, provesSecret }: Hello,
-  { requiresIdentity, requiresSecret }: HelloSide,
-): Refusal | undefined {
+function judgeProofParts({ key, contact, provesSecret }: Hello, side: HelloSide): Refusal | undefined {
   if (key !== undefined && idOfKey(key) !== contact.id)
     return new Refusal('ID_KEY_MISMATCH', `${contact.id} is not the id of the key`);
-  if (requiresIdentity && key === undefined) return new Refusal('KEY_REQUIRED', 'the peer has no key');
-  if (requiresSecret && !provesSecret) return new Refusal('BAD_SECRET', 'the peer proves no secret');
+  if (side.requiresIdentity && key === undefined) return new Refusal('KEY_REQUIRED', 'the peer has no key');
+  if (side.requiresSecret && !provesSecret) return new Refusal('BAD_SECRET', 'the peer proves no secret');
   return undefined;
 }

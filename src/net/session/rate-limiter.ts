@@ -57,9 +57,10 @@ export class RateLimiter {
     const { requests, contacts } = peer.isStranger ? limits.strangerShare : limits.peerShare;
     const count = contactsIn(request);
     const now = this.#parts.options.runtime.now();
+    if (count > 0) peer.contacts ??= this.#buckets.slotOf(`contacts ${peer.name}`);
     const isWithin =
       this.#buckets.take(peer.requests, costOf(request), requests, now) &&
-      (count === 0 || this.#buckets.take(this.#contactSlotOf(peer), count, contacts, now));
+      (count === 0 || this.#buckets.take(peer.contacts as number, count, contacts, now));
     return isWithin ? undefined : this.#refuse(session, count > 0 ? 'announces' : 'requests');
   }
 
@@ -90,11 +91,6 @@ export class RateLimiter {
     const peer = { isStranger, name, requests, contacts: undefined };
     this.#peers.set(session, peer);
     return peer;
-  }
-
-  #contactSlotOf(peer: PeerBuckets): number {
-    peer.contacts ??= this.#buckets.slotOf(`contacts ${peer.name}`);
-    return peer.contacts;
   }
 
   #refuse(session: Session, what: string): Promise<Refusal> {

@@ -84,12 +84,7 @@ export class SessionPool {
     const id = target instanceof EncodedContact ? target.id : undefined;
     const known = id && this.#byId.get(id);
     if (known !== undefined || (id !== undefined && this.#unanswered.size === 0)) return known;
-    for (const address of addressesOf(target)) {
-      const there = id === undefined ? this.#byAddress.get(addressKey(address)) : undefined;
-      const session = there ?? this.#unanswered.get(dialKey({ address, id }));
-      if (session !== undefined) return session;
-    }
-    return undefined;
+    return this.#dialledAt(addressesOf(target), id, id === undefined);
   }
 
   visitTo(target: DialTarget): Session | undefined {
@@ -117,9 +112,14 @@ export class SessionPool {
 
   /** Like `get`, but only sessions that we dialled at an address of the contact. */
   getAt({ id, addresses }: EncodedContact): Session | undefined {
+    return this.#dialledAt(addresses, id, true);
+  }
+
+  /** A session that is being opened to `id` at an address or, with `anyId`, an open one to any node there. */
+  #dialledAt(addresses: readonly TransportInfo[], id: ContactId | undefined, anyId: boolean) {
     for (const address of addresses) {
-      const session =
-        this.#byAddress.get(addressKey(address)) ?? this.#unanswered.get(dialKey({ address, id }));
+      const open = anyId ? this.#byAddress.get(addressKey(address)) : undefined;
+      const session = open ?? this.#unanswered.get(dialKey({ address, id }));
       if (session !== undefined) return session;
     }
     return undefined;
@@ -296,9 +296,8 @@ function leastRecentlyUsed(sessions: readonly Session[]): Session | undefined {
 function isSameProcess({ peer, dialledAddress }: Session, contact: EncodedContact): boolean {
   const [named, wanted] = [addressesOf(peer as EncodedContact), addressesOf(contact)];
   const keys = [...named, ...(dialledAddress ? [dialledAddress] : [])].map(addressKey);
-  return wanted.length === 0
-    ? named.length === 0
-    : wanted.some((address) => keys.includes(addressKey(address)));
+  if (wanted.length === 0) return named.length === 0;
+  return wanted.some((address) => keys.includes(addressKey(address)));
 }
 
 function dialKey({ address, id }: Dialled): string {

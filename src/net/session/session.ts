@@ -218,9 +218,7 @@ export class Session implements RequestChannel {
   #piggyback(message: Message): Message {
     const { extensions } = this.#host;
     const isCarrier = message.type !== 'close' && message.type !== 'hello' && message.type !== 'proof';
-    return extensions !== undefined && !extensions.isEmpty && isCarrier
-      ? extensions.fill(message, this)
-      : message;
+    return isCarrier && extensions?.isEmpty === false ? extensions.fill(message, this) : message;
   }
 
   /** Saves a round trip: requests and their replies may follow HELLO unless the group requires proofs. */
@@ -228,12 +226,8 @@ export class Session implements RequestChannel {
     // Extension data goes only to proved peers.
     if (this.#isStrict || (message.type === 'ping' && message.extra !== undefined)) return false;
     if (!this.isDialled) return true;
-    if (message.type === 'findNode' && isAnnouncing(message))
-      return !this.#handshake.announcesProof && this.#fitsEarly(frame);
-    return this.#fitsEarly(frame);
-  }
-
-  #fitsEarly(frame: Uint8Array): boolean {
+    // The peer accepts an announce only after our PROOF.
+    if (message.type === 'findNode' && isAnnouncing(message) && this.#handshake.announcesProof) return false;
     return this.#sentEarly < limits.framesBeforeHello && frame.length <= limits.frameBeforeHelloBytes;
   }
 
@@ -457,7 +451,7 @@ export class Session implements RequestChannel {
   #isProvedAt(addresses: readonly TransportInfo[]): boolean {
     const dialled = this.dialledAddress && addressKey(this.dialledAddress);
     if (addresses.some((address) => addressKey(address) === dialled)) return true;
-    return addresses.length > 0 && addresses.every((address) => this.#link.attests?.(address) ?? false);
+    return addresses.length > 0 && addresses.every((address) => this.#link.attests?.(address));
   }
 
   #isReachedAt(address: TransportInfo): boolean {

@@ -25,14 +25,10 @@ export function answerPing(
     return { type: 'pong', requestId, confirmed: claims.map((claim) => parts.isAnnounced(claim)) };
   const node = parts.own();
   if (node.hasId(id)) return { type: 'pong', requestId, contact: node };
-  const pong = (contact: EncodedContact | undefined): Pong => ({
-    type: 'pong',
-    requestId,
-    ...(contact && { contact }),
-  });
+  const pong = (contact?: EncodedContact): Pong => ({ type: 'pong', requestId, ...(contact && { contact }) });
   const asked = contactIdOfBytes(id);
   const contact = parts.hosted(asked);
   if (contact !== undefined) return pong(contact);
   const passed = parts.passOn(asked, asker);
-  return passed instanceof Promise ? passed.then(pong) : (passed ?? pong(undefined));
+  return passed instanceof Promise ? passed.then(pong) : (passed ?? pong());
 }

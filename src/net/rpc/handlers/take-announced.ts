@@ -24,8 +24,6 @@ export interface TakeParts {
 /** The previous contacts that differ from the announced ones, or the refusal of the request. */
 export type Taken = readonly EncodedContact[] | Refusal;
 
-const BATCH_SIZE = limits.contactsInPart;
-
 /** Pauses the session while it waits (backpressure), so further announces stay in the socket's buffer. */
 export function takeAnnounced(request: FindNode, session: Session, parts: TakeParts): Taken | Promise<Taken> {
   const intake = new BatchedIntake(request, session, parts);
@@ -88,7 +86,7 @@ class BatchedIntake {
 
   #takeBatch(): void {
     const { withdrawn } = this.#request;
-    const end = this.#at + BATCH_SIZE;
+    const end = this.#at + limits.contactsInPart;
     for (; this.#at < end && !this.isDone; this.#at++) {
       const i = this.#at - withdrawn.length;
       this.#refusal = i < 0 ? this.#takeWithdrawn(this.#at) : this.#takeAnnounced(i);
