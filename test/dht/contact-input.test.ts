@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { copyOfPlain } from '../../src/dht/contact-input.js';
 
 describe('copyOfPlain', () => {
-  it('is what the object was, at every depth', () => {
+  it('equals the object at every depth', () => {
     const contact = { id: 'YQ==', data: { list: [1, { two: 2 }], text: 'a', none: null } };
     const before = structuredClone(contact);
     const copy = copyOfPlain(contact);
@@ -11,7 +11,7 @@ describe('copyOfPlain', () => {
     expect(copy).to.deep.equal(before);
   });
 
-  it('has what a contact may not have, so that it is refused', () => {
+  it('keeps invalid values, so that the contact is still refused', () => {
     const contact = JSON.parse('{"data":{"__proto__":{"a":1}}}');
     expect(Object.keys((copyOfPlain(contact) as { data: object }).data)).to.deep.equal(['__proto__']);
   });

@@ -5,7 +5,7 @@ import { contactOf } from '../support/contacts.js';
 const added: DisgoverEvents['nodeAdded'] = { contact: contactOf('a') };
 
 describe('Events', () => {
-  it('tell every listener of the event, and no other', () => {
+  it('call every listener of the event, and no other', () => {
     const events = new Events();
     const told: unknown[] = [];
     events.on('nodeAdded', (event) => told.push(event));
@@ -38,7 +38,7 @@ describe('Events', () => {
   });
 
   context('when a listener throws', () => {
-    it('tell the others all the same, and tell of it', () => {
+    it('still call the other listeners, and report the error', () => {
       const events = new Events();
       const cause = new Error('broken');
       const told: unknown[] = [];
@@ -51,7 +51,7 @@ describe('Events', () => {
       expect(told).to.deep.equal([{ event: 'nodeAdded', cause }, 'other']);
     });
 
-    it('tell of it, too, when the listener is async', async () => {
+    it('report the error of an async listener', async () => {
       const events = new Events();
       const cause = new Error('the database is away');
       const told = new Promise((resolve) => events.on('observerError', resolve));
@@ -62,7 +62,7 @@ describe('Events', () => {
       expect(await told).to.deep.equal({ event: 'nodeAdded', cause });
     });
 
-    it('do not ask one again that fails later to tell of it', async () => {
+    it('do not call an observerError listener again after it rejects', async () => {
       const events = new Events();
       let calls = 0;
       events.on('observerError', async () => {
@@ -77,7 +77,7 @@ describe('Events', () => {
       expect(calls).to.equal(1);
     });
 
-    it('do not ask one again that fails to tell of it', () => {
+    it('do not call an observerError listener again after it throws', () => {
       const events = new Events();
       let calls = 0;
       events.on('observerError', () => {

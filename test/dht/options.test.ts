@@ -71,7 +71,7 @@ describe('resolveOptions', () => {
     expect(resolve({ k: 2, concurrency: 1 }).alpha).to.equal(1);
   });
 
-  it('leaves what is given as undefined to the default', () => {
+  it('uses the default for an option that is undefined', () => {
     const options = Object.fromEntries(
       [
         'seeds',
@@ -214,7 +214,7 @@ describe('resolveOptions', () => {
     await new Promise((resolved) => setImmediate(resolved));
   });
 
-  it('refuses what async arbiterDefaults return', () => {
+  it('refuses an async arbiterDefaults', () => {
     const { arbiterDefaults } = resolve({ arbiterDefaults: () => Promise.reject(new Error('later')) });
     expectThrowsCode(() => arbiterDefaults(contactOf('a'), context5), 'ERR_BAD_OPTION');
   });

@@ -16,7 +16,7 @@ function nodeWith(arbiterDefaults: unknown, data?: unknown): OwnNode {
 }
 
 describe('OwnNode', () => {
-  it('gives arbiterDefaults copies: neither what is known nor the option data changes with them', () => {
+  it('gives arbiterDefaults copies of the known contact and of the option data', () => {
     type Changed = { data?: { seen?: number } };
     const data = { seen: 0 };
     const known = encodedOf('thing', { data: { seen: 1 } });

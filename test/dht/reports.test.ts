@@ -109,7 +109,7 @@ describe('Reports', () => {
       expect(reports.warnings.all.at(-1)?.code).to.equal('ERR_ARBITER_MISMATCH');
     });
 
-    it('tell of every fault that loses contacts or stays unseen', () => {
+    it('warn of every error that loses contacts or would go unnoticed', () => {
       const { reports } = recorded();
       reports.happened('equivocation', { incumbent: candidate, candidate });
       reports.otherArbiter(encodedOf('peer'), 'vector-clock', 'g-set {"path":"a"}');

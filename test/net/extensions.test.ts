@@ -94,7 +94,7 @@ describe('an extension', () => {
       expect(nodes.runtime.now() - askedAt).to.be.within(300, 400);
     }));
 
-  it('greets in HELLO, and is told of sessions', () =>
+  it('greets in HELLO, and is notified of sessions', () =>
     run(async (nodes) => {
       const a = await nodes.start('a');
       const ofA = new Chatter('a', a, { outgoing: () => undefined });
@@ -108,7 +108,7 @@ describe('an extension', () => {
       expect(ofB.sessions[0]).to.equal('opened: hello of a');
     }));
 
-  it('sends what it asks only to a node that has proved itself', () =>
+  it('sends its requests only to a proved peer', () =>
     run(async (nodes) => {
       const a = await nodes.start('a');
       const b = await nodes.start('b');
@@ -155,7 +155,7 @@ describe('an extension', () => {
       expect([ofA.heard, ofB.heard]).to.deep.equal([[], []]);
     }));
 
-  it('has a last word', () =>
+  it('runs its closing hook before the node closes', () =>
     run(async (nodes) => {
       const [a, b] = await both(nodes);
       const ofA = new Chatter('a', a);
@@ -234,7 +234,7 @@ describe('a node without extensions', () => {
 });
 
 describe('the registrations of a node', () => {
-  it('are told as numbered changes', () =>
+  it('are reported as numbered changes', () =>
     run(async (nodes) => {
       const a = await nodes.start('a');
       const { registrations } = new Chatter('a', a).host;

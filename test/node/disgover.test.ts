@@ -315,7 +315,7 @@ describe('Disgover', () => {
         expect(Object.is(vectorClock, 0)).to.equal(true);
       }));
 
-    it('does not change what it was given, nor can its result be changed', () =>
+    it('does not change its argument, and returns a frozen contact', () =>
       withNodes(1, async (_nodes, node) => {
         const given = { id, data: { list: [1] } };
         const registered = (await node?.register(given)) as { data: { list: number[] } };
@@ -323,13 +323,13 @@ describe('Disgover', () => {
         expect(() => registered.data.list.push(2)).to.throw(TypeError);
       }));
 
-    it('resolves to the contact that stands, where the arbiter prefers another', () =>
+    it('resolves to the current contact if the arbiter prefers another', () =>
       withNodes(3, async (_nodes, a, b) => {
         await a?.register({ id, data: 'new', vectorClock: 5 });
         expect(await b?.register({ id, data: 'old', vectorClock: 1 })).to.include({ data: 'new' });
       }));
 
-    it('resolves at once where there is nobody to tell, and tells them as they come', async () => {
+    it('resolves at once if no holder is known, and announces to holders as they join', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         const first = await nodes.start('a');
@@ -341,7 +341,7 @@ describe('Disgover', () => {
       });
     });
 
-    it("rejects with the signal's reason, and takes back what was not registered before", () =>
+    it('rejects with the reason of the signal, and undoes a new registration', () =>
       withNodes(3, async (nodes, a, b) => {
         const controller = new AbortController();
         const registering = reasonOf(a?.register({ id }, { signal: controller.signal }) as Promise<unknown>);
@@ -401,7 +401,7 @@ describe('Disgover', () => {
   });
 
   describe('unregister', () => {
-    it('ends a registration: nobody finds it any more', () =>
+    it('ends a registration, so that no node finds it', () =>
       withNodes(4, async (nodes, first) => {
         const registered = await first?.register({ id, data: 1 });
         expect(await first?.unregister(registered as Contact)).to.equal(true);
@@ -423,7 +423,7 @@ describe('Disgover', () => {
         expect(await b?.find(id)).to.equal(undefined);
       }));
 
-    it('resolves to true for what is not registered, by contact and by id', () =>
+    it('resolves to true for an unregistered entity, by contact and by id', () =>
       withNodes(2, async (_nodes, node) => {
         expect(await node?.unregister({ id })).to.equal(true);
         expect(await node?.unregister(id)).to.equal(true);
@@ -447,7 +447,7 @@ describe('Disgover', () => {
         }
       }));
 
-    it('resolves though nobody can be told', async () => {
+    it('resolves although no holder is reachable', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         await nodes.startMany(2);
@@ -480,7 +480,7 @@ describe('Disgover', () => {
         expect(warningsOf(a)[0]?.message).to.contain('pass { name: "mail" }');
       }));
 
-    it('resolves to undefined for an id that nobody has', () =>
+    it('resolves to undefined for an unknown id', () =>
       withNodes(4, async (_nodes, node) => {
         expect(await node?.find(idOf('nothing'))).to.equal(undefined);
       }));
@@ -569,7 +569,7 @@ describe('Disgover', () => {
         expect(await node?.find(idOf('nothing'), { paths: 3 })).to.equal(undefined);
       }));
 
-    it('rejects where nobody could be reached: not connected is not the same as not found', async () => {
+    it('rejects if no node is reachable, which differs from not found', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         const node = await nodes.start('a', ['nobody']);
@@ -707,7 +707,7 @@ describe('Disgover', () => {
       });
     });
 
-    context('of a place that is dialled for nobody else', () => {
+    context('of an address that is denied to peers', () => {
       /** A node in public, and one in private. */
       async function apart(nodes: SimulatedNodes, options: NodeOptions = {}) {
         const at = (host: string) => guarded(memory({ network: nodes.network, host, port: 6742 }));
@@ -759,7 +759,7 @@ describe('Disgover', () => {
       });
     });
 
-    it('does not make known what is at that address under another id', async () => {
+    it('does not add a node with another id at that address', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         const [a, b] = [await nodes.start('a'), await nodes.start('b')];
@@ -802,7 +802,7 @@ describe('Disgover', () => {
     });
   });
 
-  describe('what the application passes in', () => {
+  describe('the arguments of the application', () => {
     it('is refused by its name in every call, before anything else', () =>
       withNodes(1, async (_nodes, node) => {
         const a = node as Disgover;
@@ -832,7 +832,7 @@ describe('Disgover', () => {
         );
       }));
 
-    it('may throw, and harms nobody: logger and metrics', () => {
+    it('logger and metrics may throw without harm', () => {
       const thrower = () => {
         throw new Error('not today');
       };
@@ -852,7 +852,7 @@ describe('Disgover', () => {
         await expectCode(a?.register({ id: a.id, data: 1 }) as Promise<unknown>, 'ERR_BAD_CONTACT');
       }));
 
-    it('is found with what is known here, though fewer agree than were wanted', () =>
+    it('returns the locally known contact, although fewer holders agree than were wanted', () =>
       withNodes(1, async (_nodes, a) => {
         const registered = await a?.register({ id, data: 1 });
         expect(await a?.find(id, { agree: 2 })).to.deep.equal(registered);
@@ -876,7 +876,7 @@ describe('Disgover', () => {
         expect(await a?.ping({ ...registered, id: idOf('not here') })).to.equal(undefined);
       }));
 
-    it('tells that the node has answered: it is as fresh as that', () =>
+    it('counts as an answer of the node in the routing table', () =>
       withNodes(2, async (nodes, a, b) => {
         await nodes.runtime.sleep(30_000);
         const other = b as Disgover;
@@ -894,7 +894,7 @@ describe('Disgover', () => {
         await expectCode(a?.ping('nowhere') as Promise<unknown>, 'ERR_BAD_SEED');
       }));
 
-    it('rejects when nobody is there, or when nobody here can dial it', () =>
+    it('rejects if no node answers, or if no transport can dial the address', () =>
       withNodes(2, async (nodes, a, b) => {
         await expectCode(a?.ping(contactOf('x')) as Promise<unknown>, 'ERR_NO_TRANSPORT_FOR');
         const elsewhere = contactOf('x', { transport: { type: 'quic', host: 'h', port: 1 } });
@@ -919,7 +919,7 @@ describe('Disgover', () => {
   });
 
   describe('lookup and trace', () => {
-    it('show the steps to what is found, the last of which has it', () =>
+    it('show the steps of a lookup, the last of which has the contact', () =>
       withNodes(30, async (nodes, node) => {
         const registered = await nodes.all.at(-1)?.register({ id });
         const steps: LookupStep[] = [];
@@ -963,7 +963,7 @@ describe('Disgover', () => {
         expect(sizeOf(b as Disgover, 'lookups')).to.equal(0);
       }));
 
-    it('refuse what is no id, and what is no option', () =>
+    it('refuse an invalid id and an unknown option', () =>
       withNodes(1, async (_nodes, node) => {
         await expectCode(node?.trace('no id') as Promise<unknown>, 'ERR_BAD_ID');
         await expectCode((node as Disgover).lookup(5 as never).next(), 'ERR_BAD_ID');
@@ -984,7 +984,7 @@ describe('Disgover', () => {
           expectThrowsCode(() => on('refused', listener), 'ERR_BAD_OPTION');
       }));
 
-    it('tells of nodes that come and go, until it is told not to', () =>
+    it('reports added and removed nodes until the listener is removed', () =>
       withNodes(2, async (nodes, first) => {
         const told: string[] = [];
         const stop = first?.on('nodeAdded', ({ contact }) => told.push(`+${contact.id}`));
@@ -995,7 +995,7 @@ describe('Disgover', () => {
         expect(told).to.deep.equal([`+${idOf('c')}`]);
       }));
 
-    it('tells of a conflict with both contacts', () =>
+    it('reports a conflict with both contacts', () =>
       withNodes(3, async (nodes, a, b) => {
         const conflicts: Conflict[] = [];
         for (const node of nodes.all) node.on('conflict', (conflict) => conflicts.push(conflict));
@@ -1005,7 +1005,7 @@ describe('Disgover', () => {
         for (const { standing } of conflicts) expect(standing).to.include({ data: 'new' });
       }));
 
-    it('tells of an arbiter at fault, whose incumbent stays', () =>
+    it('reports a faulty arbiter and keeps the incumbent', () =>
       withNodes(
         3,
         async (nodes, a, b) => {
@@ -1018,7 +1018,7 @@ describe('Disgover', () => {
         { arbiter: () => undefined as never },
       ));
 
-    it('tells of a peer that is refused', async () => {
+    it('reports a refused peer', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         const first = await nodes.start('a', [], { group: 'one' });
@@ -1110,7 +1110,7 @@ describe('Disgover', () => {
         expect(node?.snapshot().collections.find(({ name }) => name === 'sessions')?.size).to.equal(0);
       }));
 
-    it('tells nobody of nodes that leave', () =>
+    it('reports no removed nodes', () =>
       withNodes(3, async (nodes, node) => {
         const told: unknown[] = [];
         node?.on('nodeRemoved', (event) => told.push(event));

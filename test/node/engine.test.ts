@@ -8,7 +8,7 @@ import { memory } from '../../transports/memory/index.js';
 import { expectCode } from '../support/expect-code.js';
 
 describe('Engine', () => {
-  it('counts a request that failed with its code, as it counts what was refused', async () => {
+  it('counts failed requests and refusals by their codes', async () => {
     const runtime = new VirtualRuntime({ seed: 1 });
     const network = new SimulatedNetwork(runtime);
     const counted: unknown[] = [];

@@ -111,7 +111,7 @@ describe('an extension that admits peers', () => {
     });
   });
 
-  it('admits nobody where it fails', () =>
+  it('admits no peer if it throws', () =>
     atTheDoor(async (inside, outside, door) => {
       door.admit = () => {
         throw new Error('no list');

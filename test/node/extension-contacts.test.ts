@@ -36,7 +36,7 @@ const visitor = (nodes: SimulatedNodes) => nodes.start('visitor', ['a'], { liste
 const publish = (versions: Versions, contact: PackedContact) =>
   new Promise<void>((resolve) => versions.publish(contact, resolve));
 
-describe('what an extension knows of an id', () => {
+describe('the contact that an extension knows for an id', () => {
   for (const method of ['latest', 'find'] as const)
     it(`is followed by a registration when it comes from ${method}`, () =>
       world(async ([a]) => {

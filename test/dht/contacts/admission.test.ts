@@ -27,7 +27,7 @@ function ask(admit: unknown) {
 }
 
 describe('Admission', () => {
-  it('asks with the contact, what is known of it, the time, and the sender', () => {
+  it('passes the contact, the known contact, the time and the sender', () => {
     const seen: [unknown, AdmissionContext][] = [];
     ask((contact: unknown, context: AdmissionContext) => {
       seen.push([contact, context]);
@@ -36,7 +36,7 @@ describe('Admission', () => {
     expect(seen).to.deep.equal([[candidate.contact, { ...circumstances, known: known.contact, now: 7 }]]);
   });
 
-  it('passes on what it says', () => {
+  it('returns the verdict', () => {
     expect(ask(() => ({ isVouched: false })).verdict).to.deep.equal({
       isVouched: false,
       isEquivocal: false,
@@ -52,7 +52,7 @@ describe('Admission', () => {
     expect(faults).to.deep.equal([]);
   });
 
-  it('keeps out what it throws at, and tells', () => {
+  it('refuses and reports a contact for which it throws', () => {
     const cause = new Error('odd');
     const { verdict, faults } = ask(() => {
       throw cause;
@@ -81,7 +81,7 @@ describe('Admission', () => {
     });
   }
 
-  it('keeps out what it has a promise to say of that rejects, which ends nothing', async () => {
+  it('refuses a contact for which it returns a rejecting promise, without an unhandled rejection', async () => {
     const { verdict } = ask(async () => {
       throw new Error('later');
     });

@@ -97,7 +97,7 @@ describe('Contacts, with an admission', () => {
     ]);
   });
 
-  it('asks nobody about what is registered here, or about this node itself', () => {
+  it('is not asked about registrations or about this node itself', () => {
     const node = new Node();
     node.verdict = new Refusal('BAD_SIGNATURE', '');
     node.observe(version(1, own), { type: 'registered' });
@@ -108,7 +108,7 @@ describe('Contacts, with an admission', () => {
     expect(node.asked).to.deep.equal([]);
   });
 
-  it('keeps out what is refused, however it comes', () => {
+  it('keeps out a refused contact on every path', () => {
     const refused = new Refusal('BAD_SIGNATURE', 'no');
     for (const how of elsewhere) {
       const node = new Node();
@@ -118,7 +118,7 @@ describe('Contacts, with an admission', () => {
     }
   });
 
-  it('leaves what is known as it is when something is refused', () => {
+  it('leaves the known contact unchanged after a refusal', () => {
     for (const how of elsewhere) {
       const node = new Node();
       node.observe(version(1), { type: 'announced', from: host, isAddressProved: true });
@@ -129,7 +129,7 @@ describe('Contacts, with an admission', () => {
     }
   });
 
-  it('tells it what is registered, held, cached or was withdrawn', () => {
+  it('receives the registered, held, cached or withdrawn contact', () => {
     const ways: [Observation, EncodedContact][] = [
       [{ type: 'registered' }, version(1, own)],
       [{ type: 'announced', from: host, isAddressProved: true }, version(1)],
@@ -145,7 +145,7 @@ describe('Contacts, with an admission', () => {
     }
   });
 
-  it('takes from anybody what its owner vouches for, and nothing else', () => {
+  it('accepts a contact from any node only if its owner vouches for it', () => {
     for (const type of ['announced', 'withdrawn'] as const) {
       const node = new Node();
       expectRefusal(node.observe(version(1), { type, from: other }), 'FOREIGN_TRANSPORT');
@@ -155,7 +155,7 @@ describe('Contacts, with an admission', () => {
     }
   });
 
-  it('neither keeps nor renews what is an echo', () => {
+  it('neither stores nor renews an echo', () => {
     const node = new Node();
     const echo = () => {
       node.verdict = { isVouched: true, isEcho: true };
@@ -170,7 +170,7 @@ describe('Contacts, with an admission', () => {
     expect(node.contacts.exact(id)?.ttlMs).to.equal(1);
   });
 
-  it('tells of two that were said with the same right, with both', () => {
+  it('reports an equivocation with both contacts', () => {
     const node = new Node();
     node.observe(version(1), { type: 'announced', from: host, isAddressProved: true });
     node.verdict = { isVouched: true, isEquivocal: true };
@@ -180,7 +180,7 @@ describe('Contacts, with an admission', () => {
     ]);
   });
 
-  it('tells of a second owner as of a conflict, in which what is known stands', () => {
+  it('reports a second owner as a conflict and keeps the known contact', () => {
     const node = new Node();
     node.observe(version(1), { type: 'announced', from: host, isAddressProved: true });
     node.verdict = new Refusal('ID_KEY_MISMATCH', '');
@@ -189,7 +189,7 @@ describe('Contacts, with an admission', () => {
     expect(node.conflicts).to.deep.equal([{ incumbent, candidate: version(2).contact, standing: incumbent }]);
   });
 
-  it('keeps out what the admission throws at, and goes on', () => {
+  it('refuses a contact for which the admission throws, and continues', () => {
     const node = new Node((candidate: Contact) => {
       if (candidate.vectorClock === 13) throw new Error('thirteen');
       return { isVouched: true };
@@ -200,7 +200,7 @@ describe('Contacts, with an admission', () => {
     expect(node.known?.contact).to.deep.equal(version(1).contact);
   });
 
-  it('remembers of what is unregistered the withdrawal that it is given', () => {
+  it('stores the given withdrawal as the tombstone of an unregistered contact', () => {
     const withdrawal = version(2, own, { withdrawn: true });
     for (const type of ['unregistered', 'released'] as const) {
       const node = new Node();
@@ -211,7 +211,7 @@ describe('Contacts, with an admission', () => {
   });
 
   context('when ours has given way to a version at another host of the same owner', () => {
-    it('stands again once that is withdrawn', () => {
+    it('is current again once that contact is withdrawn', () => {
       const owner = new Identity(new Uint8Array(32).fill(1));
       const arbiter = signed();
       const made = (at: EncodedContact, known?: EncodedContact, isWithdrawal = false) => {

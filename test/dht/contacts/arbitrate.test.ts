@@ -76,7 +76,7 @@ describe('Arbitration', () => {
     });
   });
 
-  describe('with an arbiter that changes what it gets', () => {
+  describe('with an arbiter that changes its arguments', () => {
     type Set = { id: string; data: { set: Record<string, number> } };
     const before = encodedOf('a', { data: { set: { x: 1 } } });
     const arriving = encodedOf('a', { data: { set: { y: 2 } } });
@@ -230,12 +230,12 @@ describe('Arbitration', () => {
       expect(guard(gSet({ path: 'workers' }).arbiter).arbitration.isOfSeveral(pool)).to.equal(true);
     });
 
-    it('takes nothing for a set where one of two contacts stands', () => {
+    it('sees no set if the arbiter picks one of two contacts', () => {
       expect(guard(vectorClock().arbiter).arbitration.isOfSeveral(pool)).to.equal(false);
       expect(guard((stored) => stored).arbitration.isOfSeveral(pool)).to.equal(false);
     });
 
-    it('takes a set with a single member for what one host has registered', () => {
+    it('treats a set with one member as the registration of one host', () => {
       const alone = encodedOf('a', { data: { workers: ['a'] } });
       expect(guard(gSet({ path: 'workers' }).arbiter).arbitration.isOfSeveral(alone)).to.equal(false);
     });

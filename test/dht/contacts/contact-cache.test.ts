@@ -13,7 +13,7 @@ function setUp() {
 const contact = encodedOf('a');
 
 describe('ContactCache', () => {
-  it('gives what was found for as long as its holder keeps it', () => {
+  it('returns a found contact for as long as its holder keeps it', () => {
     const { cache, clock } = setUp();
     cache.set(contact, 5_000);
     clock.now += 4_999;
@@ -31,14 +31,14 @@ describe('ContactCache', () => {
     expect(cache.get(contact.id)).to.equal(undefined);
   });
 
-  it('does not keep what has no time left', () => {
+  it('does not keep an expired contact', () => {
     const { cache } = setUp();
     cache.set(contact, 0);
     cache.set(contact, -5);
     expect([cache.size, cache.ttlMs(contact.id)]).to.deep.equal([0, 0]);
   });
 
-  it('forgets what is deleted', () => {
+  it('forgets a deleted contact', () => {
     const { cache } = setUp();
     cache.set(contact, 5_000);
     cache.missed(idOf('b'));
@@ -74,7 +74,7 @@ describe('ContactCache', () => {
   });
 
   context('when it is full', () => {
-    it('gives up what was asked for longest ago', () => {
+    it('evicts the least recently used contact', () => {
       const { cache } = setUp();
       for (let i = 0; i < limits.cacheEntries; i++) cache.set(encodedOf(`n${i}`), 1_000);
       cache.get(idOf('n0'));

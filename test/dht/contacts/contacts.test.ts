@@ -97,7 +97,7 @@ describe('Contacts', () => {
     });
   });
 
-  context('when a host announces what it hosts', () => {
+  context('when a host announces its entity', () => {
     it('holds it for an hour', () => {
       const node = new Node();
       expect(node.announce(version(1))).to.deep.equal({ current: version(1) });
@@ -111,7 +111,7 @@ describe('Contacts', () => {
       expect(node.reaches).to.deep.equal([reach]);
     });
 
-    it('refuses what is hosted elsewhere', () => {
+    it('refuses a contact that is hosted elsewhere', () => {
       const node = new Node();
       const foreign = version(1, encodedNodeOf('elsewhere'));
       expectRefusal(observe(node.contacts, foreign, { type: 'announced', from: host }), 'FOREIGN_TRANSPORT');
@@ -126,7 +126,7 @@ describe('Contacts', () => {
       expect(node.known).to.equal(undefined);
     });
 
-    it('takes what has no address at all, from anybody', () => {
+    it('accepts a contact without an address from any node', () => {
       const node = new Node();
       node.announce(encodedOf('thing'), encodedOf('dial-only'));
       expect(node.known?.contact).to.deep.equal({ id });
@@ -185,12 +185,12 @@ describe('Contacts', () => {
       expect(node.known).to.deep.equal(contact);
     });
 
-    it('refuses what does not parse', () => {
+    it('refuses a contact that does not parse', () => {
       const broken = EncodedContact.ofBytes(Uint8Array.of(1, 0x61, 0x7b));
       expectRefusal(observe(new Node().contacts, broken, { type: 'announced', from: host }), 'BAD_JSON');
     });
 
-    it('does not hold what is too far from its own key', () => {
+    it('does not hold a contact that is too far from its own key', () => {
       const node = new Node();
       node.isTooFar = true;
       expect(node.announce(version(1))).to.deep.equal({});
@@ -215,7 +215,7 @@ describe('Contacts', () => {
       expect(node.contacts.held.size).to.equal(0);
     });
 
-    it('holds it instead of what a find had brought', () => {
+    it('holds it in place of the cached contact', () => {
       const node = new Node();
       node.observe(version(1), { type: 'found', ttlMs: 60_000 });
       node.announce(version(2));
@@ -224,7 +224,7 @@ describe('Contacts', () => {
   });
 
   context('when two announced contacts meet', () => {
-    it('lets the newer one stand, and says what stood before', () => {
+    it('keeps the newer contact and returns the previous one', () => {
       const node = new Node();
       node.announce(version(1));
       const observed = node.announce(version(2, encodedNodeOf('new')), encodedNodeOf('new'));
@@ -246,7 +246,7 @@ describe('Contacts', () => {
       });
     });
 
-    it('stores what the arbiter made of both, and not the candidate (merge-lost)', () => {
+    it('stores the merge of both, and not the candidate (merge-lost)', () => {
       const node = new Node(gSet({ path: 'workers' }).arbiter);
       const [a, b] = [encodedNodeOf('a'), encodedNodeOf('b')];
       node.announce(part(a, 'w1'), a);
@@ -254,7 +254,7 @@ describe('Contacts', () => {
       expect(node.workers).to.deep.equal(['w1', 'w2']);
     });
 
-    it('keeps what it has when the arbiter is at fault, and tells of it (arbiter-throws)', () => {
+    it('keeps the incumbent and reports it when the arbiter fails (arbiter-throws)', () => {
       const node = new Node((incumbent, candidate) => {
         if (incumbent !== undefined) throw new Error('broken');
         return candidate;
@@ -305,7 +305,7 @@ describe('Contacts', () => {
       expect(node.register(version(1, own)).current?.contact).to.include({ vectorClock: 2 });
     });
 
-    it('gives way to a newer one that is announced, and tells of it', () => {
+    it('yields to a newer announced contact, and reports it', () => {
       const node = new Node();
       node.register(version(1, own));
       node.announce(version(2));
@@ -314,7 +314,7 @@ describe('Contacts', () => {
       expect(node.contacts.held.size).to.equal(0);
     });
 
-    it('stands again when nobody has spoken of the newer one for an hour', () => {
+    it('is current again when the newer contact has not been announced for an hour', () => {
       const node = new Node();
       node.register(version(1, own));
       node.announce(version(2));
@@ -322,7 +322,7 @@ describe('Contacts', () => {
       expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
     });
 
-    it('does not stand again as long as the newer one is announced', () => {
+    it('stays displaced as long as the newer contact is announced', () => {
       const node = new Node();
       node.register(version(1, own));
       for (let i = 0; i < 9; i++) {
@@ -367,7 +367,7 @@ describe('Contacts', () => {
       expect(node.displaced).to.have.length(1);
     });
 
-    it('stands against what a holder had before, where the arbiter always takes the later contact', () => {
+    it('wins against the previous contact of a holder if the arbiter always takes the later one', () => {
       const [registered, other] = [version(1, own), version(1)];
       for (const [isFormer, standing] of [
         [true, registered],
@@ -436,7 +436,7 @@ describe('Contacts', () => {
       expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
     });
 
-    it('follows what was known before, held or found', () => {
+    it('follows the version that was held or found before', () => {
       const node = new Node();
       node.announce(version(5));
       expect(node.register(version(1, own)).current?.equals(version(5))).to.equal(true);
@@ -475,7 +475,7 @@ describe('Contacts', () => {
       expect(node.claimsRefused).to.deep.equal([]);
     });
 
-    it('has its own part alone when nobody has announced another for an hour', () => {
+    it('has only its own part when no other has been announced for an hour', () => {
       const node = setUp();
       node.now = START + HOUR;
       expect(node.workers).to.deep.equal(['mine']);
@@ -498,7 +498,7 @@ describe('Contacts', () => {
       expect(node.contacts.registrations.has(id)).to.equal(true);
     });
 
-    it('takes what is not known for gone', () => {
+    it('treats an unknown contact as gone', () => {
       expect(new Node().observe(version(1, own), { type: 'unregistered' })).to.deep.equal({});
     });
 
@@ -548,7 +548,7 @@ describe('Contacts', () => {
     const announceAfter = (node: Node, afterMark: number | undefined, from = host) =>
       node.observe(version(2), { type: 'announced', from, isAddressProved: true, afterMark });
 
-    it('is brought back when its host repeats the mark that it was told', () => {
+    it('is restored when its host echoes the mark of the tombstone', () => {
       const node = withdrawn();
       announceAfter(node, node.contacts.markFor([version(2)], host.id));
       expect(node.known?.equals(version(2))).to.equal(true);
@@ -590,7 +590,7 @@ describe('Contacts', () => {
       expect(node.known).not.to.equal(undefined);
     });
 
-    it('leaves a newer one that stands', () => {
+    it('keeps a newer contact', () => {
       const node = new Node();
       node.announce(version(3));
       node.observe(version(2), { type: 'withdrawn', from: host, isAddressProved: true });
@@ -650,7 +650,7 @@ describe('Contacts', () => {
       });
     }
 
-    it('does not let it stand against announces of its host, where it was not held', () => {
+    it('does not block announces of its host if the contact was not held', () => {
       const node = new Node();
       node.observe(version(9, stranger), { type: 'withdrawn', from: stranger });
       node.announce(version(1));
@@ -658,7 +658,7 @@ describe('Contacts', () => {
     });
   });
 
-  it('refuses what is announced at an address where its sender has not answered', () => {
+  it('refuses an announce at an address where the sender has not answered', () => {
     const { contacts } = new Node();
     expectRefusal(observe(contacts, version(1), { type: 'announced', from: host }), 'DIAL_FAILED');
     const isTaken = { type: 'announced', from: host, isAddressTaken: true } as const;
@@ -704,14 +704,14 @@ describe('Contacts', () => {
       );
     });
 
-    it('believes the contact of another host, though it looks older than what was withdrawn', () => {
+    it('accepts the contact of another host, although it looks older than the withdrawn one', () => {
       const node = new Node();
       node.observe(version(2, own), { type: 'unregistered' });
       node.observe(version(1), { type: 'found', ttlMs: HOUR });
       expect(node.known?.equals(version(1))).to.equal(true);
     });
 
-    it('changes what is held, and not for how long', () => {
+    it('changes the held contact and not its lifetime', () => {
       const node = new Node();
       node.announce(version(1));
       node.now = START + HOUR / 2;

@@ -49,7 +49,7 @@ const HOUR = limits.registrationMs;
 const contact = encodedOf('a', { data: 1 });
 
 describe('HeldContacts', () => {
-  it('keeps what was announced for an hour', () => {
+  it('keeps an announced contact for an hour', () => {
     const holder = new Holder();
     holder.announce(contact);
     holder.now = HOUR - 1;
@@ -58,7 +58,7 @@ describe('HeldContacts', () => {
     expect(holder.held.get(contact.id)).to.equal(undefined);
   });
 
-  it('frees the memory of what has expired', () => {
+  it('frees the memory of expired contacts', () => {
     const holder = new Holder();
     holder.announce(contact);
     holder.held.bury(encodedOf('b'));
@@ -67,7 +67,7 @@ describe('HeldContacts', () => {
     expect([holder.held.size, holder.held.bytes, holder.held.tombstones.size]).to.deep.equal([0, 0, 0]);
   });
 
-  it('keeps what is merged as long as the part that lives longest', () => {
+  it('keeps a merge as long as its longest-lived source', () => {
     for (const [first, second, seconds] of [
       [30, 60, 60],
       [30, undefined, 3_600],
@@ -105,7 +105,7 @@ describe('HeldContacts', () => {
     expect(holder.held.get(contact.id)).to.equal(undefined);
   });
 
-  it('changes what it holds and leaves its time as it is', () => {
+  it('replaces a held contact and keeps its expiry time', () => {
     const holder = new Holder();
     holder.announce(contact);
     holder.now = HOUR / 2;
@@ -116,7 +116,7 @@ describe('HeldContacts', () => {
     expect(holder.held.size).to.equal(1);
   });
 
-  context('when it holds what several hosts share', () => {
+  context('when it holds a set', () => {
     it('is kept alive by each of them', () => {
       const holder = new Holder();
       for (const name of ['a', 'b', 'c']) holder.merge(partOf(name, name));
@@ -218,7 +218,7 @@ describe('HeldContacts', () => {
       expect(holder.held.size).to.be.within(0.94 * most, most);
     });
 
-    it('takes only what is nearer than that, and renews what it has', () => {
+    it('accepts only nearer contacts, and renews the held ones', () => {
       const holder = new Holder();
       const { length } = EncodedContact.from(contactOfLength(limits.contactBytes)).bytes;
       const most = Math.floor(limits.heldBytes / (length + limits.heldEntryOverheadBytes));
@@ -239,7 +239,7 @@ describe('HeldContacts', () => {
       expect(holder.held.get(last.id)?.ttlMs).to.equal(HOUR);
     });
 
-    it('gives up what has expired before anything else', () => {
+    it('evicts expired contacts first', () => {
       const holder = new Holder();
       const longest = (i: number) => EncodedContact.from(contactOfLength(limits.contactBytes, `n${i}`));
       const most = Math.floor(limits.heldBytes / (longest(0).bytes.length + limits.heldEntryOverheadBytes));

@@ -13,7 +13,7 @@ function setUp() {
 }
 
 describe('LocalRegistrations', () => {
-  it('gives what was registered', () => {
+  it('returns the registered contact', () => {
     const { registrations } = setUp();
     registrations.set(own, own, limits.registrationMs);
     expect(registrations.current(own.id)).to.equal(own);
@@ -46,7 +46,7 @@ describe('LocalRegistrations', () => {
     expect(registrations.current(own.id)).to.equal(theirs);
   });
 
-  it('has nothing to renew where its own stands', () => {
+  it('renews nothing while its own contact is current', () => {
     const { registrations, clock } = setUp();
     registrations.set(own, own, 0);
     registrations.renew(own.id, 1_000);
@@ -55,20 +55,20 @@ describe('LocalRegistrations', () => {
     expect([registrations.current(own.id), registrations.size]).to.deep.equal([own, 1]);
   });
 
-  it('does not forget what was registered, however long it is', () => {
+  it('never expires a registration', () => {
     const { registrations, clock } = setUp();
     registrations.set(own, own, limits.registrationMs);
     clock.now = 100 * limits.registrationMs;
     expect(registrations.current(own.id)).to.equal(own);
   });
 
-  it('learns nothing of what is not registered', () => {
+  it('ignores contacts of ids that are not registered', () => {
     const { registrations } = setUp();
     registrations.learn(own.id, theirs, 5_000);
     expect([registrations.size, registrations.current(own.id)]).to.deep.equal([0, undefined]);
   });
 
-  it('gives up what is deleted', () => {
+  it('forgets a deleted registration', () => {
     const { registrations } = setUp();
     registrations.set(own, own, limits.registrationMs);
     expect([registrations.delete(own.id), registrations.delete(own.id)]).to.deep.equal([true, false]);
@@ -106,7 +106,7 @@ describe('LocalRegistrations', () => {
       ]);
     });
 
-    it('lists what came after a number, a part at a time', () => {
+    it('lists the changes after a number, in pages', () => {
       const registrations = register(a, b, c);
       registrations.delete(a.id);
       expect(changes(registrations, START_MS * 1_000 + 2, 1)).to.deep.equal([[3, c]]);
@@ -114,7 +114,7 @@ describe('LocalRegistrations', () => {
       expect(changes(registrations, START_MS * 1_000 + 4)).to.deep.equal([]);
     });
 
-    it('gives no new number to what is registered again as it was, or learns of others', () => {
+    it('gives no new number to an unchanged registration or to the contact of another node', () => {
       const registrations = register(a, b, encodedOf('a'));
       registrations.learn(a.id, theirs, 5_000);
       expect(changes(registrations)?.map(([number]) => number)).to.deep.equal([1, 2]);
@@ -127,7 +127,7 @@ describe('LocalRegistrations', () => {
       expect(changes(registrations)).to.deep.equal([[3, a]]);
     });
 
-    it('says when it does not know any more what has ended since', () => {
+    it('returns undefined when it has forgotten ended registrations after the number', () => {
       const many = Array.from({ length: limits.endedRemembered + 1 }, (_, i) => encodedOf(`entity-${i}`));
       const registrations = register(...many, a);
       for (const { id } of many) registrations.delete(id);

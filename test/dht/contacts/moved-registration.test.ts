@@ -26,7 +26,7 @@ describe('Disgover.unregister, after the entity has moved to another node', () =
     node.snapshot().collections.find(({ name }) => name === 'registrations')?.size;
   const foundEverywhere = () => Promise.all(nodes.map((node) => node.find(id, { fresh: true })));
 
-  it('refuses the contact that was registered, since a newer one stands', async () => {
+  it('refuses the registered contact, because a newer one is current', async () => {
     const [old] = nodes;
     expect(await old.unregister(registered)).to.equal(false);
     expect(registrationsOf(old)).to.equal(1);

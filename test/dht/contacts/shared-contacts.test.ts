@@ -176,7 +176,7 @@ describe('SharedContacts', () => {
     const found = (node: Node, workers: readonly string[], earlier?: EncodedContact) =>
       observe(node.contacts, part(ada, ...workers), { type: 'found', ttlMs: HOUR, earlier });
 
-    it('forgets what former lookups have brought, and merges the answers of one', () => {
+    it('replaces the results of earlier lookups, and merges the replies of one lookup', () => {
       const node = new Node();
       found(node, ['a', 'dead']);
       const { current: standing } = found(node, ['a']) as { current: EncodedContact };
@@ -194,7 +194,7 @@ describe('SharedContacts', () => {
     });
   });
 
-  it('answers with the union of what each host has said last, whatever they do', () => {
+  it('answers with the union of the last part of each host, in any order of events', () => {
     const hosts = [ada, grace, linus];
     const host = fc.nat(hosts.length - 1);
     const workers = fc.subarray(['a', 'b', 'c', 'd']);

@@ -32,7 +32,7 @@ describe('RpcClient', () => {
     expect([world.network.counts.dials, failed]).to.deep.equal([1, []]);
   });
 
-  it('asks for nodes, and tells what is announced and withdrawn', async () => {
+  it('asks for nodes, and carries the announced and withdrawn contacts', async () => {
     const seen: string[] = [];
     const thing = encodedOf('thing');
     const { world, far, client } = await setUp({
@@ -48,7 +48,7 @@ describe('RpcClient', () => {
     expect(seen).to.deep.equal([`withdrawn ${idOf('gone')}`, `announced ${thing.id}`]);
   });
 
-  it('says that the exact contact will do, and nobody else is named', async () => {
+  it('says that the exact contact suffices, and gets no other nodes', async () => {
     const thing = encodedOf('thing');
     const { world, far, client } = await setUp({
       exact: () => ({ contact: thing, ttlMs: 60_000 }),
@@ -80,7 +80,7 @@ describe('RpcClient', () => {
     const pingOnce = ({ client, far }: Awaited<ReturnType<typeof setUp>>) =>
       client.ping(far.contact, idBytesOf(far.contact.id), { once: true });
 
-    it('ends the session that it opened with the answer, and nobody takes that for a fault', async () => {
+    it('closes the session that it opened after the reply, which is not reported as an error', async () => {
       const scene = await setUp();
       const { world, near, far, failed } = scene;
       const { contact } = await world.run(pingOnce(scene));
@@ -128,7 +128,7 @@ describe('RpcClient', () => {
     });
   });
 
-  context('when the link has died without a word', () => {
+  context('when the link has died silently', () => {
     /** A client with a session, over which nothing that is sent in the next 100 ms is answered. */
     const silenced = async () => {
       const scene = await setUp();
@@ -218,7 +218,7 @@ describe('RpcClient', () => {
       expect(failed).to.deep.equal([[wrong, 'ERR_ID_MISMATCH']]);
     });
 
-    it('rejects with the code that the target tells', async () => {
+    it('rejects with the code that the target sends', async () => {
       const { world, far, client, failed } = await setUp({
         closest: () => {
           throw new Error('a bug there');
@@ -231,7 +231,7 @@ describe('RpcClient', () => {
     });
   });
 
-  context('when the target refuses what is announced to it', () => {
+  context('when the target refuses an announced contact', () => {
     for (const code of ['BAD_SIGNATURE', 'ID_KEY_MISMATCH', 'STALE_SEQ', 'RATE_LIMITED'] as const) {
       it(`rejects with ${code}, and takes it for an answer`, async () => {
         const { world, far, client, failed } = await setUp({ announced: () => new Refusal(code, 'no') });
@@ -243,7 +243,7 @@ describe('RpcClient', () => {
   });
 
   context('when the signal aborts', () => {
-    it('rejects with its reason, and takes nobody for failed', async () => {
+    it('rejects with its reason, and reports no node as failed', async () => {
       const { world, far, ping, failed } = await setUp();
       for (const waitMs of [5, 30]) {
         const controller = new AbortController();
@@ -258,7 +258,7 @@ describe('RpcClient', () => {
   });
 
   context('when the node closes', () => {
-    it('rejects, and takes nobody for failed', async () => {
+    it('rejects, and reports no node as failed', async () => {
       const { world, near, far, ping, failed } = await setUp();
       await world.run(ping(far.contact));
       const asked = ping(far.contact);

@@ -76,7 +76,7 @@ describe('answerFindNode', () => {
     expect(reply).not.to.have.property('exact');
   });
 
-  it('lets go of what was parsed of an announced contact, which may be held', () => {
+  it('frees the parsed form of an announced contact', () => {
     const announced = EncodedContact.ofBytes(encodedOf('held').bytes);
     let parsed: unknown;
     nodesOf(
@@ -115,7 +115,7 @@ describe('answerFindNode', () => {
     expect(reply.exact).to.deep.equal({ contact: thing, ttlSeconds: 1 });
   });
 
-  it('passes on the asking session, for what it can dial', () => {
+  it('passes on the session of the asker, for its transports', () => {
     const askers: unknown[] = [];
     nodesOf(
       {},
@@ -166,7 +166,7 @@ describe('answerFindNode', () => {
     expect(reply.conflicts.length).to.be.at.most(19);
   });
 
-  it('takes what is withdrawn, then what is announced, and answers with what is known afterwards', () => {
+  it('applies withdrawals, then announces, and answers with the result', () => {
     const order: string[] = [];
     const reply = nodesOf(
       { announced: [encodedOf('a')], withdrawn: [encodedOf('w')] },
@@ -183,7 +183,7 @@ describe('answerFindNode', () => {
     expect(reply.conflicts).to.deep.equal([]);
   });
 
-  it('says what stood before an announce', () => {
+  it('returns the contact that an announce replaced', () => {
     const before = encodedOf('thing', { data: 'old' });
     const reply = nodesOf({ announced: [thing] }, { announced: () => before });
     expect(reply.conflicts).to.deep.equal([before]);
@@ -207,7 +207,7 @@ describe('answerFindNode', () => {
     const exactWillDo = { exactWillDo: true };
     const closest = () => nodes(2);
 
-    it('names nobody else where it has it', () => {
+    it('names no other nodes if it has the contact', () => {
       const reply = nodesOf(exactWillDo, { closest, exact: () => ({ contact: thing, ttlMs: 1_000 }) });
       expect([reply.exact?.contact.id, reply.contacts]).to.deep.equal([thing.id, []]);
     });
@@ -235,7 +235,7 @@ describe('answerFindNode', () => {
   context('when it is to look for the id on behalf of the asker', () => {
     const onBehalf = { onBehalf: true };
 
-    it('answers later, with what it has found, and with nothing where it has found nothing', async () => {
+    it('answers after the lookup, with the contact if it was found', async () => {
       const asked: unknown[] = [];
       const findFor = async (...args: readonly unknown[]) => {
         asked.push(args);
@@ -248,13 +248,13 @@ describe('answerFindNode', () => {
       expect(await answer(onBehalf, { findFor: async () => undefined })).not.to.have.property('exact');
     });
 
-    it('answers at once with what it knows, and never looks for a bare key', () => {
+    it('answers at once with a known contact, and never looks up a bare key', () => {
       const exact = () => ({ contact: thing, ttlMs: 5_000 });
       expect(nodesOf(onBehalf, { exact }).exact?.ttlSeconds).to.equal(5);
       expect(nodesOf({ ...onBehalf, target: { key: thing.key } })).not.to.have.property('exact');
     });
 
-    it('refuses what is too much, at once or later', async () => {
+    it('refuses a lookup over the limit, at once or later', async () => {
       const refusal = new Refusal('RATE_LIMITED', 'x');
       expect(answer(onBehalf, { findFor: () => refusal })).to.equal(refusal);
       expect(await answer(onBehalf, { findFor: async () => refusal })).to.equal(refusal);
@@ -275,7 +275,7 @@ describe('answerFindNode', () => {
     });
   }
 
-  it('tells the holder which node announces', () => {
+  it('passes the announcing node to the holder', () => {
     const hosts: string[] = [];
     nodesOf({ announced: [thing] }, { announced: (_contact, { peer }) => void hosts.push(String(peer?.id)) });
     expect(hosts).to.deep.equal([idOf('asker')]);

@@ -18,7 +18,7 @@ const answer = (name: string, passOn: PingParts['passOn'] = () => undefined) =>
   });
 
 describe('answerPing', () => {
-  it('gives the current contact of what is hosted here, and asks nobody else', () => {
+  it('returns the current contact of a hosted id without forwarding', () => {
     const pong = answer('actor', () => expect.fail('it is here'));
     expect(pong).to.deep.equal({ type: 'pong', requestId: 7, contact: hosted });
   });
@@ -28,11 +28,11 @@ describe('answerPing', () => {
     expect(pong).to.deep.equal({ type: 'pong', requestId: 7, contact: own });
   });
 
-  it('gives nothing for what is not', () => {
+  it('returns no contact for an id that is not hosted', () => {
     expect(answer('other')).to.deep.equal({ type: 'pong', requestId: 7 });
   });
 
-  it('gives later what the host says that announced the id from where nobody can dial it', async () => {
+  it('returns the answer of a relayed host later', async () => {
     const contact = encodedOf('other');
     const asked: unknown[] = [];
     const pong = answer('other', async (...args) => {

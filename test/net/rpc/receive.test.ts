@@ -69,28 +69,28 @@ describe('Receiver', () => {
       });
     }
 
-    it('keeps to itself what its own arbiter does wrong', async () => {
+    it('hides errors of its own arbiter from the peer', async () => {
       const { tell, peer } = await greeted({ announced: () => new Refusal('ARBITER_THREW', 'odd') });
       const [reply] = await tell(findNode(1, { announced: [encodedOf('x')] }));
       expect(reply).to.deep.equal({ type: 'error', requestId: 1, code: 'INTERNAL' });
       expect(peer.codes).to.deep.equal(['ARBITER_THREW']);
     });
 
-    it('tells the code of what the handler refuses', async () => {
+    it('sends the code of a refusal by the handler', async () => {
       const announced = () => new Refusal('FOREIGN_TRANSPORT', 'elsewhere');
       const { tell } = await greeted({ announced });
       const [reply] = await tell(findNode(1, { announced: [encodedOf('x')] }));
       expect(reply).to.deep.equal({ type: 'error', requestId: 1, code: 'FOREIGN_TRANSPORT' });
     });
 
-    it('does not carry out what is beyond the share of its peer', async () => {
+    it('does not handle a request over the rate limit', async () => {
       const refusal = new Refusal('RATE_LIMITED', 'enough');
       const hosted = () => expect.fail('it was carried out');
       const { tell } = await greeted({ throttle: async () => refusal, hosted });
       expect(await tell(ping(7, 'x'))).to.deep.equal([{ type: 'error', requestId: 7, code: 'RATE_LIMITED' }]);
     });
 
-    it('tells nothing but INTERNAL of a fault of our own, and goes on', async () => {
+    it('sends only INTERNAL for a bug of this node, and continues', async () => {
       const faults: unknown[] = [];
       const bug = new TypeError('a bug');
       const closest = () => {
@@ -146,7 +146,7 @@ describe('Receiver', () => {
     });
   });
 
-  context('when a fault of our own comes to light', () => {
+  context('when a bug of this node throws', () => {
     it('ends the session that has found it, and nothing else', async () => {
       const fault = new Error('a bug');
       const onRefused = () => {
@@ -159,7 +159,7 @@ describe('Receiver', () => {
     });
   });
 
-  context('when a reply comes that nobody waits for', () => {
+  context('when an unsolicited reply arrives', () => {
     it('ignores ten of them, and ends the session at the eleventh', async () => {
       const { raw, tell, peer } = await greeted();
       for (let i = 1; i <= limits.unsolicitedReplies; i++) raw.send({ type: 'pong', requestId: i });
@@ -193,7 +193,7 @@ describe('Receiver', () => {
   });
 
   context('when the peer says CLOSE', () => {
-    it('ends the session without a word', async () => {
+    it('ends the session without sending CLOSE', async () => {
       const { tell, peer } = await greeted();
       expect(await tell({ type: 'close', code: 'IDLE' })).to.deep.equal([]);
       expect([peer.pool.size, peer.codes]).to.deep.equal([0, []]);

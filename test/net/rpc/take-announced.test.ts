@@ -52,7 +52,7 @@ describe('takeAnnounced', () => {
     expect(scene.pauses).to.equal(0);
   });
 
-  it('takes many in parts, what is withdrawn first, and reads nothing of the sender meanwhile', async () => {
+  it('stores many contacts in batches, withdrawals first, and pauses the session meanwhile', async () => {
     const scene = new Scene();
     const [announced, withdrawn] = [contacts('a', 2 * part), contacts('w', part + 1)];
     const taken = scene.take(announced, withdrawn) as Promise<Taken>;
@@ -71,7 +71,7 @@ describe('takeAnnounced', () => {
     await scene.runtime.run(many);
   });
 
-  it('stops at what is refused, and says which it is', async () => {
+  it('stops at a refused contact and names it', async () => {
     const scene = new Scene();
     const announced = contacts('a', 3 * part);
     const isLast = ({ id }: EncodedContact) => id === announced[part]?.id;

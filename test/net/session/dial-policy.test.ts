@@ -66,7 +66,7 @@ class Node {
 }
 
 describe('the dial policy', () => {
-  context('of a node at a public address, for what peers name', () => {
+  context('of a node at a public address, for addresses that peers name', () => {
     const never: Record<string, readonly string[]> = {
       'link-local': [
         '169.254.169.254',
@@ -183,7 +183,7 @@ describe('the dial policy', () => {
       expect(new Node({ own: ['node.example'] }).refusal(at('10.0.0.1'))).to.contain('private'));
   });
 
-  context('of what the application wrote down', () => {
+  context('of addresses that the application gave', () => {
     const odd = ['169.254.169.254', '127.0.0.1', '224.0.0.1', '8.8.8.8'];
 
     for (const host of odd) {
@@ -248,7 +248,7 @@ describe('the dial policy', () => {
       expect(node.refusal(at('10.1.0.1'))).to.equal(undefined);
     });
 
-    it('names: resolves them, and judges what they lead to', () => {
+    it('names: resolves them, and checks the resolved addresses', () => {
       const node = new Node({ names: true });
       expect(node.refusal(at('a.example'), undefined, '1.1.1.1')).to.equal(undefined);
       expect(node.refusal(at('a.example'), undefined, '127.0.0.1')).to.contain('loopback');
@@ -334,7 +334,7 @@ describe('the dial policy', () => {
       expect([dialled(0), dialled(limits.ownAddresses)]).to.deep.equal([perPrefix, 2 * perPrefix]);
     });
 
-    it('does not count what it did not dial', () => {
+    it('does not count denied dials', () => {
       const node = new Node({ deny: blocks('1.1.1.9') });
       for (let i = 0; i < 100; i++) expect(node.refusal(at('1.1.1.1', 22))).not.to.equal(undefined);
       for (let i = 0; i < 100; i++) expect(node.refusal(at('1.1.1.9'))).not.to.equal(undefined);
@@ -370,8 +370,8 @@ describe('the dial policy', () => {
   });
 });
 
-describe('what was not dialled', () => {
-  it('is told by its code', () => {
+describe('a dial that was refused locally', () => {
+  it('is recognised by its code', () => {
     const told = (code: FaultCode) => wasNotDialled(new DisgoverError(code, ''));
     expect((['DIAL_DENIED', 'HOSTNAME_NOT_ALLOWED', 'NO_TRANSPORT_FOR'] as const).every(told)).to.equal(true);
     expect((['DIAL_FAILED', 'TIMEOUT', 'BAD_HOST', 'SELF_CONNECT'] as const).some(told)).to.equal(false);

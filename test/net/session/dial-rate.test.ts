@@ -35,7 +35,7 @@ describe('DialRate', () => {
     expect(places.size).to.be.at.most(limits.dialPrefixes);
   });
 
-  it('spreads places by a salt of its own, so that nobody can tell which share a slot', () => {
+  it('salts its hash, so that peers cannot predict which places share a slot', () => {
     const shared = (seed: number) => {
       const runtime = new VirtualRuntime({ seed });
       const places = new DialRate(1, 1, (count) => runtime.randomBytes(count));

@@ -50,7 +50,7 @@ describe('GroupSecrets', () => {
     });
   }
 
-  it('asks nothing of others where it has none: what they prove is their business', () => {
+  it('accepts any peer if it has no secret', () => {
     expect(new GroupSecrets().accepts(proofOf(A), message)).to.equal(true);
     expect(new GroupSecrets([null, B]).accepts(proofOf(A), message)).to.equal(false);
   });
@@ -72,7 +72,7 @@ describe('GroupSecrets', () => {
       expect(secrets.accepts(proofOf(A), message)).to.equal(false);
     });
 
-    it('leaves what was made before to go on with its own', () => {
+    it('lets an earlier prover keep its secret', () => {
       const secrets = new GroupSecrets(A);
       const prove = secrets.prover();
       secrets.replace(B);
@@ -109,7 +109,7 @@ describe('GroupSecrets', () => {
     });
   }
 
-  it('shows its secrets to nobody, also when they are refused', () => {
+  it('never shows its secrets, not even in errors', () => {
     const text = Buffer.from(A).toString('base64');
     const shown = [
       inspect(new GroupSecrets(A), { showHidden: true, depth: 9 }),

@@ -48,7 +48,7 @@ describe('GuardedLink', () => {
     expect([faults, closed]).to.deep.equal([[fault], 1]);
   });
 
-  it('tells of what an async function of the link rejects with', async () => {
+  it('reports a rejection by an async method of the link', async () => {
     const told = new Promise((resolve) => {
       new GuardedLink(
         broken(() => Promise.reject(fault)),

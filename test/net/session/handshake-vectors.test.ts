@@ -131,7 +131,7 @@ describe('vectors of handshakes', () => {
     });
   }
 
-  it('name keys with which nobody can sign', () => {
+  it('name keys that cannot sign', () => {
     // R the neutral point and S zero: what fits each message where the key is of small order.
     const signature = new Uint8Array(64).with(0, 1);
     for (const hex of weakKeys.signing) {
@@ -140,7 +140,7 @@ describe('vectors of handshakes', () => {
     }
   });
 
-  it('name keys with which nobody can agree on a secret', () => {
+  it('name keys that yield no shared secret', () => {
     const own = exchangeKeyOf(new Uint8Array(32).fill(1));
     for (const hex of weakKeys.exchange) expect(agreeOn(own, bytesOfHex(hex)), hex).to.equal(undefined);
     expect(agreeOn(own, new RawKeys().exchangeKey)).to.have.length(32);

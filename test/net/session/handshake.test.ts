@@ -35,7 +35,7 @@ const hows = ({ dialler, dialled }: ReturnType<typeof shake>) => [
 ];
 
 describe('Handshake', () => {
-  it('tells by which arbiter a peer decides, once the peer is let in, and lets in one that does not say', () => {
+  it('reports the arbiter of an admitted peer, and admits a peer that names none', () => {
     const { a, b } = pair();
     const told: unknown[] = [];
     const onArbiter = (peer: EncodedContact, arbiter: string) => told.push([peer.id, arbiter]);
@@ -142,7 +142,7 @@ describe('Handshake', () => {
       expect(hows({ dialler, dialled })).to.deep.equal(['signed', undefined]);
     });
 
-    it('remembers no exchange key that nobody has signed: it would keep others out', () => {
+    it('caches no unsigned exchange key, which could lock out the owner of the id', () => {
       const { a, b } = pair({ identity: undefined }, {});
       const { dialled } = shake(a, b, { helloOfDialler: hello({ exchangeKey: A }) });
       expect(dialled.isSatisfied).to.equal(true);
@@ -235,7 +235,7 @@ describe('Handshake', () => {
     });
   });
 
-  context('when somebody between them leaves parts out', () => {
+  context('when a man in the middle removes parts', () => {
     for (const part of ['key', 'exchangeKey', 'remembered', 'provesSecret'] as const) {
       it(`does not go on without ${part}`, () => {
         const { a, b } = pair({ secret: [A, null] });
@@ -353,7 +353,7 @@ describe('Handshake', () => {
       });
     }
 
-    it('proves what its HELLO has announced, though the secret was replaced meanwhile', () => {
+    it('proves the secret that its HELLO announced, although it was replaced meanwhile', () => {
       for (const ring of [[], [null], B, [B, A]]) {
         const { a, b } = pair({ secret: A }, { secret: [A, B] });
         const { dialled } = shake(a, b, { between: () => a.context.secrets.replace(ring) });
@@ -398,7 +398,7 @@ describe('Handshake', () => {
       expect(dialler.handshake.nonce).to.have.length(16);
     });
 
-    it('is what makes it remember: a peer that was not let in leaves nothing', () => {
+    it('caches the key only for an admitted peer', () => {
       const { a, b } = pair();
       const handshake = new Handshake(b.context, false, undefined);
       const dialler = new Handshake(a.context, true, undefined);

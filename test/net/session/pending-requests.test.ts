@@ -134,7 +134,7 @@ describe('PendingRequests', () => {
       expect([requests.roundTrip.ms, requests.roundTripOfAll.ms]).to.deep.equal([80, 80]);
     });
 
-    it('rejects with the code that the peer tells', async () => {
+    it('rejects with the code that the peer sends', async () => {
       const requests = new Requests();
       const asked = requests.ping();
       expect(requests.pending.settle({ type: 'error', requestId: 1, code: 'FOREIGN_TRANSPORT' })).to.equal(
@@ -144,7 +144,7 @@ describe('PendingRequests', () => {
       expect(requests.roundTrip.ms).to.equal(undefined);
     });
 
-    it('takes a code that nobody knows for a request that the peer does not support', async () => {
+    it('treats an unknown code as an unsupported request', async () => {
       const requests = new Requests();
       const asked = requests.ping();
       requests.pending.settle({ type: 'error', requestId: 1, code: 'toString' });

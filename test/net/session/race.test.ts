@@ -99,7 +99,7 @@ describe('race', () => {
     expect(course.begun).to.deep.equal({ a: 0, b: 32, c: 32 + HEAD_START_MS });
   });
 
-  it('tells why each has failed, in the order of the ways', async () => {
+  it('rejects with the error of each attempt, in order', async () => {
     const course = new Course();
     const slow = { name: 'a', afterMs: HEAD_START_MS + 50, fails: true };
     const reason = await course.runtime.run(
@@ -136,7 +136,7 @@ describe('race', () => {
     expect([await reasonOf(course.run({ name: 'a' })), course.begun]).to.deep.equal(['gone', {}]);
   });
 
-  it('lets go of what comes too late', async () => {
+  it('discards a result that arrives too late', async () => {
     const course = new Course();
     course.isDeaf = true;
     const slow = { name: 'a', afterMs: HEAD_START_MS + 20 };

@@ -82,7 +82,7 @@ describe('RateLimiter', () => {
     expect(scene.within(session, find, 10)).to.equal(10);
   });
 
-  it('refuse what is beyond them after a while, in which nothing is read of the peer', async () => {
+  it('refuse a request over the limit after a delay, during which the session is paused', async () => {
     const scene = new Scene();
     const session = scene.session('stranger', 'a');
     scene.within(session, find, requests.atOnce);
@@ -98,7 +98,7 @@ describe('RateLimiter', () => {
     expect(refusal).to.be.instanceOf(Refusal).with.property('code', 'RATE_LIMITED');
   });
 
-  it('bound the connections and the claims of strangers, and of nobody else', () => {
+  it('limit the connections and claims of strangers only', () => {
     const scene = new Scene();
     const { rateLimiter } = scene;
     const count = (may: () => boolean) => Array.from({ length: 500 }, may).filter((is) => is).length;

@@ -53,7 +53,7 @@ describe('RoundTrip', () => {
     expect(learnt(60_000).deadlineMs).to.equal(limits.requestCeilingMs);
   });
 
-  it('calls nobody late before 20 ms, and everybody after 2 s', () => {
+  it('sets the late threshold between 20 ms and 2 s', () => {
     expect(learnt(...new Array<number>(50).fill(0)).lateMs).to.equal(20);
     expect(learnt(60_000).lateMs).to.equal(2_000);
   });

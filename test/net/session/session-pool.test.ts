@@ -116,7 +116,7 @@ describe('SessionPool', () => {
       expect(world.network.counts.dials).to.equal(1);
     });
 
-    it('tells all of them why it failed', async () => {
+    it('rejects all callers with the error', async () => {
       const { world, a } = await pair();
       const nobody = encodedNodeOf('nobody');
       const outcomes = [a.pool.dial(nobody), a.pool.dial(nobody)].map(reasonOf);
@@ -154,7 +154,7 @@ describe('SessionPool', () => {
       expect((await world.run(next)).isDialled).to.equal(true);
     });
 
-    it('asks nobody when the signal has aborted before', async () => {
+    it('dials no address if the signal has already aborted', async () => {
       const { world, a, b } = await pair();
       const scope = new AbortScope();
       scope.abort('gone');
@@ -354,7 +354,7 @@ describe('SessionPool', () => {
       expect([b.ends, raw.types]).to.deep.equal([['HELLO_EXPECTED'], ['close']]);
     });
 
-    it('refuses what is no frame of the protocol', async () => {
+    it('refuses bytes that are not a frame of the protocol', async () => {
       const { world, b } = await pair();
       const raw = await world.raw('raw');
       await world.run(raw.dial('b'));
@@ -404,7 +404,7 @@ describe('SessionPool', () => {
   });
 
   context('when a session is not used for 60 s', () => {
-    it('closes it on both sides, with no fault of anybody', async () => {
+    it('closes it on both sides without reporting a refusal', async () => {
       const { world, a, b } = await pair();
       await world.run(a.ping(b.contact));
       await world.runtime.advance(limits.idleMs - 1_000);
@@ -604,7 +604,7 @@ describe('SessionPool', () => {
   });
 
   context('when the link ends by itself', () => {
-    it('fails what was asked, without a fault of the peer', async () => {
+    it('fails the requests in flight without blaming the peer', async () => {
       const { world, a, b } = await pair();
       const session = await world.run(a.pool.dial(b.contact));
       await world.runtime.advance(100);
@@ -615,7 +615,7 @@ describe('SessionPool', () => {
       expect(a.pool.get(b.contact)).to.equal(undefined);
     });
 
-    it('tells of a fault that the transport saw', async () => {
+    it('reports an error that the transport saw', async () => {
       const { a } = await pair();
       greeted(a).handlers?.onClose({ code: 'FRAME_TOO_LARGE', detail: '65537 B' });
       expect([a.codes, a.ends]).to.deep.equal([['FRAME_TOO_LARGE'], ['FRAME_TOO_LARGE']]);
@@ -669,7 +669,7 @@ describe('SessionPool', () => {
       expect(world.runtime.pendingTimers).to.equal(0);
     });
 
-    it('takes no link and dials nobody afterwards', async () => {
+    it('accepts and dials no links afterwards', async () => {
       const { world, a, b } = await pair();
       a.pool.close();
       const link = new HandLink();

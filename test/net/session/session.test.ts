@@ -100,7 +100,7 @@ class Stranger {
 
 describe('Session', () => {
   context('with a dialler that has not proved itself, in a group that asks for no proof', () => {
-    it('answers its requests, and takes it for nobody', async () => {
+    it('answers its requests, and does not count its session as open', async () => {
       const { world, b } = await pair({}, keyed());
       const stranger = await Stranger.dialling(world, 'b', keyed());
       stranger.raw.send(ping(1, b.contact.id));
@@ -282,7 +282,7 @@ describe('Session', () => {
         expect(await asked).to.be.instanceOf(DisgoverError);
       });
 
-      it('keeps what a hasty dialler asks until then, and answers in its order', async () => {
+      it('buffers early requests until then, and answers them in order', async () => {
         const { world, b } = await pair({}, options());
         const { requiresIdentity: _, admit: __, ...proofs } = options();
         const stranger = await Stranger.dialling(world, 'b', { ...keyed(), ...proofs } as ShakingOptions);
@@ -372,7 +372,7 @@ describe('Session', () => {
       expect(session.roundTrip.ms).to.equal(20);
     });
 
-    it('fails what waits once it has not decided in 5 s', async () => {
+    it('fails the waiting requests if it has not decided in 5 s', async () => {
       const { world, session, pinged } = await deciding();
       await expectCode(world.run(pingOver(session, idOf('x'))), 'ERR_NOT_ADMITTED');
       expect(pinged).to.deep.equal([]);
@@ -417,7 +417,7 @@ describe('Session', () => {
       });
     }
 
-    it('is said to have thrown, with what it threw, where it has', async () => {
+    it('is reported with its error if it throws', async () => {
       const cause = new Error('no such file');
       const { world, b } = await asked(() => {
         throw cause;
@@ -471,7 +471,7 @@ describe('Session', () => {
       expect([b.opened, b.ends, b.faults, b.pool.size]).to.deep.equal([[], ['CLOSED'], [], 0]);
     });
 
-    it('is told the proved peer, and the other end of the link', async () => {
+    it('receives the proved peer and the remote address of the link', async () => {
       const told: unknown[] = [];
       const { world, a, pong } = await asked((contact, from) => {
         told.push(contact, from.remote);

@@ -53,7 +53,7 @@ describe('TokenBuckets', () => {
     expect(some.take(some.slotOf('a'), 1, { atOnce: 0, perSecond: 0 }, 0)).to.equal(false);
   });
 
-  it('do not grow with the names, and forget nobody for the sake of others', () => {
+  it('do not grow with the number of names, and evict no bucket for another', () => {
     const some = buckets();
     some.take(some.slotOf('flood'), 10, allowance, 0);
     for (let i = 0; i < 3 * limits.tokenBuckets; i++) some.take(some.slotOf(`other-${i}`), 1, allowance, 0);
