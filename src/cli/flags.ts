@@ -1,6 +1,8 @@
 // Flags that several commands share, and the parsers of their values.
 
 import { Option } from 'commander';
+import { type Key, type KeyName, keys, plain } from '../agent/config/keys.js';
+import { parsePair } from '../agent/config/kinds.js';
 import { parseDuration } from '../base/duration.js';
 import { DisgoverError, quote, Refusal } from '../base/errors.js';
 import { type ContactId, checkContactId, idOf } from '../base/id/contact-id.js';
@@ -42,6 +44,23 @@ export function listFlag<Value>(flags: string, description: string, parse: (text
   });
 }
 
+/** The flag of a configuration key. `absent` replaces the default that the help names. */
+export function keyFlag(name: KeyName, parse: (text: string) => unknown = String, absent?: string): Option {
+  const key: Key<unknown> = keys[name];
+  const sentence = plain(key.about).replace(/\.$/, '');
+  const description = sentence.charAt(0).toLowerCase() + sentence.slice(1);
+  if (!key.flag.includes('<')) return new Option(key.flag, description);
+  const fallback = plain(absent ?? key.default ?? 'none');
+  const notes = [
+    ...(key.form === 'one' ? [] : ['repeatable']),
+    ...(/^(?:none|not known)/.test(fallback) ? [] : [`default: ${fallback}`]),
+  ];
+  const help = notes.length === 0 ? description : `${description} (${notes.join('; ')})`;
+  const option = (key.form === 'one' ? flag : listFlag)(key.flag, help, parse);
+  if (key.kind.choices !== undefined) option.argChoices = [...key.kind.choices];
+  return option;
+}
+
 /** Commander takes the next word as the value, even if it is a flag. */
 function checkValue(option: Option, text: string): void {
   if (text.startsWith('--')) throw new DisgoverError('MISSING_VALUE', quote(option.flags));
@@ -59,27 +78,6 @@ export const seedFlag = () =>
     'a node to join through, tcp://, ws:// or wss://HOST:PORT, or a source of seeds: file://, dnssrv://, … (repeatable; also DISGOVER_SEEDS)',
     String,
   );
-
-export const expectFlag = () =>
-  flag(
-    '--expect <count>',
-    'number of nodes that start the group together; 1: this node may be alone',
-    parseInteger('--expect', 1, limits.expectedNodes),
-  );
-
-export const groupFlag = () =>
-  flag('--group <name>', 'the group that the nodes belong to (default: "default")', (text) => text);
-
-export type Pair = readonly [key: string, value: string];
-
-/** `KEY=VALUE`; the value may hold further `=`. @throws DisgoverError `ERR_BAD_OPTION`. */
-export function parsePair(name: string, example: string): (text: string) => Pair {
-  return (text) => {
-    const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
-    if (key !== undefined && value !== undefined) return [key, value];
-    throw new DisgoverError('BAD_OPTION', `${name} takes ${example}, got ${quote(text)}`);
-  };
-}
 
 export const whereFlag = () =>
   listFlag(

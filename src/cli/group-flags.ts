@@ -3,7 +3,8 @@
 
 import type { Command } from 'commander';
 import { checkArbiter } from '../agent/config/arbiter-name.js';
-import { flag, groupFlag } from './flags.js';
+import { type KeyName, keyNames } from '../agent/config/keys.js';
+import { keyFlag } from './flags.js';
 
 export interface GroupFlags {
   readonly group?: string;
@@ -18,27 +19,22 @@ export interface GroupFlags {
   readonly arbiter?: string;
 }
 
+/** The configuration keys of these flags. */
+export const groupKeys = keyNames.filter(
+  (name) => name.startsWith('tls.') || /^(?:arbiter|group|key_file|secret_file|require_identity)$/.test(name),
+);
+
+/** The defaults that differ from those of an agent. */
+const defaults: { readonly [Name in KeyName]?: string } = {
+  key_file: 'a new key',
+  secret_file: 'DISGOVER_SECRET',
+};
+
 export function addGroupFlags(command: Command): Command {
-  return command
-    .optionsGroup('Options of the group:')
-    .addOption(groupFlag())
-    .addOption(
-      flag('--key-file <path>', "the node's key; a missing file is created (default: a new key)", String),
-    )
-    .addOption(flag('--secret-file <path>', "the group's secrets, one per line (or DISGOVER_SECRET)", String))
-    .option('--require-identity', 'refuse nodes without a key')
-    .addOption(flag('--tls-cert <path>', 'certificate in PEM; turns encryption on', String))
-    .addOption(flag('--tls-key <path>', 'private key of the certificate in PEM', String))
-    .addOption(
-      flag('--tls-ca <path>', 'certificate authorities to trust, in PEM; turns encryption on', String),
-    )
-    .option('--tls-request-cert', 'ask dialling nodes for a certificate')
-    .addOption(flag('--tls-name <name>', "the name in all nodes' certificates", String))
-    .addOption(
-      flag(
-        '--arbiter <arbiter>',
-        'decides which version of a contact is kept: vector-clock (default), last-write-wins, g-set:PATH[,leases] (the path of the set in data; with leases, members end with their host), or your own module, ./FILE',
-        (text) => checkArbiter('--arbiter', text),
-      ),
-    );
+  command.optionsGroup('Options of the group:');
+  for (const name of groupKeys) {
+    const parse = name === 'arbiter' ? (text: string) => checkArbiter('--arbiter', text) : String;
+    command.addOption(keyFlag(name, parse, defaults[name]));
+  }
+  return command;
 }

@@ -2,9 +2,11 @@
 
 import type { Command } from 'commander';
 import { type Endpoint, parseEndpoint } from '../agent/config/endpoint.js';
+import { parsePairs } from '../agent/config/kinds.js';
 import { DisgoverError, quote } from '../base/errors.js';
+import { limits } from '../base/limits.js';
 import type { ContactInput } from '../index.js';
-import { expectFlag, listFlag, type Pair, parsePair, seedFlag } from './flags.js';
+import { keyFlag, listFlag, parseInteger, seedFlag } from './flags.js';
 import { addGroupFlags, type GroupFlags } from './group-flags.js';
 import { parseRegistration } from './registration.js';
 
@@ -18,7 +20,7 @@ export interface NodeFlags extends GroupFlags {
   /** False with `--no-cluster`. */
   readonly cluster?: boolean;
   readonly role?: readonly string[];
-  readonly tag?: readonly Pair[];
+  readonly tag?: readonly string[];
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`. */
@@ -27,37 +29,21 @@ function parseRole(text: string): string {
   throw new DisgoverError('BAD_OPTION', `--role takes a name, got ${quote(text)}`);
 }
 
+/** Keeps the text, which `parsePairs` reads. @throws DisgoverError `ERR_BAD_OPTION`. */
+function parseTag(text: string): string {
+  parsePairs([text], '--tag');
+  return text;
+}
+
 export function addNodeFlags(command: Command): Command {
   const withOwn = command
-    .addOption(
-      listFlag(
-        '--listen <address>',
-        'tcp://HOST:PORT or ws://HOST:PORT (one of each; default: tcp, 127.0.0.1, a free port)',
-        parseEndpoint('--listen'),
-      ),
-    )
-    .addOption(
-      listFlag(
-        '--advertise <address>',
-        'the address that others dial, if it differs from --listen (one for each)',
-        parseEndpoint('--advertise'),
-      ),
-    )
-    .addOption(
-      listFlag('--origin <origin>', 'origin of web pages that may open WebSockets (repeatable)', String),
-    )
+    .addOption(keyFlag('listen', parseEndpoint('--listen')))
+    .addOption(keyFlag('advertise', parseEndpoint('--advertise')))
+    .addOption(keyFlag('origins'))
     .addOption(seedFlag())
-    .addOption(expectFlag())
-    .addOption(
-      listFlag('--role <name>', 'what this member does; other members see it (repeatable)', parseRole),
-    )
-    .addOption(
-      listFlag(
-        '--tag <key=value>',
-        'further information for other members (repeatable)',
-        parsePair('--tag', 'KEY=VALUE, such as zone=north'),
-      ),
-    )
+    .addOption(keyFlag('expect', parseInteger('--expect', 1, limits.expectedNodes)))
+    .addOption(keyFlag('roles', parseRole))
+    .addOption(keyFlag('tags', parseTag))
     .addOption(listFlag('--register <json>', 'host an entity, see below (repeatable)', parseRegistration))
     .option('--no-cluster', 'do not join the cluster that disgover members lists');
   return addGroupFlags(withOwn);

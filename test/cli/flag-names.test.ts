@@ -17,6 +17,7 @@ describe('inFlags', () => {
     ['BAD_OPTION: ws: origins: array', 'BAD_OPTION: --origin: array'],
     ['BAD_OPTION: group must be a name', 'BAD_OPTION: --group must be a name'],
     ['DIAL_FAILED: see the option `advertise`', 'DIAL_FAILED: see --advertise'],
+    ['KEY_FILE_UNREADABLE: "/etc/tls.key"', 'KEY_FILE_UNREADABLE: "/etc/tls.key"'],
     ['LINK_LOST: said by the peer', 'LINK_LOST: said by the peer'],
   ];
   for (const [message, told] of cases) {

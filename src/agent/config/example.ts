@@ -1,6 +1,6 @@
 // Generates disgover.example.toml and the table of keys in docs/CONFIGURATION.md.
 
-import { type Key, keyNames, keys } from './keys.js';
+import { type Key, keyNames, keys, plain } from './keys.js';
 
 const HEAD = `# The configuration of \`disgover agent --config disgover.toml\`.
 # Every key is optional; those below show an example each. docs/CONFIGURATION.md explains them.
@@ -17,7 +17,7 @@ export function exampleOfConfiguration(): string {
       table = part as string;
       lines.push('', `[${table}]`);
     }
-    const { about, default: absent, example }: Key<unknown> = keys[name];
+    const { about, default: absent = 'none', example }: Key<unknown> = keys[name];
     lines.push(
       '',
       ...wrapped(`${plain(about)} Default: ${plain(absent)}.`),
@@ -30,16 +30,11 @@ export function exampleOfConfiguration(): string {
 /** The Markdown table of all keys. */
 export function tableOfKeys(): string {
   const rows = keyNames.map((name) => {
-    const { about, default: absent, flag, isLive }: Key<unknown> = keys[name];
+    const { about, default: absent = 'none', flag, isLive }: Key<unknown> = keys[name];
     const cells = [`\`${name}\`${isLive ? ' ↻' : ''}`, `\`${flag}\``, `${about}`, absent];
     return `| ${cells.join(' | ')} |`;
   });
   return ['| key | flag | | default |', '| --- | --- | --- | --- |', ...rows].join('\n');
-}
-
-/** Removes Markdown links and backquotes. */
-export function plain(text: string): string {
-  return text.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1').replaceAll('`', '');
 }
 
 const WIDTH = 100;

@@ -29,8 +29,8 @@ import { LOG_LEVELS } from './log-levels.js';
 interface About {
   /** One sentence. */
   readonly about: string;
-  /** Text for the documentation. The default value itself is set where it is used. */
-  readonly default: string;
+  /** Text for the documentation; absent for "none". The value itself is set where it is used. */
+  readonly default?: string;
   /** A value in TOML. */
   readonly example: string;
   /** `--listen <address>`. Flags of booleans take no value. */
@@ -58,6 +58,9 @@ const table = <Value>(kind: Kind<Value>, about: About): Key<Readonly<Record<stri
   kind,
   ...about,
 });
+
+const toggle = (about: Omit<About, 'example'>) =>
+  one(boolean, { default: '`false`', example: 'true', ...about });
 
 /** `bodyBytes` → `body_bytes`. */
 export function nameOfLimit<Name extends keyof HttpLimits>(name: Name): string {
@@ -91,7 +94,6 @@ export const keys = {
   origins: list(text, {
     flag: '--origin <origin>',
     about: 'Origins of web pages that may open WebSockets to this node.',
-    default: 'none',
     example: '["https://app.example.net"]',
   }),
   name: one(text, {
@@ -103,26 +105,22 @@ export const keys = {
   roles: list(text, {
     flag: '--role <name>',
     about: 'What this member does, in words of your choice. Other members see it.',
-    default: 'none',
     example: '["printer"]',
   }),
   requires: list(text, {
     flag: '--requires <role>',
     about:
       'A role that this member depends on. While no other member has it, this member is listed as waiting for it.',
-    default: 'none',
     example: '["dns"]',
   }),
   needs: list(text, {
     flag: '--needs <role>',
     about: 'A role that the agent needs to start. It waits until another member has the role.',
-    default: 'none',
     example: '["dns"]',
   }),
   tags: table(text, {
     flag: '--tag <key=value>',
     about: 'Further information about this member, for others to see.',
-    default: 'none',
     example: '{ zone = "north" }',
   }),
   seeds: list(seed, {
@@ -142,7 +140,6 @@ export const keys = {
     flag: '--start-wait <duration>',
     about:
       'The agent waits for a random time up to this before it starts, so that many agents do not start at once.',
-    default: 'none',
     example: '"5s"',
   }),
   data_dir: one(path, {
@@ -162,7 +159,6 @@ export const keys = {
     flag: '--control <store>',
     about:
       'Makes this agent a controller, which decides which nodes are members: `sqlite`, `sqlite:PATH` or `etcd://HOST:PORT,HOST:PORT`.',
-    default: 'none',
     example: '"sqlite"',
   }),
   joins: one(choice(['rule', 'manual'] as const), {
@@ -172,18 +168,14 @@ export const keys = {
     default: '`rule`',
     example: '"manual"',
   }),
-  readers: one(boolean, {
+  readers: toggle({
     flag: '--readers',
     about: 'For a controller: nodes that are not members, and commands with `--seed`, may read the cluster.',
-    default: '`false`',
-    example: 'true',
   }),
-  require_control: one(boolean, {
+  require_control: toggle({
     flag: '--require-control',
     about:
       'The cluster has a control plane. Until its decisions arrive, this agent is a guest and lets no node in.',
-    default: '`false`',
-    example: 'true',
   }),
   permissions: table(nodeIds, {
     flag: '--permit <role=ids>',
@@ -203,7 +195,6 @@ export const keys = {
     flag: '--secret-file <path>',
     about:
       'The secrets of the group, one per line: 32 bytes in base64. Without a secret, every node may join.',
-    default: 'none',
     example: '"/etc/disgover/secret"',
     isLive: true,
   }),
@@ -214,23 +205,19 @@ export const keys = {
     default: 'in the data folder',
     example: '"/etc/disgover/node.pem"',
   }),
-  require_identity: one(boolean, {
+  require_identity: toggle({
     flag: '--require-identity',
     about: 'Refuse nodes without a key.',
-    default: '`false`',
-    example: 'true',
   }),
 
   'tls.cert_file': one(credentialPath, {
     flag: '--tls-cert <path>',
     about: 'The certificate of this node in PEM. It turns encryption on for all links.',
-    default: 'none',
     example: '"/etc/disgover/cert.pem"',
   }),
   'tls.key_file': one(credentialPath, {
     flag: '--tls-key <path>',
     about: 'The private key of the certificate, in PEM.',
-    default: 'none',
     example: '"/etc/disgover/cert-key.pem"',
   }),
   'tls.ca_file': one(credentialPath, {
@@ -239,11 +226,9 @@ export const keys = {
     default: 'those of Node.js',
     example: '"/etc/disgover/ca.pem"',
   }),
-  'tls.request_cert': one(boolean, {
+  'tls.request_cert': toggle({
     flag: '--tls-request-cert',
     about: 'Ask dialling nodes for a certificate.',
-    default: '`false`',
-    example: 'true',
   }),
   'tls.name': one(text, {
     flag: '--tls-name <name>',
@@ -308,30 +293,25 @@ export const keys = {
   'http.allowed_hosts': list(text, {
     flag: '--allowed-host <name>',
     about: 'Host names that clients may use for the agent, in addition to `localhost` and IP addresses.',
-    default: 'none',
     example: '["agent.example.net"]',
     isLive: true,
   }),
   'http.allowed_origins': list(text, {
     flag: '--allowed-origin <origin>',
     about: 'Origins of web pages on other servers that may use the agent.',
-    default: 'none',
     example: '["https://ops.example.net"]',
     isLive: true,
   }),
-  'http.insecure': one(boolean, {
+  'http.insecure': toggle({
     flag: '--http-insecure',
     about:
       'Allow HTTP without tokens on addresses other than loopback. Every program that reaches them can change everything.',
-    default: '`false`',
-    example: 'true',
     isLive: true,
   }),
 
   'dns.listen': list(hostAndPort, {
     flag: '--dns <address>',
     about: 'Where the DNS server listens, on UDP and TCP. It gives the agent the role `dns`.',
-    default: 'none',
     example: '["127.0.0.1:8653", "[::1]:8653"]',
   }),
   'dns.zones': list(zone, {
@@ -344,7 +324,6 @@ export const keys = {
     flag: '--dns-entity-zone <zone>',
     about:
       'Further zones, in which a name is looked up whole: `db.corp.example` finds the entity `db.corp.example`.',
-    default: 'none',
     example: '["corp.example"]',
   }),
   'dns.datacenter': one(label, {
@@ -359,16 +338,13 @@ export const keys = {
     default: `\`${limits.dns.ttl}\``,
     example: '1',
   }),
-  'dns.txt': one(boolean, {
+  'dns.txt': toggle({
     flag: '--dns-txt',
     about: 'Show `data` in TXT records. Every client of the DNS server can read them.',
-    default: '`false`',
-    example: 'true',
   }),
   'dns.resolvers': list(network, {
     flag: '--dns-resolver <network>',
     about: 'Addresses and networks whose queries have no rate limit. Loopback never has one.',
-    default: 'none',
     example: '["10.0.0.2", "10.1.0.0/16"]',
   }),
   'dns.lookups_per_second': one(integer(1, 10_000), {
@@ -402,7 +378,6 @@ export const keys = {
   'log.level': one(choice(LOG_LEVELS), {
     flag: '--log-level <level>',
     about: 'Write JSON lines of this level and above to stderr, instead of readable notices.',
-    default: 'none',
     example: '"info"',
     isLive: true,
   }),
@@ -424,4 +399,9 @@ export function flagOf(name: KeyName): string {
 /** `http.token_file` → `DISGOVER_HTTP_TOKEN_FILE`. */
 export function variableOf(name: KeyName): string {
   return `DISGOVER_${name.replaceAll('.', '_').toUpperCase()}`;
+}
+
+/** Removes Markdown links and backquotes. */
+export function plain(text: string): string {
+  return text.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1').replaceAll('`', '');
 }

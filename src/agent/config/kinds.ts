@@ -3,13 +3,17 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseDuration } from '../../base/duration.js';
-import { checkNotEmpty, DisgoverError, detailOf, Refusal, shown, typeName } from '../../base/errors.js';
+import {
+  checkNotEmpty,
+  DisgoverError,
+  detailOf,
+  quote,
+  Refusal,
+  shown,
+  typeName,
+} from '../../base/errors.js';
 import { type ContactId, checkContactId } from '../../base/id/contact-id.js';
-import { backendOfUrl } from '../../control/backends/backend-of-url.js';
-import { resolvePaths } from '../../control/backends/store-url.js';
-import { resolveSeed } from '../../dht/bootstrap/seed.js';
 import type { BootstrapSource, Seed } from '../../index.js';
-import { isSourceUrl, seedOfUrl } from '../../sources/source-of-url.js';
 import { parseLabel, parseNetwork, parseZone } from '../dns/options.js';
 import { checkArbiter } from './arbiter-name.js';
 import { type Endpoint, parseEndpoint } from './endpoint.js';
@@ -19,11 +23,14 @@ export interface Where {
   readonly name: string;
   /** Relative paths are resolved against this folder. */
   readonly folder: string;
+  /** Passed in, because they load much code and every command imports the table of keys. */
+  readonly urlReaders: {
+    seed(text: string): Seed | BootstrapSource;
+    controlStore(text: string, folder: string): string;
+  };
 }
 
 export interface Kind<Value> {
-  /** For the documentation: `duration`. */
-  readonly name: string;
   /** All possible values of an enumeration. */
   readonly choices?: readonly string[];
   /** `value`: from the TOML parser, with integers as bigint. @throws DisgoverError */
@@ -33,9 +40,8 @@ export interface Kind<Value> {
 }
 
 /** A kind that is written as a string. `read` never gets an empty one. */
-function ofTexts<Value>(name: string, read: (text: string, where: Where) => Value): Kind<Value> {
+function ofTexts<Value>(read: (text: string, where: Where) => Value): Kind<Value> {
   return {
-    name,
     ofText: (text) => text,
     read: (value, where) => {
       if (typeof value === 'string' && value.trim() !== '') return read(value, where);
@@ -44,10 +50,10 @@ function ofTexts<Value>(name: string, read: (text: string, where: Where) => Valu
   };
 }
 
-export const text = ofTexts('text', (value) => value);
+export const text = ofTexts((value) => value);
 
 /** An absolute path. `~/` is the user's home folder, as in a shell. */
-export const path = ofTexts('path', (value, { folder }) =>
+export const path = ofTexts((value, { folder }) =>
   /^~(?:[/\\]|$)/.test(value) ? join(homedir(), value.slice(1)) : resolve(folder, value),
 );
 
@@ -59,7 +65,7 @@ export const credentialPath: Kind<string> = {
 
 /** Case-insensitive. */
 export const choice = <Value extends string>(choices: readonly Value[]): Kind<Value> => ({
-  ...ofTexts(choices.map((one) => `\`${one}\``).join(', '), (value, where) => {
+  ...ofTexts((value, where) => {
     const found = choices.find((one) => one === value.trim().toLowerCase());
     if (found !== undefined) return found;
     throw mismatch(where, choices.join(', '), value);
@@ -68,7 +74,6 @@ export const choice = <Value extends string>(choices: readonly Value[]): Kind<Va
 });
 
 export const integer = (min: number, max: number): Kind<number> => ({
-  name: `integer from ${min} to ${max}`,
   ofText: (value) => (/^\d{1,15}$/.test(value) ? BigInt(value) : value),
   read: (value, where) => {
     if (typeof value === 'bigint' && value >= min && value <= max) return Number(value);
@@ -79,7 +84,6 @@ export const integer = (min: number, max: number): Kind<number> => ({
 /** A limit of the HTTP interface. */
 export const limit = (min: number): Kind<number> => ({
   ...integer(min, Number.MAX_SAFE_INTEGER),
-  name: `integer from ${min}`,
   read: (value, where) => {
     if (typeof value === 'bigint' && value < min)
       throw new DisgoverError('LIMIT_TOO_LOW', `${where.name} >= ${min}, got ${value}`);
@@ -88,7 +92,6 @@ export const limit = (min: number): Kind<number> => ({
 });
 
 export const boolean: Kind<boolean> = {
-  name: '`true` or `false`',
   ofText: (value) => ({ true: true, 1: true, false: false, 0: false })[value] ?? value,
   read: (value, where) => {
     if (typeof value === 'boolean') return value;
@@ -98,31 +101,25 @@ export const boolean: Kind<boolean> = {
 
 /** Read as milliseconds. */
 export const duration = (min: string, max: string): Kind<number> => ({
-  name: `duration from ${min} to ${max}`,
   ofText: (value) => value,
   read: (value, { name }) => {
     const isWritten = typeof value === 'string' || typeof value === 'bigint';
     const refuse = (expected: string) => new DisgoverError('BAD_DURATION', `${name}: ${expected}`);
     if (!isWritten) throw refuse(`10000 or "10s", got ${shownOf(value)}`);
-    let ms: number;
-    try {
-      ms = parseDuration(String(value));
-    } catch (error) {
-      throw refuse(detailOf(error as DisgoverError));
-    }
+    const ms = withName(name, () => parseDuration(String(value)));
     if (ms >= parseDuration(min) && ms <= parseDuration(max)) return ms;
     throw refuse(`${min} to ${max}, got ${shownOf(value)}`);
   },
 });
 
-export const listenAt: Kind<Endpoint> = ofTexts('address', (value, where) => {
+export const listenAt: Kind<Endpoint> = ofTexts((value, where) => {
   const endpoint = parseEndpoint(where.name)(value);
   if (endpoint.tls === undefined) return endpoint;
   const instead = 'ws://HOST:PORT with tls.cert_file and tls.key_file';
   throw new DisgoverError('BAD_OPTION', `${where.name}: ${instead}, got ${shown(value)}`);
 });
 
-export const advertised: Kind<Endpoint> = ofTexts('address', (value, { name }) => parseEndpoint(name)(value));
+export const advertised: Kind<Endpoint> = ofTexts((value, { name }) => parseEndpoint(name)(value));
 
 export interface HostAndPort {
   readonly host: string;
@@ -130,7 +127,7 @@ export interface HostAndPort {
 }
 
 /** `http://` in front is accepted. */
-export const hostAndPort: Kind<HostAndPort> = ofTexts('`HOST:PORT`', (value, { name }) => {
+export const hostAndPort: Kind<HostAndPort> = ofTexts((value, { name }) => {
   const written = value.trim().replace(/^http:\/\/([^/]*)\/?$/i, '$1');
   if (/^\w+:\/\//.test(written) || !written.includes(':'))
     throw new DisgoverError('BAD_OPTION', `${name}: expected HOST:PORT, got ${shown(value)}`);
@@ -138,45 +135,23 @@ export const hostAndPort: Kind<HostAndPort> = ofTexts('`HOST:PORT`', (value, { n
   return { host, port };
 });
 
-export const zone = ofTexts('domain name', (value, { name }) => parseZone(value.trim(), name));
-export const label = ofTexts('word', (value, { name }) => parseLabel(value.trim(), name));
+export const zone = ofTexts((value, { name }) => parseZone(value.trim(), name));
+export const label = ofTexts((value, { name }) => parseLabel(value.trim(), name));
 
-export const network = ofTexts('address or network', (value, { name }) => {
+export const network = ofTexts((value, { name }) => {
   parseNetwork(value.trim(), name);
   return value.trim();
 });
 
-/** Creates the source of a URL, but does not query it. */
-export const seed: Kind<Seed | BootstrapSource> = ofTexts('address or URL of a source', (value, { name }) => {
-  try {
-    if (!isSourceUrl(value)) resolveSeed(value, ['tcp', 'ws']);
-    return seedOfUrl(value);
-  } catch (error) {
-    const { fault: code } = error as DisgoverError;
-    throw new DisgoverError(code, `${name}: ${detailOf(error as DisgoverError)}`);
-  }
-});
+export const seed = ofTexts((value, { name, urlReaders }) => withName(name, () => urlReaders.seed(value)));
 
-/** The store of the control plane: a URL for `backendOfUrl`. `sqlite` alone means a file in the data folder. */
-export const controlStore: Kind<string> = ofTexts(
-  '`sqlite`, `sqlite:PATH` or `etcd://HOST:PORT,HOST:PORT`',
-  (value, { name, folder }) => {
-    if (value === 'sqlite') return value;
-    try {
-      const url = resolvePaths(value, folder);
-      // Checks the URL and its files. The store is opened when the agent starts.
-      backendOfUrl(url);
-      return url;
-    } catch (error) {
-      const { fault: code } = error as DisgoverError;
-      throw new DisgoverError(code, `${name}: ${detailOf(error as DisgoverError)}`);
-    }
-  },
+/** The store of the control plane. `sqlite` alone means a file in the data folder. */
+export const controlStore = ofTexts((value, { name, folder, urlReaders }) =>
+  value === 'sqlite' ? value : withName(name, () => urlReaders.controlStore(value, folder)),
 );
 
 /** Ids of nodes: an array, or one string with blanks between them. */
 export const nodeIds: Kind<readonly ContactId[]> = {
-  name: 'ids',
   ofText: (value) => value,
   read: (value, where) => {
     const ids = typeof value === 'string' ? value.split(/\s+/).filter((id) => id !== '') : value;
@@ -190,10 +165,20 @@ export const nodeIds: Kind<readonly ContactId[]> = {
 };
 
 /** The name of an arbiter, or the path of its module. */
-export const arbiter: Kind<string> = ofTexts('arbiter', (value, { name, folder }) => {
+export const arbiter: Kind<string> = ofTexts((value, { name, folder }) => {
   const known = checkArbiter(name, value);
   return /^\.{1,2}[/\\]/.test(known) ? resolve(folder, known) : known;
 });
+
+/** Puts the name of the setting in front of the message that `read` throws. */
+function withName<Value>(name: string, read: () => Value): Value {
+  try {
+    return read();
+  } catch (thrown) {
+    const error = thrown as DisgoverError;
+    throw new DisgoverError(error.fault, `${name}: ${detailOf(error)}`);
+  }
+}
 
 function mismatch({ name }: Where, expected: string, value: unknown): DisgoverError {
   return new DisgoverError('BAD_OPTION', `${name} must be ${expected}, got ${shownOf(value)}`);
@@ -205,4 +190,26 @@ function shownOf(value: unknown): string {
   if (typeof value === 'number') return `float ${value}`;
   if (typeof value !== 'object' || Array.isArray(value)) return shown(value);
   return typeName(value) === 'object' ? 'a table' : 'a date';
+}
+
+/** Reads `KEY=VALUE` texts. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_DUPLICATE_FLAG`. */
+export function parsePairs(texts: readonly string[], name: string): Readonly<Record<string, string>> {
+  const found = new Map<string, string>();
+  for (const text of texts) {
+    const [key, value] = parsePair(name, 'KEY=VALUE, such as zone=north')(text);
+    if (found.has(key)) throw new DisgoverError('DUPLICATE_FLAG', `${name}: ${quote(key)} has two values`);
+    found.set(key, value);
+  }
+  return Object.fromEntries(found);
+}
+
+export type Pair = readonly [key: string, value: string];
+
+/** `KEY=VALUE`; the value may hold further `=`. @throws DisgoverError `ERR_BAD_OPTION`. */
+export function parsePair(name: string, example: string): (text: string) => Pair {
+  return (text) => {
+    const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+    if (key !== undefined && value !== undefined) return [key, value];
+    throw new DisgoverError('BAD_OPTION', `${name} takes ${example}, got ${quote(text)}`);
+  };
 }

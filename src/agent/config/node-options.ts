@@ -1,12 +1,12 @@
 // Makes the options of the agent's node.
 
-import { asDisgoverError } from '../../base/errors.js';
+import { asDisgoverError, detailOf } from '../../base/errors.js';
 import type { DisgoverOptions } from '../../index.js';
 import type { Findings } from './findings.js';
 import { groupOptions } from './group-options.js';
 import type { KeyName, Settings } from './keys.js';
+import { renameOptions } from './option-names.js';
 import type { Environment } from './settings.js';
-import { transportErrorOf } from './transport-error.js';
 import { makeTransports } from './transports.js';
 
 export async function nodeOptions(
@@ -19,8 +19,13 @@ export async function nodeOptions(
   const nameOf = (name: KeyName) => findings.placeOf(name).name;
   const names = { listen: nameOf('listen'), advertise: nameOf('advertise'), origins: nameOf('origins') };
   const transport = await makeTransports({ listen, advertise, origins, tls }, names).catch((thrown) => {
-    const { key, code, detail } = transportErrorOf(asDisgoverError(thrown), nameOf);
-    findings.refuse(key, code, detail);
+    const error = asDisgoverError(thrown);
+    const { text, keys } = renameOptions(detailOf(error), nameOf);
+    // The errors of `makeTransports` itself begin with the name of the key.
+    const named = (['advertise', 'origins'] as const).find((key) => text.startsWith(`${nameOf(key)} `));
+    const code = error.fault === 'DUPLICATE_FLAG' ? 'BAD_OPTION' : error.fault;
+    const detail = text.replace(/^(?:tcp|ws): /, '');
+    findings.refuse(keys[0] ?? named ?? 'listen', keys[0] === 'advertise' ? 'BAD_ADVERTISE' : code, detail);
     return [];
   });
   return { transport, seeds, ...(expect !== undefined && { expect }), ...options };

@@ -1,10 +1,9 @@
 // Finds mistakes in a valid list of seeds, such as duplicates or the node's own address.
 
-import { isLoopback } from '../../base/address/host.js';
 import { parseAddress } from '../../dht/bootstrap/seed.js';
 import type { Findings } from './findings.js';
 import type { Settings } from './keys.js';
-import { DEFAULT_LISTEN } from './transports.js';
+import { DEFAULT_LISTEN, isUnreachable } from './transports.js';
 
 export function checkSeeds(settings: Settings, findings: Findings): void {
   const { listen = DEFAULT_LISTEN, advertise = [], seeds = [], expect } = settings;
@@ -12,9 +11,7 @@ export function checkSeeds(settings: Settings, findings: Findings): void {
   const twice = new Set(addresses.filter((seed, i) => addresses.indexOf(seed) !== i));
   const { name } = findings.placeOf('seeds');
   for (const seed of twice) findings.notes.push(`${name}: ${seed} is there twice`);
-  const dialled = advertise.length > 0 ? advertise : listen;
-  const hostOf = (seed: string) => String(parseAddress(seed, 'tcp').host);
-  if (dialled.every(({ host }) => isLoopback(host)) && !addresses.every((seed) => isLoopback(hostOf(seed))))
+  if (isUnreachable(settings, addresses))
     findings.notes.push(
       `others cannot dial 127.0.0.1: ${findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"')} lets them`,
     );

@@ -2,9 +2,12 @@
 
 import { DisgoverError, detailOf, quote, typeName } from '../../base/errors.js';
 import { nearest } from '../../base/option-names.js';
-import { urlsOfEnvironment } from '../../sources/source-of-url.js';
+import { backendOfUrl } from '../../control/backends/backend-of-url.js';
+import { resolvePaths } from '../../control/backends/store-url.js';
+import { resolveSeed } from '../../dht/bootstrap/seed.js';
+import { isSourceUrl, seedOfUrl, urlsOfEnvironment } from '../../sources/source-of-url.js';
 import { flagOf, type Key, type KeyName, keyNames, keys, type Settings, variableOf } from './keys.js';
-import { credentialPath } from './kinds.js';
+import { credentialPath, parsePairs, type Where } from './kinds.js';
 import type { Place, Problem } from './problem.js';
 import { parseToml } from './toml.js';
 import { linesOfToml } from './toml-lines.js';
@@ -107,7 +110,7 @@ class Reader implements ReadSettings {
     const { form, kind }: Key<unknown> = keys[name];
     const values = texts.map((text) => kind.ofText(text));
     try {
-      const value = form === 'one' ? values[0] : form === 'list' ? values : pairs(texts, place.name);
+      const value = form === 'one' ? values[0] : form === 'list' ? values : parsePairs(texts, place.name);
       this.#take(name, value, () => place, process.cwd());
     } catch (fault) {
       this.#report(fault, place);
@@ -131,7 +134,7 @@ class Reader implements ReadSettings {
         continue;
       }
       try {
-        read.push([part, kind.read(partValue, { name: place.name, folder })]);
+        read.push([part, kind.read(partValue, { name: place.name, folder, urlReaders })]);
       } catch (fault) {
         this.#report(fault, place);
       }
@@ -167,6 +170,20 @@ class Reader implements ReadSettings {
   }
 }
 
+const urlReaders: Where['urlReaders'] = {
+  /** Creates the source of a URL, but does not query it. */
+  seed(text) {
+    if (!isSourceUrl(text)) resolveSeed(text, ['tcp', 'ws']);
+    return seedOfUrl(text);
+  },
+  /** Checks the URL and its files. The store is opened when the agent starts. */
+  controlStore(text, folder) {
+    const url = resolvePaths(text, folder);
+    backendOfUrl(url);
+    return url;
+  },
+};
+
 const PREFIX = 'DISGOVER_';
 /** Known variables that do not belong to a key. */
 const otherVariables = ['DISGOVER_CONFIG', 'DISGOVER_SECRET', 'DISGOVER_AGENT', 'DISGOVER_TOKEN'];
@@ -190,23 +207,6 @@ function listOf(name: KeyName, text: string): readonly string[] {
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '');
-}
-
-/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_DUPLICATE_FLAG`. */
-function pairs(texts: readonly string[], name: string): Readonly<Record<string, string>> {
-  const found = new Map<string, string>();
-  for (const text of texts) {
-    const at = text.indexOf('=');
-    const key = text.slice(0, at);
-    if (at < 1)
-      throw new DisgoverError(
-        'BAD_OPTION',
-        `${name} takes KEY=VALUE, such as zone=north, got ${quote(text)}`,
-      );
-    if (found.has(key)) throw new DisgoverError('DUPLICATE_FLAG', `${name}: ${quote(key)} has two values`);
-    found.set(key, text.slice(at + 1));
-  }
-  return Object.fromEntries(found);
 }
 
 function jsonOf(value: unknown): string {

@@ -3,6 +3,8 @@
 import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { tcp } from '../../../transports/tcp/index.js';
 import { ws } from '../../../transports/ws/index.js';
+import { isLoopback } from '../../base/address/host.js';
+import { parseAddress } from '../../dht/bootstrap/seed.js';
 import { DisgoverError, type Transport } from '../../index.js';
 import type { Endpoint } from './endpoint.js';
 
@@ -62,4 +64,14 @@ export const RUNNING_AS_ROOT = 'RUNNING_AS_ROOT: for a port under 1024, CAP_NET_
 /** Whether the process runs as root and the port is privileged. */
 export function needsRoot({ port }: Pick<Endpoint, 'port'>): boolean {
   return port > 0 && port < 1_024 && process.getuid?.() === 0;
+}
+
+/** Whether the node has only loopback addresses although some seeds are on other hosts. */
+export function isUnreachable(
+  { listen = DEFAULT_LISTEN, advertise = [] }: Listening,
+  seeds: readonly string[],
+): boolean {
+  const isLocal = ({ host = '' }: { readonly host?: string }) => isLoopback(host);
+  const own = advertise.length > 0 ? advertise : listen;
+  return own.every(isLocal) && !seeds.every((seed) => isLocal(parseAddress(seed, 'tcp')));
 }

@@ -1,9 +1,9 @@
 // `disgover agent`: runs a member of the cluster with an HTTP interface until a signal ends it.
 
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { type Configuration, configure, type Sources } from '../../agent/config/configure.js';
-import { exampleOfConfiguration, plain } from '../../agent/config/example.js';
-import { type Key, keyNames, keys } from '../../agent/config/keys.js';
+import { exampleOfConfiguration } from '../../agent/config/example.js';
+import { keyNames } from '../../agent/config/keys.js';
 import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
 import { changesForLater } from '../../agent/config/reload.js';
 import type { Flags } from '../../agent/config/settings.js';
@@ -17,7 +17,7 @@ import { AgentLog } from '../agent-log.js';
 import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { Interrupted } from '../failure.js';
-import { flag, listFlag, tokenFlag } from '../flags.js';
+import { flag, keyFlag, tokenFlag } from '../flags.js';
 import { aborted, handleHangUp } from '../interruption.js';
 
 const NOTES = `
@@ -36,17 +36,15 @@ const headings = {
   log: 'Log:',
 } as const;
 
-const asItIs = (text: string) => text;
-
 export function define(command: Command, context: Context): void {
   command
     .description('Runs a node with an HTTP interface, beside an application in any language.')
-    .addOption(flag('--config <file>', 'the configuration in TOML (also DISGOVER_CONFIG)', asItIs))
+    .addOption(flag('--config <file>', 'the configuration in TOML (also DISGOVER_CONFIG)', String))
     .option('--check', 'check the configuration and start nothing')
     .option('--example', 'print an annotated configuration file')
     .addOption(tokenFlag('use --token-file'));
   const attributes = keyNames.map((name) => {
-    const option = optionOf(keys[name]);
+    const option = keyFlag(name);
     const [table = ''] = name.split('.');
     if (table in headings) option.helpGroup(headings[table as keyof typeof headings]);
     command.addOption(table === 'limits' ? option.hideHelp() : option);
@@ -69,24 +67,6 @@ function fileOf(config: string | undefined): Sources['file'] {
   if (config !== undefined) return { path: config, name: '--config' };
   const { DISGOVER_CONFIG: path = '' } = process.env;
   return path === '' ? undefined : { path, name: 'DISGOVER_CONFIG' };
-}
-
-function optionOf({ flag: flags, about, form, kind, default: absent }: Key<unknown>): Option {
-  const sentence = plain(about).replace(/\.$/, '');
-  const description = sentence.charAt(0).toLowerCase() + sentence.slice(1);
-  if (!flags.includes('<')) return new Option(flags, description);
-  const notes = [
-    ...(form === 'one' ? [] : ['repeatable']),
-    ...(/^(?:none|not known)/.test(absent) ? [] : [`default: ${plain(absent)}`]),
-  ];
-  const make = form === 'one' ? flag : listFlag;
-  const option = make(
-    flags,
-    notes.length === 0 ? description : `${description} (${notes.join('; ')})`,
-    asItIs,
-  );
-  if (kind.choices !== undefined) option.argChoices = [...kind.choices];
-  return option;
 }
 
 async function run(

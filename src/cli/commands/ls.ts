@@ -1,6 +1,7 @@
 // `disgover ls`: lists the registered contacts.
 
 import type { Command } from 'commander';
+import type { Pair } from '../../agent/config/kinds.js';
 import { meets } from '../../base/contact-where.js';
 import { quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -9,7 +10,7 @@ import type { Contact } from '../../index.js';
 import { type Listing, listed, printList } from '../cluster-table.js';
 import { healthCells, idText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { healthFlag, type Pair, whereFlag } from '../flags.js';
+import { healthFlag, whereFlag } from '../flags.js';
 import { type AskFlags, addAskFlags } from '../question.js';
 
 interface Flags extends AskFlags, HealthFilter {

@@ -1,10 +1,15 @@
 // `disgover node`: runs a node until a signal ends it.
 
 import type { Command } from 'commander';
+import { parsePairs } from '../../agent/config/kinds.js';
 import { LOG_LEVELS, type LogLevel } from '../../agent/config/log-levels.js';
-import { DEFAULT_LISTEN, makeTransports, needsRoot, RUNNING_AS_ROOT } from '../../agent/config/transports.js';
-import { quote } from '../../base/errors.js';
-import { parseAddress } from '../../dht/bootstrap/seed.js';
+import {
+  DEFAULT_LISTEN,
+  isUnreachable,
+  makeTransports,
+  needsRoot,
+  RUNNING_AS_ROOT,
+} from '../../agent/config/transports.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
 import { idText, transportText } from '../contact-text.js';
@@ -12,7 +17,6 @@ import type { Context } from '../context.js';
 import { choiceFlag } from '../flags.js';
 import { optionsOfFlags } from '../group-options.js';
 import { aborted, throwIfInterrupted } from '../interruption.js';
-import { isLoopback } from '../loopback.js';
 import { addNodeFlags, type NodeFlags } from '../node-flags.js';
 import { ALONE, Notices } from '../notices.js';
 import { seedsOption, seedTexts } from '../seeds.js';
@@ -42,9 +46,9 @@ export function define(command: Command, context: Context): void {
       const log = logLevel && (await import('../log.js')).logAt(logLevel);
       const notice = (text: string) => (log ? log.warn({}, text) : output.notice(text));
       if (flags.listen?.some(needsRoot)) notice(RUNNING_AS_ROOT);
-      if (isOnlyHere(flags)) {
+      const seeds = seedTexts(flags.seed).filter((text) => !isSourceUrl(text));
+      if (isUnreachable(flags, seeds))
         notice('others cannot dial 127.0.0.1: give --listen tcp://OWN-ADDRESS:PORT');
-      }
       const notices = new Notices(output);
       const node = await start(flags, context, log ?? notices.logger);
       if (log === undefined) notices.watch(node, flags.expect);
@@ -100,9 +104,7 @@ function checkClusterFlags({ cluster = true, role, tag = [] }: NodeFlags): void 
       'BAD_OPTION',
       '--role and --tag need a member of the cluster: remove --no-cluster',
     );
-  const keys = tag.map(([key]) => key);
-  const twice = keys.find((key, i) => keys.indexOf(key) !== i);
-  if (twice !== undefined) throw new DisgoverError('DUPLICATE_FLAG', `--tag: ${quote(twice)} has two values`);
+  parsePairs(tag, '--tag');
 }
 
 function registerAll(node: Disgover, { register = [] }: NodeFlags, signal: AbortSignal): Promise<Contact[]> {
@@ -112,18 +114,9 @@ function registerAll(node: Disgover, { register = [] }: NodeFlags, signal: Abort
 /** Imports the cluster here, so that `--no-cluster` does not load it. */
 async function join(node: Disgover, { role = [], tag = [] }: NodeFlags, signal: AbortSignal): Promise<void> {
   const { joinCluster } = await import('../../cluster/index.js');
-  await joinCluster(node, { performs: role, tags: Object.fromEntries(tag), signal });
+  await joinCluster(node, { performs: role, tags: parsePairs(tag, '--tag'), signal });
 }
 
 function readinessOf({ id, contact, state }: Disgover, registered: readonly Contact[]) {
   return { id, listen: transportText(contact.transport), state, registered: registered.map(({ id }) => id) };
-}
-
-/** Whether the node listens only on loopback although seeds are on other hosts, which then cannot dial it. */
-function isOnlyHere({ listen = DEFAULT_LISTEN, advertise = [], seed }: NodeFlags): boolean {
-  const own = advertise.length > 0 ? advertise : listen;
-  return (
-    own.every(isLoopback) &&
-    seedTexts(seed).some((text) => !isSourceUrl(text) && !isLoopback(parseAddress(text, 'tcp')))
-  );
 }
