@@ -4,7 +4,7 @@ import { version } from '../version.js';
 import { json } from './answer.js';
 import type { Parameters } from './query.js';
 import { type Answer, type Route, route } from './route.js';
-import { contact, id, member, object, type Schema, text } from './schemas.js';
+import { contact, id, member, object, openObject, type Schema, text } from './schemas.js';
 
 const failure = object({
   code: { type: 'string', pattern: '^ERR_[A-Z0-9_]+$', description: 'Stable. `docs/ERRORS.md` has all.' },
@@ -27,7 +27,7 @@ export function openApiRoute(table: () => readonly Route[]): Route {
     method: 'GET',
     path: '/v1/openapi.json',
     summary: 'This document.',
-    answers: { 200: { description: 'OpenAPI 3.1.', schema: object({ openapi: text }, { isOpen: true }) } },
+    answers: { 200: { description: 'OpenAPI 3.1.', schema: openObject({ openapi: text }) } },
     run: () => {
       document ??= documentOf(table());
       return json(document);

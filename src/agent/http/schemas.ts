@@ -7,16 +7,16 @@ export const text: Schema = { type: 'string' };
 export const count: Schema = { type: 'integer', minimum: 0 };
 export const listOf = (items: Schema): Schema => ({ type: 'array', items });
 
-/** An object with these fields. Those in `optional` may be missing. `isOpen` allows further fields. */
-export function object(
-  properties: Readonly<Record<string, Schema>>,
-  {
-    optional = [],
-    isOpen = false,
-  }: { readonly optional?: readonly string[]; readonly isOpen?: boolean } = {},
-): Schema {
-  const required = Object.keys(properties).filter((name) => !optional.includes(name));
-  return { type: 'object', properties, required, ...(!isOpen && { additionalProperties: false }) };
+/** An object with these fields, and any others. A name that ends in `?` marks an optional field. */
+export function openObject(fields: Readonly<Record<string, Schema>>): Schema {
+  const properties = Object.entries(fields).map(([name, schema]) => [name.replace(/\?$/, ''), schema]);
+  const required = Object.keys(fields).filter((name) => !name.endsWith('?'));
+  return { type: 'object', properties: Object.fromEntries(properties), required };
+}
+
+/** As `openObject`, without other fields. */
+export function object(fields: Readonly<Record<string, Schema>>): Schema {
+  return { ...openObject(fields), additionalProperties: false };
 }
 
 export const id: Schema = {
@@ -26,7 +26,7 @@ export const id: Schema = {
   maxLength: 340,
 };
 
-const address = object({ type: text }, { isOpen: true });
+const address = openObject({ type: text });
 export const transport: Schema = {
   description: 'The addresses of the hosting node.',
   anyOf: [address, listOf(address)],
@@ -38,51 +38,47 @@ export const healthSchema = object({
 });
 
 export const contact: Schema = {
-  ...object(
-    {
-      id,
-      name: { description: 'The name that the id was made from.' },
-      data: { description: 'Any JSON value.' },
-      service: text,
-      transport,
-      health: { description: 'On request, if the entry does not pass: `{ status, reason }`.' },
-    },
-    { optional: ['name', 'data', 'service', 'transport', 'health'], isOpen: true },
-  ),
+  ...openObject({
+    id,
+    'name?': { description: 'The name that the id was made from.' },
+    'data?': { description: 'Any JSON value.' },
+    'service?': text,
+    'transport?': transport,
+    'health?': { description: 'On request, if the entry does not pass: `{ status, reason }`.' },
+  }),
   description: 'All other fields belong to the arbiter.',
 };
 
 export const controlState: Schema = { enum: ['none', 'guest', 'refused', 'normal', 'degraded'] };
 
-/** The fields of `cluster.control`. Only `state` is always there. */
+/** The fields of `cluster.control`. */
 export const controlFields = {
   state: controlState,
-  cause: { ...text, description: 'Why the control plane is not `normal`, and what mends it.' },
-  cluster: text,
-  epoch: count,
-  term: count,
-  leader: id,
-  member: count,
-  members: count,
+  'cause?': { ...text, description: 'Why the control plane is not `normal`, and what mends it.' },
+  'cluster?': text,
+  'epoch?': count,
+  'term?': count,
+  'leader?': id,
+  'member?': count,
+  'members?': count,
 };
-export const controlDetails = ['cause', 'cluster', 'epoch', 'term', 'leader', 'member', 'members'];
 
-export const member = object(
-  {
-    id,
-    state: { type: 'string', enum: ['alive', 'suspect', 'dead', 'left'] },
-    transport,
-    roles: listOf(text),
-    tags: { type: 'object', additionalProperties: text },
-    waitsFor: listOf(text),
-    endedAt: count,
-  },
-  { optional: ['transport', 'waitsFor', 'endedAt'] },
-);
+export const member = object({
+  id,
+  state: { type: 'string', enum: ['alive', 'suspect', 'dead', 'left'] },
+  'transport?': transport,
+  roles: listOf(text),
+  tags: { type: 'object', additionalProperties: text },
+  'waitsFor?': listOf(text),
+  'endedAt?': count,
+});
 
-export const order = object(
-  { name: text, members: listOf(id), herald: contact, term: count, shards: listOf(count) },
-  { optional: ['herald'] },
-);
+export const order = object({
+  name: text,
+  members: listOf(id),
+  'herald?': contact,
+  term: count,
+  shards: listOf(count),
+});
 
 export const office = object({ order: text, term: count });

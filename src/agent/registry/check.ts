@@ -1,4 +1,5 @@
-// The definition of a health check, and the validation of checks and leases.
+// The kinds of health checks, and the validation of checks and leases. A new kind needs a field of `Check`
+// in client/put.ts, an entry of `targets` here, and one of `probes` in probe.ts.
 
 import { isIP } from 'node:net';
 import { isLoopback, isPort, unmapped } from '../../base/address/host.js';
@@ -9,8 +10,38 @@ import type { Check } from '../../client/put.js';
 
 export type { Check };
 
-const KINDS = ['tcp', 'http', 'ttl'] as const;
-const FIELDS = [...KINDS, 'interval', 'timeout'] satisfies (keyof Check)[];
+/** The fields of a check that are seconds. `ttl` is also a kind: the client reports, and no probe runs. */
+export const TIMES = ['ttl', 'interval', 'timeout'] as const;
+export type ProbedKind = Exclude<keyof Check, (typeof TIMES)[number]>;
+
+export interface Target {
+  readonly host: string;
+  readonly port: number;
+  readonly url: URL;
+  /** Names the target in reasons, which all members see. It omits the path, which may hold a secret. */
+  readonly label: string;
+}
+
+/** Reads the field of each kind. @throws DisgoverError `ERR_BAD_CHECK`. */
+const targets: Readonly<Record<ProbedKind, (given: unknown) => Target>> = {
+  tcp(given) {
+    const wrong = () => refuse(`tcp must be HOST:PORT, got ${shown(given)}`);
+    const url =
+      typeof given === 'string' && URL.canParse(`tcp://${given}`) ? new URL(`tcp://${given}`) : wrong();
+    const target = { host: hostOf(url), port: Number(url.port), url, label: url.host };
+    return isPort(target.port) && given === url.host ? target : wrong();
+  },
+  http(given) {
+    if (typeof given !== 'string' || !URL.canParse(given)) refuse(`http must be a URL, got ${shown(given)}`);
+    const url = new URL(given);
+    if (url.protocol !== 'http:') refuse(`http must be a URL that begins with http://, got ${shown(given)}`);
+    return { host: hostOf(url), port: Number(url.port || 80), url, label: url.origin };
+  },
+};
+
+export const PROBED_KINDS = Object.keys(targets) as readonly ProbedKind[];
+const KINDS = [...PROBED_KINDS, 'ttl'] as const;
+const FIELDS = [...PROBED_KINDS, ...TIMES];
 const MAX_SECONDS = 86_400;
 
 /**
@@ -23,9 +54,9 @@ export function checkCheck(check: Check, from = '127.0.0.1'): void {
     if (!(FIELDS as readonly string[]).includes(name)) refuse(unknownName('field', name, FIELDS));
   const given = KINDS.filter((kind) => check[kind] !== undefined);
   if (given.length !== 1) refuse(`one of ${KINDS.join(', ')}, got ${given.join(' and ') || 'none'}`);
-  for (const name of ['ttl', 'interval', 'timeout'] as const) checkSeconds(name, check[name]);
+  for (const name of TIMES) checkSeconds(name, check[name]);
   if (check.ttl !== undefined) return;
-  const { host } = placeOf(check);
+  const { host } = targetOf(check);
   const own = unmapped(from);
   if (unmapped(host) === own || (isLoopback(host) && isLoopback(own))) return;
   refuse(`${host} is another host than ${own}, which registers`);
@@ -38,30 +69,30 @@ export function checkTtl(ttl: unknown): void {
   throw new DisgoverError('BAD_TTL', `integer ${min}..${max} seconds, got ${shown(ttl)}`);
 }
 
-/** The target of a `tcp` or `http` check. @throws DisgoverError `ERR_BAD_CHECK`. */
-export function placeOf({ tcp, http }: Check): {
-  readonly host: string;
-  readonly port: number;
-  readonly url?: URL;
-} {
-  const given = tcp ?? http;
-  const text = tcp === undefined ? http : `tcp://${tcp}`;
-  if (typeof given !== 'string' || text === undefined || !URL.canParse(text))
-    return refuse(
-      `${tcp === undefined ? 'http must be a URL' : 'tcp must be HOST:PORT'}, got ${shown(given)}`,
-    );
-  const url = new URL(text);
-  if (tcp === undefined && url.protocol !== 'http:')
-    refuse(`http must be a URL that begins with http://, got ${shown(http)}`);
-  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+/** The target of a check that is probed. @throws DisgoverError `ERR_BAD_CHECK`. */
+export function targetOf(check: Check): Target & { readonly kind: ProbedKind } {
+  const kind = PROBED_KINDS.find((one) => check[one] !== undefined) as ProbedKind;
+  return { kind, ...targets[kind](check[kind]) };
+}
+
+/** The check for a URL whose scheme is its kind. Only `http` keeps the scheme in its field. */
+export function checkOfUrl(url: string): Check | undefined {
+  const kind = PROBED_KINDS.find((one) => url.startsWith(`${one}://`));
+  return kind && { [kind]: kind === 'http' ? url : url.slice(`${kind}://`.length) };
+}
+
+/** Whether both check the same thing. Their times may differ. */
+export function isSameCheck(a: Check | undefined, b: Check | undefined): boolean {
+  return (
+    PROBED_KINDS.every((kind) => a?.[kind] === b?.[kind]) && (a?.ttl === undefined) === (b?.ttl === undefined)
+  );
+}
+
+function hostOf({ hostname, username, password }: URL): string {
+  const host = hostname.replace(/^\[(.*)\]$/, '$1');
   if (isIP(host) === 0 && host !== 'localhost') refuse(`write the host as an IP address, got ${shown(host)}`);
-  if (url.username !== '' || url.password !== '') refuse('credentials are not possible');
-  if (tcp !== undefined) {
-    const port = Number(url.port);
-    if (!isPort(port) || tcp !== url.host) refuse(`tcp must be HOST:PORT, got ${shown(tcp)}`);
-    return { host, port };
-  }
-  return { host, port: Number(url.port || 80), url };
+  if (username !== '' || password !== '') refuse('credentials are not possible');
+  return host;
 }
 
 function checkSeconds(name: string, value: unknown): void {

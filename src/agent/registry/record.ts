@@ -3,6 +3,7 @@
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Health, RowState } from '../../cluster/directory/row-state.js';
 import type { Check } from './check.js';
+import { isSameCheck } from './check.js';
 
 /** What a put decides. */
 export interface Terms {
@@ -134,11 +135,6 @@ export function rowStateOf(record: RegistrationRecord): RowState {
   const { stamp, isStandby } = record;
   const health = healthOf(record);
   return health || isStandby ? { stamp, health, isStandby } : { stamp };
-}
-
-/** Whether both check the same thing, at whatever times. */
-export function isSameCheck(a: Check | undefined, b: Check | undefined): boolean {
-  return a?.tcp === b?.tcp && a?.http === b?.http && (a?.ttl === undefined) === (b?.ttl === undefined);
 }
 
 function put(

@@ -21,13 +21,13 @@ import {
   type Runtime,
 } from '../../index.js';
 import type { Store } from '../store/store.js';
-import { type Check, checkCheck, checkTtl } from './check.js';
+import { type Check, checkCheck, checkTtl, isSameCheck } from './check.js';
 import { contains, digestOf, filledFields, type Given, nextVersion } from './contact-versions.js';
 import { etagOf } from './etag.js';
 import { readHandle, writeHandle } from './handle.js';
 import type { Probe } from './probe.js';
 import { Reconciler } from './reconciler.js';
-import { healthOf, isSameCheck, type RecordEvent, type RegistrationRecord } from './record.js';
+import { healthOf, type RecordEvent, type RegistrationRecord } from './record.js';
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { addressOf, HOST_MS, isLiving, Rivals } from './rivals.js';

@@ -1,8 +1,9 @@
 // `disgover register`: keeps an entity registered while the command runs.
 
 import { type Command, Option } from 'commander';
+import { checkOfUrl } from '../../agent/registry/check.js';
 import { parseDuration } from '../../base/duration.js';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError, detailOf, quote } from '../../base/errors.js';
 import type { AgentClient, Check, ContactId, ContactInput } from '../../client/index.js';
 import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import { connectionNotices } from '../cluster-source.js';
@@ -88,8 +89,11 @@ export function define(command: Command, context: Context): void {
           if (health) output.notice(failingText(entry.id, health));
           await registration?.ended.catch((error) => {
             if (!(error instanceof DisgoverError) || error.fault !== 'SUPERSEDED') throw error;
-            const reason = error.message.slice('SUPERSEDED: '.length);
-            throw new DisgoverError('SUPERSEDED', `the registration of ${what} has ended: ${reason}`);
+
+            throw new DisgoverError(
+              'SUPERSEDED',
+              `the registration of ${what} has ended: ${detailOf(error)}`,
+            );
           });
         };
         await askAgent(flags, context, register, { isOnly: true });
@@ -113,8 +117,8 @@ async function contactOf(
 }
 
 function parseCheck(text: string): Check {
-  if (text.startsWith('tcp://')) return { tcp: text.slice('tcp://'.length) };
-  if (text.startsWith('http://')) return { http: text };
+  const check = checkOfUrl(text);
+  if (check !== undefined) return check;
   throw new DisgoverError(
     'BAD_OPTION',
     `--check takes tcp://HOST:PORT or http://HOST:PORT/PATH, got ${quote(text)}`,

@@ -34,7 +34,7 @@ export const exportRoutes: readonly Route[] = [
     answers: {
       200: {
         description: 'A dynamic configuration with services only.',
-        schema: object({ http: object({ services: { type: 'object' } }) }, { optional: ['http'] }),
+        schema: object({ 'http?': object({ services: { type: 'object' } }) }),
       },
     },
     run: async (call, parts) => json(await traefikConfiguration(exportedInstances(parts, call.query))),

@@ -3,6 +3,7 @@
 import { DisgoverError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { Contact } from '../../../index.js';
+import { PROBED_KINDS, TIMES } from '../../registry/check.js';
 import { etagOf } from '../../registry/etag.js';
 import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/registry.js';
@@ -15,34 +16,33 @@ import { pageOf } from '../page-of.js';
 import type { HttpParts } from '../parts.js';
 import { health, integer, text, where } from '../query.js';
 import { type Route, route } from '../route.js';
-import { contact, count, listOf, object, text as textSchema } from '../schemas.js';
+import { contact, count, listOf, object, openObject, text as textSchema } from '../schemas.js';
 import { shownContact } from '../shown.js';
 
 const [minTtl, maxTtl] = limits.leaseSeconds;
-const body = object(
-  {
-    id: { type: 'string' },
-    name: { type: 'string', description: 'Instead of the id, which is then derived from the name.' },
-    service: { type: 'string' },
-    data: { description: 'Any JSON value.' },
-    ttl: {
-      type: 'integer',
-      minimum: minTtl,
-      maximum: maxTtl,
-      description:
-        'Seconds after which the contact expires, unless it is renewed. Default: it stays until it is deleted.',
-    },
-    standby: {
-      type: 'boolean',
-      description: 'The contact replaces no other, and is listed only while no other is.',
-    },
-    check: object(
-      { tcp: textSchema, http: textSchema, ttl: count, interval: count, timeout: count },
-      { optional: ['tcp', 'http', 'ttl', 'interval', 'timeout'] },
-    ),
+const body = openObject({
+  'id?': { type: 'string' },
+  'name?': { type: 'string', description: 'Instead of the id, which is then derived from the name.' },
+  'service?': { type: 'string' },
+  'data?': { description: 'Any JSON value.' },
+  'ttl?': {
+    type: 'integer',
+    minimum: minTtl,
+    maximum: maxTtl,
+    description:
+      'Seconds after which the contact expires, unless it is renewed. Default: it stays until it is deleted.',
   },
-  { optional: ['id', 'name', 'service', 'data', 'ttl', 'check', 'standby'], isOpen: true },
-);
+  'standby?': {
+    type: 'boolean',
+    description: 'The contact replaces no other, and is listed only while no other is.',
+  },
+  'check?': object(
+    Object.fromEntries([
+      ...PROBED_KINDS.map((kind) => [`${kind}?`, textSchema]),
+      ...TIMES.map((name) => [`${name}?`, count]),
+    ]),
+  ),
+});
 const currentContact = {
   description: 'The current version of the contact.',
   schema: contact,

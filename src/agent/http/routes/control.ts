@@ -9,14 +9,18 @@ import { nodeParameter } from '../named-nodes.js';
 import type { HttpParts } from '../parts.js';
 import { integer, yes } from '../query.js';
 import { type Route, route } from '../route.js';
-import { controlDetails, controlFields, count, id, listOf, object, text, transport } from '../schemas.js';
+import { controlFields, count, id, listOf, object, openObject, text, transport } from '../schemas.js';
 
-const guest = object(
-  { id, state: { const: 'guest' }, transport, roles: listOf(text), tags: { type: 'object' }, waitsMs: count },
-  { optional: ['transport'] },
-);
+const guest = object({
+  id,
+  state: { const: 'guest' },
+  'transport?': transport,
+  roles: listOf(text),
+  tags: { type: 'object' },
+  waitsMs: count,
+});
 
-const entry = object({ number: count, epoch: count, term: count, at: count, type: text }, { isOpen: true });
+const entry = openObject({ number: count, epoch: count, term: count, at: count, type: text });
 
 export const controlRoutes: readonly Route[] = [
   route({
@@ -27,7 +31,7 @@ export const controlRoutes: readonly Route[] = [
       200: {
         description:
           '`none`: there is no control plane, and every node may join. `guest`: this agent waits for admission. `refused`: it was not admitted. `degraded`: the control plane cannot decide at the moment. `member`: the member number of this agent. `guests`: nodes that wait for admission and have asked this agent; the leader lists all of them.',
-        schema: object({ ...controlFields, guests: listOf(guest) }, { optional: controlDetails }),
+        schema: object({ ...controlFields, guests: listOf(guest) }),
       },
     },
     run: (_call, { cluster }) => json({ ...cluster.control, guests: cluster.guests }),
@@ -88,7 +92,7 @@ function decision(
     answers: {
       200: {
         description: 'The decision is in the log.',
-        schema: object({ node: id, member: count }, { optional: ['member'] }),
+        schema: object({ node: id, 'member?': count }),
       },
     },
     run: async (call, parts) => {

@@ -32,21 +32,18 @@ async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts
   return contactAnswer(call, cluster, contact, call.query.health);
 }
 
-const step = object(
-  {
-    type: { type: 'string', enum: ['answered', 'failed'] },
-    id,
-    hop: count,
-    toldBy: id,
-    distanceBits: count,
-    ms: { type: 'number' },
-    named: count,
-    onBehalf: { type: 'boolean' },
-    found: contact,
-    code: text,
-  },
-  { optional: ['toldBy', 'named', 'onBehalf', 'found', 'code'] },
-);
+const step = object({
+  type: { type: 'string', enum: ['answered', 'failed'] },
+  id,
+  hop: count,
+  'toldBy?': id,
+  distanceBits: count,
+  ms: { type: 'number' },
+  'named?': count,
+  'onBehalf?': { type: 'boolean' },
+  'found?': contact,
+  'code?': text,
+});
 
 export const findRoutes: readonly Route[] = [
   route({
@@ -73,18 +70,15 @@ export const findRoutes: readonly Route[] = [
     answers: {
       200: {
         description: 'The whole lookup.',
-        schema: object(
-          {
-            id,
-            found: contact,
-            hops: count,
-            requests: count,
-            ms: { type: 'number' },
-            end: { type: 'string', enum: ['found', 'closest', 'requests'] },
-            steps: listOf(step),
-          },
-          { optional: ['found'] },
-        ),
+        schema: object({
+          id,
+          'found?': contact,
+          hops: count,
+          requests: count,
+          ms: { type: 'number' },
+          end: { type: 'string', enum: ['found', 'closest', 'requests'] },
+          steps: listOf(step),
+        }),
       },
     },
     run: async ({ id, query, signal }, { node }) =>

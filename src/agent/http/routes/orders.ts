@@ -22,7 +22,7 @@ function stateOf(cluster: Pick<Cluster, 'control' | 'members'>, orders: readonly
   return isWhole ? 'established' : 'forming';
 }
 
-const place = object({ shard: count, order: text, herald: contact, term: count }, { optional: ['herald'] });
+const place = object({ shard: count, order: text, 'herald?': contact, term: count });
 const answers = { 200: { description: 'The order that is responsible for the id.', schema: place } };
 
 function where({ id }: Pick<Call, 'id'>, { cluster }: Pick<AgentParts, 'cluster'>): Response {
@@ -42,14 +42,11 @@ export const orderRoutes: readonly Route[] = [
       200: {
         description:
           '`established`: each order has a living herald. `degraded`: the control plane cannot change the orders at the moment. `none`: there is no control plane. `office`: present if this agent is the herald of an order.',
-        schema: object(
-          {
-            state: { enum: ['none', 'forming', 'established', 'degraded'] },
-            orders: listOf(order),
-            office,
-          },
-          { optional: ['office'] },
-        ),
+        schema: object({
+          state: { enum: ['none', 'forming', 'established', 'degraded'] },
+          orders: listOf(order),
+          'office?': office,
+        }),
       },
     },
     run: (_call, { cluster }) => {

@@ -18,9 +18,7 @@ export const serviceRoutes: readonly Route[] = [
       200: {
         description: 'In the order of their names.',
         schema: object({
-          services: listOf(
-            object({ name: text, instances: count, failing: count }, { optional: ['failing'] }),
-          ),
+          services: listOf(object({ name: text, instances: count, 'failing?': count })),
         }),
       },
     },

@@ -9,34 +9,28 @@ import { controlFields, controlState, count, id, listOf, object, text, transport
 const joinState = { type: 'string', enum: ['joining', 'joined', 'alone', 'isolated'] };
 const anyObject = { type: 'object' };
 
-const health = object(
-  {
-    status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only'] },
-    code: text,
-    message: { ...text, description: 'Why the agent is `waiting` or `read-only`.' },
-    id,
-    name: text,
-    state: joinState,
-    members: { ...count, description: 'Living members, this agent included.' },
-    contacts: count,
-    control: controlState,
-    cause: controlFields.cause,
-    twin: {
-      ...object(
-        { id, isFirst: { type: 'boolean' }, transport, otherTransport: transport },
-        { optional: ['transport', 'otherTransport'] },
-      ),
-      description: 'Another process has the key of this agent. The first one keeps its place.',
-    },
-    version: text,
-    uptime: { ...count, description: 'Seconds.' },
-    disk: {
-      ...object({ free: count, size: count }),
-      description: 'Bytes of the file system that holds the data folder.',
-    },
+const health = object({
+  status: { enum: ['ok', 'starting', 'closing', 'waiting', 'read-only'] },
+  'code?': text,
+  'message?': { ...text, description: 'Why the agent is `waiting` or `read-only`.' },
+  id,
+  name: text,
+  state: joinState,
+  members: { ...count, description: 'Living members, this agent included.' },
+  contacts: count,
+  control: controlState,
+  'cause?': controlFields['cause?'],
+  'twin?': {
+    ...object({ id, isFirst: { type: 'boolean' }, 'transport?': transport, 'otherTransport?': transport }),
+    description: 'Another process has the key of this agent. The first one keeps its place.',
   },
-  { optional: ['disk', 'code', 'message', 'cause', 'twin'] },
-);
+  version: text,
+  uptime: { ...count, description: 'Seconds.' },
+  'disk?': {
+    ...object({ free: count, size: count }),
+    description: 'Bytes of the file system that holds the data folder.',
+  },
+});
 
 export const stateRoutes: readonly Route[] = [
   route({
@@ -58,10 +52,12 @@ export const stateRoutes: readonly Route[] = [
     answers: {
       200: {
         description: 'The result of `node.bootstrap.explain()`.',
-        schema: object(
-          { state: joinState, hint: text, sources: listOf(anyObject), seeds: listOf(anyObject) },
-          { optional: ['hint'] },
-        ),
+        schema: object({
+          state: joinState,
+          'hint?': text,
+          sources: listOf(anyObject),
+          seeds: listOf(anyObject),
+        }),
       },
     },
     run: (_call, { node }) => json(node.bootstrap.explain()),

@@ -7,7 +7,6 @@ import { duration, health, integer, text, types, where } from '../query.js';
 import { type Route, route } from '../route.js';
 import {
   contact,
-  controlDetails,
   controlFields,
   healthSchema,
   listOf,
@@ -25,26 +24,23 @@ import { stream } from '../watch/stream.js';
 const number = { type: 'integer' };
 const change = {
   oneOf: [
-    object(
-      {
-        number,
-        type: { const: 'all' },
-        members: listOf(member),
-        contacts: listOf(contact),
-        unhealthy: listOf(object({ contact, health: healthSchema })),
-        orders: listOf(order),
-        office,
-      },
-      { optional: ['unhealthy', 'orders', 'office'] },
-    ),
+    object({
+      number,
+      type: { const: 'all' },
+      members: listOf(member),
+      contacts: listOf(contact),
+      'unhealthy?': listOf(object({ contact, health: healthSchema })),
+      'orders?': listOf(order),
+      'office?': office,
+    }),
     object({ number, type: { enum: ['member', 'forgotten'] }, member }),
     object({ number, type: { enum: ['registered', 'ended'] }, contact }),
     object({
       number,
       type: { const: 'control' },
-      control: object(controlFields, { optional: controlDetails }),
+      control: object(controlFields),
     }),
-    object({ number, type: { const: 'health' }, contact, health: healthSchema }, { optional: ['health'] }),
+    object({ number, type: { const: 'health' }, contact, 'health?': healthSchema }),
     object({ number, type: { const: 'order' }, order }),
     object({ number, type: { const: 'disbanded' }, name }),
     object({ number, type: { enum: ['appointed', 'dismissed'] }, office }),
