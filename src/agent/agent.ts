@@ -15,6 +15,7 @@ import {
 import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } from '../index.js';
 import { openIdentity } from '../io/key-file.js';
 import { startBeacon } from './beacon.js';
+import { defined } from './defined.js';
 import { type DnsAddress, type DnsOptions, settingsOf } from './dns/options.js';
 import type { DnsServer } from './dns/server.js';
 import { type HttpOptions, type HttpServer, serveHttp } from './http/server.js';
@@ -111,19 +112,12 @@ export async function startAgentOn(
   signal?: AbortSignal,
 ): Promise<Agent> {
   const call = signal === undefined ? {} : { signal };
-  const {
-    roles = [],
-    requires = [],
-    needs = [],
-    automatic = true,
-    requireControl = false,
-    dataDir,
-    dns,
-  } = options;
-  // Wrong options end the start before this member joins.
+  const { roles = [], requires = [], needs = [], automatic = true, requireControl = false } = options;
+  const { dataDir, dns, probeMs, compareMs, beaconMs } = options;
+  // Invalid options must fail before this member joins.
   if (dns !== undefined) settingsOf(dns);
   const tags = { name: options.name ?? defaultName(options.http), ...options.tags };
-  const { probeMs, compareMs, beaconMs } = options;
+
   const { runtime = new SystemRuntime(), logger: log = silent } = options.node;
   const startedAt = runtime.now();
   const metrics = new AgentMetrics(options.node.metrics);
@@ -162,10 +156,7 @@ export async function startAgentOn(
         tags,
         automatic,
         requireControl,
-        ...(directory && { store: directory }),
-        ...(control && { control }),
-        ...(probeMs !== undefined && { probeMs }),
-        ...(compareMs !== undefined && { compareMs }),
+        ...defined({ store: directory, control, probeMs, compareMs }),
         restore: async () => registry?.restore(),
         ...call,
       },
@@ -228,9 +219,7 @@ function controllerOf(
   if (control === undefined) return undefined;
   return controller(openControl(control, { runtime }), {
     ...(joins === 'manual' && { admit: () => 'guest' }),
-    ...(permissions && { permissions }),
-    ...(readers !== undefined && { readers }),
-    ...(orders && { orders }),
+    ...defined({ permissions, readers, orders }),
     onFault: ({ code, message }) => log.warn({ code }, message),
   });
 }

@@ -1,7 +1,7 @@
 // Reads the configuration file, in any Unicode encoding and with any line ends.
 
 import { dirname, resolve } from 'node:path';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError, detailOf, quote } from '../../base/errors.js';
 import { decodeText } from '../../io/files/decode-text.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import type { ConfigFile } from './settings.js';
@@ -29,9 +29,9 @@ async function readBytes(path: string): Promise<Uint8Array> {
   try {
     return await readFileBytes(path, 'CONFIG_UNREADABLE', MAX_BYTES);
   } catch (fault) {
-    const { message, cause } = fault as DisgoverError;
+    const { cause } = fault as DisgoverError;
     const { code = '' } = Object(cause) as NodeJS.ErrnoException;
     if (!Object.hasOwn(codes, code)) throw fault;
-    throw new DisgoverError(codes[code as keyof typeof codes], message.replace(/^\w+: /, ''), { cause });
+    throw new DisgoverError(codes[code as keyof typeof codes], detailOf(fault as DisgoverError), { cause });
   }
 }

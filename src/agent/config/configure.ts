@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { asDisgoverError } from '../../base/errors.js';
 import type { AgentOptions } from '../agent.js';
+import { defined } from '../defined.js';
 import { type DnsOptions, settingsOf } from '../dns/options.js';
 import { checkAddresses } from './addresses.js';
 import { readConfigFile } from './config-file.js';
@@ -95,7 +96,7 @@ async function optionsOf(
     for (const name of ofControllers)
       if (settings[name] !== undefined && settings[name] !== false)
         findings.refuse(name, 'BAD_OPTION', 'only a controller has it, which --control makes of an agent');
-  const orders = given({
+  const orders = defined({
     size: settings['orders.size'],
     most: settings['orders.most'],
     shards: settings['orders.shards'],
@@ -120,7 +121,7 @@ async function optionsOf(
     compareMs: settings['intervals.gossip'],
     beaconMs: settings['intervals.beacon'],
   };
-  return given(options);
+  return defined(options);
 }
 
 async function dnsOptions(settings: Settings, findings: Findings): Promise<DnsOptions | undefined> {
@@ -137,7 +138,7 @@ async function dnsOptions(settings: Settings, findings: Findings): Promise<DnsOp
       );
     return undefined;
   }
-  const options = given({
+  const options = defined({
     ...first,
     alsoAt,
     zones: settings['dns.zones'],
@@ -150,12 +151,4 @@ async function dnsOptions(settings: Settings, findings: Findings): Promise<DnsOp
   });
   await findings.try('dns.zones', async () => settingsOf(options));
   return options;
-}
-
-/** Removes fields that are `undefined`. */
-function given<Options extends object>(
-  options: Options,
-): { [Name in keyof Options]: Exclude<Options[Name], undefined> } {
-  const entries = Object.entries(options).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(entries) as ReturnType<typeof given<Options>>;
 }

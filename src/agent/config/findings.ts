@@ -35,12 +35,9 @@ export class Findings {
   }
 
   refuse(place: KeyName | Place, code: FaultCode, detail: string, cause?: unknown): void {
-    const { name } = typeof place === 'string' ? this.placeOf(place) : place;
-    const named = detail.startsWith(name) ? detail : `${name}: ${detail}`;
-    this.problems.push({
-      fault: new DisgoverError(code, named, { cause }),
-      place: typeof place === 'string' ? this.placeOf(place) : place,
-    });
+    const at = typeof place === 'string' ? this.placeOf(place) : place;
+    const named = detail.startsWith(at.name) ? detail : `${at.name}: ${detail}`;
+    this.problems.push({ fault: new DisgoverError(code, named, { cause }), place: at });
   }
 
   /** Runs a step. A DisgoverError becomes a problem at `place`, and the result is `undefined`. */

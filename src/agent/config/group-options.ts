@@ -7,6 +7,7 @@ import type { DisgoverOptions, SharedArbiter } from '../../index.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import { loadSecrets, openIdentity } from '../../io/key-file.js';
 import { bytesOfSecret } from '../../net/session/group-secrets.js';
+import { defined } from '../defined.js';
 import { arbiterNamed } from './arbiter-choice.js';
 import type { Findings } from './findings.js';
 import type { KeyName, Settings } from './keys.js';
@@ -35,13 +36,7 @@ export async function groupOptions(
     return findings.try(key, () => read(checkNotEmpty('BAD_OPTION', findings.placeOf(key).name, path)));
   };
   const readPem = (path: string) => readFileBytes(path, 'KEY_FILE_UNREADABLE');
-  const {
-    group,
-    require_identity,
-    arbiter,
-    'tls.request_cert': requestCert,
-    'tls.name': servername,
-  } = settings;
+  const { group, require_identity, arbiter } = settings;
 
   // The variable overrides `secret_file` in the configuration file, but not the flag or variable for that key.
   const name = 'DISGOVER_SECRET';
@@ -54,22 +49,16 @@ export async function groupOptions(
   const secret = ofFile ?? ofVariable;
 
   const identity = await load('key_file', (path) => openIdentity(path, { onWarning }));
-  const cert = await load('tls.cert_file', readPem);
-  const key = await load('tls.key_file', readPem);
-  const ca = await load('tls.ca_file', readPem);
-  const tls = {
-    ...(cert && { cert }),
-    ...(key && { key }),
-    ...(ca && { ca }),
-    ...(requestCert && { requestCert }),
-    ...(servername !== undefined && { servername }),
-  };
+  const tls = defined({
+    cert: await load('tls.cert_file', readPem),
+    key: await load('tls.key_file', readPem),
+    ca: await load('tls.ca_file', readPem),
+    requestCert: settings['tls.request_cert'] || undefined,
+    servername: settings['tls.name'],
+  });
   return {
     tls: Object.keys(tls).length > 0 ? tls : undefined,
-    ...(group !== undefined && { group }),
-    ...(require_identity && { requireIdentity: true }),
-    ...(identity && { identity }),
-    ...(secret && { secret }),
+    ...defined({ group, identity, secret, requireIdentity: require_identity || undefined }),
     ...(arbiter && (await findings.try('arbiter', () => arbiterNamed(arbiter)))),
   };
 }

@@ -5,6 +5,7 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { decodeText } from '../../io/files/decode-text.js';
 import { readFileBytes } from '../../io/files/read-file.js';
+import { defined } from '../defined.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
 import type { HttpLimits, HttpOptions } from '../http/options.js';
 import type { Findings } from './findings.js';
@@ -30,9 +31,7 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
     ...listen,
     insecure,
     limits: limitsOf(settings, findings),
-    ...(tokens && { tokens }),
-    ...(allowedHosts && { allowedHosts }),
-    ...(allowedOrigins && { allowedOrigins }),
+    ...defined({ tokens: tokens || undefined, allowedHosts, allowedOrigins }),
   };
 }
 

@@ -40,11 +40,8 @@ export async function makeTransports(
   // Loaded now, not when the first WebSocket is dialled: the package may be replaced while the node runs.
   await import('../../../transports/ws/dial.js');
   const at = (type: Endpoint['type']) => {
-    const {
-      type: _,
-      tls: __,
-      ...endpoint
-    } = only(names.listen, type, listen) ?? { type, tls: undefined, listen: false };
+    const own = only(names.listen, type, listen) ?? { type, tls: undefined, listen: false };
+    const { type: _, tls: __, ...endpoint } = own;
     const { type: ___, ...advertised } = only(names.advertise, type, advertise) ?? { type };
     const isAdvertised = Object.keys(advertised).length > 0;
     return { ...endpoint, ...(isAdvertised && { advertise: advertised }), ...(tls && { tls }) };

@@ -2,9 +2,9 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Logger } from '../../base/contracts/logger.js';
-import { asDisgoverError, type FaultCode } from '../../base/errors.js';
+import { asDisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
 
-export const JSON_TYPE = 'application/json; charset=utf-8';
+const JSON_TYPE = 'application/json; charset=utf-8';
 /** `no-cache`: clients ask each time, because the list changes at any moment. */
 export const JSON_HEADERS = { 'Content-Type': JSON_TYPE, 'Cache-Control': 'no-cache' };
 
@@ -48,7 +48,7 @@ export function failure(
   const isOurs = statusOf(code) === 500;
   // The cause may contain details of this machine, such as paths. It goes only into the log.
   if (isOurs) log?.error({ requestId, err: known.cause ?? known }, 'a request has failed');
-  const detail = isOurs ? 'a fault of the agent: its log has more' : known.message.slice(code.length + 2);
+  const detail = isOurs ? 'an internal error of the agent: see its log' : detailOf(known);
   return new Response(failureText(code, detail, requestId), {
     status: statusOf(code),
     headers: { ...headersOf(code), ...headers },

@@ -1,9 +1,10 @@
 // The metrics of one agent for Prometheus. Gauges are read at each scrape; only events are counted as they happen.
 
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, Histogram, Registry } from 'prom-client';
 import type { Metrics } from '../../index.js';
 import { version } from '../version.js';
 import { addProcessMetrics } from './process-metrics.js';
+import { ScrapedMetrics } from './scraped-metrics.js';
 
 /** Seconds. The short ones are for answers from memory, the long ones for answers that wait for the network. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
@@ -17,11 +18,7 @@ export interface Answered {
   readonly ms: number;
 }
 
-/** Returns each value of a label once, with its figure. */
-type ReadLabelled = () => Iterable<readonly [string, number]>;
-
-export class AgentMetrics implements Metrics {
-  readonly #registry = new Registry();
+export class AgentMetrics extends ScrapedMetrics implements Metrics {
   readonly #events: Counter;
   readonly #requests: Histogram;
   readonly #timings: Readonly<Record<'request' | 'find', Histogram>>;
@@ -29,8 +26,9 @@ export class AgentMetrics implements Metrics {
 
   /** `other` receives the node's counts too. */
   constructor(other?: Metrics) {
+    super(new Registry(), 'disgover_');
     this.#other = other;
-    const registers = [this.#registry];
+    const registers = [this.registry];
     this.#events = new Counter({
       name: 'disgover_events_total',
       help: 'What the node counts: refused peers, failed requests, conflicts. The code is that of docs/ERRORS.md.',
@@ -50,13 +48,8 @@ export class AgentMetrics implements Metrics {
       request: timing('peer_request', 'Requests to other nodes that were answered.'),
       find: timing('find', 'Finds, however they ended.'),
     };
-    new Gauge({
-      name: 'disgover_build_info',
-      help: 'The version of disgover.',
-      labelNames: ['version'],
-      registers,
-    }).set({ version }, 1);
-    addProcessMetrics(this.#registry);
+    this.gauges('build_info', 'version', 'The version of disgover.', () => [[version, 1]]);
+    addProcessMetrics(new ScrapedMetrics(this.registry, ''));
   }
 
   /** As the node calls it. */
@@ -75,61 +68,13 @@ export class AgentMetrics implements Metrics {
     this.#requests.observe(labels, ms / 1_000);
   }
 
-  /** `read` is called at each scrape. */
-  gauge(name: string, help: string, read: () => number): void {
-    new Gauge({
-      name: `disgover_${name}`,
-      help,
-      registers: [this.#registry],
-      collect() {
-        this.set(read());
-      },
-    });
-  }
-
-  /** For a value that only grows. By convention its name ends in `_total`. */
-  counter(name: string, help: string, read: () => number): void {
-    new Counter({
-      name: `disgover_${name}`,
-      help,
-      registers: [this.#registry],
-      collect() {
-        this.reset();
-        this.inc(read());
-      },
-    });
-  }
-
-  /** One gauge for each value of a label. The label must have few values. */
-  gauges(name: string, label: string, help: string, read: ReadLabelled): void {
-    new Gauge(this.#labelled(name, label, help, read));
-  }
-
-  /** As `gauges`, for values that only grow. */
-  counters(name: string, label: string, help: string, read: ReadLabelled): void {
-    new Counter(this.#labelled(name, label, help, read));
-  }
-
-  #labelled(name: string, label: string, help: string, read: ReadLabelled) {
-    return {
-      name: `disgover_${name}`,
-      help,
-      labelNames: [label],
-      registers: [this.#registry],
-      collect(this: Counter | Gauge) {
-        this.reset();
-        for (const [value, count] of read()) this.inc({ [label]: value }, count);
-      },
-    };
-  }
-
   /** The content type of `text`. */
   get type(): string {
-    return this.#registry.contentType;
+    return this.registry.contentType;
   }
 
   /** In the text format of Prometheus. */
   async text(): Promise<string> {
-    return this.#registry.metrics();
+    return this.registry.metrics();
   }
 }

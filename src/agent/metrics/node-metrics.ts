@@ -1,6 +1,6 @@
 // Metrics of the agent's node and its cluster.
 
-import { isFailing } from '../../cluster/directory/row-state.js';
+import { failingCounts } from '../failing-counts.js';
 import type { AgentParts } from '../parts.js';
 
 const STATES = ['alive', 'suspect', 'dead', 'left'] as const;
@@ -18,7 +18,7 @@ export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNot
   metrics.gauges(
     'unhealthy_contacts',
     'status',
-    'Entities of the cluster that do not simply pass, by status. /v1/contacts?health=any has the reasons.',
+    'Entities of the cluster that warn, fail or are in maintenance, by status. /v1/contacts?health=any has the reasons.',
     () => {
       const entries = cluster.unhealthy();
       return HEALTH_STATES.map((status) => [
@@ -27,16 +27,9 @@ export function addNodeMetrics({ metrics, node, cluster, registry, store, whyNot
       ]);
     },
   );
-  metrics.gauges('failing_instances', 'service', 'Instances that fail or are in maintenance.', () => {
-    const counts = new Map<string, number>();
-    for (const {
-      contact: { service },
-      health,
-    } of cluster.unhealthy())
-      if (isFailing(health) && typeof service === 'string')
-        counts.set(service, (counts.get(service) ?? 0) + 1);
-    return [...counts].sort(([, a], [, b]) => b - a).slice(0, MAX_SERVICES);
-  });
+  metrics.gauges('failing_instances', 'service', 'Instances that fail or are in maintenance.', () =>
+    [...failingCounts(cluster)].sort(([, a], [, b]) => b - a).slice(0, MAX_SERVICES),
+  );
   metrics.gauge('ready', '1 if the agent knows the list of its cluster.', () =>
     Number(whyNotReady() === undefined),
   );

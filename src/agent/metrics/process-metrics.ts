@@ -3,34 +3,18 @@
 
 import { readdirSync } from 'node:fs';
 import { type EventLoopUtilization, performance } from 'node:perf_hooks';
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { ScrapedMetrics } from './scraped-metrics.js';
 
-export function addProcessMetrics(registry: Registry): void {
-  const registers = [registry];
-  const gauge = (name: string, help: string, read: () => number | undefined) =>
-    new Gauge({
-      name,
-      help,
-      registers,
-      collect() {
-        const value = read();
-        if (value !== undefined) this.set(value);
-      },
-    });
-  new Counter({
-    name: 'process_cpu_seconds_total',
-    help: 'Processor time of the process, in seconds.',
-    registers,
-    collect() {
-      const { user, system } = process.cpuUsage();
-      this.reset();
-      this.inc((user + system) / 1e6);
-    },
+export function addProcessMetrics(metrics: ScrapedMetrics): void {
+  const gauge = metrics.gauge.bind(metrics);
+  metrics.counter('process_cpu_seconds_total', 'Processor time of the process, in seconds.', () => {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1e6;
   });
   const startedAt = performance.timeOrigin / 1_000;
   gauge('process_start_time_seconds', 'When the process began: Unix time in seconds.', () => startedAt);
   gauge('process_resident_memory_bytes', 'Memory of the process.', () => process.memoryUsage.rss());
-  gauge('process_open_fds', 'Open file descriptors, where the system tells them.', openFiles);
+  gauge('process_open_fds', 'Open file descriptors, or 0 where the system does not report them.', openFiles);
   gauge(
     'nodejs_heap_size_used_bytes',
     'Memory of its JavaScript values.',
@@ -47,18 +31,13 @@ export function addProcessMetrics(registry: Registry): void {
       return utilization;
     },
   );
-  new Gauge({
-    name: 'nodejs_version_info',
-    help: 'The version of Node.js.',
-    labelNames: ['version'],
-    registers,
-  }).set({ version: process.version }, 1);
+  metrics.gauges('nodejs_version_info', 'version', 'The version of Node.js.', () => [[process.version, 1]]);
 }
 
-function openFiles(): number | undefined {
+function openFiles(): number {
   try {
     return readdirSync('/proc/self/fd').length;
   } catch {
-    return undefined;
+    return 0;
   }
 }

@@ -5,7 +5,6 @@ import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
 import type { Row } from '../../cluster/directory/batch.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Health, isFailing, unhealthy } from '../../cluster/directory/row-state.js';
-import type { Page, PageOptions } from '../../cluster/index.js';
 import { startOf } from '../../cluster/twins/process.js';
 import {
   bytesOfContactId,
@@ -170,11 +169,6 @@ export class Registry implements RowListener {
   /** The rows of a member, listed or not. */
   rowsOf(member: ContactId): readonly Row[] {
     return this.#parts.rows.directory.origin(member)?.living() ?? [];
-  }
-
-  /** Contacts of all members, sorted by id. */
-  page(options: PageOptions): Page {
-    return this.#parts.rows.page(options);
   }
 
   /**

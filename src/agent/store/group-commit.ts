@@ -9,6 +9,7 @@ import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import type { FaultCode } from '../../base/errors.js';
 import { DisgoverError } from '../../base/errors.js';
 import { syncFolder } from '../../io/files/sync-folder.js';
+import { transact } from './transact.js';
 
 interface Write {
   run(): void;
@@ -112,7 +113,9 @@ export class GroupCommit {
     let code: FaultCode = 'STORAGE_UNAVAILABLE';
     try {
       if (this.#error !== undefined) this.#checkpoint();
-      this.#transact(writes);
+      transact(this.#database, () => {
+        for (const { run } of writes) run();
+      });
       code = 'OUTCOME_UNKNOWN';
       await this.#flush();
     } catch (cause) {
@@ -161,18 +164,6 @@ export class GroupCommit {
     if (now - this.#reportedAt < WARN_MS) return;
     this.#reportedAt = now;
     this.#logger.warn({ code }, `${message}: nothing can be registered`);
-  }
-
-  #transact(writes: readonly Write[]): void {
-    this.#database.exec('BEGIN IMMEDIATE');
-    try {
-      for (const { run } of writes) run();
-      this.#database.exec('COMMIT');
-    } catch (error) {
-      // After some errors, SQLite has already rolled back.
-      if (this.#database.inTransaction) this.#database.exec('ROLLBACK');
-      throw error;
-    }
   }
 
   /** Runs one flush at a time. Commits during a flush share the next one. */

@@ -2,6 +2,7 @@
 
 import type { Database } from 'libsql';
 import { DisgoverError } from '../../base/errors.js';
+import { transact } from './transact.js';
 
 /**
  * The first step turns an empty file into version 1, the next one turns version 1 into version 2, and so on. Never change a released step: add a
@@ -31,14 +32,8 @@ export function migrate(database: Database, all: readonly string[] = steps): voi
   if (version > all.length)
     throw new DisgoverError('SCHEMA_TOO_NEW', `file ${version}, this version knows ${all.length}`);
   if (version === all.length) return;
-  database.exec('BEGIN');
-  try {
+  transact(database, () => {
     for (const step of all.slice(version)) database.exec(step);
     database.exec(`PRAGMA user_version = ${all.length}`);
-    database.exec('COMMIT');
-  } catch (error) {
-    // On a full disk SQLite has rolled back already.
-    if (database.inTransaction) database.exec('ROLLBACK');
-    throw error;
-  }
+  });
 }

@@ -46,7 +46,7 @@ export function parseTokens(text: string, where: string): readonly Token[] {
 }
 
 /** @throws DisgoverError `ERR_BAD_TOKEN`. */
-export function checkToken(token: Token, where: string): Token {
+function checkToken(token: Token, where: string): Token {
   const refuse = (detail: string) => {
     throw new DisgoverError('BAD_TOKEN', `${where}: ${detail}`);
   };

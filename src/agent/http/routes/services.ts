@@ -1,11 +1,12 @@
 // Routes of the services and their living instances.
 
+import { failingCounts } from '../../failing-counts.js';
 import { json } from '../answer.js';
 import { inTurns, longJson } from '../long-list.js';
 import { duration, health, integer } from '../query.js';
 import { type Route, route } from '../route.js';
 import { contact, count, listOf, object, text } from '../schemas.js';
-import { failingContacts, instancesOf, shownContact } from '../shown.js';
+import { instancesOf, shownContact } from '../shown.js';
 import { waited } from '../waited.js';
 
 export const serviceRoutes: readonly Route[] = [
@@ -23,9 +24,7 @@ export const serviceRoutes: readonly Route[] = [
       },
     },
     run: ({ query }, { cluster }) => {
-      const failing = new Map<string, number>();
-      for (const { service } of failingContacts(cluster, query.health && 'failing'))
-        if (typeof service === 'string') failing.set(service, (failing.get(service) ?? 0) + 1);
+      const failing = query.health ? failingCounts(cluster) : new Map<string, number>();
       const names = new Set([
         ...(query.health === 'failing' ? [] : cluster.services.names),
         ...failing.keys(),

@@ -78,15 +78,8 @@ export const watchRoutes: readonly Route[] = [
         await stream(outgoing, broadcast, filter, after, release);
         return RESPONSE_ALREADY_SENT;
       }
-      try {
-        let polled: string | Buffer = '';
-        await waited(call, runtime, query.wait ?? 1, async (signal) => {
-          polled = await poll({ cluster, runtime }, filter, after, signal);
-        });
-        return jsonText(polled);
-      } finally {
-        release();
-      }
+      const next = (signal: AbortSignal) => poll({ cluster, runtime }, filter, after, signal);
+      return jsonText(await waited(call, runtime, query.wait ?? 1, next).finally(release));
     },
   }),
 ];

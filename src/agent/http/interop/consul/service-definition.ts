@@ -3,6 +3,7 @@
 import { DisgoverError, quote, shown, typeName } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
 import { type Health, unhealthy } from '../../../../cluster/directory/row-state.js';
+import { defined } from '../../../defined.js';
 import type { Check } from '../../../registry/check.js';
 import { parseGoDuration } from './go-duration.js';
 
@@ -47,7 +48,7 @@ export function readDefinition(body: object): ServiceDefinition {
     meta: fields.get('meta'),
     weight: weightIn(fields),
   };
-  return { id, name, data: withoutMissing(data), ...checkIn(fields) };
+  return { id, name, data: defined(data), ...checkIn(fields) };
 }
 
 /** `Weights.Passing`. Clients send 0 or 1 if the service has no weight of its own. */
@@ -76,7 +77,7 @@ function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> 
     timeout: secondsIn(fields, 'timeout'),
   };
   if (check.http === undefined && check.tcp === undefined) refuse('Check: one of TTL, HTTP, TCP is possible');
-  return { check: withoutMissing(check) as Check };
+  return { check: defined(check) as Check };
 }
 
 /** Fields by lower-case name. Null and empty values count as missing, because clients send all fields that they know. */
@@ -128,10 +129,6 @@ function secondsIn(fields: Fields, name: string): number | undefined {
   if (text === undefined) return undefined;
   const ms = parseGoDuration(text) ?? refuse(`${name} must be a duration such as 10s, got ${quote(text)}`);
   return Math.max(1, Math.ceil(ms / 1_000));
-}
-
-function withoutMissing<Value extends object>(value: Value): Value {
-  return Object.fromEntries(Object.entries(value).filter(([, field]) => field !== undefined)) as Value;
 }
 
 function refuse(detail: string): never {
