@@ -47,3 +47,13 @@ export class ClusterState {
     }
   }
 }
+
+/** The list after the first change, which has the type `all`. */
+export async function firstState(changes: AsyncIterable<ClusterChange>): Promise<ClusterState> {
+  const state = new ClusterState();
+  for await (const change of changes) {
+    state.apply(change);
+    break;
+  }
+  return state;
+}

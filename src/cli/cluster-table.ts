@@ -4,7 +4,7 @@ import type { AgentClient, HealthFilter } from '../client/index.js';
 import type { ClusterChange } from '../cluster/index.js';
 import type { Contact } from '../index.js';
 import { checkEnd, readCluster } from './cluster-source.js';
-import { ClusterState } from './cluster-state.js';
+import { ClusterState, firstState } from './cluster-state.js';
 import type { Context } from './context.js';
 import { NegativeAnswer } from './failure.js';
 import { aligned, cut, jsonText, type Output, printable } from './output.js';
@@ -48,7 +48,9 @@ export async function printList<Item extends { readonly id: string }>(
     return items;
   };
   const items = asksNetwork(flags)
-    ? await readCluster(flags, context, async (changes) => listing.items(await firstOf(changes)), { health })
+    ? await readCluster(flags, context, async (changes) => listing.items(await firstState(changes)), {
+        health,
+      })
     : await askAgent(flags, context, ask);
   output.result(items, (items) => (items.length === 0 ? [] : linesOf(output, listing, items)));
   if (items.length > 0) return;
@@ -61,15 +63,6 @@ export async function listed(contacts: AsyncIterable<Contact>): Promise<readonly
   const all: Contact[] = [];
   for await (const contact of contacts) all.push(contact);
   return all;
-}
-
-async function firstOf(changes: AsyncIterable<ClusterChange>): Promise<ClusterState> {
-  const state = new ClusterState();
-  for await (const change of changes) {
-    state.apply(change);
-    break;
-  }
-  return state;
 }
 
 /**

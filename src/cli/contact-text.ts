@@ -1,6 +1,8 @@
 // Formats contacts, ids and addresses for people.
 
+import { endpoint } from '../base/address/host.js';
 import { bytesOfContactId } from '../base/id/contact-id.js';
+import { nameOf as nameInId } from '../base/id/name.js';
 import type { Entry, HealthFilter } from '../client/index.js';
 import type { Member } from '../cluster/index.js';
 import type { Contact, ContactId, TransportInfo } from '../index.js';
@@ -62,16 +64,12 @@ function plainText({ type, host, port, path, tls, ...rest }: TransportInfo): str
   if (typeof host !== 'string')
     return cut(printable(JSON.stringify({ type, port, path, tls, ...rest })), CELL);
   const scheme = type === 'ws' && tls === true ? 'wss' : type;
-  const at = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const at = endpoint(host, port as number);
   return cut(printable(`${scheme}://${at}${typeof path === 'string' ? path : ''}`), CELL);
 }
 
 /** The name that the id was made from. Undefined if the bytes are not printable UTF-8. */
 export function nameOf(id: ContactId): string | undefined {
-  try {
-    const name = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytesOfContactId(id));
-    return printable(name) === name ? name : undefined;
-  } catch {
-    return undefined;
-  }
+  const name = nameInId(id);
+  return name !== undefined && printable(name) === name ? name : undefined;
 }

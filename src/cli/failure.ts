@@ -3,12 +3,12 @@
 import { constants } from 'node:os';
 import { CommanderError } from 'commander';
 import { ConfigurationError, textOfProblem } from '../agent/config/problem.js';
+import { version } from '../agent/version.js';
 import { DisgoverError, type FaultCode, quote } from '../base/errors.js';
 import { AgentError } from '../client/agent-error.js';
 import { withoutPassword } from '../control/backends/store-url.js';
 import { exitCodeOf, exitCodes } from './exit-codes.js';
 import { inFlags } from './flag-names.js';
-import { version } from './version.js';
 
 /** A negative answer, such as "not found". It is not an error of the command. */
 export class NegativeAnswer extends Error {

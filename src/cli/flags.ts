@@ -91,6 +91,9 @@ export const watchFlag = () =>
 
 export const nameFlag = () => flag('--name <name>', 'a name instead of the id: billing', idOf);
 
+export const pathsFlag = () =>
+  flag('--paths <count>', 'look up over this many disjoint paths', parseCount('--paths'));
+
 export const timeoutFlag = () =>
   flag('--timeout <duration>', 'longest time: 500ms, 10s, 2m, 1h (default: 10s)', parseDuration);
 

@@ -1,6 +1,7 @@
 // The readable notices of a running node: why seeds fail, when it joins, which nodes it refuses, and errors that lose contacts. Repeated
 // failures are printed once.
 
+import { hostOfEndpoint } from '../base/address/host.js';
 import { type FaultCode, SAID_BY_PEER } from '../base/errors.js';
 import type { Disgover, Logger } from '../index.js';
 import { transportText } from './contact-text.js';
@@ -83,7 +84,7 @@ export class Notices {
   #onRefused({ remote, code, detail }: Refused): void {
     // Normal for every node until the control plane admits it.
     if (code === 'GUEST' || (code === 'NOT_ADMITTED' && detail === 'by an extension')) return;
-    const host = remote.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+    const host = hostOfEndpoint(remote);
     const kind = kindOf(host, code);
     // Already reported as the failure of a seed.
     if (this.#kindsOfSeeds.has(kind)) return;

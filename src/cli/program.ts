@@ -1,123 +1,37 @@
 // The command line: all commands, and the options that they share.
 
 import { Command } from 'commander';
+import { version } from '../agent/version.js';
 import { addHelp } from './commands/help.js';
 import type { Context } from './context.js';
-import { version } from './version.js';
 
 /** Adds the flags and the action to a command. */
 type Define = (command: Command, context: Context, load: (other: Command) => Promise<void>) => void;
 
-/**
- * In the order of the help. Only the typed command is loaded, because most commands need the engine, which takes long to load.
- */
-const commands: readonly { name: string; summary?: string; load: () => Promise<{ define: Define }> }[] = [
-  {
-    name: 'demo',
-    summary: 'start here: five agents that find each other',
-    load: () => import('./commands/demo.js'),
-  },
-  { name: 'demo-agent', load: () => import('./demo/demo-agent.js') },
-  {
-    name: 'node',
-    summary: 'run a node until Ctrl-C or SIGTERM',
-    load: () => import('./commands/node.js'),
-  },
-  {
-    name: 'agent',
-    summary: 'run a node with an HTTP interface, beside any application',
-    load: () => import('./commands/agent.js'),
-  },
-  {
-    name: 'find',
-    summary: 'find the contact of an id or a name',
-    load: () => import('./commands/find.js'),
-  },
-  {
-    name: 'resolve',
-    summary: 'list the endpoints of a service or a name',
-    load: () => import('./commands/resolve.js'),
-  },
-  {
-    name: 'register',
-    summary: 'register an entity while the command runs',
-    load: () => import('./commands/register.js'),
-  },
-  {
-    name: 'deregister',
-    summary: 'withdraw the contact of an id or a name',
-    load: () => import('./commands/deregister.js'),
-  },
-  {
-    name: 'trace',
-    summary: 'show each node that a lookup asks',
-    load: () => import('./commands/trace.js'),
-  },
-  {
-    name: 'ping',
-    summary: 'check whether a node answers and hosts an id',
-    load: () => import('./commands/ping.js'),
-  },
-  {
-    name: 'members',
-    summary: 'list the members of the cluster',
-    load: () => import('./commands/members.js'),
-  },
-  {
-    name: 'services',
-    summary: 'list the living instances of services',
-    load: () => import('./commands/services.js'),
-  },
-  {
-    name: 'ls',
-    summary: 'list all registered contacts',
-    load: () => import('./commands/ls.js'),
-  },
-  {
-    name: 'watch',
-    summary: 'print each change of members and contacts',
-    load: () => import('./commands/watch.js'),
-  },
-  {
-    name: 'top',
-    summary: 'show a live view of members and services',
-    load: () => import('./commands/top.js'),
-  },
-  {
-    name: 'control',
-    summary: 'show the control plane; admit or remove nodes',
-    load: () => import('./commands/control.js'),
-  },
-  {
-    name: 'log',
-    summary: 'print the decisions of the control plane',
-    load: () => import('./commands/log.js'),
-  },
-  {
-    name: 'orders',
-    summary: 'list the replica groups of the members',
-    load: () => import('./commands/orders.js'),
-  },
-  {
-    name: 'where',
-    summary: 'find the replica group that is responsible for a name',
-    load: () => import('./commands/where.js'),
-  },
-  {
-    name: 'doctor',
-    summary: 'explain why a node joins or does not join',
-    load: () => import('./commands/doctor.js'),
-  },
-  {
-    name: 'arbiter',
-    summary: 'check an arbiter that you have written',
-    load: () => import('./commands/arbiter.js'),
-  },
-  {
-    name: 'completions',
-    summary: 'print completions for bash, zsh or fish',
-    load: () => import('./commands/completions.js'),
-  },
+/** In the order of the help; an empty summary hides a command. Only the typed one is loaded, to start fast. */
+const commands: readonly [name: string, summary: string, load: () => Promise<{ define: Define }>][] = [
+  ['demo', 'start here: five agents that find each other', () => import('./commands/demo.js')],
+  ['demo-agent', '', () => import('./demo/demo-agent.js')],
+  ['node', 'run a node until Ctrl-C or SIGTERM', () => import('./commands/node.js')],
+  ['agent', 'run a node with an HTTP interface, beside any application', () => import('./commands/agent.js')],
+  ['find', 'find the contact of an id or a name', () => import('./commands/find.js')],
+  ['resolve', 'list the endpoints of a service or a name', () => import('./commands/resolve.js')],
+  ['register', 'register an entity while the command runs', () => import('./commands/register.js')],
+  ['deregister', 'withdraw the contact of an id or a name', () => import('./commands/deregister.js')],
+  ['trace', 'show each node that a lookup asks', () => import('./commands/trace.js')],
+  ['ping', 'check whether a node answers and hosts an id', () => import('./commands/ping.js')],
+  ['members', 'list the members of the cluster', () => import('./commands/members.js')],
+  ['services', 'list the living instances of services', () => import('./commands/services.js')],
+  ['ls', 'list all registered contacts', () => import('./commands/ls.js')],
+  ['watch', 'print each change of members and contacts', () => import('./commands/watch.js')],
+  ['top', 'show a live view of members and services', () => import('./commands/top.js')],
+  ['control', 'show the control plane; admit or remove nodes', () => import('./commands/control.js')],
+  ['log', 'print the decisions of the control plane', () => import('./commands/log.js')],
+  ['orders', 'list the replica groups of the members', () => import('./commands/orders.js')],
+  ['where', 'find the replica group that is responsible for a name', () => import('./commands/where.js')],
+  ['doctor', 'explain why a node joins or does not join', () => import('./commands/doctor.js')],
+  ['arbiter', 'check an arbiter that you have written', () => import('./commands/arbiter.js')],
+  ['completions', 'print completions for bash, zsh or fish', () => import('./commands/completions.js')],
 ];
 
 const NOTES = `
@@ -147,7 +61,7 @@ export function makeProgram(context: Context): Command {
     .exitOverride();
   const loaders = new Map<Command, () => Promise<void>>();
   const loadCommand = async (command: Command) => loaders.get(command)?.();
-  for (const { name, summary = '', load } of commands) {
+  for (const [name, summary, load] of commands) {
     const command = program.command(name, { hidden: summary === '' }).summary(summary);
     loaders.set(command, async () => (await load()).define(command, context, loadCommand));
   }

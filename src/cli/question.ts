@@ -33,18 +33,28 @@ export function addAskFlags(command: Command): Command {
   return addGroupFlags(command.optionsGroup('Without an agent:').addOption(seedFlag()));
 }
 
-/** `isOnly`: only an agent can answer, so errors do not suggest --seed. @throws errors of `agentOf` and `ask`. */
+type AskAgent<Answer> = (agent: AgentClient, call: Call) => Promise<Answer>;
+
+/** For questions that only an agent can answer. @throws errors of `agentOf` and `ask`. */
+export async function askOnlyAgent<Answer>(
+  flags: AgentFlags,
+  context: Context,
+  ask: AskAgent<Answer>,
+): Promise<Answer> {
+  const timeoutMs = flags.timeout ?? limits.lookupMs;
+  return ask(await agentOf(flags), { signal: context.interruption, timeoutMs });
+}
+
+/** As `askOnlyAgent`, but suggests --seed if the default agent does not run. */
 export async function askAgent<Answer>(
   flags: AgentFlags,
-  { interruption }: Context,
-  ask: (agent: AgentClient, call: Call) => Promise<Answer>,
-  { isOnly = false } = {},
+  context: Context,
+  ask: AskAgent<Answer>,
 ): Promise<Answer> {
-  const agent = await agentOf(flags);
   try {
-    return await ask(agent, { signal: interruption, timeoutMs: flags.timeout ?? limits.lookupMs });
+    return await askOnlyAgent(flags, context, ask);
   } catch (error) {
-    const isMeant = isOnly || flags.agent || process.env.DISGOVER_AGENT;
+    const isMeant = flags.agent || process.env.DISGOVER_AGENT;
     if (isMeant || !(error instanceof DisgoverError) || error.fault !== 'AGENT_NOT_RUNNING') throw error;
     const detail = `start with "disgover agent", or name a node: --seed tcp://HOST:PORT`;
     throw new DisgoverError('AGENT_NOT_RUNNING', detail, { cause: error.cause });

@@ -60,12 +60,7 @@ export async function withTemporaryNode<Answer>(
     },
   );
   const node = await Disgover.start(
-    {
-      transport: [tcp(dialOnly), ws(dialOnly)],
-      seeds: seedsOption(seed),
-      logger,
-      ...options,
-    },
+    { transport: [tcp(dialOnly), ws(dialOnly)], seeds: seedsOption(seed), logger, ...options },
     { signal: bounded(interruption, timeout, 'no seed has answered') },
   );
   try {

@@ -41,13 +41,7 @@ export function define(arbiter: Command, { output, interruption }: Context): voi
     .description('Tests an arbiter with many contacts, and reports the laws that it breaks.')
     .argument('<file>', 'a module that exports the arbiter')
     .addOption(flag('--samples <file>', 'a JSON file with contacts of your application', String))
-    .addOption(
-      flag(
-        '--seed <number>',
-        'the same number gives the same test contacts (default: 1)',
-        parseInteger('--seed', 0),
-      ),
-    )
+    .addOption(flag('--seed <number>', 'selects the test contacts (default: 1)', parseInteger('--seed', 0)))
     .addOption(flag('--runs <count>', 'sets of contacts to test (default: 200)', parseInteger('--runs', 1)))
     .addOption(timeoutFlag())
     .addOption(new Option('--strict', 'notes count as broken laws'))

@@ -11,7 +11,7 @@ import type { Context } from '../context.js';
 import { controlText } from '../control-text.js';
 import { timeoutFlag } from '../flags.js';
 import { aligned, printable } from '../output.js';
-import { askAgent } from '../question.js';
+import { askOnlyAgent } from '../question.js';
 import type { Call } from '../temporary-node.js';
 
 const NOTES = `
@@ -28,16 +28,11 @@ export function define(control: Command, context: Context): void {
     .addHelpText('after', NOTES)
     .action(async (flags: AgentFlags) => {
       const ask = (agent: AgentClient, call: Call) => Promise.all([agent.control(call), agent.members(call)]);
-      const [state, { members, me }] = await askAgent(flags, context, ask, { isOnly: true });
+      const [state, { members, me }] = await askOnlyAgent(flags, context, ask);
       output.result(state, () => linesOf(state, members, me));
     });
 
-  const decides = (
-    name: string,
-    summary: string,
-    decide: (agent: AgentClient, id: string, call: Call) => Promise<{ readonly node: string }>,
-    done: string,
-  ) =>
+  const decides = (name: 'approve' | 'deny' | 'remove', summary: string, done: string) =>
     asking(
       control
         .command(name)
@@ -47,31 +42,14 @@ export function define(control: Command, context: Context): void {
     ).action(async (given: string, _flags: AgentFlags, command: Command) => {
       // `control` and its subcommand both accept these flags.
       const flags = command.optsWithGlobals<AgentFlags>();
-      const answer = await askAgent(flags, context, (agent, call) => decide(agent, given, call), {
-        isOnly: true,
-      });
+      const answer = await askOnlyAgent(flags, context, (agent, call) => agent[name](given, call));
       output.result(answer, () => [
         printable(`${done} ${given}${answer.node === given ? '' : `, ${answer.node}`}`),
       ]);
     });
-  decides(
-    'approve',
-    'admit a node, whether it is waiting or joins later',
-    (agent, id, call) => agent.approve(id, call),
-    'approved',
-  );
-  decides(
-    'deny',
-    'keep a node out until it is approved',
-    (agent, id, call) => agent.deny(id, call),
-    'denied',
-  );
-  decides(
-    'remove',
-    'exclude a member until it is approved again',
-    (agent, id, call) => agent.remove(id, call),
-    'removed',
-  );
+  decides('approve', 'admit a node, whether it is waiting or joins later', 'approved');
+  decides('deny', 'keep a node out until it is approved', 'denied');
+  decides('remove', 'exclude a member until it is approved again', 'removed');
 
   asking(control.command('epoch'))
     .summary('begin a new epoch, after a restored backup')
@@ -80,7 +58,7 @@ export function define(control: Command, context: Context): void {
     )
     .action(async (_flags: AgentFlags, command: Command) => {
       const flags = command.optsWithGlobals<AgentFlags>();
-      const epoch = await askAgent(flags, context, (agent, call) => agent.newEpoch(call), { isOnly: true });
+      const epoch = await askOnlyAgent(flags, context, (agent, call) => agent.newEpoch(call));
       output.result({ epoch }, () => [`began epoch ${epoch}`]);
     });
 

@@ -7,7 +7,7 @@ import { idText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { missAtAgent, notFound } from '../miss.js';
-import { askAgent } from '../question.js';
+import { askOnlyAgent } from '../question.js';
 import type { Call } from '../temporary-node.js';
 
 interface Flags extends AgentFlags {
@@ -28,7 +28,7 @@ export function define(command: Command, context: Context): void {
       if (!(await agent.deregister(target, call)))
         throw notFound(target, await missAtAgent(agent, target, call));
     };
-    await askAgent(flags, context, withdraw, { isOnly: true });
+    await askOnlyAgent(flags, context, withdraw);
     context.output.result({ id: target }, () => [`withdrawn ${idText(target)}`]);
   });
 }

@@ -6,7 +6,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { Contact } from '../../client/index.js';
 import { contactLines } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { flag, nameFlag, parseCount, targetOf } from '../flags.js';
+import { flag, nameFlag, parseCount, pathsFlag, targetOf } from '../flags.js';
 import { type Miss, missAtAgent, notFound } from '../miss.js';
 import { type AskFlags, addAskFlags, ask } from '../question.js';
 
@@ -35,9 +35,7 @@ export function define(command: Command, context: Context): void {
         parseCount('--agree'),
       ),
     )
-    .addOption(
-      flag('--paths <count>', 'walk over this many paths that share no node', parseCount('--paths')),
-    );
+    .addOption(pathsFlag());
   addAskFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
     const { agree = 1, paths = 1 } = flags;

@@ -10,7 +10,7 @@ import type { Context } from '../context.js';
 import { decisionLine } from '../decision-text.js';
 import { timeoutFlag } from '../flags.js';
 import { jsonText } from '../output.js';
-import { askAgent } from '../question.js';
+import { askOnlyAgent } from '../question.js';
 import type { Call } from '../temporary-node.js';
 
 interface Flags extends AgentFlags {
@@ -29,7 +29,7 @@ export function define(command: Command, context: Context): void {
     .addOption(timeoutFlag());
   addAgentFlags(command).action(async ({ follow, ...flags }: Flags) => {
     const read = (after: number) =>
-      askAgent(flags, context, (agent, call) => decisionsAfter(agent, after, call), { isOnly: true });
+      askOnlyAgent(flags, context, (agent, call) => decisionsAfter(agent, after, call));
     if (!follow) return output.result(await read(0), (decisions) => decisions.map(decisionLine));
     let last = 0;
     while (!interruption.aborted) {

@@ -36,12 +36,10 @@ function contactsWith(where: readonly Pair[], health: HealthFilter['health']): L
     head: ['id', ...(health ? ['health'] : []), 'address', 'data'],
     items: (state) => state.entries(health).filter(isWanted),
     // Filtered again here: --where may name a field twice, and the object keeps only the last value.
-    ask: async (agent, call) =>
-      (
-        await listed(
-          agent.list({ ...call, health, limit: limits.pageContacts, where: Object.fromEntries(where) }),
-        )
-      ).filter(isWanted),
+    ask: async (agent, call) => {
+      const query = { ...call, health, limit: limits.pageContacts, where: Object.fromEntries(where) };
+      return (await listed(agent.list(query))).filter(isWanted);
+    },
     cells: (entry) => [
       idText(entry.id),
       ...healthCells(entry, health),

@@ -10,7 +10,7 @@ import { type Listing, printChanges, printList } from '../cluster-table.js';
 import { rolesText, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { listFlag, timeoutFlag, watchFlag } from '../flags.js';
-import { type AskFlags, addAskFlags, askAgent } from '../question.js';
+import { type AskFlags, addAskFlags, askOnlyAgent } from '../question.js';
 import type { Call } from '../temporary-node.js';
 
 const members: Listing<Member | Guest> = {
@@ -102,7 +102,7 @@ function defineForget(command: Command, context: Context): void {
         ids.push(...(await client.forget(name, call)));
       return ids;
     };
-    const forgotten = await askAgent({ agent, tokenFile, timeout }, context, ask, { isOnly: true });
+    const forgotten = await askOnlyAgent({ agent, tokenFile, timeout }, context, ask);
     const { length } = forgotten;
     context.output.result({ forgotten }, () => [`forgot ${length} member${length === 1 ? '' : 's'}`]);
   });

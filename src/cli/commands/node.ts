@@ -10,6 +10,7 @@ import {
   needsRoot,
   RUNNING_AS_ROOT,
 } from '../../agent/config/transports.js';
+import { defined } from '../../agent/defined.js';
 import { type Contact, Disgover, DisgoverError, type Logger } from '../../index.js';
 import { isSourceUrl } from '../../sources/source-of-url.js';
 import { idText, transportText } from '../contact-text.js';
@@ -85,16 +86,8 @@ async function start(
     { listen, advertise, origins: origin, tls },
     { listen: '--listen', advertise: '--advertise', origins: '--origin' },
   );
-  return Disgover.start(
-    {
-      transport,
-      seeds: seedsOption(seed),
-      ...(expect !== undefined && { expect }),
-      logger,
-      ...options,
-    },
-    { signal },
-  );
+  const seeds = seedsOption(seed);
+  return Disgover.start({ transport, seeds, ...defined({ expect }), logger, ...options }, { signal });
 }
 
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_DUPLICATE_FLAG`. */

@@ -7,14 +7,14 @@ import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { timeoutFlag } from '../flags.js';
 import { aligned } from '../output.js';
-import { askAgent } from '../question.js';
+import { askOnlyAgent } from '../question.js';
 
 export function define(command: Command, context: Context): void {
   command.description(
     'Lists the replica groups (orders) of the members, with the number of members, the herald and the shards of each.',
   );
   addAgentFlags(command.addOption(timeoutFlag())).action(async (flags: AgentFlags) => {
-    const orders = await askAgent(flags, context, (agent, call) => agent.orders(call), { isOnly: true });
+    const orders = await askOnlyAgent(flags, context, (agent, call) => agent.orders(call));
     context.output.result(orders, linesOf);
   });
 }

@@ -13,7 +13,7 @@ import { flag, nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { throwIfInterrupted } from '../interruption.js';
 import { readJson } from '../json-input.js';
 import { failingText, healthAtAgent } from '../miss.js';
-import { askAgent } from '../question.js';
+import { askOnlyAgent } from '../question.js';
 import { writtenContact, writtenInstance } from '../registration.js';
 import type { Call } from '../temporary-node.js';
 
@@ -50,13 +50,7 @@ export function define(command: Command, context: Context): void {
     .addOption(nameFlag())
     .addOption(flag('--service <name>', 'register an instance of this service', String))
     .addOption(flag('--data <json>', 'JSON, @FILE, or - for stdin', String))
-    .addOption(
-      flag(
-        '--ttl <duration>',
-        'time until the registration expires after the command is killed (default: 30s)',
-        parseDuration,
-      ),
-    )
+    .addOption(flag('--ttl <duration>', 'expiry after the command is killed (default: 30s)', parseDuration))
     .addOption(
       flag(
         '--check <url>',
@@ -69,37 +63,30 @@ export function define(command: Command, context: Context): void {
     .addOption(timeoutFlag());
   addAgentFlags(command)
     .addHelpText('after', NOTES)
-    .action(
-      async (
-        id: string | undefined,
-        { name, service, data, ttl, check, standby, detach, ...flags }: Flags,
-      ) => {
-        const given = await contactOf(id, name, data, service !== undefined);
-        const contact = service === undefined ? given : { ...given, service };
-        const register = async (agent: AgentClient, call: Call) => {
-          const terms = { ...call, check, standby };
-          const registration = detach
-            ? undefined
-            : await agent.register(contact, { ...terms, ttlMs: ttl, ...connectionNotices(context) });
-          const entry = registration?.contact ?? (await agent.put(contact, terms));
-          const what = `${idText(entry.id)}${standby ? ' as a standby' : ''}`;
-          output.result(entry, detach ? contactLines : () => [`registered ${what}, until this command ends`]);
-          // The registration goes on even if this question fails.
-          const health = check && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
-          if (health) output.notice(failingText(entry.id, health));
-          await registration?.ended.catch((error) => {
-            if (!(error instanceof DisgoverError) || error.fault !== 'SUPERSEDED') throw error;
+    .action(async (id: string | undefined, options: Flags) => {
+      const { name, service, data, ttl, check, standby, detach, ...flags } = options;
+      const given = await contactOf(id, name, data, service !== undefined);
+      const contact = service === undefined ? given : { ...given, service };
+      const register = async (agent: AgentClient, call: Call) => {
+        const terms = { ...call, check, standby };
+        const registration = detach
+          ? undefined
+          : await agent.register(contact, { ...terms, ttlMs: ttl, ...connectionNotices(context) });
+        const entry = registration?.contact ?? (await agent.put(contact, terms));
+        const what = `${idText(entry.id)}${standby ? ' as a standby' : ''}`;
+        output.result(entry, detach ? contactLines : () => [`registered ${what}, until this command ends`]);
+        // The registration goes on even if this question fails.
+        const health = check && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
+        if (health) output.notice(failingText(entry.id, health));
+        await registration?.ended.catch((error) => {
+          if (!(error instanceof DisgoverError) || error.fault !== 'SUPERSEDED') throw error;
 
-            throw new DisgoverError(
-              'SUPERSEDED',
-              `the registration of ${what} has ended: ${detailOf(error)}`,
-            );
-          });
-        };
-        await askAgent(flags, context, register, { isOnly: true });
-        throwIfInterrupted(interruption);
-      },
-    );
+          throw new DisgoverError('SUPERSEDED', `the registration of ${what} has ended: ${detailOf(error)}`);
+        });
+      };
+      await askOnlyAgent(flags, context, register);
+      throwIfInterrupted(interruption);
+    });
 }
 
 async function contactOf(

@@ -5,7 +5,7 @@ import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { ClusterChange } from '../../cluster/index.js';
 import { checkEnd, readCluster } from '../cluster-source.js';
-import { ClusterState } from '../cluster-state.js';
+import { ClusterState, firstState } from '../cluster-state.js';
 import type { Context } from '../context.js';
 import { type AskFlags, addAskFlags } from '../question.js';
 import { Activity } from '../top/activity.js';
@@ -34,11 +34,7 @@ export function define(command: Command, context: Context): void {
 async function printOnce(flags: AskFlags, context: Context): Promise<void> {
   const { output } = context;
   await readCluster(flags, context, async (changes) => {
-    const state = new ClusterState();
-    for await (const change of changes) {
-      state.apply(change);
-      break;
-    }
+    const state = await firstState(changes);
     const plane = await askControlPlane(flags, context);
     const lists = {
       members: [...state.members.values()],

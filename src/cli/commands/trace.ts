@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { ContactId, LookupStep, LookupTrace } from '../../index.js';
 import { contactLines } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { flag, nameFlag, parseCount, targetOf } from '../flags.js';
+import { nameFlag, pathsFlag, targetOf } from '../flags.js';
 import { type Miss, missAtAgent, notFound } from '../miss.js';
 import { aligned, cut, milliseconds } from '../output.js';
 import { type AskFlags, addAskFlags, ask } from '../question.js';
@@ -23,9 +23,7 @@ export function define(command: Command, context: Context): void {
     )
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())
-    .addOption(
-      flag('--paths <count>', 'walk over this many paths that share no node', parseCount('--paths')),
-    );
+    .addOption(pathsFlag());
   addAskFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
     const target = targetOf(id, name);
     const { paths = 1 } = flags;

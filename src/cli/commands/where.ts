@@ -8,7 +8,7 @@ import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import { idText, MIN_RANDOM_BYTES, nameOf, transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { nameFlag, targetOf, timeoutFlag } from '../flags.js';
-import { askAgent } from '../question.js';
+import { askOnlyAgent } from '../question.js';
 
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
@@ -24,7 +24,7 @@ export function define(command: Command, context: Context): void {
     .addOption(timeoutFlag());
   addAgentFlags(command).action(async (given: string | undefined, { name, ...flags }: Flags) => {
     const id = name === undefined && isName(given) ? idOf(given) : targetOf(given, name);
-    const place = await askAgent(flags, context, (agent, call) => agent.where(id, call), { isOnly: true });
+    const place = await askOnlyAgent(flags, context, (agent, call) => agent.where(id, call));
     context.output.result(place, ({ shard, order, herald, term }) => [
       `${idText(id)}: shard ${shard}, order ${order}, herald ${transportText(herald?.transport)}, term ${term}`,
     ]);

@@ -57,19 +57,9 @@ export class DemoProcess {
 
   /** Resolves when the agent answers. @throws Error if the process has ended. */
   async start(seeds: readonly string[]): Promise<void> {
-    const flags = [
-      '--name',
-      this.name,
-      '--data',
-      this.#folder,
-      '--arbiter',
-      ARBITER,
-      '--http',
-      '127.0.0.1:0',
-      '--dns',
-      '127.0.0.1:0',
-    ];
-    const args = [...flags, ...seeds.flatMap((seed) => ['--seed', seed])];
+    const flags = ['--name', this.name, '--data', this.#folder, '--arbiter', ARBITER];
+    const ports = ['--http', '127.0.0.1:0', '--dns', '127.0.0.1:0'];
+    const args = [...flags, ...ports, ...seeds.flatMap((seed) => ['--seed', seed])];
     // Starts the same command file with the same Node.js flags.
     const child = fork(process.argv[1] as string, ['demo-agent', '--json', ...args], {
       stdio: ['ignore', 'pipe', 'ignore', 'ipc'],

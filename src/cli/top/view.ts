@@ -61,24 +61,14 @@ export function view(
   const space = free - log.length - summary.length;
   // Services get at most half of the space, members the rest.
   const forServices = Math.min(services.length, Math.floor(space / 2));
+  const memberRows = membersOf([...(plane?.control.guests ?? []), ...members], state);
+  const serviceRows = [['service', 'instances'], ...services.map(([name, count]) => [name, `${count}`])];
   return [
     ...top,
-    ...section(
-      membersOf([...(plane?.control.guests ?? []), ...members], state),
-      [2],
-      space - forServices,
-      columns,
-      colors,
-    ),
+    ...section(memberRows, [2], space - forServices, columns, colors),
     ...summary,
     '',
-    ...section(
-      [['service', 'instances'], ...services.map(([name, count]) => [name, `${count}`])],
-      [1],
-      forServices,
-      columns,
-      colors,
-    ),
+    ...section(serviceRows, [1], forServices, columns, colors),
     ...log,
     colors.dim('q ends'),
   ].slice(0, rows);

@@ -1,1 +1,0 @@
-export { version } from '../agent/version.js';
