@@ -1,15 +1,16 @@
 // The control plane: its state, its leader, the guests, and the latest decisions.
 
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { AgentError, type Control, type Decision } from '../src/client/index.js';
 import { Fact } from './details.js';
 import { Command } from './empty.js';
 import type { Live } from './live.js';
 import { addressesOf, clock, counted, grouped, span, visible } from './text.js';
+import { usePolling } from './use-polling.js';
 
-const EVERY_MS = 3_000;
 const DECISIONS = 30;
 const MAX_GUESTS = 50;
+const NO_LOG = 'This agent is not a controller. The page of a controller shows the log.';
 
 const states: Readonly<Record<Control['state'], readonly [title: string, text: string]>> = {
   none: ['No control plane', 'Every node of the group may join.'],
@@ -96,30 +97,14 @@ export function Guests({ live: { control } }: Props) {
 function Log({ live }: Props) {
   // A text says why there is no log.
   const [log, setLog] = useState<readonly Decision[] | string>([]);
-  useEffect(() => {
-    const stop = new AbortController();
-    const ask = async () => {
-      if (document.hidden) return;
-      try {
-        setLog(await live.client.log({ signal: stop.signal, latest: DECISIONS }));
-      } catch (error) {
-        // The header shows that the agent does not answer.
-        if (!(error instanceof AgentError)) return;
-        const isElsewhere = error.code === 'ERR_NOT_CONTROLLER';
-        setLog(
-          isElsewhere
-            ? 'This agent is no controller. The page of a controller shows the log.'
-            : error.message,
-        );
-      }
-    };
-    ask();
-    const timer = setInterval(ask, EVERY_MS);
-    return () => {
-      clearInterval(timer);
-      stop.abort();
-    };
-  }, [live]);
+  usePolling(live, async (client, signal) => {
+    try {
+      setLog(await client.log({ signal, latest: DECISIONS }));
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error;
+      setLog(error.code === 'ERR_NOT_CONTROLLER' ? NO_LOG : error.message);
+    }
+  });
   return (
     <section>
       <h2>Log</h2>

@@ -1,15 +1,13 @@
 // Suggestions for empty lists.
 
+import { idOfName } from '../src/base/id/name.js';
 import type { ContactItem, MemberItem, ServiceItem } from './listing.js';
 import { hrefOf, listed } from './route.js';
 import type { Findings } from './search.js';
-import { counted, idOfName } from './text.js';
+import { counted } from './text.js';
 
-export function Alone({
-  addresses: [address = 'tcp://HOST:PORT'],
-}: {
-  readonly addresses: readonly string[];
-}) {
+export function Alone({ addresses }: { readonly addresses: readonly string[] }) {
+  const [address = 'tcp://HOST:PORT'] = addresses;
   return (
     <div class="empty">
       <p>This agent is alone. Start another one that joins it:</p>

@@ -1,12 +1,11 @@
 // The health of the agent: whether it has joined, why seeds fail, and its routing table.
 
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { BootstrapReport, Routing } from '../src/client/index.js';
 import { Fact } from './details.js';
 import type { Live } from './live.js';
 import { addressesOf, clock, counted, grouped, span, visible } from './text.js';
-
-const EVERY_MS = 3_000;
+import { usePolling } from './use-polling.js';
 
 const states: Readonly<Record<BootstrapReport['state'], readonly [title: string, text: string]>> = {
   joined: ['Joined', 'Other nodes know this agent, and it finds what they host.'],
@@ -24,25 +23,13 @@ interface Report {
 
 export function HealthView({ live }: { readonly live: Live }) {
   const [report, setReport] = useState<Report>();
-  useEffect(() => {
-    const stop = new AbortController();
-    const ask = async () => {
-      if (document.hidden) return;
-      try {
-        const { client } = live;
-        const [bootstrap, routing] = await Promise.all([client.bootstrap(stop), client.routing(stop)]);
-        setReport({ bootstrap, routing });
-      } catch {
-        // The header shows that the agent does not answer.
-      }
-    };
-    ask();
-    const timer = setInterval(ask, EVERY_MS);
-    return () => {
-      clearInterval(timer);
-      stop.abort();
-    };
-  }, [live]);
+  usePolling(live, async (client, signal) => {
+    const [bootstrap, routing] = await Promise.all([
+      client.bootstrap({ signal }),
+      client.routing({ signal }),
+    ]);
+    setReport({ bootstrap, routing });
+  });
   if (report === undefined) return <main class="health" />;
   const { bootstrap, routing } = report;
   const { warnings } = routing.snapshot;
@@ -151,13 +138,9 @@ function Table({ routing: { health } }: { readonly routing: Routing }) {
   );
 }
 
-function Agent({
-  live: { health },
-  routing: { snapshot },
-}: {
-  readonly live: Live;
-  readonly routing: Routing;
-}) {
+function Agent({ live, routing }: { readonly live: Live; readonly routing: Routing }) {
+  const { health } = live;
+  const { snapshot } = routing;
   return (
     <section>
       <h2>This agent</h2>

@@ -176,29 +176,10 @@ export function contactItem(contact: Contact, health?: EntryHealth): ContactItem
   const endpoint = reached === undefined ? '' : visible(targetOf(reached));
   const fields = fieldsOf(data);
   const called = isNamed ? label : endpoint || label;
-  const text = folded(
-    [
-      id,
-      service ?? '',
-      ...fields.map((field) => field.join(' ')),
-      ...addresses,
-      ...Object.values(health ?? {}),
-    ].join('\n'),
-  );
-  return {
-    id,
-    label,
-    isNamed,
-    called,
-    title: folded(label),
-    text,
-    contact,
-    service,
-    fields,
-    addresses,
-    endpoint,
-    health,
-  };
+  const words = [id, service ?? '', ...fields.map((field) => field.join(' ')), ...addresses];
+  const text = folded([...words, ...Object.values(health ?? {})].join('\n'));
+  const item = { id, label, isNamed, called, title: folded(label), text };
+  return { ...item, contact, service, fields, addresses, endpoint, health };
 }
 
 function serviceItem([id, instances]: [string, readonly ContactItem[]]): ServiceItem {

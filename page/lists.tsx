@@ -3,7 +3,7 @@
 import type { Order } from '../src/client/index.js';
 import type { ContactItem, Item, Lists, MemberItem, ServiceItem } from './listing.js';
 import { type Column, LongTable } from './long-table.js';
-import { hrefOf, type Route } from './route.js';
+import type { Route } from './route.js';
 import { grouped, visible } from './text.js';
 
 interface ListProps<Row> {
@@ -42,15 +42,7 @@ export function MemberList({
     { title: 'Address', name: 'address', cell: ({ addresses }) => addresses.join(' ') },
     { title: 'Hosts', name: 'count', cell: ({ id }) => grouped(hosted.get(id) ?? 0) },
   ];
-  return (
-    <LongTable
-      caption="Members"
-      rows={rows}
-      columns={columns}
-      hrefOf={({ id }) => hrefOf({ ...route, item: id })}
-      current={route.item}
-    />
-  );
+  return <LongTable caption="Members" rows={rows} columns={columns} route={route} />;
 }
 
 export function ServiceList({ rows, route }: Omit<ListProps<ServiceItem>, 'lists'>) {
@@ -68,36 +60,17 @@ export function ServiceList({ rows, route }: Omit<ListProps<ServiceItem>, 'lists
         )),
     },
   ];
-  return (
-    <LongTable
-      caption="Services"
-      rows={rows}
-      columns={columns}
-      hrefOf={({ id }) => hrefOf({ ...route, item: id })}
-      current={route.item}
-    />
-  );
+  return <LongTable caption="Services" rows={rows} columns={columns} route={route} />;
 }
 
 /** Instances with a random id are shown by their address. */
 export function InstanceList({ rows, lists }: Omit<ListProps<ContactItem>, 'route'>) {
   const columns: Column<ContactItem>[] = [
-    {
-      title: 'Instance',
-      name: 'label',
-      cell: (item) => <bdi>{item.called}</bdi>,
-    },
+    { title: 'Instance', name: 'label', cell: (item) => <bdi>{item.called}</bdi> },
     { title: 'Data', name: 'summary', cell: (item) => <Fields item={item} /> },
     { title: 'Hosted by', name: 'address', cell: (item) => <Host item={item} lists={lists} /> },
   ];
-  return (
-    <LongTable
-      caption="Instances"
-      rows={rows}
-      columns={columns}
-      hrefOf={({ id }) => hrefOf({ view: 'contacts', item: id })}
-    />
-  );
+  return <LongTable caption="Instances" rows={rows} columns={columns} route={{ view: 'contacts' }} />;
 }
 
 export function ContactList({ rows, lists, route }: ListProps<ContactItem>) {
@@ -107,15 +80,7 @@ export function ContactList({ rows, lists, route }: ListProps<ContactItem>) {
     { title: 'Data', name: 'summary', cell: (item) => <Fields item={item} /> },
     { title: 'Hosted by', name: 'address', cell: (item) => <Host item={item} lists={lists} /> },
   ];
-  return (
-    <LongTable
-      caption="Contacts"
-      rows={rows}
-      columns={columns}
-      hrefOf={({ id }) => hrefOf({ ...route, view: 'contacts', item: id })}
-      current={route.item}
-    />
-  );
+  return <LongTable caption="Contacts" rows={rows} columns={columns} route={route} />;
 }
 
 export function FailingList({ rows, lists, route }: ListProps<ContactItem>) {
@@ -126,15 +91,7 @@ export function FailingList({ rows, lists, route }: ListProps<ContactItem>) {
     { title: 'Reason', name: 'summary', cell: ({ health }) => <bdi>{visible(health?.reason ?? '')}</bdi> },
     { title: 'Hosted by', name: 'address', cell: (item) => <Host item={item} lists={lists} /> },
   ];
-  return (
-    <LongTable
-      caption="Failing"
-      rows={rows}
-      columns={columns}
-      hrefOf={({ id }) => hrefOf({ ...route, item: id })}
-      current={route.item}
-    />
-  );
+  return <LongTable caption="Failing" rows={rows} columns={columns} route={route} />;
 }
 
 /** The fields of `data` on one line. */

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Item } from './listing.js';
+import { hrefOf, type Route } from './route.js';
 
 export interface Column<Row> {
   readonly title: string;
@@ -16,20 +17,14 @@ export interface LongTableProps<Row> {
   readonly rows: readonly Row[];
   /** The first column is the header of the row and its link. */
   readonly columns: readonly Column<Row>[];
-  readonly hrefOf: (row: Row) => string;
-  readonly current?: string | undefined;
+  /** Each row links to this route, with its own id as the item. */
+  readonly route: Partial<Route> & Pick<Route, 'view'>;
 }
 
 /** Additional rows above and below the visible ones, so that the arrow keys always find a next row. */
 const MARGIN = 12;
 
-export function LongTable<Row extends Item>({
-  caption,
-  rows,
-  columns,
-  hrefOf,
-  current,
-}: LongTableProps<Row>) {
+export function LongTable<Row extends Item>({ caption, rows, columns, route }: LongTableProps<Row>) {
   const body = useRef<HTMLTableSectionElement>(null);
   const [sight, setSight] = useState({ first: 0, last: 2 * MARGIN, height: 40 });
 
@@ -78,12 +73,12 @@ export function LongTable<Row extends Item>({
           <tr
             key={row.id}
             aria-rowindex={first + i + 2}
-            aria-current={row.id === current ? 'true' : undefined}
+            aria-current={row.id === route.item ? 'true' : undefined}
           >
             {columns.map(({ name, cell }, column) =>
               column === 0 ? (
                 <th key={name} class={name} scope="row">
-                  <a href={hrefOf(row)}>{cell(row)}</a>
+                  <a href={hrefOf({ ...route, item: row.id })}>{cell(row)}</a>
                 </th>
               ) : (
                 <td key={name} class={name}>

@@ -1,7 +1,7 @@
 // Formats ids, addresses, numbers and times. Text from other nodes is escaped.
 
-import { textOf } from '../src/base/id/bytes.js';
-import { bytesOfContactId, type ContactId, idOf } from '../src/base/id/contact-id.js';
+import type { ContactId } from '../src/base/id/contact-id.js';
+import { nameOf as nameInId } from '../src/base/id/name.js';
 import type { Contact } from '../src/client/index.js';
 
 /** Invisible characters and changes of direction, which could make a text look like another one. */
@@ -14,21 +14,8 @@ export function visible(text: string): string {
 
 /** The name that an id was made from. Undefined for other ids. */
 export function nameOf(id: ContactId): string | undefined {
-  try {
-    const name = textOf(bytesOfContactId(id));
-    return visible(name) === name ? name : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** Undefined if the name is empty or too long. */
-export function idOfName(name: string): ContactId | undefined {
-  try {
-    return idOf(name);
-  } catch {
-    return undefined;
-  }
+  const name = nameInId(id);
+  return name !== undefined && visible(name) === name ? name : undefined;
 }
 
 /** `tcp://127.0.0.1:6742`, which `--seed` accepts. */

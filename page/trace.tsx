@@ -2,13 +2,14 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { bytesOfContactId, parseContactId } from '../src/base/id/contact-id.js';
+import { idOfName } from '../src/base/id/name.js';
 import type { ContactId, LookupTrace } from '../src/client/index.js';
 import { ContactFacts } from './details.js';
 import { contactItem, type Lists } from './listing.js';
 import { Label } from './lists.js';
 import type { Live } from './live.js';
 import { hrefOf } from './route.js';
-import { counted, idOfName, milliseconds, nameOf, visible } from './text.js';
+import { counted, milliseconds, nameOf, visible } from './text.js';
 
 type Step = LookupTrace['steps'][number];
 
@@ -82,22 +83,20 @@ export function Trace({ live, target }: TraceProps) {
               {visible(outcome.reason)} <a href={hrefOf({ view: 'health' })}>Health of this agent</a>
             </p>
           )}
-          {outcome.type === 'traced' && <Way trace={outcome.trace} live={live} name={name} />}
+          {outcome.type === 'traced' && <Result trace={outcome.trace} live={live} name={name} />}
         </div>
       )}
     </main>
   );
 }
 
-function Way({
-  trace,
-  live,
-  name,
-}: {
+interface ResultProps {
   readonly trace: LookupTrace;
   readonly live: Live;
   readonly name: string;
-}) {
+}
+
+function Result({ trace, live, name }: ResultProps) {
   const { lists } = live.listing;
   const { steps, requests, ms, hops, found, end } = trace;
   const asked = `${counted(requests, 'node')} asked in ${milliseconds(ms)}`;
@@ -138,16 +137,14 @@ function Way({
   );
 }
 
-/** The nodes that the node `by` had named, in the order of their answers. */
-function Asked({
-  steps,
-  by,
-  live,
-}: {
+interface AskedProps {
   readonly steps: readonly Step[];
   readonly by?: string | undefined;
   readonly live: Live;
-}) {
+}
+
+/** The nodes that the node `by` had named, in the order of their answers. */
+function Asked({ steps, by, live }: AskedProps) {
   const named = steps.filter(({ toldBy }) => toldBy === by);
   const slowest = Math.max(Number.MIN_VALUE, ...steps.map(({ ms }) => ms));
   const closest = Math.min(...steps.map(({ distanceBits }) => distanceBits));

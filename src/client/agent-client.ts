@@ -11,7 +11,13 @@ import type { LookupTrace } from '../dht/lookup/trace.js';
 import type { RoutingHealth } from '../dht/routing/health-report.js';
 import type { Snapshot } from '../node/snapshot.js';
 import { AgentError } from './agent-error.js';
-import { type AgentClientOptions, type CallOptions, Connection, type Query } from './connection.js';
+import {
+  type AgentClientOptions,
+  type CallOptions,
+  Connection,
+  type Query,
+  type Request,
+} from './connection.js';
 import type { Control, Decision, Orders, Place } from './control.js';
 import type { AgentChange, Entry, HealthFilter } from './entry.js';
 import { warnOfMiss } from './miss.js';
@@ -139,19 +145,10 @@ export class AgentClient {
   }
 
   /** One page of `list()`, with the cursor of the next page. */
-  page<Data = unknown>({
-    limit,
-    cursor,
-    service,
-    where,
-    health,
-    ...call
-  }: PageOptions = {}): Promise<ContactPage<Data>> {
-    return this.#connection.json('contacts', {
-      ...call,
-      field: 'contacts',
-      query: { ...filter({ service, where, health }), limit, cursor },
-    });
+  page<Data = unknown>(options: PageOptions = {}): Promise<ContactPage<Data>> {
+    const { limit, cursor, service, where, health, ...call } = options;
+    const query = { ...filter({ service, where, health }), limit, cursor };
+    return this.#connection.json('contacts', { ...call, field: 'contacts', query });
   }
 
   /**
@@ -198,12 +195,7 @@ export class AgentClient {
   }
 
   async services({ health, ...call }: HealthFilter & CallOptions = {}): Promise<readonly ServiceSummary[]> {
-    const answer = await this.#connection.json<{ services: readonly ServiceSummary[] }>('services', {
-      ...call,
-      query: { health },
-      field: 'services',
-    });
-    return answer.services;
+    return this.#field('services', 'services', { ...call, query: { health } });
   }
 
   /** The living instances of a service. */
@@ -211,13 +203,10 @@ export class AgentClient {
     service: string,
     { health, ...call }: HealthFilter & CallOptions = {},
   ): Promise<readonly Entry<Data>[]> {
-    const path = `services/${encodeURIComponent(service)}`;
-    const answer = await this.#connection.json<{ instances: readonly Entry<Data>[] }>(path, {
+    return this.#field(`services/${encodeURIComponent(service)}`, 'instances', {
       ...call,
       query: { health },
-      field: 'instances',
     });
-    return answer.instances;
   }
 
   members(call: CallOptions = {}): Promise<Members> {
@@ -231,8 +220,7 @@ export class AgentClient {
    */
   async forget(name?: string, call: CallOptions = {}): Promise<readonly ContactId[]> {
     const path = name === undefined ? 'members/forget' : `members/forget/${nameSegment(name)}`;
-    const request = { ...call, method: 'POST', field: 'forgotten' } as const;
-    return (await this.#connection.json<{ forgotten: readonly ContactId[] }>(path, request)).forgotten;
+    return this.#field(path, 'forgotten', { ...call, method: 'POST' });
   }
 
   /** How the agent's node has found other nodes, or why it has found none. */
@@ -256,12 +244,8 @@ export class AgentClient {
     latest,
     ...call
   }: CallOptions & { readonly after?: number; readonly latest?: number } = {}): Promise<readonly Decision[]> {
-    const { entries } = await this.#connection.json<{ entries: readonly Decision[] }>('log', {
-      ...call,
-      query: { after, limit: latest ?? 1_000, latest: latest === undefined ? undefined : true },
-      field: 'entries',
-    });
-    return entries;
+    const query = { after, limit: latest ?? 1_000, latest: latest === undefined ? undefined : true };
+    return this.#field('log', 'entries', { ...call, query });
   }
 
   /** The replica groups of the members. */
@@ -298,8 +282,7 @@ export class AgentClient {
 
   /** Begins a new epoch of the log, and resolves to its number. Needs a controller, and the scope `admin`. */
   async newEpoch(call: CallOptions = {}): Promise<number> {
-    const request = { ...call, method: 'POST', field: 'epoch' } as const;
-    return (await this.#connection.json<{ epoch: number }>('control/epoch', request)).epoch;
+    return this.#field('control/epoch', 'epoch', { ...call, method: 'POST' });
   }
 
   #decide<Answer>(what: string, id: IdInput, call: CallOptions): Promise<Answer> {
@@ -330,6 +313,11 @@ export class AgentClient {
    */
   watch(options: ContactFilter & WatchOptions = {}): AsyncIterableIterator<AgentChange, undefined> {
     return watch(this.#connection, filter(options), options);
+  }
+
+  /** Resolves to one field of the answer. */
+  async #field<Value>(path: string, field: string, request: Request): Promise<Value> {
+    return (await this.#connection.json<Record<string, Value>>(path, { ...request, field }))[field] as Value;
   }
 
   /** Sends the time limit along, so that the agent can answer how far the lookup came. */
