@@ -44,6 +44,6 @@ export async function checkFile(
 function loadFailed(file: string): DisgoverError {
   return new DisgoverError(
     'ARBITER_LOAD_FAILED',
-    `${quote(file)} ends early: it calls process.exit(), or awaits what never comes`,
+    `${quote(file)} ends early: it calls process.exit(), or awaits a promise that never settles`,
   );
 }

@@ -40,7 +40,7 @@ export function healthCells({ health }: Entry, filter: HealthFilter['health']): 
 export function notFoundText(id: ContactId): string {
   const isShort = bytesOfContactId(id).length < MIN_RANDOM_BYTES;
   const hint = isShort && nameOf(id) === undefined ? ` (for a name give --name ${id})` : '';
-  return `nobody has ${idText(id)}${hint}`;
+  return `no contact has the id ${idText(id)}${hint}`;
 }
 
 /** The roles of a member, and the roles that it waits for. */

@@ -51,7 +51,7 @@ export async function missInCluster(node: Disgover, id: ContactId, call: Call): 
 
 /** `undefined` if no answering node is a member. @throws DisgoverError `ERR_TIMEOUT`. */
 export function observerOf(node: Disgover, { signal, timeoutMs }: Call): ReturnType<typeof observeCluster> {
-  return observeCluster(node, { signal: bounded(signal, timeoutMs, 'no member has told its list') });
+  return observeCluster(node, { signal: bounded(signal, timeoutMs, 'no member has sent its list') });
 }
 
 /** Adds the names to the contacts, as an agent does. */

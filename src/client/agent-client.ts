@@ -89,7 +89,7 @@ export interface Health {
   readonly contacts: number;
   /** The `state` of `control()`. */
   readonly control: Control['state'];
-  /** Why `control` is not `normal`, and what mends it. */
+  /** Why `control` is not `normal`, and how to fix it. */
   readonly cause?: string;
   /** Present while another process has the key of the agent. */
   readonly twin?: Twin;
@@ -301,8 +301,9 @@ export class AgentClient {
     const request = { ...call, field: 'status', accepts: UNAVAILABLE };
     const health = await this.#connection.json<Health>('health', request);
     const answer = { status: UNAVAILABLE, requestId: undefined };
-    if (health.status === 'starting') throw new AgentError('BUSY', 'the agent starts', answer);
-    if (health.status === 'closing') throw new AgentError('SHUTTING_DOWN', 'the agent ends', answer);
+    if (health.status === 'starting') throw new AgentError('BUSY', 'the agent is starting', answer);
+    if (health.status === 'closing')
+      throw new AgentError('SHUTTING_DOWN', 'the agent is shutting down', answer);
     return health;
   }
 

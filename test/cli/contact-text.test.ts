@@ -17,10 +17,12 @@ describe('idText', () => {
 
 describe('nobodyHas', () => {
   it('suggests --name for a word that is the id of other bytes', () => {
-    expect(notFoundText(parseContactId('demo'))).to.equal('nobody has demo (for a name give --name demo)');
-    expect(notFoundText(idOf('demo'))).to.equal('nobody has ZGVtbw== ("demo")');
+    expect(notFoundText(parseContactId('demo'))).to.equal(
+      'no contact has the id demo (for a name give --name demo)',
+    );
+    expect(notFoundText(idOf('demo'))).to.equal('no contact has the id ZGVtbw== ("demo")');
     const random = contactIdOfBytes(new Uint8Array(20).fill(0xff));
-    expect(notFoundText(random)).to.equal(`nobody has ${random}`);
+    expect(notFoundText(random)).to.equal(`no contact has the id ${random}`);
   });
 });
 

@@ -113,7 +113,7 @@ describe('a command that asks an agent', () => {
     [
       'find --name nobody --agent AGENT --token-file TOKEN',
       1,
-      /^NOT_FOUND: nobody has bm9ib2R5 \("nobody"\)$/,
+      /^NOT_FOUND: no contact has the id bm9ib2R5 \("nobody"\)$/,
     ],
     [
       'services printing --agent AGENT --token-file TOKEN',

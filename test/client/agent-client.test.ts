@@ -68,8 +68,8 @@ describe('AgentClient', function () {
       'NOT_FOUND: no contact has the id "mail", which looks like a name: pass { name: "mail" }',
     ]);
     expect(reasons).to.deep.equal([
-      'CONTACT_NOT_FOUND: nobody has printing; for a name ask /v1/names/printing; a service has this name: ask /v1/services/printing',
-      'CONTACT_NOT_FOUND: nobody has cHJpbnRpbmc=; a service has this name: ask /v1/services/printing',
+      'CONTACT_NOT_FOUND: no contact has the id printing; for a name ask /v1/names/printing; a service has this name: ask /v1/services/printing',
+      'CONTACT_NOT_FOUND: no contact has the id cHJpbnRpbmc=; a service has this name: ask /v1/services/printing',
     ]);
   });
 

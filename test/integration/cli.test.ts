@@ -306,7 +306,7 @@ describe('disgover, in a network of two nodes', function () {
     expect(text).to.deep.equal({
       code: 1,
       stdout: '',
-      stderr: 'NOT_FOUND: nobody has bm90aGluZw== ("nothing")\n',
+      stderr: 'NOT_FOUND: no contact has the id bm90aGluZw== ("nothing")\n',
     });
     const { code, stdout, stderr } = await run('find', 'AAAA', '--seed', seed.address, '--json');
     expect({ code, stdout }).to.deep.equal({ code: 1, stdout: '' });

@@ -23,7 +23,7 @@ export async function checkAddresses(
   for (const { type, host } of listen) {
     const advertised = advertise.find((one) => one.type === type);
     if (advertised !== undefined && isLoopback(advertised.host) && !isLoopback(host)) {
-      const why = `${advertised.host} is this host alone, and ${type} listens on ${host}`;
+      const why = `${advertised.host} is a loopback address, but ${type} listens on ${host}`;
       findings.refuse('advertise', 'BAD_ADVERTISE', why);
     }
   }

@@ -58,7 +58,7 @@ function arbiterIn(exported: unknown): ArbiterModule | undefined {
 async function whyNot(file: string, error: unknown): Promise<string> {
   const { code = '' } = Object(error) as NodeJS.ErrnoException;
   if (code === 'ERR_UNKNOWN_FILE_EXTENSION')
-    return `is nothing that Node ${process.version} runs: compile it to .mjs, .cjs or .js`;
+    return `cannot be run by Node ${process.version}: compile it to .mjs, .cjs or .js`;
   if (/^ERR_IMPORT_(?:ASSERTION|ATTRIBUTE)/.test(code))
     return 'is data: an arbiter is a function in a module';
   const said = error instanceof Error ? `${error.name}: ${error.message.split('\n')[0]}` : quoteThrown(error);

@@ -95,7 +95,7 @@ async function optionsOf(
   if (control === undefined)
     for (const name of ofControllers)
       if (settings[name] !== undefined && settings[name] !== false)
-        findings.refuse(name, 'BAD_OPTION', 'only a controller has it, which --control makes of an agent');
+        findings.refuse(name, 'BAD_OPTION', 'only a controller takes this setting: add --control');
   const orders = defined({
     size: settings['orders.size'],
     most: settings['orders.most'],

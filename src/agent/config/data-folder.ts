@@ -30,7 +30,7 @@ export async function checkDataFolder(folder: string): Promise<void> {
     new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(folder)}: ${why}`, { cause });
   for (let at = folder; ; at = dirname(at)) {
     try {
-      if (!(await stat(at)).isDirectory()) throw refuse(`${quote(at)} is no folder`);
+      if (!(await stat(at)).isDirectory()) throw refuse(`${quote(at)} is not a folder`);
       return await access(at, constants.W_OK);
     } catch (error) {
       if (error instanceof DisgoverError) throw error;

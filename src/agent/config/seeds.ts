@@ -10,7 +10,7 @@ export function checkSeeds(settings: Settings, findings: Findings): void {
   const addresses = seeds.filter((seed) => typeof seed === 'string');
   const twice = new Set(addresses.filter((seed, i) => addresses.indexOf(seed) !== i));
   const { name } = findings.placeOf('seeds');
-  for (const seed of twice) findings.notes.push(`${name}: ${seed} is there twice`);
+  for (const seed of twice) findings.notes.push(`${name}: ${seed} is listed twice`);
   if (isUnreachable(settings, addresses))
     findings.notes.push(
       `others cannot dial 127.0.0.1: ${findings.setting('listen', '"tcp://OWN-ADDRESS:PORT"')} lets them`,

@@ -55,11 +55,11 @@ function isWhole(line: string, { message }: TomlError): boolean {
 
 /** Common mistakes: syntax of other formats, and characters from word processors. */
 const advice: readonly (readonly [slip: RegExp, advice: string])[] = [
-  [/[“”„‘’«»]/, 'texts stand in straight quotes'],
+  [/[“”„‘’«»]/, 'put strings in straight quotes'],
   [/^\s*[\w.-]+\s*:/, 'write KEY = VALUE'],
   [/=\s*(?:true|false|yes|no|on|off)\s*(?:#.*)?$/i, 'write true or false'],
-  [/=\s*"[^"]*\\/, "in 'single quotes' a backslash is itself"],
-  [/=\s*[^\s"'[{]*[a-z/]/i, 'texts stand in quotes'],
+  [/=\s*"[^"]*\\/, "in 'single quotes' a backslash needs no escape"],
+  [/=\s*[^\s"'[{]*[a-z/]/i, 'put strings in quotes'],
   [/\u00a0/, 'there is a no-break space, write a plain one'],
 ];
 

@@ -59,7 +59,7 @@ export function notFound(
 ): DisgoverError {
   if (health !== undefined)
     return new DisgoverError('CONTACT_NOT_FOUND', `${quote(nameOf(id) ?? id)} ${describeHealth(health)}`);
-  const hints = [`nobody has ${name === '' ? id : quote(name)}`];
+  const hints = [name === '' ? `no contact has the id ${id}` : `no contact has the name ${quote(name)}`];
   // A short name such as `mail` is also valid base64, so it was read as an id.
   if (name === '' && /^\w{1,16}$/.test(id) && nameOf(id) === undefined)
     hints.push(`for a name ask /v1/names/${id}`);

@@ -61,5 +61,5 @@ const cursorOf = (id: ContactId) => Buffer.from(id, 'base64').toString('base64ur
 function idOfCursor(cursor: string): ContactId {
   const id = checkContactId(Buffer.from(cursor, 'base64url'));
   if (typeof id === 'string' && cursorOf(id) === cursor) return id;
-  throw new DisgoverError('BAD_CURSOR', 'take `next` of the page before, as it is');
+  throw new DisgoverError('BAD_CURSOR', 'pass `next` of the previous page unchanged');
 }

@@ -54,7 +54,7 @@ export const controlState: Schema = { enum: ['none', 'guest', 'refused', 'normal
 /** The fields of `cluster.control`. */
 export const controlFields = {
   state: controlState,
-  'cause?': { ...text, description: 'Why the control plane is not `normal`, and what mends it.' },
+  'cause?': { ...text, description: 'Why the control plane is not `normal`, and how to fix it.' },
   'cluster?': text,
   'epoch?': count,
   'term?': count,

@@ -42,7 +42,7 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   let current = limitsOf(options);
   let guard = guardOf(options, current);
   const permits = new Permits(() => current);
-  parts.metrics.gauge('watchers', 'Requests that stay open to hear of changes.', () => permits.taken);
+  parts.metrics.gauge('watchers', 'Open requests that wait for changes.', () => permits.taken);
   const broadcast = new Broadcast(parts.cluster, runtime);
   // Inherits from `parts` instead of copying it, because `state` is a getter.
   const app = makeApp(Object.assign(Object.create(parts) as AgentParts, { broadcast, permits }));
@@ -71,7 +71,7 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
   server.on('clientError', (error, socket) => refuse(socket as Socket, refusalOf(error)));
   // Node.js reports CONNECT requests only through this event.
   server.on('connect', (_incoming, socket) =>
-    refuse(socket as Socket, new Refusal('METHOD_NOT_ALLOWED', 'CONNECT: this is no proxy')),
+    refuse(socket as Socket, new Refusal('METHOD_NOT_ALLOWED', 'CONNECT: the agent is not a proxy')),
   );
   await listen(server, host, port);
   const { address, port: bound } = server.address() as AddressInfo;

@@ -46,7 +46,7 @@ export class AgentMetrics extends ScrapedMetrics implements Metrics {
       new Histogram({ name: `disgover_${name}_duration_seconds`, help, buckets: BUCKETS, registers });
     this.#timings = {
       request: timing('peer_request', 'Requests to other nodes that were answered.'),
-      find: timing('find', 'Finds, however they ended.'),
+      find: timing('find', 'Finds, with any result.'),
     };
     this.gauges('build_info', 'version', 'The version of disgover.', () => [[version, 1]]);
     addProcessMetrics(new ScrapedMetrics(this.registry, ''));

@@ -59,7 +59,7 @@ export function checkCheck(check: Check, from = '127.0.0.1'): void {
   const { host } = targetOf(check);
   const own = unmapped(from);
   if (unmapped(host) === own || (isLoopback(host) && isLoopback(own))) return;
-  refuse(`${host} is another host than ${own}, which registers`);
+  refuse(`${host} is not the registering host, ${own}`);
 }
 
 /** Validates the length of a lease. @throws DisgoverError `ERR_BAD_TTL`. */
@@ -91,7 +91,7 @@ export function isSameCheck(a: Check | undefined, b: Check | undefined): boolean
 function hostOf({ hostname, username, password }: URL): string {
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
   if (isIP(host) === 0 && host !== 'localhost') refuse(`write the host as an IP address, got ${shown(host)}`);
-  if (username !== '' || password !== '') refuse('credentials are not possible');
+  if (username !== '' || password !== '') refuse('the URL must not contain credentials');
   return host;
 }
 

@@ -13,7 +13,10 @@ export function writeHandle({ handle, stamp, isStandby }: Handle): string {
 export function readHandle(text: string): Handle {
   const [, handle, stamp, standby] = /^([0-9a-z]{1,11})\.([0-9a-z]{1,11})(\.s)?$/.exec(text) ?? [];
   if (handle === undefined || stamp === undefined)
-    throw new DisgoverError('BAD_REQUEST', `X-Disgover-Handle must be that of an answer, got ${quote(text)}`);
+    throw new DisgoverError(
+      'BAD_REQUEST',
+      `X-Disgover-Handle must come from an earlier answer, got ${quote(text)}`,
+    );
   return {
     handle: Number.parseInt(handle, 36),
     stamp: Number.parseInt(stamp, 36),

@@ -217,6 +217,6 @@ export class Records {
   }
 
   #checkOpen(): void {
-    if (this.#isClosed) throw new DisgoverError('SHUTTING_DOWN', 'the agent ends');
+    if (this.#isClosed) throw new DisgoverError('SHUTTING_DOWN', 'the agent is shutting down');
   }
 }

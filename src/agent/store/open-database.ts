@@ -30,7 +30,7 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
   if (database !== undefined) return database;
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
   for (const end of ['', '-wal']) if (existsSync(path + end)) await rename(path + end, aside + end);
-  const message = `${quote(path)} was damaged: moved aside to ${quote(aside)}, and a new one begun`;
+  const message = `${quote(path)} was damaged: moved aside to ${quote(aside)}, and replaced by an empty file`;
   log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
   return open(path, folder) as Database;
 }
@@ -76,7 +76,7 @@ function open(path: string, folder: string): Database | undefined {
 
 function refusalOf(code: unknown, folder: string, cause: unknown): DisgoverError {
   if (code === 'SQLITE_BUSY')
-    return new DisgoverError('DATA_DIR_LOCKED', `another agent works with ${quote(folder)}`, { cause });
+    return new DisgoverError('DATA_DIR_LOCKED', `another agent uses ${quote(folder)}`, { cause });
   return new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(join(folder, FILE))} cannot be written`, {
     cause,
   });

@@ -50,7 +50,7 @@ export class Scene {
     return this.#stage.step({ who: agent.name, does: 'joins', what: `through ${seed.name}` }, async () => {
       const { ms } = await timed(() => agent.start([seed.address]));
       const { members } = await agent.client.members();
-      if (members.length < 2) throw new Error(`nobody answered at ${seed.address}`);
+      if (members.length < 2) throw new Error(`no node answered at ${seed.address}`);
       return { result: `${agent.endpoint}, process ${agent.pid}`, ms };
     });
   }
@@ -211,7 +211,7 @@ function membersIn(change: ClusterChange) {
 }
 
 function expect(contact: Contact | undefined, expected: Expected): string {
-  if (contact === undefined) throw new Error('nobody has it');
+  if (contact === undefined) throw new Error('no contact was found');
   const result = expected(contact);
   if (result === undefined) throw new Error(`found ${JSON.stringify(contact)}`);
   return result;

@@ -25,10 +25,10 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
   [
     'a text without quotes',
     'name = north',
-    /^1 CONFIG_SYNTAX: line 1 column 8: .* \(texts stand in quotes\)$/,
+    /^1 CONFIG_SYNTAX: line 1 column 8: .* \(put strings in quotes\)$/,
   ],
   ['a colon', 'name: "north"', /^1 CONFIG_SYNTAX: line 1 column 5: .* \(write KEY = VALUE\)$/],
-  ['curly quotes', 'name = “north”', /^1 CONFIG_SYNTAX: .* \(texts stand in straight quotes\)$/],
+  ['curly quotes', 'name = “north”', /^1 CONFIG_SYNTAX: .* \(put strings in straight quotes\)$/],
   ['yes for true', 'require_identity = yes', /^1 CONFIG_SYNTAX: .* \(write true or false\)$/],
   ['a key twice', 'name = "a"\nname = "b"', /^2 CONFIG_SYNTAX: line 2 column 1: .*redefine/],
   ['a table twice', '[http]\n[log]\n[http]', /^3 CONFIG_SYNTAX: line 3 /],
@@ -183,7 +183,7 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
   [
     'a data folder that is a file',
     'data_dir = "short"',
-    /^1 DATA_DIR_NOT_WRITABLE: data_dir: .* is no folder$/,
+    /^1 DATA_DIR_NOT_WRITABLE: data_dir: .* is not a folder$/,
   ],
   ['a data folder in a file', 'data_dir = "short/data"', /^1 DATA_DIR_NOT_WRITABLE: data_dir: .*ENOTDIR$/],
   ['an arbiter that is none', 'arbiter = "newest"', /^1 BAD_OPTION: arbiter: vector-clock, .* got "newest"$/],
@@ -371,7 +371,7 @@ describe('configure', () => {
     const toml = 'seeds = ["127.0.0.1:1", "127.0.0.1:1"]\nsecret_file = "secret"';
     const { notes, options } = await read(toml, { environment });
     expect(notes.join('\n')).to.match(
-      /^UNKNOWN_OPTION: "DISGOVER_SEDS" \(did you mean "DISGOVER_SEEDS"\)\nseeds: 127\.0\.0\.1:1 is there twice\nKEY_FILE_PERMISSIONS: .*$/,
+      /^UNKNOWN_OPTION: "DISGOVER_SEDS" \(did you mean "DISGOVER_SEEDS"\)\nseeds: 127\.0\.0\.1:1 is listed twice\nKEY_FILE_PERMISSIONS: .*$/,
     );
     expect(options.node.secret).to.have.lengthOf(1);
   });

@@ -512,7 +512,7 @@ const tables: readonly (readonly [
         request: 'GET /v1/members',
         status: 500,
         code: 'INTERNAL',
-        message: 'INTERNAL: a fault of the agent: its log has more',
+        message: 'INTERNAL: an internal error of the agent: see its log',
       },
     ],
     ({ cluster }) => {

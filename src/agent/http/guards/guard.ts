@@ -69,7 +69,7 @@ export class Guard {
         : undefined) ??
       this.#refusalOfCaller(incoming, isWrite) ??
       (headers.range !== undefined && !PUBLIC.test(url)
-        ? new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', 'Range: ask for the whole')
+        ? new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', 'Range: ask for the whole answer')
         : undefined) ??
       (isWrite ? this.#refusalOfState() : undefined)
     );
@@ -110,8 +110,8 @@ export class Guard {
 
   #refusalOfState(): Refusal | undefined {
     const state = this.#options.state();
-    if (state === 'closing') return new Refusal('SHUTTING_DOWN', 'the agent ends');
-    if (state === 'starting') return new Refusal('BUSY', 'the agent starts');
+    if (state === 'closing') return new Refusal('SHUTTING_DOWN', 'the agent is shutting down');
+    if (state === 'starting') return new Refusal('BUSY', 'the agent is starting');
     const whySecond = this.#options.whySecond?.();
     return whySecond === undefined ? undefined : new Refusal('NOT_READY', whySecond);
   }
@@ -128,7 +128,7 @@ export class Guard {
     const token = bearer ?? headers['x-consul-token'];
     if (typeof token !== 'string')
       return new Refusal('UNAUTHENTICATED', 'send "Authorization: Bearer TOKEN"');
-    return this.#callers.get(token) ?? new Refusal('UNAUTHENTICATED', 'nobody has this token');
+    return this.#callers.get(token) ?? new Refusal('UNAUTHENTICATED', 'the token is unknown');
   }
 
   #refusalOfRate({ key }: Caller): Refusal | undefined {

@@ -51,9 +51,9 @@ function checkToken(token: Token, where: string): Token {
     throw new DisgoverError('BAD_TOKEN', `${where}: ${detail}`);
   };
   if (!/^[!-~]+$/.test(token.token) || token.token.length < MIN_CHARACTERS)
-    refuse(`a token has ${MIN_CHARACTERS} visible ASCII characters at least`);
+    refuse(`a token needs at least ${MIN_CHARACTERS} visible ASCII characters`);
   if (token.scopes.length === 0)
-    refuse('after the token comes what it allows: read, write, register:web-*, admin');
+    refuse('the token needs scopes after it: read, write, register:web-*, admin');
   for (const scope of token.scopes) {
     if (/^register:[^*]+\*?$|^register:\*$/.test(scope)) continue;
     if (!(NAMED as readonly string[]).includes(scope))

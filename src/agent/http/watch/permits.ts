@@ -23,9 +23,10 @@ export class Permits {
     const { key } = caller;
     const { watchers, watchersPerToken } = this.#limits();
     const count = this.#counts.get(key) ?? 0;
-    if (this.#taken >= watchers) throw new DisgoverError('TOO_MANY_WATCHERS', `${watchers} watch already`);
+    if (this.#taken >= watchers)
+      throw new DisgoverError('TOO_MANY_WATCHERS', `the limit of ${watchers} watchers is reached`);
     if (caller !== anonymous && count >= watchersPerToken)
-      throw new DisgoverError('TOO_MANY_WATCHERS', `${watchersPerToken} watch with this token already`);
+      throw new DisgoverError('TOO_MANY_WATCHERS', `this token has ${watchersPerToken} watchers already`);
     this.#taken++;
     this.#counts.set(key, count + 1);
     let isTaken = true;

@@ -45,7 +45,7 @@ export function consulReads(parts: HttpParts): Hono {
     const error = req.path === '/v1/agent/self' ? undefined : parts.whyNotReady();
     if (error !== undefined) throw error;
     for (const unknown of ['filter', 'node-meta'])
-      if (req.query(unknown)) throw new DisgoverError('BAD_QUERY', `${unknown} is not known here`);
+      if (req.query(unknown)) throw new DisgoverError('BAD_QUERY', `${unknown} is not supported`);
     const datacenter = req.query('dc') || DATACENTER;
     if (datacenter !== DATACENTER)
       throw new DisgoverError('BAD_QUERY', `dc must be ${DATACENTER}, got ${quote(datacenter)}`);

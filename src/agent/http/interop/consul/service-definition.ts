@@ -60,7 +60,7 @@ function weightIn(service: Fields): number | undefined {
 function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> {
   const given = [service.get('check') ?? service.get('checks') ?? []].flat();
   if (given.length === 0) return {};
-  if (given.length > 1) refuse(`Checks: one is possible, got ${given.length}`);
+  if (given.length > 1) refuse(`Checks: only one is supported, got ${given.length}`);
   const fields = fieldsOf(given[0], 'Check.', CHECK, IGNORED_IN_CHECK);
   const ttl = secondsIn(fields, 'ttl');
   if (ttl !== undefined) {
@@ -76,7 +76,7 @@ function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> 
     interval: secondsIn(fields, 'interval'),
     timeout: secondsIn(fields, 'timeout'),
   };
-  if (check.http === undefined && check.tcp === undefined) refuse('Check: one of TTL, HTTP, TCP is possible');
+  if (check.http === undefined && check.tcp === undefined) refuse('Check: needs one of TTL, HTTP, TCP');
   return { check: defined(check) as Check };
 }
 
@@ -92,7 +92,7 @@ function fieldsOf(
   for (const [written, field] of Object.entries(value as object)) {
     const name = written.toLowerCase().replaceAll('_', '');
     if (isMissing(field) || ignored.includes(name)) continue;
-    if (!known.includes(name)) refuse(`${where}${quote(written).slice(1, -1)} is not possible here`);
+    if (!known.includes(name)) refuse(`${where}${quote(written).slice(1, -1)} is not supported`);
     fields.set(name, field);
   }
   return fields;
