@@ -104,7 +104,7 @@ function Tab({ view, route, figure, warns }: TabProps) {
   );
 }
 
-/** `/` focuses the search, the down arrow moves from the search to the list, and Escape closes the details. */
+/** `/` focuses the search, the down arrow moves on to the list, and Escape closes the details. */
 function onKey(event: KeyboardEvent): void {
   const { key, target } = event;
   if (event.ctrlKey || event.metaKey || event.altKey) return;

@@ -95,7 +95,7 @@ export function Guests({ live: { control } }: Props) {
 }
 
 function Log({ live }: Props) {
-  // A text says why there is no log.
+  // A string is the reason why there is no log.
   const [log, setLog] = useState<readonly Decision[] | string>([]);
   usePolling(live, async (client, signal) => {
     try {

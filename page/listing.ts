@@ -1,4 +1,5 @@
-// The members, services and contacts, sorted and formatted for display. Changes are applied one by one; the lists are built when they are read.
+// The members, services and contacts, sorted and formatted for display. Changes are applied one by one; the
+// lists are built when they are read.
 
 import type { ClusterChange, Contact, EntryHealth, Member, Order } from '../src/client/index.js';
 import { isFailing } from '../src/cluster/directory/row-state.js';
@@ -32,7 +33,7 @@ export interface ContactItem extends Item {
   readonly addresses: readonly string[];
   /** The address of the entity itself: `10.0.0.7:8080`. */
   readonly endpoint: string;
-  /** Only in the lists of entries that do not simply pass. */
+  /** Set only for entries that warn, fail or are in maintenance. */
   readonly health: EntryHealth | undefined;
 }
 

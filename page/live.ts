@@ -13,7 +13,7 @@ export type Connection =
 
 const TOKEN = 'disgover token';
 const RETRY_MS = 2_000;
-/** Least pause between two renderings. After a slow rendering, the pause is `PAUSE` times as long as the rendering took. */
+/** Shortest pause between two renderings. It grows to `PAUSE` times the duration of a slow rendering. */
 const PAUSE_MS = 200;
 const PAUSE = 4;
 const HEALTH_MS = 3_000;

@@ -59,9 +59,10 @@ const LONGEST = 32;
 const maxErrorsIn = (word: string) => (word.length > LONGEST ? -1 : Math.floor(word.length / 3));
 
 /**
- * The smallest edit distance between a word of at most 32 characters and any part of the text. Insertions, deletions, substitutions and
- * transpositions count as one error each. Bit-parallel algorithm of Myers (1999) with the transpositions of Hyyrö (2003): two numbers hold a
- * column of the distance table, so 10,000 titles take a few milliseconds.
+ * The smallest edit distance between a word of at most 32 characters and any part of the text. Insertions,
+ * deletions, substitutions and transpositions count as one error each. Bit-parallel algorithm of Myers (1999)
+ * with the transpositions of Hyyrö (2003): two numbers hold a column of the distance table, so 10,000 titles
+ * take a few milliseconds.
  */
 export function errorsIn(word: string, text: string, places = placesIn(word)): number {
   const last = 1 << (word.length - 1);

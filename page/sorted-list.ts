@@ -1,4 +1,5 @@
-// A sorted list with access by id. A change needs only a binary search, because locale-aware comparisons are slow.
+// A sorted list with access by id. A change needs only a binary search, because locale-aware comparisons are
+// slow.
 
 export class SortedList<Item extends { readonly id: string }> {
   readonly #compare: (a: Item, b: Item) => number;

@@ -195,7 +195,7 @@ function answerOf({ code, found, named = 0, onBehalf }: Step): string {
   return found === undefined ? `named ${counted(named, 'node')}` : 'has it';
 }
 
-/** A short name such as `mail` is also valid base64. The text counts as an id only if it ends in `=` or is as long as a random id. */
+/** Short names such as `mail` are valid base64, so an id must end in `=` or be as long as a random id. */
 function idOfTyped(text: string): ContactId | undefined {
   try {
     const id = parseContactId(text);

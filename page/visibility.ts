@@ -1,6 +1,7 @@
-// Tells whether the page is visible. Browsers open at most six connections to one agent, for all tabs together, so hidden tabs must not hold one.
+// Tells whether the page is visible. Browsers open at most six connections to one agent, for all tabs
+// together, so hidden tabs must not hold one.
 
-/** A hidden page keeps its connection for this time, so that a short look at another tab does not cost a new one. */
+/** A hidden page keeps its connection for this time, so that a quick change of tabs needs no new one. */
 const AWAY_MS = 10_000;
 
 /** Resolves when the page is visible. */

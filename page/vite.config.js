@@ -1,4 +1,5 @@
-// Builds the page of the agent. Everything is a file of its own, for the Content-Security-Policy allows nothing else.
+// Builds the page of the agent. Everything is a file of its own, for the Content-Security-Policy allows
+// nothing else.
 export default {
   base: './',
   resolve: { conditions: ['browser', 'disgover-source', 'module'] },

@@ -34,7 +34,7 @@ import { noStore, type Store } from './store/store.js';
 export interface AgentOptions {
   /** With a data folder, `identity` defaults to the key in that folder, so that the node keeps its id. */
   readonly node: DisgoverOptions;
-  /** A readable name, which becomes the tag `name`. Default: the host name, followed by the HTTP port if it is not 8642. */
+  /** Becomes the tag `name`. Default: the host name, followed by the HTTP port unless it is 8642. */
   readonly name?: string;
   /** What this member does, in names of your choice. */
   readonly roles?: readonly string[];
@@ -49,13 +49,13 @@ export interface AgentOptions {
   readonly requireControl?: boolean;
   readonly probeMs?: number;
   readonly compareMs?: number;
-  /** Milliseconds after which all seeds are asked again, also those that have answered. Default: only seeds that fail, after 1 to 60 seconds. */
+  /** Milliseconds between retries of all seeds. Default: only failed seeds, after 1 to 60 seconds. */
   readonly beaconMs?: number;
-  /** A folder for this agent only. It is created if it is missing. Default: everything is in memory and ends with the process. */
+  /** A folder for this agent only, created if missing. Default: all data is kept in memory. */
   readonly dataDir?: string;
-  /** Makes this member a controller. The URL of the control plane's store, for `backendOfUrl` of disgover/control. */
+  /** Makes this member a controller: the URL of its store, as for `backendOfUrl` of disgover/control. */
   readonly control?: string;
-  /** `manual`: this controller admits only nodes that an operator has approved. Default `rule`: all nodes that were not denied. */
+  /** `manual`: admit only approved nodes. Default `rule`: admit all nodes that were not denied. */
   readonly joins?: 'rule' | 'manual';
   /** The option of `controller`. */
   readonly permissions?: Permissions;
@@ -75,20 +75,23 @@ export interface Agent extends AgentParts {
   /** The address of the DNS server, if there is one. */
   readonly dns: DnsAddress | undefined;
   /**
-   * Applies the options that can change while the agent runs: addresses of seeds, the secret, and all HTTP options except the address and
-   * `headerBytes`. Sources of seeds need a restart.
+   * Applies the options that can change while the agent runs: addresses of seeds, the secret, and all HTTP
+   * options except the address and `headerBytes`. Sources of seeds need a restart.
    * @throws DisgoverError; some options may already have changed.
    */
   reload(options: Pick<AgentOptions, 'node' | 'http'>): void;
-  /** Withdraws all registrations, leaves the cluster and ends, within 5 seconds. The next start restores the registrations from the data folder. */
+  /**
+   * Withdraws all registrations, leaves the cluster and ends, within 5 seconds. The next start restores the
+   * registrations from the data folder.
+   */
   close(): Promise<void>;
 }
 
 const silent: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
 
 /**
- * @throws what `Disgover.start` and `joinCluster` throw; DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`,
- * `ERR_DATA_DIR_NOT_WRITABLE`, `ERR_DATA_DIR_LOCKED`, `ERR_SCHEMA_TOO_NEW`.
+ * @throws what `Disgover.start` and `joinCluster` throw; DisgoverError `ERR_ADDRESS_IN_USE`,
+ * `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_DATA_DIR_NOT_WRITABLE`, `ERR_DATA_DIR_LOCKED`, `ERR_SCHEMA_TOO_NEW`.
  */
 export function startAgent(
   options: AgentOptions,
@@ -135,7 +138,7 @@ export async function startAgentOn(
     endBeacon();
     endPeers();
     await registry?.close();
-    // The HTTP server still answers reads while the node closes. Requests that wait for changes end with the node.
+    // HTTP still answers reads while the node closes. Waiting requests end with the node.
     await node?.close();
     await server?.close();
     await store.close();
@@ -167,7 +170,7 @@ export async function startAgentOn(
       },
       formerMembers,
     );
-    // A node that is `alone` has no seed but itself. One that has joined without meeting a member is the first.
+    // An `alone` node has no seed but itself. A joined node that has met no member is the first member.
     const isFirst = node.state === 'alone' || (node.state === 'joined' && cluster.members().length === 1);
     const mayBeAlone = options.node.expect === 1 || !automatic || (isFirst && formerMembers.length === 0);
     const restored = registry as Registry;
@@ -229,7 +232,7 @@ function defaultName({ port }: HttpOptions): string {
   return port === 0 || port === 8642 ? hostname() : `${hostname()}:${port}`;
 }
 
-/** Adds the key from the data folder, so that the node keeps its id, and the members of the last run as seeds. */
+/** Adds the stored key, so that the node keeps its id, and the members of the last run as seeds. */
 async function withStore({ node, dataDir }: AgentOptions, store: Store): Promise<DisgoverOptions> {
   if (dataDir === undefined) return node;
   const hasId = node.identity !== undefined || node.id !== undefined;

@@ -1,4 +1,5 @@
-// Asks all seeds again at regular times. After a network partition, the parts of the cluster find each other through the seeds.
+// Asks all seeds again at regular times. After a network partition, the parts of the cluster find each other
+// through the seeds.
 
 import type { Disgover, Runtime } from '../index.js';
 

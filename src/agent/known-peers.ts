@@ -1,4 +1,4 @@
-// Stores the other members, so that the agent finds its cluster again after a restart even if no seed can be reached.
+// Stores the other members, so that a restarted agent finds its cluster even without seeds.
 
 import type { BootstrapSource } from '../base/contracts/bootstrap-source.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -8,7 +8,7 @@ import { recalling } from '../cluster/recall.js';
 import type { AgentParts } from './parts.js';
 import type { Store } from './store/store.js';
 
-/** How long after the start the former members may serve as seeds. Later, only a node without contacts asks this source again. */
+/** How long the former members serve as seeds. Later, only a node without contacts asks them again. */
 const ASKED_MS = 60_000;
 /** Delay before writing, so that members that come together are written together. */
 const GATHER_MS = 1_000;

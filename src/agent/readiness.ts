@@ -1,22 +1,22 @@
-// Whether the agent knows the list of its cluster. An empty answer would make load balancers drop all servers.
+// Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
 import type { Cluster } from '../cluster/index.js';
 import { twinText } from '../cluster/twins/twins.js';
 import { DisgoverError, type Runtime } from '../index.js';
 
-/** After this time without another member, the agent takes its own list for the whole. */
+/** After this time without another member, the agent treats its own list as complete. */
 const ALONE_MS = 30_000;
 
 export interface ReadinessParts {
   readonly cluster: Cluster;
   readonly runtime: Runtime;
-  /** Whether the agent has once had the whole list of another member. */
+  /** Whether anti-entropy with another member has completed at least once. */
   readonly hasCompared: () => boolean;
   /** Whether the agent has no reason to expect other members. */
   readonly mayBeAlone: boolean;
 }
 
-/** Present while the agent waits for another process with its id. */
+/** The reason to wait, while another process holds this agent's id. */
 export function whySecond({ twin }: Pick<Cluster, 'twin'>): string | undefined {
   return twin?.isFirst === false ? twinText(twin) : undefined;
 }

@@ -1,4 +1,4 @@
 import { createRequire } from 'node:module';
 
-/** The version of this package. Resolved through the package name, because the relative path differs between `src` and `dist`. */
+/** Resolved through the package name, because the relative path differs between `src` and `dist`. */
 export const version: string = createRequire(import.meta.url)('disgover/package.json').version;

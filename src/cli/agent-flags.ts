@@ -1,4 +1,5 @@
-// The flags that select an agent and its token. No flag takes the token itself, because every user of the machine can read command lines.
+// The flags that select an agent and its token. No flag takes the token itself, because every user of the
+// machine can read command lines.
 
 import type { Command } from 'commander';
 import { checkNotEmpty, DisgoverError, quote } from '../base/errors.js';
@@ -26,7 +27,7 @@ export function addAgentFlags(command: Command): Command {
     .addOption(tokenFlag('use --token-file or DISGOVER_TOKEN'));
 }
 
-/** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`, `ERR_TOKEN_FILE_MISSING`, `ERR_TOKEN_FILE_EMPTY`, `ERR_TOKEN_FILE_TOO_LARGE`. */
+/** @throws DisgoverError `ERR_BAD_URL`, `ERR_BAD_OPTION`, `ERR_TOKEN_FILE_…`. */
 export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promise<AgentClient> {
   const url = agent ?? process.env.DISGOVER_AGENT;
   const variable = checkNotEmpty('BAD_OPTION', 'DISGOVER_TOKEN', process.env.DISGOVER_TOKEN);
@@ -39,7 +40,7 @@ export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promis
   });
 }
 
-/** Reads the first word of the file. So the token file of an agent works as well: its first token is used, and the scopes are ignored. */
+/** Reads the first word of the file, so that the token file of an agent works as well. */
 async function readToken(file: string): Promise<string> {
   checkNotEmpty('BAD_OPTION', '--token-file', file);
   const bytes = await readFileBytes(file, 'TOKEN_FILE_MISSING', MAX_BYTES, 'TOKEN_FILE_TOO_LARGE');

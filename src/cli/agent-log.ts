@@ -1,4 +1,4 @@
-// The output of a running agent: readable notices, or JSON log lines from a level on. A reload can change the level.
+// The output of a running agent: readable notices, or JSON log lines. A reload can change the level.
 
 import type { LogLevel } from '../agent/config/log-levels.js';
 import type { Cluster, ControlView } from '../cluster/index.js';
@@ -7,7 +7,7 @@ import { controlText } from './control-text.js';
 import { Notices } from './notices.js';
 import type { Output } from './output.js';
 
-/** It takes so long until a control plane that goes well has a leader. */
+/** The time that a healthy new control plane needs to elect a leader. */
 const DEGRADED_MS = 3_000;
 
 function logText({ cluster, epoch }: ControlView): string | undefined {
@@ -20,12 +20,12 @@ export class AgentLog {
   #log: Logger | undefined;
   /** Absent until the agent has started. */
   #cluster: Cluster | undefined;
-  /** NOT_ADMITTED warnings from before the node has asked for admission. They matter only if there is no control plane. */
+  /** NOT_ADMITTED warnings from before the request to join. They matter only without a control plane. */
   readonly #premature: Parameters<Logger['warn']>[] = [];
 
   constructor(output: Output) {
     this.#output = output;
-    // A second process with one key refuses all its peers, and its warning has said why.
+    // A second process with the same key refuses all its peers. An earlier warning has explained that.
     const isNoise = (text: string) =>
       this.#cluster?.twin?.isFirst === false && text.includes(': ID_MISMATCH: ');
     this.#notices = new Notices({
@@ -74,7 +74,7 @@ export class AgentLog {
       if (text !== reported) this[isWell() ? 'info' : 'warn'](`control plane ${text}`);
       reported = text;
     };
-    // A controller that has just begun a control plane leads it in a moment.
+    // The controller of a new control plane becomes its leader in a moment.
     if (cluster.control.state === 'degraded') setTimeout(report, DEGRADED_MS).unref();
     else report();
     for await (const { type } of cluster.watch({ after: cluster.changes.last }))

@@ -1,4 +1,5 @@
-// Runs the check of an arbiter in a worker thread, so that an endless loop can be stopped and the arbiter's output does not mix with the result.
+// Runs the check of an arbiter in a worker thread, so that an endless loop can be stopped and the arbiter's
+// output does not mix with the result.
 
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -11,8 +12,8 @@ import { NegativeAnswer } from './failure.js';
 const GRACE_MS = 3_000;
 
 /**
- * @throws DisgoverError `ERR_ARBITER_LOAD_FAILED` and those of `checkArbiter`; NegativeAnswer when the arbiter does not return; the
- * signal's reason.
+ * @throws DisgoverError `ERR_ARBITER_LOAD_FAILED` and those of `checkArbiter`; NegativeAnswer when the
+ * arbiter does not return; the signal's reason.
  */
 export async function checkFile(
   request: CheckRequest & { readonly timeMs: number },

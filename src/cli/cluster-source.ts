@@ -8,8 +8,9 @@ import { throwIfInterrupted } from './interruption.js';
 import { type AskFlags, askAgent, asksNetwork } from './question.js';
 
 /**
- * Passes the changes of the list to `read`, and resolves to its result. The first change has the type `all`. The changes end at an interruption,
- * or when no member answers any more. @throws errors of the source before the first change; errors of `read`.
+ * Passes the changes of the list to `read`, and resolves to its result. The first change has the type `all`.
+ * The changes end at an interruption, or when no member answers any more.
+ * @throws errors of the source before the first change; errors of `read`.
  */
 export async function readCluster<Result>(
   flags: AskFlags,
@@ -37,7 +38,7 @@ export function connectionNotices({ output }: Context): Pick<WatchOptions, 'onCo
   };
 }
 
-/** For commands that run until they are interrupted. @throws Interrupted at Ctrl-C; DisgoverError `ERR_NO_NODES` if the changes ended by themselves. */
+/** Ends a watching command. @throws Interrupted at Ctrl-C; DisgoverError `ERR_NO_NODES` without a signal. */
 export function checkEnd(interruption: AbortSignal): void {
   if (!interruption.aborted) throw new DisgoverError('NO_NODES', 'no member answers any more');
   throwIfInterrupted(interruption);

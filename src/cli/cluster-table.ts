@@ -31,7 +31,7 @@ export interface Listing<Item extends { readonly id: string }> extends Table<Ite
 
 const CELL = 60;
 
-/** Prints the current items. @throws NegativeAnswer if the list is empty and `isWanted`; errors of the source. */
+/** @throws NegativeAnswer if the list is empty and `isWanted`; errors of the source. */
 export async function printList<Item extends { readonly id: string }>(
   flags: AskFlags,
   context: Context,
@@ -41,7 +41,7 @@ export async function printList<Item extends { readonly id: string }>(
   const { health } = listing;
   const ask = async (agent: AgentClient, call: Call) => {
     const items = await listing.ask(agent, call);
-    // The agent may not know the list yet. The lists of a second process with one key stand still.
+    // The agent may not know the list yet. A second process with the same key gets no updates.
     const state = await agent.health(call).catch(() => undefined);
     const isDoubtful = items.length === 0 || state?.twin?.isFirst === false;
     if (state?.status === 'waiting' && isDoubtful) output.notice(`${state.message}`);
@@ -65,9 +65,7 @@ export async function listed(contacts: AsyncIterable<Contact>): Promise<readonly
   return all;
 }
 
-/**
- * Prints the current items, then each change: `+` new, `~` changed, `-` gone. With `--json`, each change prints a line with all items.
- */
+/** Prints the items, then each change: `+` new, `~` changed, `-` gone. JSON repeats all items each time. */
 export async function printChanges<Item extends { readonly id: string }>(
   flags: AskFlags,
   context: Context,

@@ -9,7 +9,7 @@ import type { Contact, ContactId, TransportInfo } from '../index.js';
 import { aligned, cut, printable } from './output.js';
 
 const CELL = 120;
-/** Least length of ids that are random or derived from a key. Shorter ids come from names. */
+/** Shortest length of ids that are random or derived from a key. Shorter ids come from names. */
 export const MIN_RANDOM_BYTES = 16;
 
 /** One line per field. Long values are cut; `--json` prints them whole. */
@@ -36,7 +36,7 @@ export function healthCells({ health }: Entry, filter: HealthFilter['health']): 
   return [typeof health?.reason === 'string' ? `${health.status}: ${health.reason}` : 'passing'];
 }
 
-/** The message for a missing contact. A short name such as `demo` is also valid base64, so the message suggests --name. */
+/** A short name such as `demo` is also valid base64, so the message may suggest --name. */
 export function notFoundText(id: ContactId): string {
   const isShort = bytesOfContactId(id).length < MIN_RANDOM_BYTES;
   const hint = isShort && nameOf(id) === undefined ? ` (for a name give --name ${id})` : '';
@@ -54,7 +54,7 @@ export function transportText(transport: Contact['transport']): string {
   return addresses.map(addressText).join(', ');
 }
 
-/** `tcp://127.0.0.1:6742`, which `--seed` accepts. The address of a relay is marked, because the contact is not hosted there. */
+/** `tcp://127.0.0.1:6742`, as `--seed` accepts it. The address of a relay is marked as such. */
 export function addressText({ via, ...address }: TransportInfo): string {
   const text = plainText(address as TransportInfo);
   return via === undefined ? text : `through the relay ${cut(printable(String(via)), CELL)} at ${text}`;

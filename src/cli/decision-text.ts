@@ -3,7 +3,7 @@
 import type { Decision } from '../client/index.js';
 import { cut, printable } from './output.js';
 
-/** Most characters of a field. `--json` prints the whole field. */
+/** Longer fields are cut. `--json` prints them whole. */
 const CELL = 60;
 const STAMPS = ['number', 'type', 'epoch', 'term', 'at'];
 

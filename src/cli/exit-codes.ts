@@ -23,7 +23,7 @@ export const exitCodes = Object.freeze({
   protocol: 76,
   /** The configuration of the agent is invalid. A restart does not help. */
   configuration: 78,
-  /** The group refuses the node (another secret or group name, no key, the hook `admit`), or the agent refuses the token. */
+  /** The group refuses the node (secret, group name, key, `admit`), or the agent refuses the token. */
   refused: 77,
   /** Added to the number of the signal that ended the command. */
   signal: 128,
@@ -145,10 +145,10 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
   timeout: ['TIMEOUT', 'LOOKUP_TIMEOUT', 'HANDSHAKE_TIMEOUT', 'BUSY', 'RATE_LIMITED', 'TOO_MANY_WATCHERS'],
 };
 
-/** Exit codes for seeds that have answered. If all seeds fail in one of these ways, the command ends with that code. */
+/** The exit codes that prove that a seed has answered. */
 const ofAnsweringSeeds: ReadonlySet<number> = new Set([exitCodes.refused, exitCodes.protocol]);
 
-/** The exit code for `NO_NODES`, if all seeds have answered and failed with the same exit code. Otherwise undefined. */
+/** The exit code for `NO_NODES`, if all seeds have answered and failed with the same exit code. */
 export function exitCodeOfSeeds(codes: readonly FaultCode[]): number | undefined {
   const [exitCode, another] = new Set(codes.map(exitCodeOf));
   return another === undefined && exitCode !== undefined && ofAnsweringSeeds.has(exitCode)

@@ -98,7 +98,7 @@ export function failureOf(error: unknown): Failure {
   return failure(exitCodes.internal, 'INTERNAL', `${detail}; --debug shows the trace`);
 }
 
-/** If only flags are wrong, the exit code is that of other commands. The same holds for a folder given as the configuration file. */
+/** Wrong flags, and a folder given as the file, get the same exit codes as in other commands. */
 function configurationFailure(error: ConfigurationError): Failure {
   const { problems, code, message } = error;
   const isOfFlags = problems.every(

@@ -13,7 +13,7 @@ export function inFlags(message: string): string {
 
 const tooLarge = /\b(FRAME_TOO_LARGE: )(\d+) B > \d+ B before the peer is proved/g;
 
-/** Recognizes another service. Its first four characters are read as a length: `HTTP` as 1,213,486,160 bytes. */
+/** Recognizes another service, whose first four bytes were read as a length: `HTTP` is 1,213,486,160. */
 function strangerIn(message: string, code: string, length: string): string {
   const first = Buffer.alloc(4);
   first.writeUInt32BE(Number(length));

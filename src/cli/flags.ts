@@ -66,7 +66,7 @@ function checkValue(option: Option, text: string): void {
   if (text.startsWith('--')) throw new DisgoverError('MISSING_VALUE', quote(option.flags));
 }
 
-/** Refuses a token on the command line, where every user of the machine can read it. `instead`: the advice. */
+/** Refuses a token on the command line, where all local users can read it. `instead`: the advice. */
 export const tokenFlag = (instead: string) =>
   new Option('--token <token>').hideHelp().argParser(() => {
     throw new DisgoverError('SECRET_ON_COMMAND_LINE', instead);
@@ -118,7 +118,7 @@ function adviceFor(text: string): string {
   return text === '' ? 'it is empty' : `for a name give ${byName}`;
 }
 
-/** Repairs ids that were copied without padding or in the URL alphabet. Short texts count as ids only if their bytes spell a name. */
+/** Repairs ids without padding or in the URL alphabet. A short text counts only if it spells a name. */
 function idMeantBy(text: string): ContactId | undefined {
   const bytes = Buffer.from(text, 'base64');
   if (bytes.length === 0 || !/^[\w+/-]+=*$/.test(text)) return undefined;

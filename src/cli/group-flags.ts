@@ -1,5 +1,5 @@
-// The flags for the group and its secrets, for every command that connects to nodes. No flag takes a secret itself, because every user of the
-// machine can read command lines.
+// The flags for the group and its secrets, for every command that connects to nodes. No flag takes a secret
+// itself, because every user of the machine can read command lines.
 
 import type { Command } from 'commander';
 import { checkArbiter } from '../agent/config/arbiter-name.js';

@@ -9,7 +9,7 @@ import type { GroupFlags } from './group-flags.js';
 import { groupKeys } from './group-flags.js';
 import type { Output } from './output.js';
 
-/** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_KEY_FILE_UNREADABLE`, `ERR_BAD_KEY`, `ERR_ARBITER_LOAD_FAILED`. */
+/** @throws DisgoverError if a flag is invalid, or a file that it names. */
 export async function optionsOfFlags(flags: GroupFlags, output: Output): Promise<GroupOptions> {
   const values = new Map(Object.entries(flags));
   const settings = Object.fromEntries(

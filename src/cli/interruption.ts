@@ -1,4 +1,5 @@
-// Turns Ctrl-C, SIGTERM and SIGHUP into one AbortSignal. The first signal starts an orderly end with a time limit. The second ends the process at once.
+// Turns Ctrl-C, SIGTERM and SIGHUP into one AbortSignal. The first signal starts an orderly end with a time
+// limit. The second ends the process at once.
 
 import { isatty } from 'node:tty';
 import { DisgoverError } from '../base/errors.js';
@@ -39,7 +40,7 @@ export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
 
-/** For commands that run until a signal. SIGTERM and SIGHUP end them normally, with exit code 0; Ctrl-C throws. */
+/** For commands that run until a signal: Ctrl-C throws, while SIGTERM and SIGHUP give exit code 0. */
 export function throwIfInterrupted({ reason }: AbortSignal): void {
   if (reason instanceof Interrupted && reason.signal === 'SIGINT') throw reason;
 }

@@ -11,8 +11,8 @@ const MAX_BYTES = 65_536;
 export type Input = AsyncIterable<Uint8Array> & { readonly isTTY?: boolean };
 
 /**
- * `given`: JSON, `@FILE`, or `-` for stdin, the default.
- * @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_ENCODING`, `ERR_INPUT_TOO_LARGE`, `ERR_FILE_NOT_FOUND`, `ERR_FILE_UNREADABLE`, `ERR_NO_INPUT`.
+ * `given`: JSON, `@FILE`, or `-` for stdin, the default. @throws DisgoverError `ERR_BAD_JSON`,
+ * `ERR_BAD_ENCODING`, `ERR_INPUT_TOO_LARGE`, `ERR_FILE_NOT_FOUND`, `ERR_FILE_UNREADABLE`, `ERR_NO_INPUT`.
  */
 export async function readJson(given = '-', stdin: Input = process.stdin): Promise<unknown> {
   if (given === '-') return parseJson(await readAll(stdin), 'stdin');

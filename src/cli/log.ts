@@ -7,7 +7,7 @@ import type { Logger } from '../index.js';
 const STDERR = 2;
 const MAX_WAITING_BYTES = 2 ** 20;
 
-/** Fields to remove from the log. The program does not log them on purpose, but objects such as headers may contain them. */
+/** Fields to redact. They are never logged on purpose, but objects such as headers may contain them. */
 const SECRETS = [
   'secret',
   'token',
@@ -21,7 +21,7 @@ const SECRETS = [
 export function logAt(level: LogLevel): Logger {
   // Synchronous, so that no line is lost when the process is killed.
   const destination = pino.destination({ fd: STDERR, sync: true, maxLength: MAX_WAITING_BYTES });
-  // Lines wait while the disk is full. Each further line tries the disk again, also one that has no room to wait.
+  // Lines are buffered while the disk is full. Each further line retries the disk, even if it is dropped.
   destination.on('error', () => {}).on('drop', () => destination.write(''));
   return pino({ level, name: 'disgover', redact: SECRETS }, destination);
 }

@@ -23,7 +23,7 @@ export function notFound(id: ContactId, { health, isService }: Miss): NegativeAn
   return new NegativeAnswer('NOT_FOUND', `${notFoundText(id)}${hint}`);
 }
 
-/** Empty if the agent does not say. */
+/** Empty if the agent refuses the requests. */
 export async function missAtAgent(agent: AgentClient, id: ContactId, call: Call): Promise<Miss> {
   const [health, services] = await Promise.all([
     healthAtAgent(agent, id, call),
@@ -33,7 +33,7 @@ export async function missAtAgent(agent: AgentClient, id: ContactId, call: Call)
   return { health, isService: services?.some(({ name }) => name === meant) ?? false };
 }
 
-/** Undefined also if the agent does not say: it is of an earlier release, or the token may not read. */
+/** Also undefined if the agent refuses: it is of an earlier release, or the token may not read. */
 export async function healthAtAgent(
   agent: AgentClient,
   id: ContactId,

@@ -1,4 +1,4 @@
-// The flags of `disgover node`. `disgover doctor` accepts the same ones, so that it can examine the same command line.
+// The flags of `disgover node`. `disgover doctor` takes them too, to examine the same command line.
 
 import type { Command } from 'commander';
 import { type Endpoint, parseEndpoint } from '../agent/config/endpoint.js';

@@ -1,5 +1,5 @@
-// The readable notices of a running node: why seeds fail, when it joins, which nodes it refuses, and errors that lose contacts. Repeated
-// failures are printed once.
+// The readable notices of a running node: why seeds fail, when it joins, which nodes it refuses, and errors
+// that lose contacts. Repeated failures are printed once.
 
 import { hostOfEndpoint } from '../base/address/host.js';
 import { type FaultCode, SAID_BY_PEER } from '../base/errors.js';
@@ -11,7 +11,7 @@ import { type SeedError, seedErrorLogger } from './seed-errors.js';
 
 /** How long refusals with the same host and code (a kind) are not repeated. */
 const KIND_MS = 10_000;
-/** Limits the notices about strangers with many addresses. Further kinds are dropped until the time of one of these is over. */
+/** Bounds the notices about peers with many addresses. Further kinds are dropped until one expires. */
 const MAX_KINDS = 64;
 
 type Refused = Parameters<Parameters<typeof Disgover.prototype.on<'refused'>>[1]>[0];
@@ -43,8 +43,8 @@ export class Notices {
   }
 
   /**
-   * Call it when the node has started. `expect`: the option of the node. `isOutside`: whether the node is a guest or refused; its join state then
-   * means nothing.
+   * Call it when the node has started. `expect`: the option of the node. `isOutside`: whether the node is a
+   * guest or refused; its join state then means nothing.
    */
   watch(node: Pick<Disgover, 'on' | 'state'>, expect?: number, isOutside = () => false): void {
     node.on('state', ({ state }) => {

@@ -13,7 +13,7 @@ import { bounded } from './interruption.js';
 import type { Miss } from './miss.js';
 import { askNetwork, type Call, type ClientFlags } from './temporary-node.js';
 
-/** A find waits no longer for the list, which only explains its answer. */
+/** Longest wait for the list, which only explains the answer of a find. */
 const EXPLAIN_MS = 1_000;
 
 /** @throws errors of `read` and of `askNetwork`; NegativeAnswer if no member answers. */
@@ -33,7 +33,7 @@ export function observe<Result>(
   });
 }
 
-/** Explains a miss by the list of a member. Empty if no member tells its list soon. */
+/** Explains a miss with the list of a member. Empty if no member sends its list in time. */
 export async function missInCluster(node: Disgover, id: ContactId, call: Call): Promise<Miss> {
   try {
     const observer = await observerOf(node, { ...call, timeoutMs: Math.min(call.timeoutMs, EXPLAIN_MS) });

@@ -5,7 +5,7 @@ import type { Report } from './failure.js';
 
 export type Colors = ReturnType<typeof pc.createColors>;
 
-/** Characters that are not shown but interpreted: controls, line separators, changes of direction, lone surrogates. */
+/** Characters that terminals interpret: controls, line separators, direction marks, lone surrogates. */
 const OBEYED = /[\p{Cc}\p{Zl}\p{Zp}\p{Cs}\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 
 const escapeUnit = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
@@ -26,7 +26,7 @@ export function jsonText(value: unknown): string {
   return printable(JSON.stringify(value));
 }
 
-/** Aligns the cells of a table. Columns in `right` are aligned to the right. Pass the same `widths` again to align later rows. */
+/** Aligns a table; the columns in `right` to the right. Reuse `widths` to align later rows. */
 export function aligned(
   rows: readonly (readonly string[])[],
   right: readonly number[] = [],

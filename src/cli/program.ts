@@ -8,7 +8,7 @@ import type { Context } from './context.js';
 /** Adds the flags and the action to a command. */
 type Define = (command: Command, context: Context, load: (other: Command) => Promise<void>) => void;
 
-/** In the order of the help; an empty summary hides a command. Only the typed one is loaded, to start fast. */
+/** In the order of the help. An empty summary hides a command. Only the typed command is loaded. */
 const commands: readonly [name: string, summary: string, load: () => Promise<{ define: Define }>][] = [
   ['demo', 'start here: five agents that find each other', () => import('./commands/demo.js')],
   ['demo-agent', '', () => import('./demo/demo-agent.js')],
@@ -40,7 +40,7 @@ Exit codes: 0 done, 1 not found, 64 usage, 65 bad data, 66 unreadable file,
 76 another protocol, or TLS failed; 77 refused: another secret or group, no key,
 not admitted; 78 bad configuration; 130 interrupted.`;
 
-/** The program rejects instead of exiting: with a `CommanderError` for a wrong command line, or with the error of the command. */
+/** The program rejects instead of exiting. A wrong command line gives a `CommanderError`. */
 export function makeProgram(context: Context): Command {
   const program = new Command('disgover')
     .description('Finds any entity (server, worker, actor, name) by its id, with no central server.')

@@ -1,4 +1,5 @@
-// Sends a command's question to an agent, or to the network through seeds. Only the network needs the engine, which is loaded on demand.
+// Sends a command's question to an agent, or to the network through seeds. Only the network needs the engine,
+// which is loaded on demand.
 
 import type { Command } from 'commander';
 import { DisgoverError } from '../base/errors.js';
@@ -64,8 +65,8 @@ export async function askAgent<Answer>(
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Whether the question goes to the network. Flags override variables. All flags except those of the agent select the network, since an agent has
- * its own group and options. The default is the local agent.
+ * Whether the question goes to the network. Flags override variables. All flags except those of the agent
+ * select the network, since an agent has its own group and options. The default is the local agent.
  * @throws DisgoverError `ERR_BAD_OPTION`.
  */
 export function asksNetwork(

@@ -6,8 +6,8 @@ import { idOf } from '../base/id/contact-id.js';
 import { parseJson } from '../io/files/parse-json.js';
 
 /**
- * `{ "name": "printer", "data": … }` or `{ "id": "cHJpbnRlcg==", "data": … }`. The UTF-8 bytes of a name are the id. Without name and id,
- * the id is random. Other properties belong to the arbiter.
+ * `{ "name": "printer", "data": … }` or `{ "id": "cHJpbnRlcg==", "data": … }`. The UTF-8 bytes of a name are
+ * the id. Without name and id, the id is random. Other properties belong to the arbiter.
  * @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_CONTACT`, `ERR_BAD_ID`.
  */
 export function parseRegistration(text: string): ContactInput {
@@ -16,7 +16,7 @@ export function parseRegistration(text: string): ContactInput {
   return writtenContact(parseJson(text, '--register'), '--register');
 }
 
-/** Converts parsed JSON to a contact. `where`: the source, for messages. @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`. */
+/** `where`: the source, for messages. @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`. */
 export function writtenContact(value: unknown, where: string): ContactInput {
   if (typeName(value) !== 'object') {
     throw new DisgoverError('BAD_CONTACT', `${where}: expected object, got ${typeName(value)}`);
@@ -32,8 +32,8 @@ export function writtenContact(value: unknown, where: string): ContactInput {
 }
 
 /**
- * The contact for JSON that comes with `--service` alone. JSON with `data` is the whole contact, and so is JSON
- * with a name or id and no address. Of other JSON, the fields that the agent does not know are the data.
+ * Reads the JSON that comes with `--service` alone. It is the whole contact if it has `data`, or a name or id
+ * but no address. Otherwise its unknown fields become the data.
  */
 export function writtenInstance(value: unknown): unknown {
   if (typeName(value) !== 'object') return { data: value };

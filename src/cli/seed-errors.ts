@@ -1,4 +1,5 @@
-// Collects the errors of seeds from the node's log. The node does not throw them, because one working seed is enough.
+// Picks the errors of seeds from the node's log, by the fields of each line. Events cannot serve: seeds fail
+// during `Disgover.start`, before a listener can be added.
 
 import { type FaultCode, quote } from '../base/errors.js';
 import type { Logger, TransportInfo } from '../index.js';
@@ -22,10 +23,7 @@ interface Fields {
   readonly requestId?: string;
 }
 
-/**
- * A logger that passes on the errors of seeds to `onSeedError`, those of sources, such as `file /etc/seeds`, to `onSourceError`, and all other
- * warnings and errors to `onWarning`. So it does with news of an agent's entities, such as a recovery.
- */
+/** `onWarning` gets all other warnings and errors, and the health changes of an agent's entities. */
 export function seedErrorLogger(
   onSeedError: (error: SeedError) => void,
   onSourceError: (source: string, message: string) => void = () => {},

@@ -25,9 +25,7 @@ export interface Call {
   readonly timeoutMs: number;
 }
 
-/**
- * Asks through the seeds. @throws DisgoverError `ERR_MISSING_ARGUMENT` when there are none; otherwise as `withTemporaryNode`.
- */
+/** @throws DisgoverError `ERR_MISSING_ARGUMENT` without seeds; otherwise as `withTemporaryNode`. */
 export function askNetwork<Answer>(
   flags: ClientFlags,
   { output, interruption }: Context,
@@ -39,8 +37,8 @@ export function askNetwork<Answer>(
 }
 
 /**
- * @throws SeedsRefused where no seed lets the command in; what `Disgover.start` and `ask` throw; DisgoverError `ERR_TIMEOUT`; the
- * reason of the interruption.
+ * @throws SeedsRefused where no seed lets the command in; what `Disgover.start` and `ask` throw;
+ * DisgoverError `ERR_TIMEOUT`; the reason of the interruption.
  */
 export async function withTemporaryNode<Answer>(
   { seed, timeout = limits.lookupMs, ...flags }: ClientFlags,

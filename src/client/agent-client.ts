@@ -43,7 +43,7 @@ export interface ContactFilter extends HealthFilter {
 }
 
 export interface PageOptions extends ContactFilter, CallOptions {
-  /** Most contacts of the page: 1 to 1000, default 100. */
+  /** The size of the page: 1 to 1000, default 100. */
   readonly limit?: number;
   /** `next` of the previous page. */
   readonly cursor?: string | undefined;
@@ -75,7 +75,7 @@ export interface Routing {
 }
 
 export interface Health {
-  /** `ok`; `waiting` while the agent does not know the list of its cluster; `read-only` while it cannot store. */
+  /** `ok`; `waiting` while the agent lacks the list of its cluster; `read-only` while it cannot store. */
   readonly status: string;
   /** The error that explains `waiting` or `read-only`. */
   readonly code?: string;
@@ -106,8 +106,9 @@ const LOOKUP_SHARE = 0.9;
 const UNAVAILABLE = 503;
 
 /**
- * Asks one agent over HTTP. A call rejects with an `AgentError` if the agent refuses the request; with DisgoverError
- * `ERR_AGENT_NOT_RUNNING`, `ERR_TIMEOUT` or `ERR_VERSION_MISMATCH` if no valid answer comes; with the signal's reason if the signal aborts.
+ * Asks one agent over HTTP. A call rejects with an `AgentError` if the agent refuses the request; with
+ * DisgoverError `ERR_AGENT_NOT_RUNNING`, `ERR_TIMEOUT` or `ERR_VERSION_MISMATCH` if no valid answer comes;
+ * with the signal's reason if the signal aborts.
  */
 export class AgentClient {
   readonly #connection: Connection;
@@ -152,15 +153,16 @@ export class AgentClient {
   }
 
   /**
-   * Registers a contact, `{ name, data, service, … }` or `{ id, … }`, and keeps it registered, also through restarts of the agent.
-   * The registration ends with `release()`, with the signal, or `ttlMs` after this process has died. It does not keep the process running.
-   * A later registration of the id supersedes it, and `ended` rejects.
+   * Registers a contact, `{ name, data, service, … }` or `{ id, … }`, and keeps it registered, also through
+   * restarts of the agent. The registration ends with `release()`, with the signal, or `ttlMs` after this
+   * process has died. It does not keep the process running. A later registration of the id supersedes it, and
+   * `ended` rejects.
    */
   register(contact: ContactInput, options: RegisterOptions = {}): Promise<Registration> {
     return Registration.begin(this.#connection, contact, options);
   }
 
-  /** Registers a contact that stays until `deregister`, also after this program has ended. An agent with a data folder keeps it through a restart. */
+  /** Registers a contact until `deregister`. It outlives this program, and a restart with a data folder. */
   async put(contact: ContactInput, options: PutOptions = {}): Promise<Entry> {
     return (await put(this.#connection, contact, options)).contact;
   }
@@ -238,7 +240,10 @@ export class AgentClient {
     return this.#connection.json('control', { ...call, field: 'state' });
   }
 
-  /** Up to 1,000 decisions of the control plane, from the number `after` + 1 on; with `latest`, at most so many from the end. Only controllers answer. */
+  /**
+   * Up to 1,000 decisions of the control plane, from the number `after` + 1 on; with `latest`, at most so
+   * many from the end. Only controllers answer.
+   */
   async log({
     after = 0,
     latest,
@@ -259,8 +264,8 @@ export class AgentClient {
   }
 
   /**
-   * Admits a node. `approve`, `deny` and `remove` need a controller, and a token with the scope `admin`. A text
-   * may also be the name of a member or guest, or the start of its id.
+   * Admits a node. `approve`, `deny` and `remove` need a controller, and a token with the scope `admin`. A
+   * text may also be the name of a member or guest, or the start of its id.
    * @throws AgentError `ERR_MEMBER_NOT_FOUND`, `ERR_AMBIGUOUS_NAME`.
    */
   approve(
@@ -308,9 +313,9 @@ export class AgentClient {
   }
 
   /**
-   * Yields the whole list as a change of type `all`, then each change. Continues after a restart of the agent. If the agent no longer has
-   * the missed changes, the whole list comes again. Either value of `health` adds changes of the type `health`,
-   * and `unhealthy` to `all`.
+   * Yields the whole list as a change of type `all`, then each change. Continues after a restart of the
+   * agent. If the agent no longer has the missed changes, the whole list comes again. Either value of
+   * `health` adds changes of the type `health`, and `unhealthy` to `all`.
    */
   watch(options: ContactFilter & WatchOptions = {}): AsyncIterableIterator<AgentChange, undefined> {
     return watch(this.#connection, filter(options), options);

@@ -53,7 +53,7 @@ export interface Request extends CallOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** A field that every valid answer has. Its absence means that the server is no agent of this version. */
   readonly field?: string;
-  /** The status of an error whose body is an answer, too. */
+  /** An error status whose body is still a valid answer. */
   readonly accepts?: number;
 }
 
@@ -115,8 +115,8 @@ export class Connection {
   }
 
   /**
-   * Resolves to a successful answer whose body has not been read. @throws AgentError with the code of the agent; DisgoverError
-   * `ERR_AGENT_NOT_RUNNING`, `ERR_VERSION_MISMATCH`; the reason of the signal.
+   * Resolves to a successful answer whose body has not been read. @throws AgentError with the code of the
+   * agent; DisgoverError `ERR_AGENT_NOT_RUNNING`, `ERR_VERSION_MISMATCH`; the reason of the signal.
    */
   async open(
     path: string,

@@ -3,7 +3,7 @@
 import type { Office, Order } from '../cluster/control/orders.js';
 import type { ControlView, Guest } from '../cluster/index.js';
 
-/** `guests`: nodes that wait for admission and have asked this agent. The leader of the control plane lists all of them. */
+/** `guests`: nodes that have asked this agent for admission. The leader lists all guests. */
 export type Control = ControlView & { readonly guests: readonly Guest[] };
 
 /** One entry of the control plane's log. Further fields depend on `type`. */
@@ -20,7 +20,10 @@ export interface Decision {
 }
 
 export interface Orders {
-  /** `established`: each order has a living herald. `degraded`: the control plane decides nothing at the moment. `none`: there is no control plane. */
+  /**
+   * `established`: each order has a living herald. `degraded`: the control plane decides nothing at the
+   * moment. `none`: there is no control plane.
+   */
   readonly state: 'none' | 'forming' | 'established' | 'degraded';
   readonly orders: readonly Order[];
   /** Present if the asked agent is the herald of an order. */

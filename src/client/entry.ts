@@ -9,14 +9,14 @@ export type { EntryHealth };
 export interface Entry<Data = unknown> extends Contact<Data> {
   /** The name that the id was made from. Agents of earlier releases leave it out. */
   readonly name?: string;
-  /** Present if the call asks for `health` and the entry does not simply pass. */
+  /** Present if the call asks for `health`, and the entry warns, fails or is in maintenance. */
   readonly health?: EntryHealth;
 }
 
 export interface HealthFilter {
   /**
-   * `any`: also entries that fail their check or are in maintenance. `failing`: only these. By default they are
-   * left out. An agent of an earlier release refuses the option with `ERR_UNKNOWN_QUERY`.
+   * `any`: also entries that fail their check or are in maintenance. `failing`: only these. By default they
+   * are left out. An agent of an earlier release refuses the option with `ERR_UNKNOWN_QUERY`.
    */
   readonly health?: 'any' | 'failing' | undefined;
 }

@@ -9,7 +9,7 @@ export interface ServerEvent {
 /** Turns bytes into events. Comments, which only keep the connection alive, yield no event. */
 export class EventStream {
   readonly #decoder = new TextDecoder();
-  /** The start of a line whose end has not arrived. It is not searched again: a change of type `all` is one line of megabytes. */
+  /** The start of an unfinished line. It is not searched again, because a line may have megabytes. */
   #line = '';
   /** A CR at the end of the last chunk. An LF may follow it, and both together end one line. */
   #held = '';

@@ -49,7 +49,7 @@ export async function put(
   deadline.set(timeoutMs, `no answer from ${connection.address}`);
   const call = { signal: deadline.signal, timeoutMs };
   try {
-    // An earlier agent would take `standby` for a field of the contact, and move the name. It lacks this route.
+    // An older agent would take `standby` for a field and move the name. It also lacks this route.
     if (body.standby) await connection.json('live', call);
     const request = { ...call, method: 'POST', headers, body, field: 'id' } as const;
     const answer = await connection.exchange<Entry>('contacts', request);

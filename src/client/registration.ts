@@ -11,7 +11,7 @@ import { sleep } from './timing.js';
 export interface RegisterOptions extends PutOptions {
   /** Aborts the call. After the call it ends the registration, as `release` does. */
   readonly signal?: AbortSignal | undefined;
-  /** How long the agent lists the contact after this program has died. Milliseconds from 5000 to 86400000, default 30000. */
+  /** How long the contact outlives this program. Milliseconds from 5000 to 86400000, default 30000. */
   readonly ttlMs?: number | undefined;
   /** Called with the reason after each failed renewal that will be tried again. */
   readonly onRetry?: ((error: unknown) => void) | undefined;
@@ -26,8 +26,8 @@ const RETRY_MS = 500;
 
 export class Registration {
   /**
-   * Resolves after the release. Rejects if the agent refuses to renew the lease: with `ERR_SUPERSEDED` if another
-   * registration has taken the place of this one.
+   * Resolves after the release. Rejects if the agent refuses to renew the lease: with `ERR_SUPERSEDED` if
+   * another registration has taken the place of this one.
    */
   readonly ended: Promise<void>;
   readonly #connection: Connection;
@@ -42,7 +42,8 @@ export class Registration {
     input: ContactInput,
     given: RegisterOptions,
   ): Promise<Registration> {
-    // As in a request of HTTP, the terms may be fields of the contact. They decide how often to renew.
+    // As in the HTTP interface, `ttl` and `check` may be fields of the contact. They set the renewal
+    // interval.
     const options = {
       ...given,
       ttlMs: given.ttlMs ?? (typeof input.ttl === 'number' ? 1_000 * input.ttl : undefined),
@@ -71,7 +72,7 @@ export class Registration {
     return this.#registered.contact;
   }
 
-  /** Withdraws this registration, and never a successor. Idempotent. If the agent cannot be reached, the lease runs out. */
+  /** Withdraws this registration, never a successor. Idempotent. Without an agent, the lease expires. */
   async release(): Promise<void> {
     this.#released.abort();
     await this.ended.catch((error) => {

@@ -11,7 +11,7 @@ import { Deadline, sleep } from './timing.js';
 export interface WatchOptions extends Pick<CallOptions, 'timeoutMs'> {
   /** Ends the iteration without an error. */
   readonly signal?: AbortSignal | undefined;
-  /** Continue after the change with this number. If the agent no longer has the later changes, the whole list comes first. */
+  /** Resumes after the change with this number. If later changes are gone, the whole list comes first. */
   readonly after?: number | undefined;
   /** Called at each connection: the first one, and each one after a loss. */
   readonly onConnect?: (() => void) | undefined;
@@ -28,8 +28,8 @@ const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 5_000;
 
 /**
- * Throws failures of the first connection. Later it reconnects until the agent refuses. `return()` ends the iteration at once, also
- * during a pending `next()`.
+ * Throws failures of the first connection. Later it reconnects until the agent refuses. `return()` ends the
+ * iteration at once, also during a pending `next()`.
  */
 export function watch(
   connection: Connection,

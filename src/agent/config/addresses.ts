@@ -63,7 +63,7 @@ function conflictAmong(listeners: readonly Listener[]): string | undefined {
   return undefined;
 }
 
-/** Opens the address and closes it again. @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`. */
+/** Binds the address briefly. @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`. */
 async function checkAvailable(listener: Listener): Promise<void> {
   const { host, port } = listener;
   const server = createServer();

@@ -18,8 +18,9 @@ export type ArbiterModule = Pick<Arbiter, 'arbiter'> &
 const PARTS = ['arbiter', 'arbiterDefaults', 'arbiterAdmission', 'arbiterParts', 'arbiterName'] as const;
 
 /**
- * Loads an ES module or a CommonJS module. It exports `arbiter` and, if needed, its options, such as `arbiterDefaults`. The default
- * export may be an object with these fields, or the arbiter itself. @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`.
+ * Loads an ES module or a CommonJS module. It exports `arbiter` and, if needed, its options, such as
+ * `arbiterDefaults`. The default export may be an object with these fields, or the arbiter itself.
+ * @throws DisgoverError `ERR_ARBITER_LOAD_FAILED`.
  */
 export async function loadArbiter(path: string): Promise<ArbiterModule> {
   const file = resolve(path);
@@ -35,7 +36,7 @@ export async function loadArbiter(path: string): Promise<ArbiterModule> {
   } catch (cause) {
     throw loadFailed(path, await whyNot(file, cause), cause);
   }
-  // A CommonJS module appears as the default export. If it was compiled from an ES module, it has a `default` of its own.
+  // A CommonJS module is the default export. One compiled from an ES module has its own `default`.
   const { default: whole } = exported;
   const found = [exported, whole, Object(whole).default].flatMap((value) => arbiterIn(value) ?? []);
   if (found[0] !== undefined) return found[0];
@@ -66,7 +67,7 @@ async function whyNot(file: string, error: unknown): Promise<string> {
   return place === undefined ? `does not load: ${said}` : `does not parse: ${place}: ${said}`;
 }
 
-/** The line of a syntax error. `import()` does not report it, `node --check` does. Undefined if the file itself parses. */
+/** The line of a syntax error, which `import()` does not report. Undefined if the file itself parses. */
 async function syntaxErrorIn(file: string): Promise<string | undefined> {
   if (!isUtf8(await readFile(file))) return 'it is not saved as UTF-8';
   try {

@@ -2,7 +2,7 @@
 
 import { DisgoverError, quote } from '../../base/errors.js';
 
-/** `name`: the option, for messages. A module's file is not read here. @throws DisgoverError `ERR_BAD_OPTION`. */
+/** `name`: the option, for messages. No file is read. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkArbiter(name: string, text: string): string {
   if (/^(?:vector-clock|last-write-wins|g-set:.*)$|[./\\]/s.test(text)) return text;
   const known = 'vector-clock, last-write-wins, g-set:PATH[,leases] or ./FILE';

@@ -15,9 +15,7 @@ const codes = {
   EISDIR: 'CONFIG_IS_DIRECTORY',
 } as const;
 
-/**
- * @throws DisgoverError `ERR_CONFIG_NOT_FOUND`, `ERR_CONFIG_UNREADABLE`, `ERR_CONFIG_IS_DIRECTORY`, `ERR_CONFIG_EMPTY`; `ERR_BAD_ENCODING`.
- */
+/** @throws DisgoverError `ERR_CONFIG_…` or `ERR_BAD_ENCODING`. */
 export async function readConfigFile(path: string): Promise<ConfigFile> {
   const { text, fault } = decodeText(await readBytes(path));
   if (text.trim() === '') throw new DisgoverError('CONFIG_EMPTY', quote(path));

@@ -9,9 +9,9 @@ import { reasonOf } from '../../io/files/read-file.js';
 import type { Environment } from './settings.js';
 
 /**
- * The folder that systemd has made for the service; otherwise a folder in the user's state folder (XDG Base Directory). It is named after the
- * HTTP port, so that several agents of one user have separate folders. `undefined` for port 0: the port changes with each start, and so would
- * the folder. The agent then keeps everything in memory.
+ * The state folder from systemd, or else a folder in the user's state folder (XDG Base Directory). The latter
+ * is named after the HTTP port, so that agents of one user do not share it. `undefined` for port 0, which
+ * changes at each start; the agent then keeps everything in memory.
  */
 export function defaultDataFolder(
   { STATE_DIRECTORY = '', XDG_STATE_HOME = '' }: Environment,
@@ -24,7 +24,7 @@ export function defaultDataFolder(
   return join(ofUser, 'disgover', String(httpPort));
 }
 
-/** Checks that the folder, or its nearest existing parent, is writable. Creates nothing. @throws DisgoverError `ERR_DATA_DIR_NOT_WRITABLE`. */
+/** Checks the folder, or its nearest existing parent. @throws DisgoverError `ERR_DATA_DIR_NOT_WRITABLE`. */
 export async function checkDataFolder(folder: string): Promise<void> {
   const refuse = (why: string, cause?: unknown) =>
     new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(folder)}: ${why}`, { cause });

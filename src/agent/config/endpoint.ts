@@ -1,4 +1,4 @@
-// Where to listen, and what to advertise, as people write it: in flags, variables and files.
+// Parses the addresses to listen at and to advertise, from flags, variables and files.
 
 import { addressText } from '../../base/address/address-text.js';
 import { DisgoverError, quote } from '../../base/errors.js';
@@ -10,13 +10,13 @@ export interface Endpoint {
   readonly type: 'tcp' | 'ws';
   readonly host: string;
   readonly port: number;
-  /** Of a WebSocket. */
+  /** Only for a WebSocket. */
   readonly path?: string;
-  /** Of a WebSocket that others dial as wss://. */
+  /** Set for a WebSocket that others dial as wss://. */
   readonly tls?: true;
 }
 
-/** Where to listen or what to advertise: as a seed. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_PORT`. */
+/** The syntax is that of a seed. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_PORT`. */
 export function parseEndpoint(name: string): (text: string) => Endpoint {
   return (written) => {
     const text = addressText(written);

@@ -38,7 +38,7 @@ export async function groupOptions(
   const readPem = (path: string) => readFileBytes(path, 'KEY_FILE_UNREADABLE');
   const { group, require_identity, arbiter } = settings;
 
-  // The variable overrides `secret_file` in the configuration file, but not the flag or variable for that key.
+  // The variable overrides `secret_file` from the file, but not from a flag or variable.
   const name = 'DISGOVER_SECRET';
   const ofVariable =
     variable === undefined ? undefined : await findings.try({ name }, () => bytesOfSecret(variable, name));

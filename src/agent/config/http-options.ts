@@ -35,7 +35,7 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
   };
 }
 
-/** @throws DisgoverError `ERR_TOKEN_FILE_MISSING`, `ERR_TOKEN_FILE_TOO_LARGE`, `ERR_BAD_ENCODING`, `ERR_BAD_TOKEN`. */
+/** @throws DisgoverError `ERR_TOKEN_FILE_…`, `ERR_BAD_ENCODING`, `ERR_BAD_TOKEN`. */
 async function readTokens(path: string): Promise<readonly Token[]> {
   const bytes = await readFileBytes(path, 'TOKEN_FILE_MISSING', limits.keyFileBytes, 'TOKEN_FILE_TOO_LARGE');
   const { text, fault } = decodeText(bytes);

@@ -1,4 +1,5 @@
-// Reads the settings from the file, the environment variables and the flags. Later ones override earlier ones. Problems are collected, not thrown.
+// Reads the settings from the file, the environment variables and the flags. Later ones override earlier
+// ones. Problems are collected, not thrown.
 
 import { DisgoverError, detailOf, quote, typeName } from '../../base/errors.js';
 import { nearest } from '../../base/option-names.js';
@@ -162,7 +163,7 @@ class Reader implements ReadSettings {
     for (const variable of Object.keys(environment)) {
       const name = variable.slice(PREFIX.length);
       if (!variable.startsWith(PREFIX) || known.includes(name)) continue;
-      // Other programs and Kubernetes also set variables with this prefix. Only likely misspellings are reported.
+      // Kubernetes and other programs also use this prefix, so only likely misspellings are reported.
       const meant = nearest(name, known);
       if (meant !== undefined)
         this.notes.push(`UNKNOWN_OPTION: ${quote(variable)} (did you mean ${quote(PREFIX + meant)})`);

@@ -7,9 +7,7 @@ const string = /"""(?:\\[\s\S]|[^\\])*?"{3,5}|'''[\s\S]*?'{3,5}|"(?:\\.|[^"\\\n]
 const bare = /[^\s,\]}#=.[{"']+/y;
 const bareValue = /[^\n,\]}#]*/y;
 
-/**
- * Line numbers by path: `http.listen`, `seeds[1]`, `tags.zone`, and each `[table]`. `toml` must be valid and have `\n` as line ends.
- */
+/** Line numbers by path: `http.listen`, `seeds[1]`, `tags.zone`. `toml` must be valid, with `\n` ends. */
 export function linesOfToml(toml: string): ReadonlyMap<string, number> {
   return new Lines(toml).read();
 }

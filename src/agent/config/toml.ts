@@ -45,11 +45,11 @@ function errorIn(text: string): TomlError | Record<string, unknown> {
   }
 }
 
-/** Whether the error lies within one line of the form `KEY = VALUE`. Only then can the rest be parsed without this line. */
+/** Whether the error lies within one `KEY = VALUE` line, so that the rest can be parsed without it. */
 function isWhole(line: string, { message }: TomlError): boolean {
   if (!/^\s*[\w."'-]+\s*[=:]/.test(line) || /"""|'''|[[{,]\s*$/.test(line)) return false;
   const isTwice = message.includes('redefine');
-  // A duplicate key is valid on its own. If another line is valid on its own, the error lies in an earlier line.
+  // A duplicate key is valid on its own. For any other valid line, the error lies in an earlier one.
   return isTwice !== errorIn(line) instanceof TomlError;
 }
 

@@ -23,7 +23,8 @@ export interface Listening {
 export type Names = Readonly<Record<'listen' | 'advertise' | 'origins', string>>;
 
 /**
- * Always makes TCP and WebSocket, so that a node that listens on one of them can dial nodes that listen on the other.
+ * Always makes TCP and WebSocket, so that a node that listens on one of them can dial nodes that listen on
+ * the other.
  * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_DUPLICATE_FLAG`, `ERR_TLS_KEY_MISMATCH`, `ERR_TLS_EXPIRED`.
  */
 export async function makeTransports(

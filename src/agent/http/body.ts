@@ -1,4 +1,5 @@
-// Parses the JSON object in the body of a request, in any Unicode encoding. Refuses input that would lose information, such as too large numbers.
+// Parses the JSON object in the body of a request, in any Unicode encoding. Refuses input that would lose
+// information, such as too large numbers.
 
 import { DisgoverError, Refusal, typeName } from '../../base/errors.js';
 import { utf8 } from '../../base/id/bytes.js';
@@ -11,7 +12,7 @@ export function bytesOf(incoming: object): Uint8Array {
   return (incoming as { readonly rawBody?: Uint8Array }).rawBody ?? new Uint8Array();
 }
 
-/** @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_ENCODING`, `ERR_DUPLICATE_KEY`, and the codes of values that a contact cannot hold. */
+/** @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_ENCODING`, `ERR_DUPLICATE_KEY`, or as a bad contact. */
 export function readObject(body: Uint8Array): Readonly<Record<string, unknown>> {
   if (body.length === 0) throw new DisgoverError('BAD_JSON', 'position 0: the body is empty');
   const value = parseJson(isUtf8(body) ? body : asUtf8(body));

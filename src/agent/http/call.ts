@@ -26,7 +26,7 @@ export class Call<Query extends Parameters = Parameters> {
     return this.#context.req.param('name') ?? '';
   }
 
-  /** The id in the path, or the id that the name in the path stands for. @throws DisgoverError `ERR_BAD_ID`. */
+  /** The id in the path, or the id of the name in the path. @throws DisgoverError `ERR_BAD_ID`. */
   get id(): ContactId {
     const { name } = this;
     return contactIdOf(name === '' ? this.#context.req.param('id') : { name });
@@ -56,7 +56,7 @@ export class Call<Query extends Parameters = Parameters> {
     return this.#context.env.incoming.socket.remoteAddress;
   }
 
-  /** Checks that the token of the request allows to register this entity. @throws DisgoverError `ERR_FORBIDDEN`. */
+  /** Checks the token's right to register this entity. @throws DisgoverError `ERR_FORBIDDEN`. */
   checkMayRegister(entity: Pick<ContactInput, 'id'> & { readonly service?: unknown }): void {
     const refusal = this.caller.refusalOf(entity);
     if (refusal !== undefined) throw DisgoverError.from(refusal);

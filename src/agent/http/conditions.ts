@@ -7,7 +7,7 @@ import type { Call } from './call.js';
 
 type Headers = Pick<Call, 'header'>;
 
-/** Call it in the same turn of the event loop as the change, so that no other change comes between. @throws DisgoverError `ERR_REVISION_CONFLICT`. */
+/** Call it in the same event loop turn as the change. @throws DisgoverError `ERR_REVISION_CONFLICT`. */
 export function checkConditions(call: Headers, current: Contact | undefined): void {
   const [match, noneMatch] = [call.header('if-match'), call.header('if-none-match')];
   if (match === undefined && noneMatch === undefined) return;
@@ -24,7 +24,7 @@ export function isKnown(call: Headers, etag: string): boolean {
   return noneMatch !== undefined && names(noneMatch, etag);
 }
 
-/** Whether the header lists this version. `*` stands for any. `W/` is ignored: proxies that compress turn strong ETags into weak ones. */
+/** `*` matches any version. `W/` is ignored, because compressing proxies turn strong ETags into weak ones. */
 function names(list: string, etag: string | undefined): boolean {
   if (etag === undefined) return false;
   return list.trim() === '*' || list.split(',').some((one) => one.trim().replace(/^W\//, '') === etag);

@@ -1,4 +1,5 @@
-// Answers with a contact. The serialized text is cached as long as the contact object lives, because the same contacts are requested often.
+// Answers with a contact. The serialized text is cached as long as the contact object lives, because the same
+// contacts are requested often.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import { nameMeantBy, nameOf } from '../../base/id/name.js';

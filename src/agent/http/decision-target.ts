@@ -10,7 +10,7 @@ import { ambiguous, type NamedNode, nodesCalled, notFound } from './named-nodes.
 export type Verb = 'approve' | 'deny' | 'remove';
 
 const MAX_NAMES = 1_000;
-/** The names of the nodes that were decided at a controller. A denied guest is in no list, and the log has only its id. */
+/** The names of decided nodes, by controller. A denied guest is in no list, and the log has only its id. */
 const decidedNames = new WeakMap<Controller, LatestMap<ContactId, string | undefined>>();
 
 /**
@@ -42,7 +42,8 @@ export function targetOf(
     })[verb];
   const nodes = [...known.values()];
   const called = nodesCalled(text, nodes);
-  // A rebuilt machine has the name of its dead predecessor. A guest may also pose as a living member.
+  // A rebuilt machine has the name of its dead predecessor, and a guest may claim the name of a living
+  // member.
   const isLiving = ({ state }: NamedNode) => state === 'alive' || state === 'suspect';
   const likely = called.filter((one) => isAffected(one) || isLiving(one));
   const meant = likely.length > 0 ? likely : called;

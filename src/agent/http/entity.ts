@@ -17,7 +17,8 @@ export interface Entity {
 const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'standby'];
 
 /**
- * `id`: the id in the path. Other fields belong to the arbiter and are kept. `transport` is dropped, because the hosting node sets it.
+ * `id`: the id in the path. Other fields belong to the arbiter and are kept. `transport` is dropped, because
+ * the hosting node sets it.
  * @throws DisgoverError `ERR_UNKNOWN_FIELD`, `ERR_BAD_FIELD`, `ERR_BAD_ID`, `ERR_ID_MISMATCH`.
  */
 export function readEntity(body: Readonly<Record<string, unknown>>, id?: ContactId): Entity {
@@ -48,7 +49,7 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
   };
 }
 
-/** Refuses misspelled names. They would pass as fields of the arbiter, and the entity would have no service or never expire. */
+/** A misspelled name would pass as a field of the arbiter, and the entity might never expire. */
 function checkName(name: string): void {
   if (FIELDS.includes(name)) return;
   const plain = name.toLowerCase().replace(/[^a-z]/g, '');

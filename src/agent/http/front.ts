@@ -1,4 +1,4 @@
-// The entry of each request: the guard checks the headers, then the body is read, then the route runs. A refused request is cheap.
+// Handles each request: the guard checks the headers, then the body is read, then the route runs.
 
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { getRequestListener } from '@hono/node-server';
@@ -8,7 +8,10 @@ import { failure, failureText, headersOf, statusOf } from './answer.js';
 import { hasBody, readBody, refusalOfBody } from './guards/body.js';
 import type { Guard } from './guards/guard.js';
 
-/** After a refusal the rest of the body is read and dropped, up to these limits. Closing at once could reset the connection before the client reads the answer. */
+/**
+ * After a refusal the rest of the body is read and dropped, up to these limits. Closing at once could reset
+ * the connection before the client reads the answer.
+ */
 const LINGER_MS = 500;
 const LINGER_BYTES = 1_048_576;
 

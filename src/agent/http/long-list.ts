@@ -1,4 +1,5 @@
-// Answers with long lists. The list is written in small parts, with turns of the event loop between them, so that other requests are not held up.
+// Answers with long lists. The list is written in small parts, with turns of the event loop between them, so
+// that other requests are not held up.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { JSON_HEADERS } from './answer.js';
@@ -30,7 +31,7 @@ export interface LongText {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** `write` serializes an item; an empty text leaves it out. Items are read as the client takes them, so a slow client gets later versions. */
+/** `write` returns '' to skip an item. Items are read on demand, so a slow client gets later versions. */
 export async function longText<Item>(
   items: AsyncIterable<Item>,
   write: (item: Item) => string,

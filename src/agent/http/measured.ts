@@ -20,7 +20,7 @@ export function measured(
   };
 }
 
-/** The pattern of the route. All unknown paths count as `none`, so that clients cannot create metrics without limit. */
+/** The pattern of the route. Unknown paths count as `none`, so that clients cannot add metrics. */
 function routeOf({ router }: Hono, { method = '', url = '' }: IncomingMessage): string {
   const handlers = router.match(method === 'HEAD' ? 'GET' : method, url.replace(/\?.*$/s, ''))[0];
   const [, matched] = handlers.at(-1)?.[0] ?? [];

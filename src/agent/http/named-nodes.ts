@@ -11,7 +11,7 @@ export interface NamedNode {
 }
 
 const MIN_PREFIX = 4;
-/** Most nodes that an error lists. */
+/** An error message lists at most this many nodes. */
 const MAX_LISTED = 10;
 
 export const nodeParameter: Schema = {

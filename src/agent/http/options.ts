@@ -10,11 +10,11 @@ export interface HttpOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** Tokens and their scopes. Default: requests need no token. That is allowed only on loopback, or with `insecure`. */
+  /** Default: requests need no token, which is allowed only on loopback or with `insecure`. */
   readonly tokens?: readonly Token[];
-  /** Allows addresses other than loopback without tokens. Every program that reaches them can change everything. Default false. */
+  /** Allows other addresses than loopback without tokens, so any client can write. Default false. */
   readonly insecure?: boolean;
-  /** Names allowed in the `Host` header, in addition to `localhost` and IP addresses: `agent.example.net`, `*.example.net`. */
+  /** Allowed in `Host`, besides `localhost` and IP addresses: `agent.example.net`, `*.example.net`. */
   readonly allowedHosts?: readonly string[];
   /** Origins of web pages on other servers that may use this agent: `https://ops.example.net`. */
   readonly allowedOrigins?: readonly string[];

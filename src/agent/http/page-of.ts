@@ -31,7 +31,7 @@ export interface Page {
   readonly next: string | null;
 }
 
-/** Only the last page may have fewer than `limit` contacts. The search gives the event loop turns. @throws DisgoverError `ERR_BAD_CURSOR`. */
+/** Only the last page may be short. Yields to the event loop. @throws DisgoverError `ERR_BAD_CURSOR`. */
 export async function pageOf({ cluster, runtime }: AgentParts, query: PageQuery): Promise<Page> {
   const { service, health, where = [], limit = limits.pageContactsDefault, cursor } = query;
   const after = cursor === undefined ? '' : idOfCursor(cursor);

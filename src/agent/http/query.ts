@@ -133,7 +133,7 @@ export const types = choices<ChangeType>(
   changeTypes,
 );
 
-/** In a query, `+` means a blank. An id with a blank has an unencoded `+`. @throws DisgoverError `ERR_BAD_ID`. */
+/** A blank in an id comes from an unencoded `+`. @throws DisgoverError `ERR_BAD_ID`. */
 function checkId(id: string): void {
   if (id.includes(' ')) throw new DisgoverError('BAD_ID', `encode + as %2B, got ${quote(id)}`);
   parseContactId(id);

@@ -1,4 +1,5 @@
-// The description of one HTTP route: parameters, answers and function. The OpenAPI document is generated from the same description.
+// The description of one HTTP route: parameters, answers and function. The OpenAPI document is generated from
+// the same description.
 
 import type { HttpBindings } from '@hono/node-server';
 import { Hono } from 'hono';

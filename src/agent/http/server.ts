@@ -1,4 +1,4 @@
-// The HTTP server: listens, sets time-outs and limits of connections, and answers requests that are not valid HTTP.
+// The HTTP server: listens, sets timeouts and connection limits, and answers invalid HTTP.
 
 import { createServer, type Server, STATUS_CODES } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -23,19 +23,19 @@ export type { HttpLimits, HttpOptions } from './options.js';
 
 /** How often Node.js checks for requests that take too long. */
 const CHECK_MS = 1_000;
-/** During close, idle connections are ended every `SWEEP_MS`. After `MAX_SWEEPS` times, all connections are ended. */
+/** At close, idle connections are ended at this interval. After `MAX_SWEEPS` times, all are ended. */
 const SWEEP_MS = 20;
 const MAX_SWEEPS = 50;
 
 export interface HttpServer {
   readonly url: string;
-  /** Applies new tokens, hosts, origins and limits, except `headerBytes`. @throws as `serveHttp`, and then changes nothing. */
+  /** Applies all options except `headerBytes`. @throws as `serveHttp`, and then changes nothing. */
   reload(options: Omit<HttpOptions, 'host' | 'port'>): void;
   /** Resolves when all running requests are answered, after a second at most. */
   close(): Promise<void>;
 }
 
-/** @throws DisgoverError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_NOT_AVAILABLE`, `ERR_INSECURE_BIND`, `ERR_BAD_OPTION`. */
+/** @throws DisgoverError `ERR_ADDRESS_…`, `ERR_INSECURE_BIND`, `ERR_BAD_OPTION`. */
 export async function serveHttp(parts: AgentParts, options: HttpOptions): Promise<HttpServer> {
   const { runtime } = parts;
   const { host, port } = options;
@@ -107,11 +107,12 @@ function limit(server: Server, current: HttpLimits): void {
   server.requestTimeout = current.requestMs;
   server.keepAliveTimeout = current.keepAliveMs;
   server.maxRequestsPerSocket = current.requestsPerConnection;
-  server.maxHeadersCount = 0; // no limit: Node.js would silently drop further headers, while the guard refuses the request
+  // No limit here: Node.js would silently drop further headers, while the guard refuses the request.
+  server.maxHeadersCount = 0;
   server.maxConnections = current.connections + current.watchers;
 }
 
-/** Ends idle connections repeatedly: after its last answer a connection stays open for the next request, and `server.close` would wait for it. */
+/** Ends idle connections repeatedly, because `server.close` would wait for those that are kept alive. */
 function closeServer(server: Server, runtime: AgentParts['runtime']): Promise<void> {
   return new Promise((resolve) => {
     let sweeps = 0;
@@ -142,7 +143,7 @@ function listen(server: Server, host: string, port: number): Promise<void> {
 
 /** Writes an error answer directly to the socket and closes it. For events without a response object. */
 function refuse(socket: Socket, { code, detail }: Refusal): void {
-  // If an answer has begun, a second one would end up in its middle. Node.js itself checks the same internal field.
+  // A second answer would corrupt one that has begun. Node.js itself checks this internal field.
   const { _httpMessage: answer } = socket as { _httpMessage?: { readonly headersSent: boolean } };
   if (!socket.writable || answer?.headersSent) {
     socket.destroy();

@@ -6,7 +6,7 @@ import { isFailing } from '../../cluster/directory/row-state.js';
 import type { Cluster, Health } from '../../cluster/index.js';
 import type { Contact, ContactId } from '../../index.js';
 
-/** `failing`: only entries that lists leave out. `any`: these too, unless another entry is listed for the id. */
+/** `failing`: only entries that lists omit. `any`: these too, unless another entry has the id. */
 export type HealthQuery = 'failing' | 'any';
 
 export function shownContact(contact: Contact, health?: Health): Contact {

@@ -1,4 +1,4 @@
-// The metrics of one agent for Prometheus. Gauges are read at each scrape; only events are counted as they happen.
+// The metrics of one agent for Prometheus. Events are counted as they happen; gauges are read on scrape.
 
 import { Counter, Histogram, Registry } from 'prom-client';
 import type { Metrics } from '../../index.js';
@@ -6,7 +6,7 @@ import { version } from '../version.js';
 import { addProcessMetrics } from './process-metrics.js';
 import { ScrapedMetrics } from './scraped-metrics.js';
 
-/** Seconds. The short ones are for answers from memory, the long ones for answers that wait for the network. */
+/** Seconds. Answers from memory fall into the short buckets, lookups into the long ones. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
 
 /** A request whose answer has ended. */
@@ -52,13 +52,11 @@ export class AgentMetrics extends ScrapedMetrics implements Metrics {
     addProcessMetrics(new ScrapedMetrics(this.registry, ''));
   }
 
-  /** As the node calls it. */
   increment(event: string, labels?: Readonly<Record<string, string>>): void {
     this.#events.inc({ event, code: labels?.code ?? '' });
     this.#other?.increment(event, labels);
   }
 
-  /** As the node calls it. */
   timing(name: 'request' | 'find', ms: number): void {
     this.#timings[name].observe(ms / 1_000);
     this.#other?.timing?.(name, ms);

@@ -1,5 +1,5 @@
-// Metrics of the process, under the usual names for Prometheus. The default metrics of `prom-client` are not used, because they leave timers and
-// observers behind for each agent in the process.
+// Metrics of the process, under the usual names for Prometheus. The default metrics of `prom-client` are not
+// used, because they leave timers and observers behind for each agent in the process.
 
 import { readdirSync } from 'node:fs';
 import { type EventLoopUtilization, performance } from 'node:perf_hooks';

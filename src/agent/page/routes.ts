@@ -1,4 +1,4 @@
-// Serves the web page at `/`: static files that are built from `page/`. The page gets its data through the HTTP interface.
+// Serves the web page at `/`: static files that are built from `page/`.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';

@@ -45,8 +45,9 @@ const FIELDS = [...PROBED_KINDS, ...TIMES];
 const MAX_SECONDS = 86_400;
 
 /**
- * Validates a check. The agent connects only to the client's own host, since clients could otherwise use it to reach other hosts. `from`: the
- * client's address; by default this machine, for programs that embed the agent. @throws DisgoverError `ERR_BAD_CHECK`.
+ * Validates a check. The agent connects only to the client's own host, since clients could otherwise use it
+ * to reach other hosts. `from`: the client's address; by default this machine, for programs that embed the
+ * agent. @throws DisgoverError `ERR_BAD_CHECK`.
  */
 export function checkCheck(check: Check, from = '127.0.0.1'): void {
   if (typeName(check) !== 'object') refuse(`expected an object, got ${typeName(check)}`);

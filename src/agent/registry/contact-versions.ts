@@ -19,7 +19,7 @@ export function nextVersion({ versions }: NodeExtensionHost, given: Given): Enco
   return versions.next(given, versions.latest(given.id)) as EncodedContact;
 }
 
-/** The fields of the contact that the client did not give as they are. */
+/** The fields that the arbiter has added to the client's contact, or changed. */
 export function filledFields(given: Given, { contact }: EncodedContact): readonly string[] {
   const isFilled = (name: string) =>
     !(name in given) || canonicalJson(given[name]) !== canonicalJson(contact[name]);

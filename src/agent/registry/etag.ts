@@ -1,4 +1,4 @@
-// The version of a contact for HTTP. It is the same at all agents, because it leaves out the address of the host.
+// The version of a contact for HTTP. It omits the host's address, so it is the same at all agents.
 
 import { hash } from 'node:crypto';
 import { canonicalJsonWithout } from '../../base/wire/json.js';

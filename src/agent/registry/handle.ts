@@ -1,4 +1,5 @@
-// The handle of a registration, as clients get it. It says enough to judge it after its record has gone.
+// The handle that clients get for a registration. It has enough fields to detect a successor after the record
+// is gone.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 import type { Terms } from './record.js';

@@ -1,5 +1,5 @@
-// The list of servers: for each address, the application that runs there. For each address, the newest entry is kept under any arbiter: every entry
-// is an entity of its own, so the arbiter never has to decide between two of them.
+// The list of servers: the application that runs at each address. The newest entry of an address wins under
+// any arbiter, because every entry is an entity of its own.
 
 import { createHash } from 'node:crypto';
 import { limits } from '../../base/limits.js';
@@ -40,7 +40,7 @@ export class Instances {
     this.#follow();
   }
 
-  /** The newest entry of each address, without those of ended agents. Changes during the iteration may be included. */
+  /** The newest entry of each address, except those of ended agents. May include concurrent changes. */
   *all(): Generator<Instance, undefined> {
     this.#catchUp();
     for (const address of [...this.#entries.keys()]) {
@@ -63,8 +63,9 @@ export class Instances {
   }
 
   /**
-   * Registers the entry at this agent, unless the address has an equally new or newer one. Resolves to the newest
-   * entry. `authorize` may throw for the service of each entry of the address. @throws as `registry.put`.
+   * Registers the entry at this agent, unless the address has an equally new or newer one. Resolves to the
+   * newest entry. `authorize` may throw for the service of each entry of the address.
+   * @throws as `registry.put`.
    */
   async register(instance: Instance, authorize = (_service: string) => {}): Promise<Instance> {
     const { registry, node } = this.#parts;
@@ -83,7 +84,7 @@ export class Instances {
       { id: this.#idOf(instance), service, data: { address, last_update } },
       { maintenance: health?.status === 'maintenance' ? health : undefined },
     );
-    // The put has succeeded. An older entry that stays ends when both are listed.
+    // The put has succeeded. If a delete fails, the older entry is withdrawn once both are listed.
     await Promise.allSettled(older.map(({ contact }) => registry.delete(contact.id)));
     return instance;
   }
@@ -93,7 +94,7 @@ export class Instances {
     return contactIdOfBytes(createHash('sha256').update(text).digest());
   }
 
-  /** Applies changes even if nobody reads the list, so that older entries are withdrawn. */
+  /** Applies changes even while the list is not read, so that older entries are withdrawn. */
   #follow(): void {
     const { changes } = this.#parts.cluster;
     if (changes.isEnded) return;
@@ -178,7 +179,7 @@ export function isNewer(one: Instance, other: Instance): boolean {
   return one.app_name > other.app_name;
 }
 
-/** The entry in a contact; `undefined` for other contacts. Nodes without an agent can also register such contacts. */
+/** `undefined` unless the contact is an entry. Nodes without an agent can register entries, too. */
 export function instanceOf({ service, data }: Contact): Instance | undefined {
   const { address, last_update } = Object(data) as Partial<Instance>;
   if (typeof service !== 'string' || typeof address !== 'string' || !Number.isSafeInteger(last_update))

@@ -1,4 +1,4 @@
-// Runs calls for the same id one after the other, so that no other call changes the entity between a read and a write.
+// Serializes the calls for each id, so that no call changes an entity between another's read and write.
 
 import type { ContactId } from '../../index.js';
 
@@ -6,7 +6,7 @@ export class Queues {
   // The last call of each id. Bounded by the calls under way.
   readonly #last = new Map<ContactId, Promise<unknown>>();
 
-  /** Runs `call` after the earlier calls for this id. Without earlier calls, it runs in the same turn of the event loop. */
+  /** Runs `call` after the earlier calls for this id, or synchronously if there are none. */
   run<Result>(id: ContactId, call: () => Promise<Result>): Promise<Result> {
     const before = this.#last.get(id);
     const result = before === undefined ? call() : before.then(call, call);

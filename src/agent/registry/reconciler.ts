@@ -1,4 +1,5 @@
-// Brings a record in line with what other hosts have, and the DHT in line with the record.
+// Resolves conflicts between a record and the registrations of other hosts, and publishes the record in the
+// DHT.
 
 import type { RegistrationChange } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -24,9 +25,9 @@ export interface ReconcilerParts {
 
 export class Reconciler {
   readonly #parts: ReconcilerParts;
-  // Puts whose holders have not answered yet. What these have is older than the put. Bounded by the records.
+  // Puts that the holders have not acknowledged yet. Their replicas predate the put. Bounded by the records.
   readonly #announcing = new Set<EncodedContact>();
-  // Versions that have a rival in the DHT which is being looked into. Bounded likewise.
+  // Versions whose rival in the DHT is being examined. Bounded by the records.
   readonly #contested = new Set<EncodedContact>();
   readonly #stopped = new AbortController();
   #isPublishing = false;
@@ -51,7 +52,7 @@ export class Reconciler {
       return this.#asOwnChange(() => versions.withdraw(id));
     const { contact } = record;
     if (versions.own(id) === contact) return;
-    // A signed contact counts as a replay after its withdrawal.
+    // After its withdrawal, a signed contact would be refused as a replay, so it needs a new version.
     if (refusalOf !== undefined && !['put', 'revised', 'restored'].includes(cause))
       return this.#revise(contact, versions.latest(id));
     if (cause === 'put') this.#announcing.add(contact);
@@ -75,7 +76,7 @@ export class Reconciler {
       if (rivals.isDeleted(record)) return records.drop(record, 'was deleted or moved at another agent');
       const winner = rivals.winnerOver(record);
       if (winner === undefined) return this.onPublished(id, 'superseded');
-      // A put also moves a name that was registered just before it, whose row was still on its way.
+      // A put also takes over a name that was registered just before it, whose row was still in flight.
       const isRecent = Math.abs(wallClock(rows.host.runtime) - record.stamp / 1_000) < HOST_MS;
       const isEarlier = winner.state
         ? isRecent && winner.state.stamp < record.stamp
@@ -113,7 +114,7 @@ export class Reconciler {
     await records.apply(id, { type: 'revised', contact }).catch(drop);
   }
 
-  /** Holders prefer another contact, or a withdrawal. `isEarlier`: they had it before the put. */
+  /** The holders prefer another contact, or a withdrawal. `isEarlier`: they had it before the put. */
   async #contest(own: EncodedContact, other: Contact, isEarlier: boolean): Promise<void> {
     const { rows, rivals, records } = this.#parts;
     const { id } = own;
@@ -122,7 +123,7 @@ export class Reconciler {
     this.#contested.add(own);
     if (rows.vet(rival) !== undefined) await sleep(rows.host.runtime, GOSSIP_MS, this.#stopped.signal);
     const listing = rivals.all(id).find(({ contact }) => contact.equals(rival));
-    // Two agents settle their conflict by the list.
+    // Two agents resolve their conflict through the cluster's list, not through the DHT.
     const isOfAgent = listing?.state !== undefined && !listing.state.isStandby && !records.get(id)?.isStandby;
     const isHosted = !isOfAgent && !rival.equals(own) && (await this.#isHosted(rival));
     this.#contested.delete(own);
@@ -136,7 +137,7 @@ export class Reconciler {
     });
   }
 
-  /** Holders that are members know by now that the rival has ended. Others need a later version. */
+  /** Republishes. Holders in the cluster now know that the rival has ended; others need a new version. */
   #announceAgain(own: EncodedContact, ended: EncodedContact): void {
     const { versions } = this.#parts.rows.host;
     // Answers that still name the rival must not start the next round.
@@ -158,7 +159,7 @@ export class Reconciler {
     return hosted !== undefined && EncodedContact.from(hosted).equals(rival);
   }
 
-  /** Stores and publishes the version after `known`, if the arbiter has one. Tries again while the store fails. */
+  /** Stores and publishes the version after `known`, if there is one. Retries while the store fails. */
   #revise(own: EncodedContact, known: Contact | undefined): void {
     const { records, rows, rivals } = this.#parts;
     const { id } = own;
@@ -192,7 +193,7 @@ export class Reconciler {
     });
   }
 
-  /** Changes the node's registrations without `#onRegistration` taking it for the program's call. */
+  /** Marks a change of the node's registrations as our own, so that `#onRegistration` ignores it. */
   #asOwnChange(change: () => void): void {
     this.#isPublishing = true;
     try {

@@ -1,18 +1,18 @@
-// The record of a registration, and the one function that changes it. No clock, store or network is used here.
+// The record of a registration, and the pure function that changes it: leases, checks and maintenance.
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Health, RowState } from '../../cluster/directory/row-state.js';
 import type { Check } from './check.js';
 import { isSameCheck } from './check.js';
 
-/** What a put decides. */
+/** The fields of a record that a put sets. */
 export interface Terms {
-  /** As acknowledged, with the agent's address and the arbiter's fields. */
+  /** The acknowledged contact, with the agent's address and the arbiter's fields. */
   readonly contact: EncodedContact;
   readonly stamp: number;
-  /** Tells this registration from earlier and later ones of the same id. */
+  /** Distinguishes this registration from earlier and later ones of the same id. */
   readonly handle: number;
-  /** Of the contact as the client sent it, to recognize a repetition. */
+  /** A hash of the contact as the client sent it, to recognize a repeated put. */
   readonly digest: number;
   /** The fields of the contact that the arbiter has filled in. */
   readonly filled: readonly string[];
@@ -39,11 +39,11 @@ export type RecordEvent =
       readonly terms: Terms;
       readonly result?: Health | undefined;
       readonly isHeartbeat: boolean;
-      /** Of a registration that this one replaces under another id. */
+      /** Inherited from a registration with another id, which this one replaces. */
       readonly maintenance?: Health | undefined;
     }
   | { readonly type: 'renew' }
-  /** A client says how its service is. */
+  /** A client reports the health of its service. */
   | { readonly type: 'report'; readonly result: Health | undefined }
   | { readonly type: 'maintenance'; readonly maintenance: Health | undefined }
   | { readonly type: 'delete' }
@@ -54,14 +54,14 @@ export type RecordEvent =
   | { readonly type: 'restored' }
   | TimerEvent;
 
-/** Each names its lease or check, so that a late one does nothing. */
+/** Each event names its lease or check, so that a stale timer has no effect. */
 export type TimerEvent =
   | { readonly type: 'lease end'; readonly expiresAt: number }
   | { readonly type: 'overdue'; readonly dueAt: number }
   | { readonly type: 'probed'; readonly check: Check; readonly result: Health | undefined };
 
 export interface Effects {
-  /** `first`: the change counts only once it is stored. `later`: it counts at once, even if storing fails. */
+  /** `first`: the change applies once it is stored. `later`: it applies at once, even if storing fails. */
   readonly store?: 'first' | 'later' | undefined;
   /** The lease ends after this time. */
   readonly leaseMs?: number | undefined;
@@ -120,7 +120,7 @@ export function isSameHealth(a: Health | undefined, b: Health | undefined): bool
   return a?.status === b?.status && a?.reason === b?.reason;
 }
 
-/** The predicate of a sentence about an entity. */
+/** Text that follows the name of an entity, such as "fails its check". */
 export function describeHealth(health: Health | undefined): string {
   if (health === undefined) return 'is healthy again';
   const texts = {
@@ -149,13 +149,13 @@ function put(
   if (check === undefined) return renewed(maintenance ? { ...terms, maintenance } : terms, now);
   const record = { ...terms, maintenance, result: kept ? kept.result : event.result };
   if (check.ttl !== undefined) return renewed(isHeartbeat ? { ...record, result: undefined } : record, now);
-  // The probes keep their rhythm. Otherwise a client that repeats its put often would put them off for ever.
+  // The probe timer is not restarted. Otherwise frequent puts would postpone the probes for ever.
   if (kept && kept.check?.interval === check.interval && kept.check?.timeout === check.timeout)
     return renewed({ ...record, check: kept.check }, now);
   return { ...renewed(record, now), checkMs: intervalMs(check) };
 }
 
-/** Starts the lease and the TTL check anew. */
+/** Restarts the lease and the TTL check. */
 function renewed(record: RegistrationRecord, now: number): Transition {
   const leaseMs = record.ttl && 1_000 * record.ttl;
   const checkMs = record.check?.ttl && 1_000 * record.check.ttl;
@@ -179,7 +179,8 @@ function restored(record: RegistrationRecord, now: number): Transition {
   const { ttl, expiresAt = now, check, dueAt = now } = record;
   if (ttl !== undefined && expiresAt <= now) {
     if (record.maintenance === undefined) return { record: undefined, store: 'later' };
-    // Its client could not renew. It would register again, and the server would be listed in its maintenance.
+    // The client could not renew. If the record expired, its next put would list the server without the
+    // maintenance.
     return { ...restored({ ...record, expiresAt: now + 1_000 * ttl }, now), store: 'later' };
   }
   const leaseMs = ttl && Math.min(expiresAt - now, 1_000 * ttl);

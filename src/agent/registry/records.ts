@@ -41,7 +41,7 @@ export class Records {
   // Ids whose record or tombstones may differ on the disk. Bounded by these, and by the writes that failed.
   readonly #unsaved = new Set<ContactId>();
   readonly #unsavedTombstones = new Set<ContactId>();
-  /** Keeps the stamps of agents apart that write in the same millisecond. */
+  /** Makes the stamps of agents differ that write in the same millisecond. */
   readonly #stampOffset: number;
   #lastStamp: number;
   #lastSave: Promise<void> | undefined;
@@ -76,7 +76,7 @@ export class Records {
     return this.#unsaved.has(id);
   }
 
-  /** Microseconds since the Unix epoch, but above this agent's earlier stamps and all known stamps of the id. */
+  /** Microseconds since the Unix epoch, raised above this agent's and the id's known stamps. */
   nextStamp(id: ContactId): number {
     const { runtime, rows } = this.#parts;
     let stamp = 1_000 * Math.floor(wallClock(runtime));
@@ -90,7 +90,7 @@ export class Records {
     return this.#lastStamp;
   }
 
-  /** Runs `task` after the earlier tasks of the id. Only a task may call `apply`. @throws DisgoverError `ERR_SHUTTING_DOWN`. */
+  /** Queues a task of the id. Only tasks may call `apply`. @throws DisgoverError `ERR_SHUTTING_DOWN`. */
   run<Result>(id: ContactId, task: () => Promise<Result>): Promise<Result> {
     return this.#queues.run(id, async () => {
       this.#checkOpen();
@@ -128,13 +128,13 @@ export class Records {
     return next.record;
   }
 
-  /** Ends a record that a tombstone or a better registration has ended. `why`: the predicate for the log. */
+  /** Drops a record that has lost to a tombstone or a rival. `why` follows its name in the log. */
   async drop(record: RegistrationRecord, why: string): Promise<void> {
     this.#log('info', record, why);
     await this.apply(record.contact.id, { type: 'superseded' });
   }
 
-  /** Takes over a stored record at the start. `isChanged`: it differs from the one on the disk. */
+  /** Loads a stored record at the start. `isChanged`: it differs from the one on the disk. */
   async restore(record: RegistrationRecord, isChanged: boolean): Promise<void> {
     const { id } = record.contact;
     this.#lastStamp = Math.max(this.#lastStamp, record.stamp);
@@ -183,7 +183,7 @@ export class Records {
       this.#lastSave = store.save(id, record, tombstones);
       await this.#lastSave;
     } catch (error) {
-      // A write of unknown outcome is undone when the store works again.
+      // A write with an unknown outcome is undone when the store works again.
       if (wasUnsaved || (error as DisgoverError).code === 'ERR_OUTCOME_UNKNOWN') this.#unsaved.add(id);
       throw error;
     }

@@ -35,7 +35,7 @@ import { deleteByTakeOver } from './take-over.js';
 
 /** If one of the functions throws, the call ends with this error and has changed nothing. */
 export interface WriteOptions {
-  /** Called with the current contact, failing or not. No other write of the id at this agent comes between. */
+  /** Gets the current contact, failing or not. No other write of the id at this agent intervenes. */
   readonly expect?: ((current: Contact | undefined) => void) | undefined;
   /** Called with each contact that the write could change or end, also those of stopped agents. */
   readonly authorize?: ((contact: Contact) => void) | undefined;
@@ -44,10 +44,10 @@ export interface WriteOptions {
 }
 
 export interface PutOptions extends WriteOptions {
-  /** Length of the lease in seconds, an integer from 5 to 86400. By default the registration stays until it is deleted. */
+  /** Length of the lease in seconds, an integer from 5 to 86400. Default: no expiry. */
   readonly ttl?: number | undefined;
   readonly check?: Check | undefined;
-  /** The registration ends no other one, and counts only while no other one does. */
+  /** The registration replaces no other, and is listed only while no other is. */
   readonly standby?: boolean | undefined;
   /** Whether the put passes a TTL check that fails. Default true. */
   readonly isHeartbeat?: boolean;
@@ -55,7 +55,7 @@ export interface PutOptions extends WriteOptions {
   readonly maintenance?: Health | undefined;
   /** The state in which a new TTL check starts. Default: passing. */
   readonly initial?: Health | undefined;
-  /** A handle without its record is refused with this error, since a successor may be unknown yet. */
+  /** Its error refuses a handle whose record is gone, because a successor may not be known yet. */
   readonly whyNotReady?: () => DisgoverError | undefined;
   /** The address of the client. Checks may only connect to this host. Default: this machine. */
   readonly from?: string | undefined;
@@ -69,7 +69,7 @@ export interface Lease {
 }
 
 export interface Registered extends Partial<Lease> {
-  /** Of a set, the merge of all parts. */
+  /** For a set, the merge of all parts. */
   readonly contact: Contact;
   /** Whether no living member had registered the id before. */
   readonly isNew: boolean;
@@ -136,10 +136,10 @@ export class Registry implements RowListener {
     return this.#parts.rows.directory.find(id)?.contact;
   }
 
-  /** As `node.find`. Without other nodes, an id is absent if this node is the whole network, or knows of its delete. */
+  /** As `node.find`. Without other nodes, a lone node or a tombstone proves that the id is absent. */
   find(id: ContactId, options: FindOptions): Promise<Contact | undefined> {
     const { node, rows } = this.#parts;
-    // Given as text, a client's bare name would cause a warning in the log of the agent.
+    // The id is passed as bytes. As text, a client's bare name would cause a warning in the agent's log.
     return node.find(bytesOfContactId(id), options).catch((error) => {
       const isAbsent = node.state === 'alone' || rows.rules.tombstones.of(id).length > 0;
       if (error?.code === 'ERR_NO_NODES' && isAbsent) return undefined;
@@ -155,7 +155,7 @@ export class Registry implements RowListener {
       .filter(({ status, state }) => state && ['failing', 'hidden'].includes(status));
   }
 
-  /** When a listed id was last registered, in Unix milliseconds. Without an agent, the start of its host counts. */
+  /** When a listed id was last registered, in Unix milliseconds. For library hosts, their start time. */
   registeredAt(id: ContactId): number {
     const { directory, members } = this.#parts.rows;
     const times = directory.listings(id).map(({ origin, state, status }) => {
@@ -172,9 +172,9 @@ export class Registry implements RowListener {
   }
 
   /**
-   * Registers or changes an entity. If another member hosts it, it moves to this agent. Resolves when the record
-   * is stored and published. @throws as `node.register` and `Records.apply`; DisgoverError `ERR_BAD_TTL`,
-   * `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`.
+   * Registers or changes an entity. If another member hosts it, it moves to this agent. Resolves when the
+   * record is stored and published. @throws as `node.register` and `Records.apply`; DisgoverError
+   * `ERR_BAD_TTL`, `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`.
    */
   async put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
     const { ttl, check, from } = options;
@@ -184,7 +184,7 @@ export class Registry implements RowListener {
       contact.id === undefined
         ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
-    // Other writes of the id go on during the first probe. So a delete that comes meanwhile cannot end this put.
+    // The first probe runs outside the id's queue, so a concurrent delete is ordered before this put.
     const probed = this.#needsProbe(this.#records.get(id), check) && (await this.#probe(id, options));
     const { ended, ...registered } = await this.#records.run(id, () =>
       this.#put({ ...contact, id }, { ...options, ...probed }),
@@ -235,14 +235,14 @@ export class Registry implements RowListener {
     });
   }
 
-  /** Deletes an entity at whichever agent. Resolves to false if there is none. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  /** Deletes at any agent. False if there is none. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
   async delete(id: ContactId, options: WriteOptions = {}): Promise<boolean> {
     if (options.handle !== undefined) return this.release(id, options);
     const attempt = () => this.#records.run(id, () => this.#delete(id, options));
     const ended = (await attempt()) ?? ((await this.#appears(id, options)) ? await attempt() : undefined);
     if (ended === undefined || ended.length === 0) return ended !== undefined;
     await this.#rivals.dropped(ended);
-    // The host's answer shows changes and moves that were on their way when the delete began.
+    // The host's answer may reveal changes and moves that were in flight when the delete began.
     await this.#records.run(id, async () => {
       const late = this.#rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
       if (late && this.#records.get(id) === undefined) await this.#delete(id, options);
@@ -250,7 +250,7 @@ export class Registry implements RowListener {
     return true;
   }
 
-  /** Ends a record because a newer entry has replaced it, even if the store fails. */
+  /** Ends a record that a newer entry has replaced, even if the store fails. */
   supersede(id: ContactId): void {
     this.#records.later(id, () => this.#records.apply(id, { type: 'superseded' }));
   }
@@ -306,7 +306,7 @@ export class Registry implements RowListener {
     const tombstones = this.#rivals.tombstonesFor(ended);
     const next = this.#records.nextStamp(id);
     const same = before?.contact === contact ? before : undefined;
-    // A renewal keeps its stamp and is not gossiped. Any other put has to outlive a tombstone that is on its way.
+    // A renewal keeps its stamp and is not gossiped. Other puts must outrank tombstones in flight.
     const isRenewal = isHeartbeat && (ttl ?? check?.ttl) !== undefined;
     const isSame = same && isRenewal && same.isStandby === isStandby && tombstones.length === 0;
     const stamp = isSame ? same.stamp : next;
@@ -341,7 +341,7 @@ export class Registry implements RowListener {
     return { isProbed: true, initial: await this.#records.timers.probe(check as Check, FIRST_PROBE_MS) };
   }
 
-  /** The arbiter's result for the client's contact and the record's. */
+  /** The arbiter's choice between the client's contact and that of the record. */
   #versionOf(
     given: Given,
     before: RegistrationRecord | undefined,
@@ -360,7 +360,7 @@ export class Registry implements RowListener {
   #checkWins(contact: EncodedContact, rival: Listing): void {
     if (!this.#rivals.decide(rival.contact, contact).equals(rival.contact) || rival.contact.equals(contact))
       return;
-    // A stopped host loses its name to any put, except to an outdated version that was sent back.
+    // A stopped host loses its name to any put, unless the client has sent back an outdated version.
     if (!isLiving(rival) && !this.#winsAsNewVersion(contact, rival)) return;
     // An arbiter without versions may decide by the address alone, which must not stop a move.
     if (rival.state === undefined || etagOf(contact.contact) !== etagOf(rival.contact.contact))
@@ -372,7 +372,7 @@ export class Registry implements RowListener {
     return this.#rivals.decide(rival.contact, next).equals(next);
   }
 
-  /** Resolves to the rows of other hosts that it has ended; `undefined` if the list has no such entity. */
+  /** Resolves to the deleted rows of other hosts; `undefined` if the list has no such entity. */
   async #delete(id: ContactId, options: WriteOptions): Promise<readonly Listing[] | undefined> {
     const rivals = this.#rivals;
     const record = this.#check(id, options);
@@ -384,7 +384,7 @@ export class Registry implements RowListener {
     const program = singles.find(
       (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
     );
-    // A standby ends if it is listed or only standbys are left, but never with the primary at its own host.
+    // A standby is deleted if it is listed or only standbys are left, unless this agent has a record itself.
     const isLast = listed === undefined && singles.every(({ state }) => state?.isStandby);
     const ended = singles.filter(
       (other) => other.state && (!other.state.isStandby || (!record && (isListed(other) || isLast))),
@@ -406,7 +406,7 @@ export class Registry implements RowListener {
     return ended;
   }
 
-  /** Whether a row arrives for an id that the list lacks. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
   async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
     const { rows } = this.#parts;
     const hasRow = () => this.#rivals.all(id).some(isLiving);

@@ -1,4 +1,4 @@
-// Takes over the stored records at the start.
+// Loads and republishes the stored records at the start.
 
 import type { NodeExtensionHost } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -63,7 +63,8 @@ async function restoreRecord(
     const withdrawal = versionAfter(host, record, stored.contact);
     await records.restore({ ...record, contact: versionAfter(host, record, withdrawal.contact) }, true);
   }
-  // Holders outside the cluster may still have it. The signed withdrawal of a standby would end its primary.
+  // Holders outside the cluster may still have the contact. A standby must not sign a withdrawal, which would
+  // end its primary.
   if (host.versions.own(contact.id) === undefined && !(isSigned && stored.isStandby))
     host.versions.retract(contact);
 }

@@ -1,4 +1,4 @@
-// The other registrations of an id, as the list has them: which of them a write meets, ends or loses to.
+// Queries the cluster's list for rivals: the other registrations of an id, which a write ends or loses to.
 
 import { endpoint } from '../../base/address/host.js';
 import { quote } from '../../base/errors.js';
@@ -42,7 +42,7 @@ export class Rivals {
     });
   }
 
-  /** The rows that cannot stay beside the contact: all but standbys and other parts of a set. */
+  /** The rows that conflict with the contact: all except standbys and other parts of a set. */
   of(contact: EncodedContact): readonly Listing[] {
     return this.all(contact.id).filter(
       (other) => !other.state?.isStandby && !this.areParts(contact, other.contact),
@@ -63,12 +63,12 @@ export class Rivals {
   winnerOver({ contact, stamp, isStandby }: RegistrationRecord): Listing | undefined {
     if (isStandby) return undefined;
     return this.of(contact).find((other) => {
-      // The same stamp is this record under an earlier key of this agent.
+      // A row with the same stamp is this record, published under an earlier key of this agent.
       if (!isLiving(other) || other.state?.stamp === stamp) return false;
       const asIncumbent = this.decide(other.contact, contact).equals(other.contact);
       const asCandidate = this.decide(contact, other.contact).equals(other.contact);
       if (asIncumbent === asCandidate) return asIncumbent && !other.contact.equals(contact);
-      // The arbiter goes by the order of arrival. Both agents take the order of the stamps.
+      // The arbiter depends on the order of arrival. Both agents use the order of the stamps instead.
       return other.state !== undefined && other.state.stamp > stamp === asCandidate;
     });
   }
@@ -102,7 +102,7 @@ export class Rivals {
   /** The key of a stopped agent keeps its names for as long as holders remember them. */
   #refuseOtherKey(listing: Listing): void {
     const { members, host } = this.#rows;
-    // After a restart of all members, none knows when the others have ended.
+    // After a restart of the whole cluster, no member knows when the others have ended.
     const endedAt = members.get(listing.origin)?.endedAt ?? this.#startedAt;
     const endedMs = wallClock(host.runtime) - 1_000 * endedAt;
     if (isLiving(listing) || endedMs < limits.registrationMs)
@@ -114,7 +114,7 @@ export class Rivals {
     return state === undefined && runOf(this.#rows.members.get(origin)) === undefined;
   }
 
-  /** Waits for living hosts to drop or replace these rows. Programs keep theirs. Resolves to whether all have. */
+  /** Resolves to whether living agents drop or replace these rows in time. Library hosts keep theirs. */
   dropped(listings: readonly Listing[]): Promise<boolean> {
     const { directory, members } = this.#rows;
     const awaited = listings.filter(

@@ -44,7 +44,7 @@ export class StoredTombstones {
     }
   }
 
-  /** Call it when the agent has looked for its cluster. Among strangers, waiting tombstones stay in memory only. */
+  /** Call it after joining. In another cluster, the waiting tombstones are kept in memory only. */
   settle(): void {
     const { store, rows, save } = this.#parts;
     if (rows.members.living === 1) return this.#loadAll();

@@ -1,5 +1,5 @@
-// Deletes an entity whose host runs an earlier release, which knows no tombstones. This node registers a later
-// version, so that the host drops its own, and then withdraws it.
+// Deletes an entity whose host runs an earlier release, which knows no tombstones. This node registers a
+// later version, so that the host drops its own, and then withdraws it.
 
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Disgover, DisgoverError } from '../../index.js';

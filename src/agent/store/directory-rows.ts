@@ -75,7 +75,7 @@ export class DirectoryRows implements DirectoryStore {
     this.#pending.set(origin, pending);
   }
 
-  /** Runs in the background, one write at a time. The changes of a failed one wait until the disk works again. */
+  /** Writes in the background, one batch at a time. A failed batch waits until the disk works again. */
   #write(): void {
     if (this.#isWriting || this.#pending.size === 0 || this.#commits.error !== undefined) return;
     this.#isWriting = true;

@@ -1,5 +1,6 @@
-// Combines all writes of one turn of the event loop into one transaction. They resolve when it is on the disk. The flush does not block the event
-// loop: SQLite's own flush (`synchronous = FULL`) would block it for 4 ms each time (bench: `agent --case writes`).
+// Combines all writes of one turn of the event loop into one transaction. They resolve when it is on the
+// disk. The flush does not block the event loop: SQLite's own flush (`synchronous = FULL`) would block it for
+// 4 ms each time (bench: `agent --case writes`).
 
 import { type FileHandle, open, realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -25,7 +26,7 @@ const reasons: Readonly<Record<string, string>> = {
   SQLITE_READONLY: 'the file is read-only',
 };
 
-/** Least time between two warnings in the log. */
+/** Shortest time between two warnings in the log. */
 const WARN_MS = 60_000;
 /** Time between two tries of a disk that has failed. */
 const RETRY_MS = 1_000;
@@ -45,7 +46,7 @@ export class GroupCommit {
   #next: Promise<void> | undefined;
   #count = 0;
   #error: DisgoverError | undefined;
-  /** A flush has failed, so the log on the disk may have a gap that makes all later commits void. */
+  /** A flush has failed. The log on the disk may have a gap, which invalidates all later commits. */
   #hasGap = false;
   #retry: Timer | undefined;
   #isClosed = false;
@@ -83,8 +84,8 @@ export class GroupCommit {
   }
 
   /**
-   * Resolves when the writes of `run` are on the disk. @throws DisgoverError `ERR_STORAGE_UNAVAILABLE` if no write
-   * of this turn has taken effect, `ERR_OUTCOME_UNKNOWN` if all of them may have.
+   * Resolves when the writes of `run` are on the disk. @throws DisgoverError `ERR_STORAGE_UNAVAILABLE` if no
+   * write of this turn has taken effect, `ERR_OUTCOME_UNKNOWN` if all of them may have.
    */
   write(run: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -135,7 +136,7 @@ export class GroupCommit {
     this.#logger.info({}, 'the data folder can be written again');
   }
 
-  /** Writes a page without changing it. Listeners then write again what has failed. */
+  /** Tests the disk by rewriting a page unchanged. On success, the listeners repeat their failed writes. */
   #tryDisk(): void {
     this.#retry = undefined;
     this.write(() => {

@@ -16,9 +16,7 @@ export const FILE = 'disgover.db';
 const BUSY_MS = 1_000;
 const DAMAGED: ReadonlySet<unknown> = new Set(['SQLITE_CORRUPT', 'SQLITE_NOTADB']);
 
-/**
- * @throws DisgoverError `ERR_DATA_DIR_NOT_WRITABLE`, `ERR_DATA_DIR_LOCKED`, `ERR_SCHEMA_TOO_NEW`.
- */
+/** @throws DisgoverError `ERR_DATA_DIR_NOT_WRITABLE`, `ERR_DATA_DIR_LOCKED`, `ERR_SCHEMA_TOO_NEW`. */
 export async function openDatabase(folder: string, runtime: Runtime, log: Logger): Promise<Database> {
   const path = join(folder, FILE);
   try {
@@ -35,7 +33,7 @@ export async function openDatabase(folder: string, runtime: Runtime, log: Logger
   return open(path, folder) as Database;
 }
 
-/** Releases the lock before closing. Otherwise it would be held until the statements are garbage-collected. */
+/** Releases the lock first, which would otherwise be held until the statements are garbage-collected. */
 export function closeDatabase(database: Database): void {
   try {
     database.exec('PRAGMA journal_mode = DELETE');

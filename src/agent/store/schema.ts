@@ -5,8 +5,8 @@ import { DisgoverError } from '../../base/errors.js';
 import { transact } from './transact.js';
 
 /**
- * The first step turns an empty file into version 1, the next one turns version 1 into version 2, and so on. Never change a released step: add a
- * new one.
+ * The first step turns an empty file into version 1, the next one turns version 1 into version 2, and so on.
+ * Never change a released step: add a new one.
  */
 export const steps: readonly string[] = [
   `CREATE TABLE registrations (
@@ -17,7 +17,8 @@ export const steps: readonly string[] = [
      origin TEXT NOT NULL, id TEXT NOT NULL, number INTEGER NOT NULL, contact BLOB NOT NULL, PRIMARY KEY (origin, id)
    ) WITHOUT ROWID;
    CREATE TABLE peers (id TEXT PRIMARY KEY, contact TEXT NOT NULL) WITHOUT ROWID;`,
-  // `state` is JSON. A registration without it comes from version 1, and its contact lacks the arbiter's fields.
+  // `state` is JSON. A registration without it comes from version 1, and its contact lacks the arbiter's
+  // fields.
   `ALTER TABLE registrations ADD state TEXT;
    ALTER TABLE directory ADD state TEXT;
    CREATE TABLE tombstones (id TEXT NOT NULL, origin TEXT NOT NULL, stamp INTEGER NOT NULL, at INTEGER NOT NULL, proof BLOB);

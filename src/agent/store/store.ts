@@ -1,4 +1,4 @@
-// The contract of an agent's store, which keeps data through restarts. An agent without a data folder uses `noStore`.
+// The contract of an agent's persistent store. An agent without a data folder uses `noStore`.
 
 import type { DirectoryStore } from '../../cluster/directory/store.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
@@ -32,7 +32,7 @@ export interface Store {
   tombstones(): readonly Tombstone[];
   /** The highest stamp of a deleted record. */
   lastStamp(): number;
-  /** Replaces or deletes the record of an id. `tombstones` replace those of the id in the same transaction. */
+  /** Replaces or deletes a record. `tombstones` replace those of the id in the same transaction. */
   save(
     id: ContactId,
     record: RegistrationRecord | undefined,

@@ -27,7 +27,7 @@ When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM withdraw
 its registrations and end it. SIGHUP reads the configuration again.
 `;
 
-/** Headings of the help, by table of the configuration file. The limits are hidden, because they are many; docs/CONFIGURATION.md has them. */
+/** Headings of the help, by table of the configuration file. The many limits are hidden. */
 const headings = {
   tls: 'Encrypted links:',
   intervals: 'Intervals:',
@@ -125,7 +125,7 @@ async function waitToStart(maxMs: number, log: AgentLog, interruption: AbortSign
   await sleep(runtime, ms, interruption);
 }
 
-/** Returns a function that reads the configuration again and applies it. Reloads run one after the other. An invalid configuration changes nothing. */
+/** Returns a function that reloads the configuration, one reload at a time. An invalid one is ignored. */
 function reloader(
   starting: Promise<Agent>,
   first: Configuration,

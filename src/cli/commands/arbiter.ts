@@ -1,4 +1,4 @@
-// `disgover arbiter check`: tests whether all nodes agree under an arbiter, and prints contacts that show where they do not.
+// `disgover arbiter check`: tests whether nodes converge under an arbiter, and prints counterexamples.
 
 import { type Command, Option } from 'commander';
 import { quote } from '../../base/errors.js';

@@ -82,7 +82,7 @@ export function define(control: Command, context: Context): void {
     });
 }
 
-/** SQLite would create a missing file, so a misspelled path would copy an empty log. @throws DisgoverError `ERR_FILE_NOT_FOUND`. */
+/** SQLite would create a missing file, and copy an empty log. @throws DisgoverError `ERR_FILE_NOT_FOUND`. */
 function checkIsThere(url: string): void {
   const path = url.startsWith('sqlite:') ? url.slice('sqlite:'.length) : undefined;
   if (path !== undefined && !existsSync(path)) throw new DisgoverError('FILE_NOT_FOUND', quote(path));
@@ -110,7 +110,7 @@ function linesOf(control: Control, listed: readonly Member[], me: string): strin
   return lines.map(printable);
 }
 
-/** Its address, and what people call it. */
+/** The address and the name of the node. */
 function aboutOf(listed: readonly Pick<Member, 'id' | 'transport' | 'tags'>[], node: string): string[] {
   const found = listed.find(({ id }) => id === node);
   return found === undefined ? [] : [transportText(found.transport), found.tags.name ?? ''].filter(Boolean);

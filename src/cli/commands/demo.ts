@@ -1,4 +1,4 @@
-// `disgover demo`: starts five agents, runs a walk-through, and leaves the agents running for a browser and another terminal.
+// `disgover demo`: starts five agents, runs a walk-through, and leaves them running for the user.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

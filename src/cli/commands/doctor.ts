@@ -67,11 +67,11 @@ export function define(command: Command, context: Context): void {
 type ControlState = Pick<Control, 'state' | 'cluster' | 'cause'>;
 
 interface Examination extends BootstrapReport {
-  /** `guest`: the node would have to be let in. */
+  /** `guest`: the node would need admission. */
   readonly control: ControlState;
   /** Problems that cause no error, such as nodes with another arbiter. */
   readonly warnings: readonly Warning[];
-  /** Only of an agent. */
+  /** Present if an agent was asked. */
   readonly health?: Health | undefined;
 }
 

@@ -13,7 +13,7 @@ import { askControlPlane, type ControlPlane } from '../top/control-plane.js';
 import { Screen } from '../top/screen.js';
 import { type Size, view } from '../top/view.js';
 
-/** Least time between two pictures, so that many changes are drawn together. */
+/** Shortest time between two frames, so that many changes are drawn together. */
 const MIN_PAUSE_MS = 200;
 const SECOND_MS = 1_000;
 /** Time between two questions about the control plane. */

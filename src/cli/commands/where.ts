@@ -31,7 +31,7 @@ export function define(command: Command, context: Context): void {
   });
 }
 
-/** A short text such as `mail` is also valid base64. It counts as an id only if its bytes spell a name or are as many as those of a random id. */
+/** Short names such as `mail` are valid base64, so an id must spell a name or be as long as a random id. */
 function isName(text: string | undefined): text is string {
   if (text === undefined) return false;
   const id = checkContactId(text);

@@ -1,4 +1,4 @@
-// Completions for bash 3.2 and later. That is the version of macOS, which has neither `mapfile` nor `compopt`.
+// Completions for bash 3.2 and later. macOS has 3.2, which lacks `mapfile` and `compopt`.
 
 import { allOf, type Flag, type Shape, type Value } from './shape.js';
 
@@ -34,7 +34,7 @@ complete -F _disgover disgover
 `;
 }
 
-/** Patterns for `case "$command $word"`. A single word has a blank in front, because `$command` is still empty. */
+/** Patterns for `case "$command $word"`. A single word follows a blank, as `$command` is still empty. */
 const patterns = (lines: readonly (readonly string[])[]) =>
   lines.map((words) => `'${words.length === 1 ? ' ' : ''}${words.join(' ')}'`).join(' | ');
 

@@ -185,7 +185,7 @@ function findsSoon({ client }: DemoProcess, name: string, expected: Expected) {
   return timed(() => soon(async () => expect(await client.find(idOf(name)), expected)));
 }
 
-/** Repeats `run` until it succeeds, since changes take a moment to reach all agents. @throws the error of the last attempt. */
+/** Retries `run`, since changes take a moment to reach all agents. @throws the last error. */
 async function soon<Value>(run: () => Promise<Value>, maxMs = SOON_MS): Promise<Value> {
   const endsAt = performance.now() + maxMs;
   for (;;) {

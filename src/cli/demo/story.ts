@@ -47,7 +47,7 @@ async function receptionist({ oslo, quito }: Cast, stage: Stage, scene: Scene): 
   await scene.asks(quito, 'receptionist', scene.at(oslo, 0));
   await scene.finds(quito, 'receptionist', scene.at(oslo, 0));
   stage.explain(
-    '"asks" goes to other nodes, as a program does that is no member: one hop, since the first one',
+    '"asks" goes to other nodes, as a program does that is not a member: one hop, since the first one',
     'knew. "finds" looks at home: members of a cluster all have the list of what is registered.',
   );
 }
@@ -55,7 +55,7 @@ async function receptionist({ oslo, quito }: Cast, stage: Stage, scene: Scene): 
 async function domainNames({ lima, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
   stage.chapter(
     'Names, and DNS',
-    'The data of a contact says what its name stands for: here the addresses of two servers.',
+    'The data of a contact says what its name means: here the addresses of two servers.',
     'Each agent is also a DNS server, so any program can ask for db.example.disgover.',
   );
   await scene.registers(lima, 'mail.example', { address: MAIL }, `is ${MAIL}`);
@@ -68,7 +68,7 @@ async function service({ oslo, cairo, quito, delhi }: Cast, stage: Stage, scene:
   stage.chapter(
     'A service of three workers',
     'All three register under one name. The arbiter, a function that you can write, decides what',
-    'stands. This one merges the sets of workers: none is lost, and none has to ask the others.',
+    'is kept. This one merges the sets of workers: none is lost, and none has to ask the others.',
   );
   const workers = [cairo, quito, delhi];
   for (const worker of workers) {
@@ -92,7 +92,7 @@ async function crash({ lima, cairo, delhi }: Cast, stage: Stage, scene: Scene): 
   stage.chapter(
     'A process crashes',
     'lima ends without a word. The others find out by themselves: there is no server to tell them.',
-    'What lima has hosted is gone with it, until somebody hosts it anew.',
+    'Its entities are gone with it, until another agent hosts them.',
   );
   await scene.crashes(lima);
   await scene.allMiss(lima);

@@ -1,4 +1,4 @@
-// Draws full-screen pictures in the terminal, on its alternate screen. Closing restores the previous content.
+// Draws frames on the terminal's alternate screen. Closing restores the previous content.
 
 import type { Size } from './view.js';
 

@@ -1,4 +1,4 @@
-// Makes one picture of `disgover top`: lines that fit the terminal. The most important columns come first, because narrow terminals cut the others.
+// Renders one frame of `disgover top`. Important columns come first, as narrow terminals cut the rest.
 
 import type { Contact, Decision, Member } from '../../client/index.js';
 import type { Guest } from '../../cluster/index.js';
@@ -17,7 +17,7 @@ export interface Size {
 
 export interface Situation {
   readonly title: string;
-  /** The current rate of changes, and the counts of the last 60 seconds. Absent if the picture is printed once. */
+  /** The current rate of changes, and the counts of the last 60 seconds. Absent if printed once. */
   readonly activity?: { readonly perSecond: number; readonly lastMinute: readonly number[] };
   /** Absent without an agent. */
   readonly plane?: ControlPlane | undefined;
@@ -74,7 +74,7 @@ export function view(
   ].slice(0, rows);
 }
 
-/** The words of the state, the leader and the number of guests. */
+/** The state, the leader and the number of guests, split into words for wrapping. */
 function planeTexts({ control, id }: ControlPlane, { members }: ClusterState): string[] {
   const { state, leader, epoch, guests } = control;
   if (state === 'none') return [];

@@ -10,7 +10,7 @@ export function hasBody({
   return encoding !== undefined || (length !== undefined && length !== '0');
 }
 
-/** Paths that accept JSON under any Content-Type: simple clients do not set it, and `curl -d` declares a form. */
+/** These paths take JSON under any Content-Type: simple clients set none, and `curl -d` declares a form. */
 const ANY_TYPE = /^\/(?:regist(?:ry|er)|v1\/agent)\//;
 
 /** Why the body is refused by its headers; `undefined` if it can be read. */

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import { isLoopback } from '../../../base/address/host.js';
 
-/** Closes connections above the limit. Loopback is exempt, because all programs of the host share that address. */
+/** Closes connections above the limit. Loopback is exempt, because all local programs share it. */
 export function connectionCounter(max: () => number): (socket: Socket) => void {
   // Bounded by the number of connections.
   const counts = new Map<string, number>();

@@ -1,4 +1,4 @@
-// Accepts or refuses each request by its headers, before a route runs.
+// Admits requests by their headers: host, origin, token, and the rate limiter for writes.
 
 import type { IncomingMessage } from 'node:http';
 import type { Runtime } from '../../../base/contracts/runtime.js';
@@ -23,7 +23,7 @@ export interface GuardOptions extends Omit<HttpOptions, 'limits' | 'port'> {
   readonly runtime: Pick<Runtime, 'now' | 'randomBytes'>;
   /** The state of the agent. */
   readonly state: () => AgentState;
-  /** Present while the agent waits for another process with its id. A write would count nowhere. */
+  /** Gives the reason while another process holds this agent's id. No member would accept a write. */
   readonly whySecond?: () => string | undefined;
 }
 

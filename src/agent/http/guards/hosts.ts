@@ -1,5 +1,5 @@
-// Checks the `Host` and `Origin` headers. Without these checks, a page of any site could use an agent on its visitor's machine: directly, or through
-// a domain that resolves to 127.0.0.1 (DNS rebinding).
+// Checks the `Host` and `Origin` headers. Without these checks, a page of any site could use an agent on its
+// visitor's machine: directly, or through a domain that resolves to 127.0.0.1 (DNS rebinding).
 
 import { isIP } from 'node:net';
 import { quote, Refusal } from '../../../base/errors.js';
@@ -52,7 +52,7 @@ export class Hosts {
   }
 }
 
-/** Compares only the hosts: behind a proxy that terminates TLS, the page's scheme is `https` and the agent's is `http`. */
+/** Ignores the scheme: behind a proxy that terminates TLS, the page has `https` and the agent `http`. */
 function isSame(origin: string, host: string): boolean {
   const [, scheme, from] = /^(https?):\/\/([^/]+)$/i.exec(origin) ?? [];
   if (scheme === undefined || from === undefined) return false;

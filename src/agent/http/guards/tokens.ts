@@ -9,8 +9,9 @@ import { unknownName } from '../../../base/option-names.js';
 import { decodeText } from '../../../io/files/decode-text.js';
 
 /**
- * `read`: all requests that change nothing. `write`: register and withdraw any entity. `register:web-*`: register and withdraw entities whose names
- * begin with `web-`; without the star, only the exact name. `admin`: everything.
+ * `read`: all requests that change nothing. `write`: register and withdraw any entity. `register:web-*`:
+ * register and withdraw entities whose names begin with `web-`; without the star, only the exact name.
+ * `admin`: everything.
  */
 export type Scope = 'read' | 'write' | 'admin' | `register:${string}`;
 
@@ -24,8 +25,8 @@ const NAMED = ['read', 'write', 'admin'] as const;
 const MIN_CHARACTERS = 16;
 
 /**
- * Parses a token file: one `TOKEN SCOPE…` per line, `#` starts a comment. Error messages name the line and never the token.
- * @throws DisgoverError `ERR_BAD_TOKEN`.
+ * Parses a token file: one `TOKEN SCOPE…` per line, `#` starts a comment. Error messages name the line and
+ * never the token. @throws DisgoverError `ERR_BAD_TOKEN`.
  */
 export function parseTokens(text: string, where: string): readonly Token[] {
   // Token → line number. Bounded by the file.

@@ -10,12 +10,12 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const FIELDS = ['address', 'app_name', 'last_update'] satisfies (keyof Instance)[];
 const EXAMPLE = '{"address": "10.0.0.7:80", "app_name": "web", "last_update": 1766600000}';
-/** Tells seconds from milliseconds: this number is the year 5138 in seconds, and 1973 in milliseconds. */
+/** Separates seconds from milliseconds: this is the year 5138 in seconds, and 1973 in milliseconds. */
 const MAX_SECONDS = 1e11;
 
 /**
- * `type`: the header Content-Type. Only its charset is used, because `curl -d` and Python's urllib declare every body as a form.
- * @throws DisgoverError `ERR_BAD_FIELD`, and as `readObject`.
+ * `type`: the header Content-Type. Only its charset is used, because `curl -d` and Python's urllib declare
+ * every body as a form. @throws DisgoverError `ERR_BAD_FIELD`, and as `readObject`.
  */
 export function readInstance(bytes: Uint8Array, type = ''): Instance {
   const [, charset = 'utf-8'] = /;\s*charset="?([^\s";]+)/i.exec(type) ?? [];

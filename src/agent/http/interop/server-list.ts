@@ -1,4 +1,4 @@
-// The answer of `/registry/list`: the entries of the list of servers, and all other instances with an address.
+// The answer of `/registry/list`: the list of servers, and all other instances with an address.
 
 import type { Contact } from '../../../index.js';
 import { endpointOf, targetOf } from '../../../resolve/endpoint.js';
@@ -25,7 +25,7 @@ export async function serverList({ cluster, instances, registry, runtime }: Agen
   return list;
 }
 
-/** `10.0.0.7:80`, with the path if there is one. The host of the node alone is not the address of an instance. */
+/** `10.0.0.7:80`, with the path if there is one. The node's host alone does not count as an address. */
 function addressOf(contact: Contact): string | undefined {
   const endpoint = endpointOf(contact);
   const { url, address, host } = Object(contact.data) as Readonly<Record<string, unknown>>;

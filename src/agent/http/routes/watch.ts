@@ -1,4 +1,5 @@
-// The route that reports changes of the cluster: as a stream of server-sent events, or as one answer when changes have come (long polling).
+// The route that reports changes of the cluster: as a stream of server-sent events, or as one answer when
+// changes have come (long polling).
 
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { DisgoverError, quote } from '../../../base/errors.js';

@@ -1,4 +1,5 @@
-// Sends each change to all watchers. A change is serialized once for all of them. With many watchers, several changes share one write.
+// Sends each change to all watchers. A change is serialized once for all of them. With many watchers, several
+// changes share one write.
 
 import type { Runtime, Timer } from '../../../base/contracts/runtime.js';
 import { DisgoverError } from '../../../base/errors.js';
@@ -19,7 +20,7 @@ export interface Watcher {
 }
 
 interface Progress {
-  /** Number of the last change that was sent to the watcher. `undefined` while its whole list is being serialized. */
+  /** Number of the last change sent. `undefined` while the whole list is being serialized. */
   sent: number | undefined;
   /** Set while the client is behind: heartbeats without progress, and `taken` at the last heartbeat. */
   slow: { beats: number; taken: number } | undefined;
@@ -35,7 +36,7 @@ interface List {
 /** Serialized events by last known change and filter. `undefined`: the filter selects none. */
 type Written = Map<string, Buffer | undefined>;
 
-/** A round sends the new changes to all watchers. The pause after it is this many times as long, so rounds take at most a tenth of the time. */
+/** The pause after a round of sending is this many times as long, so rounds take a tenth of the time. */
 const PAUSE = 9;
 const MAX_PAUSE_MS = 250;
 /** Heartbeats without progress after which a client is disconnected. */
@@ -65,8 +66,8 @@ export class Broadcast {
   }
 
   /**
-   * Sends the changes since `after`, or by default the whole list, and then each new change. Resolves when the first events are written.
-   * @throws DisgoverError `ERR_REVISION_GONE`.
+   * Sends the changes since `after`, or by default the whole list, and then each new change. Resolves when
+   * the first events are written. @throws DisgoverError `ERR_REVISION_GONE`.
    */
   async add(watcher: Watcher, after: number | undefined): Promise<void> {
     const { changes } = this.#cluster;
@@ -90,7 +91,7 @@ export class Broadcast {
     this.#list = undefined;
   }
 
-  /** To be called when the client has read everything. The next round sends the changes that it has missed. */
+  /** Call it when the client has read everything. The next round sends the missed changes. */
   catchUp(watcher: Watcher): void {
     const progress = this.#watchers.get(watcher);
     if (progress === undefined) return;
@@ -152,7 +153,8 @@ export class Broadcast {
     if (sent === undefined || sent === changes.last) return;
     const missed = changes.after(sent);
     if (missed === undefined) {
-      // The changes are gone. A client that does not want the list reconnects with the number of its last event and gets the error.
+      // The changes are gone. A client that does not want the list reconnects with the number of its last
+      // event and gets the error.
       if (!filter.hasAll) return this.#end(watcher);
       this.#sendAll(watcher, progress).catch(() => this.#end(watcher));
       return;
@@ -189,8 +191,9 @@ export class Broadcast {
   }
 
   /**
-   * A heartbeat keeps proxies from closing a silent stream, and its write detects clients that have vanished. It is an event without data, which
-   * clients do not report, but its id updates the position from which they resume.
+   * A heartbeat keeps proxies from closing a silent stream, and its write detects clients that have vanished.
+   * It is an event without data, which clients do not report, but its id updates the position from which they
+   * resume.
    */
   #awaitHeartbeat(): void {
     this.#heartbeat = this.#runtime.setTimer(limits.heartbeatMs, () => {

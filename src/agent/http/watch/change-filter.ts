@@ -34,7 +34,7 @@ export interface ChangeQuery {
 export class ChangeFilter {
   /** Equal for equal filters. */
   readonly key: string;
-  /** Whether the watcher takes changes of type `all`: the whole list at the start, and in place of missed changes. */
+  /** Whether the watcher takes the whole list: at the start, and in place of missed changes. */
   readonly hasAll: boolean;
   readonly #types: ReadonlySet<ChangeType>;
   readonly #hasConditions: boolean;
@@ -51,7 +51,7 @@ export class ChangeFilter {
     this.#wantsContact = (contact) => meetsShown(contact, conditions);
   }
 
-  /** The change for the watcher, if any. A contact that no longer meets the conditions has ended for the watcher. */
+  /** The change as this watcher sees it. A contact that stops meeting the conditions has ended. */
   seen(change: ClusterChange): ClusterChange | undefined {
     if (!('contact' in change) || this.#wantsContact(change.contact))
       return this.#types.has(change.type) ? change : undefined;
@@ -62,8 +62,8 @@ export class ChangeFilter {
   }
 
   /**
-   * The change of type `all` in JSON, with the selected contacts, between two texts. It has the current number. The list may already contain
-   * later changes; the events that follow repeat them.
+   * The change of type `all` in JSON, with the selected contacts, between two texts. It has the current
+   * number. The list may already contain later changes; the events that follow repeat them.
    */
   all(
     cluster: Cluster,

@@ -1,4 +1,4 @@
-// Limits the requests that wait for changes: in total, and per token.
+// A counting semaphore for the requests that wait for changes: in total, and per token.
 
 import { DisgoverError } from '../../../base/errors.js';
 import { anonymous, type Caller } from '../guards/tokens.js';
@@ -18,7 +18,10 @@ export class Permits {
     return this.#taken;
   }
 
-  /** Takes a place and returns the function that frees it. Without tokens the limit per token does not apply, as all callers are the same. @throws DisgoverError `ERR_TOO_MANY_WATCHERS`. */
+  /**
+   * Returns the function that releases the permit. Without tokens, the limit per token does not apply.
+   * @throws DisgoverError `ERR_TOO_MANY_WATCHERS`.
+   */
   acquire(caller: Caller): () => void {
     const { key } = caller;
     const { watchers, watchersPerToken } = this.#limits();

@@ -8,7 +8,10 @@ import { textOfJson } from '../answer.js';
 import { shownChange } from '../shown.js';
 import type { ChangeFilter } from './change-filter.js';
 
-/** Resolves to `{ changes, next }` in JSON. `next` is `after` of the next poll. `changes` is empty if the signal aborts first. @throws DisgoverError `ERR_REVISION_GONE`. */
+/**
+ * Resolves to `{ changes, next }` in JSON. `next` is `after` of the next poll. `changes` is empty if the
+ * signal aborts first. @throws DisgoverError `ERR_REVISION_GONE`.
+ */
 export async function poll(
   { cluster, runtime }: Pick<AgentParts, 'cluster' | 'runtime'>,
   filter: ChangeFilter,

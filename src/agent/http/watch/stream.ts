@@ -9,14 +9,14 @@ const HEADERS = {
   'Cache-Control': 'no-store',
   // Without this header, nginx holds events back until its buffer is full.
   'X-Accel-Buffering': 'no',
-  // The end of the connection ends the stream, so events need no chunked encoding. With a thousand watchers that halves the work.
+  // Closing ends the stream, so no chunked encoding is needed. That halves the work for 1,000 watchers.
   Connection: 'close',
 };
 
 /** A long list is written in parts of this size, so that a slow client shows progress. */
 const PART_BYTES = 65_536;
 
-/** Sends changes until the client disconnects, then calls `onEnd`. @throws DisgoverError `ERR_REVISION_GONE`, before anything is written. */
+/** Calls `onEnd` when the client disconnects. @throws DisgoverError `ERR_REVISION_GONE`, before writing. */
 export async function stream(
   outgoing: ServerResponse,
   broadcast: Broadcast,

@@ -27,11 +27,11 @@ import {
 } from './shapes.js';
 
 type Asked = Context<{ Bindings: HttpBindings }>;
-/** `headers` has the index from before the list is written. If a change comes meanwhile, the next query returns at once. */
+/** `headers` has the index from before the list is written, so the next query misses no change. */
 type Answer = (headers: Readonly<Record<string, string>>) => Response | Promise<Response>;
 
 const WAIT_MS = 300_000;
-/** Largest random addition to the waiting time, as a share of it. It spreads out clients that started together. */
+/** Largest random share that is added to the wait. It spreads out clients that started together. */
 const WAIT_JITTER = 1 / 16;
 
 export function consulReads(parts: HttpParts): Hono {

@@ -1,4 +1,5 @@
-// Reads the service definition that Consul's clients send. As in Consul, names of fields are case-insensitive and may have underscores.
+// Reads the service definition that Consul's clients send. As in Consul, names of fields are case-insensitive
+// and may have underscores.
 
 import { DisgoverError, quote, shown, typeName } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
@@ -80,7 +81,7 @@ function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> 
   return { check: defined(check) as Check };
 }
 
-/** Fields by lower-case name. Null and empty values count as missing, because clients send all fields that they know. */
+/** Fields by lower-case name. Null and empty values count as missing: clients send all fields they know. */
 function fieldsOf(
   value: unknown,
   where: string,

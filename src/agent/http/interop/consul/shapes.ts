@@ -90,7 +90,7 @@ export function checkOf({ instance, member, health }: Listed): object {
   };
 }
 
-/** An entry of `GET /v1/catalog/service/:name`. The order is that of `health/service`, since some clients pair both lists. */
+/** An entry of `GET /v1/catalog/service/:name`. Some clients need the same order as in `health/service`. */
 export function catalogOf({ instance, member }: Listed): object {
   const { Meta, ...node } = nodeOf(member);
   return {
