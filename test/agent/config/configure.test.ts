@@ -124,7 +124,7 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
   [
     'loopback that others are to dial',
     'listen = "0.0.0.0:0"\nadvertise = "127.0.0.1:1"',
-    /^2 BAD_ADVERTISE: advertise: 127\.0\.0\.1 is this host alone/,
+    /^2 BAD_ADVERTISE: advertise: 127\.0\.0\.1 is a loopback address/,
   ],
   [
     'seeds that are none',

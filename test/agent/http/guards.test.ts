@@ -142,8 +142,8 @@ describe('parseTokens', () => {
   });
 
   const wrong: [what: string, text: string, says: string][] = [
-    ['a short token', '\nshort read', 'line 2: a token has 16 visible'],
-    ['a token alone', '0123456789abcdef', 'line 1: after the token'],
+    ['a short token', '\nshort read', 'line 2: a token needs at least 16 visible'],
+    ['a token alone', '0123456789abcdef', 'line 1: the token needs scopes'],
     ['a scope that is none', '0123456789abcdef reads', 'did you mean "read"'],
     ['a star within a name', '0123456789abcdef register:w*b', 'unknown scope'],
     [

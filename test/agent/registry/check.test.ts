@@ -30,9 +30,9 @@ const refused: readonly (readonly [check: unknown, from: string, told: string])[
   [{ http: 'http://me:secret@127.0.0.1/' }, here, 'credentials'],
   [{ http: 'http://example.net/' }, here, 'IP address'],
   [{ http: 'http://10.0.0.8/' }, there, '10.0.0.8 is not the registering host, 10.0.0.7'],
-  [{ tcp: '127.0.0.1:80' }, there, 'is another host'],
-  [{ http: 'http://localhost/' }, there, 'is another host'],
-  [{ tcp: '10.0.0.7:80' }, here, 'is another host'],
+  [{ tcp: '127.0.0.1:80' }, there, 'is not the registering host'],
+  [{ http: 'http://localhost/' }, there, 'is not the registering host'],
+  [{ tcp: '10.0.0.7:80' }, here, 'is not the registering host'],
 ];
 
 const taken: readonly (readonly [check: Check, from: string])[] = [
