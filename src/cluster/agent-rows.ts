@@ -3,7 +3,6 @@
 import type { NodeExtensionHost, Staleness } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import type { Page, PageOptions } from './cluster-list.js';
 import type { Directory } from './directory/directory.js';
 import type { Listing } from './directory/merged-contacts.js';
 import type { MemberList } from './members/member-list.js';
@@ -16,7 +15,6 @@ export interface AgentRows {
   readonly members: Pick<MemberList, 'get' | 'living'>;
   readonly own: Pick<OwnRows, 'set'>;
   readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
-  readonly page: (options: PageOptions) => Page;
   /** Judges a copy from the DHT by the list. */
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Whether this member has once had the whole list of another one. */

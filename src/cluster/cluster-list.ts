@@ -27,7 +27,9 @@ import { Runs } from './runs.js';
 export interface PageOptions {
   /** The page begins with the first id after this one. By default it begins with the first of all. */
   readonly after?: string;
-  /** Most contacts of the page. Default 100. */
+  /** The page has at most this many contacts. Default 100. */
+  readonly limit?: number;
+  /** Another name for `limit`, which takes precedence. */
   readonly most?: number;
   readonly where?: (contact: Contact) => boolean;
 }
@@ -180,12 +182,12 @@ export class ClusterList {
       : undefined;
   }
 
-  page({ after = '', most = 100, where = () => true }: PageOptions): Page {
+  page({ after = '', most = 100, limit = most, where = () => true }: PageOptions): Page {
     const contacts: Contact[] = [];
     let read = 0;
     let last: ContactId | undefined;
     for (const encoded of this.directory.contactsAfter(after)) {
-      if (contacts.length === most || read++ === limits.contactsReadForPage) return { contacts, next: last };
+      if (contacts.length === limit || read++ === limits.contactsReadForPage) return { contacts, next: last };
       last = encoded.id;
       const { contact } = encoded;
       if (where(contact)) contacts.push(contact);

@@ -170,7 +170,6 @@ export class Cluster {
       own: this.#ownRows,
       rules: this.#list.rules,
       vet,
-      page: (options) => this.page(options),
       hasCompared: () => antiEntropy.hasCompared,
     });
     this.#removeListeners = [
@@ -277,11 +276,11 @@ export class Cluster {
   }
 
   /**
-   * A part of the list, sorted by id. With `where`, a page may have fewer contacts than `most`, or none. Only the last page has no
+   * A part of the list, sorted by id. With `where`, a page may have fewer contacts than `limit`, or none. Only the last page has no
    * `next`.
    */
   page(options: PageOptions = {}): Page {
-    checkOptionNames('page', options, ['after', 'most', 'where']);
+    checkOptionNames('page', options, ['after', 'limit', 'most', 'where']);
     return this.#list.page(options);
   }
 

@@ -39,7 +39,7 @@ export async function pageOf({ cluster, runtime }: AgentParts, query: PageQuery)
   const contacts: Contact[] = [];
   let next = service === undefined && health !== 'failing' ? after : undefined;
   while (next !== undefined) {
-    const page = cluster.page({ after: next, most: limit - contacts.length, where: isWanted });
+    const page = cluster.page({ after: next, limit: limit - contacts.length, where: isWanted });
     contacts.push(...page.contacts.map((contact) => listedContact(cluster, contact, health)));
     next = page.next;
     if (next === undefined || contacts.length === limit) break;
