@@ -114,7 +114,7 @@ describe('processes that are to find each other', function () {
       const of = (port: number) => told.seeds.find(({ transport }) => transport[0]?.port === port);
       expect(of(Number(address.split(':').at(-1)))).to.include({ state: 'known', id });
       expect(of(dead)?.fault).to.include({ code: 'ERR_DIAL_FAILED' });
-      expect(of(dead)?.fault?.hint).to.match(/nobody listens there/);
+      expect(of(dead)?.fault?.hint).to.match(/nothing listens there/);
     });
 
     it('ends as all seeds fail: in another group, or with nobody there', async () => {

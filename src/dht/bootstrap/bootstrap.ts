@@ -103,11 +103,7 @@ export class Bootstrap implements BootstrapView {
     return this.#join.seeds.has(address);
   }
 
-  /**
-   * Asks the seeds. The first call also starts the sources. Resolves when one seed has answered or all have
-   * failed.
-   * @throws the signal's reason.
-   */
+  /** Starts the sources and asks the seeds; see `Join.join`. @throws the signal's reason. */
   async start(signal?: Abortable): Promise<void> {
     if (!this.#isStarted) {
       this.#isStarted = true;
@@ -143,13 +139,8 @@ export class Bootstrap implements BootstrapView {
   explain(): BootstrapReport {
     const { runtime, expected } = this.#parts.options;
     const isKnown = (seed: DialTarget, id: ContactId | undefined) => this.#isKnown(seed, id);
-    return explain({
-      join: this.#join,
-      sources: this.#sources.all,
-      expected,
-      isKnown,
-      clockShiftMs: wallClock(runtime) - runtime.now(),
-    });
+    const clockShiftMs = wallClock(runtime) - runtime.now();
+    return explain({ join: this.#join, sources: this.#sources.all, expected, isKnown, clockShiftMs });
   }
 
   /** Resolves when the sources have ended. Some sources send a goodbye first. */

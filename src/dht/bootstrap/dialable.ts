@@ -1,5 +1,4 @@
-// Validates an address from the application, so that a typo throws at once and does not cause endless
-// retries.
+// Validates an address from the application, so that a typo throws at once and is not retried forever.
 
 import { checkHost, checkPort } from '../../base/address/host.js';
 import { addressesOf } from '../../base/wire/addresses.js';

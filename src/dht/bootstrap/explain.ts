@@ -16,33 +16,35 @@ export interface ExplainInput {
   readonly clockShiftMs: number;
 }
 
+const SILENT = 'the seed accepts the connection but does not answer: check that it is a running node';
+const OTHER_SERVICE = 'another service listens there: check the port';
+
 const hints: Partial<Record<FaultCode, string>> = {
-  DIAL_FAILED: 'nobody listens there, or a firewall is between: check host and port, and that the node runs',
-  TIMEOUT: 'it takes the link and does not answer: is it a node, and does it still run?',
-  HANDSHAKE_TIMEOUT: 'it takes the link and does not answer: is it a node, and does it still run?',
-  LINK_LOST: 'it ended the link without a word: its own log says why',
-  BAD_MAGIC: 'something else listens there: check the port',
-  FRAME_TOO_LARGE: 'something else listens there: check the port',
-  GROUP_MISMATCH: 'it belongs to another group: see the option `group`',
-  ID_MISMATCH: 'another node is at that address: leave out the id, or mend it',
-  BAD_SECRET: 'its group has another secret, or one of the two gives none: see the option `secret`',
-  KEY_REQUIRED: 'it wants a node with a key: leave out the option `id`, or give `identity`',
-  VERSION_MISMATCH: 'it speaks another version of the protocol: upgrade the older node',
+  DIAL_FAILED: 'nothing listens there, or a firewall blocks it: check host and port, and that the node runs',
+  TIMEOUT: SILENT,
+  HANDSHAKE_TIMEOUT: SILENT,
+  LINK_LOST: 'the seed closed the connection without a reason: see its log',
+  BAD_MAGIC: OTHER_SERVICE,
+  FRAME_TOO_LARGE: OTHER_SERVICE,
+  GROUP_MISMATCH: 'the seed belongs to another group: see the option `group`',
+  ID_MISMATCH: 'another node is at that address: correct the id or leave it out',
+  BAD_SECRET: 'the secrets differ, or only one node has a secret: see the option `secret`',
+  KEY_REQUIRED: 'the seed requires a node with a key: leave out the option `id`, or give `identity`',
+  VERSION_MISMATCH: 'the seed uses another version of the protocol: upgrade the older node',
   NOT_ADMITTED:
-    'it admits only members of its cluster, or its hook `admit` says no: ask an agent, or give its controllers the option `readers`',
-  GUEST: 'the control plane of its cluster has not let this node in yet',
-  CLUSTER_MISMATCH:
-    'it belongs to another control plane: leave out this seed, or give all controllers one store',
-  TLS_REQUIRED: 'it wants encrypted links: see the option `tls`',
-  TLS_FAILED: 'no TLS there, or a certificate that is not trusted: see the option `tls`',
-  DIAL_DENIED: 'the option `dial` forbids it',
-  TOO_MANY_SESSIONS: 'it has as many sessions as it may: it is asked again',
-  RATE_LIMITED: 'it was asked too often: it is asked again',
+    'the seed admits only members of its cluster, or its hook `admit` refuses: ask an agent, or give its controllers the option `readers`',
+  GUEST: "the control plane of the seed's cluster has not admitted this node yet",
+  CLUSTER_MISMATCH: 'the seed has another control plane: leave it out, or give all controllers one store',
+  TLS_REQUIRED: 'the seed requires encrypted links: see the option `tls`',
+  TLS_FAILED: 'the seed has no TLS, or its certificate is not trusted: see the option `tls`',
+  DIAL_DENIED: 'the option `dial` forbids this address',
+  TOO_MANY_SESSIONS: 'the seed has too many sessions: this node will retry',
+  RATE_LIMITED: 'the seed got too many requests: this node will retry',
 };
 
 /** Hints for system error codes that are more specific than `DIAL_FAILED`. */
 const systemHints: Readonly<Record<string, string>> = {
-  ENOTFOUND: 'there is no such host name: check how it is written',
+  ENOTFOUND: 'there is no such host name: check its spelling',
   EAI_AGAIN: 'the host name cannot be looked up: check the resolver of this machine',
   EHOSTUNREACH: 'this machine has no route to that address: check the address and the network',
   ENETUNREACH: 'this machine has no route to that address: check the address and the network',
@@ -112,9 +114,9 @@ function hintOf({ state, seeds }: Join, hasSources: boolean, expected = 1): stri
   if (state === 'joining' && named < expected)
     return `${expected} nodes are expected, and ${named} are named, this one included: add seeds, or expect fewer`;
   if (state === 'alone' && hasSources)
-    return 'this node is a group of its own: no source names another node. See what each of them says, unless other nodes are to come to it';
+    return 'this node is a group of its own: no source names another node. Check each source, unless other nodes will dial this one';
   if (state === 'alone')
-    return 'this node is a group of its own: give it seeds or a source, unless others are to come to it';
+    return 'this node is a group of its own: give it seeds or a source, unless other nodes will dial this one';
   if (state === 'isolated')
     return named === 1
       ? 'no source names another node: see what each of them says'

@@ -63,6 +63,8 @@ const REVISIT_MS = 900_000;
 const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
 
 export class Join {
+  /** The most recent error of a seed. */
+  lastFault: DisgoverError | undefined;
   readonly #parts: JoinParts;
   readonly seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
   /** Whether a regular seed (not a fallback) has answered. */
@@ -77,7 +79,6 @@ export class Join {
   #headStartUntil = 0;
   #askAlarm: Alarm | undefined;
   #stateAlarm: Alarm | undefined;
-  #lastFault: DisgoverError | undefined;
   #isStarted = false;
   #isClosed = false;
 
@@ -88,11 +89,6 @@ export class Join {
 
   get state(): JoinState {
     return this.#state;
-  }
-
-  /** The most recent error of a seed. */
-  get lastFault(): DisgoverError | undefined {
-    return this.#lastFault;
   }
 
   /** Replaces the seeds from one origin. A node that has not joined asks new seeds at once. */
@@ -215,10 +211,7 @@ export class Join {
     this.#askDue();
   }
 
-  /**
-   * A seed may have restarted with another id. The new node may be a stranger, so it is accepted only after
-   * all seeds have failed.
-   */
+  /** A seed may have restarted with another id. Any id is accepted there once all seeds have failed. */
   #targetOf({ target, fault }: KnownSeed, fallback: Fallback | undefined): DialTarget {
     const isReplaced = fault?.fault === 'ID_MISMATCH' && fallback === undefined;
     return isReplaced && this.seeds.others.every(({ failures }) => failures > 0)
@@ -242,7 +235,7 @@ export class Join {
   #failed(seed: KnownSeed, fault: DisgoverError): void {
     if (this.#isClosed) return;
     const isKnownFault = seed.fault?.code === fault.code && this.#state === 'joined';
-    this.#lastFault = fault;
+    this.lastFault = fault;
     seed.id = this.#parts.idAt?.(seed.target) ?? seed.id;
     this.#isAnswered ||= NOT_YET_ADMITTED.has(fault.fault) && fallbackOf(seed) === undefined;
     seed.fault = fault;

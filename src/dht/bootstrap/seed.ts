@@ -18,10 +18,7 @@ const assumedPaths = ['', '/', '/disgover', '/disgover/'];
 /** The ports that an error message suggests for a URL without a port. */
 const ASSUMED_PORTS: Readonly<Record<string, number>> = { ws: 80, wss: 443 };
 
-/**
- * Parses a seed and checks that one of the transports in `names` can dial it.
- * @throws DisgoverError as `parseSeed`.
- */
+/** Parses a seed and checks that a transport in `names` can dial it. @throws as `parseSeed`. */
 export function resolveSeed(seed: Seed, names: readonly string[]): DialTarget {
   const target = targetOf(seed, names[0] as string);
   const types = addressesOf(target).map(({ type }) => type);

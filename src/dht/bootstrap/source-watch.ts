@@ -1,10 +1,10 @@
-// Reads one seed source until the node closes. After a failure it retries with backoff and keeps the last
-// list.
+// Reads one seed source until the node closes. After a failure it keeps the last list and retries.
 
 import type { BootstrapSource, SeedUpdate, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import { asDisgoverError, DisgoverError, typeName } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
-import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { onAbort, withTimeout } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
 import { backoffMs, MAX_BACKOFF_MS } from './backoff.js';
 import { resolveSeed } from './seed.js';
@@ -35,7 +35,6 @@ export class SourceWatch {
   faults: readonly DisgoverError[] = [];
   readonly #parts: SourceWatchParts;
   readonly #abort = new AbortController();
-  #pause: { readonly alarm: Alarm; readonly end: () => void } | undefined;
   #failures = 0;
   #ended: Promise<void> = Promise.resolve();
 
@@ -64,7 +63,6 @@ export class SourceWatch {
   /** Resolves when the source has ended. It may send a goodbye first. */
   close(): Promise<void> {
     this.#abort.abort();
-    this.#endPause();
     return this.#ended;
   }
 
@@ -91,21 +89,14 @@ export class SourceWatch {
     }
   }
 
-  #endPause(): void {
-    this.#pause?.alarm.cancel();
-    this.#pause?.end();
-  }
-
   #accept(update: SeedUpdate): void {
     const { source, context, transports, onSeeds, onFault } = this.#parts;
-    if (!Array.isArray(update?.seeds))
-      throw new DisgoverError(
-        'BAD_SEED',
-        `${source.name}: seeds must be an array, got ${typeName(update?.seeds)}`,
-      );
+    const seeds = update?.seeds;
+    if (!Array.isArray(seeds))
+      throw new DisgoverError('BAD_SEED', `${source.name}: seeds must be an array, got ${typeName(seeds)}`);
     const targets: DialTarget[] = [];
     const faults: DisgoverError[] = [...(update.faults ?? [])].slice(0, limits.seedsPerSource);
-    for (const seed of update.seeds.slice(0, limits.seedsPerSource)) {
+    for (const seed of seeds.slice(0, limits.seedsPerSource)) {
       try {
         targets.push(resolveSeed(seed, transports));
       } catch (error) {
@@ -132,9 +123,7 @@ export class SourceWatch {
 
   /** Resolves after `ms`, or when the watch is closed. */
   #wait(ms: number): Promise<void> {
-    return new Promise((end) => {
-      this.#pause = { alarm: this.#parts.alarms.after(ms, end), end };
-      if (this.#abort.signal.aborted) this.#endPause();
-    });
+    const timeout = { timers: this.#parts.alarms, ms, signal: this.#abort.signal };
+    return withTimeout(timeout, (stop) => new Promise((end) => onAbort(stop, end)));
   }
 }

@@ -161,11 +161,8 @@ export class Finder {
       if (found !== undefined) last = { step, contact: found };
       return found !== undefined;
     };
-    const steps = this.#parts.lookupRunner.steps(
-      { target },
-      { ...options, onBehalf: true, oneWillDo: true, burst: true },
-      isFound,
-    );
+    const run = { ...options, onBehalf: true, oneWillDo: true, burst: true };
+    const steps = this.#parts.lookupRunner.steps({ target }, run, isFound);
     try {
       for (let next = await steps.next(); ; next = await steps.next()) {
         if (next.done) return (next.value ?? 'found') as LookupOutcome; // 'no-nodes' throws

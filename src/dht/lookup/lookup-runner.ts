@@ -40,8 +40,6 @@ export interface RunOptions {
   readonly oneWillDo?: boolean;
   /** With `oneWillDo`: see `Holders.denials`. Ignored if a node has failed recently. */
   readonly denials?: number;
-  /** Closes each newly opened session after its answer. Default false. */
-  readonly once?: boolean;
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
   /** Finally asks nodes with other transports to search for the target. Default false. */
@@ -73,7 +71,7 @@ export interface LookupRunnerParts {
   findNode(
     contact: EncodedContact,
     query: NodesQuery,
-    options: { readonly signal: Abortable; readonly once: boolean },
+    options: { readonly signal: Abortable },
     toldBy: EncodedContact | undefined,
   ): Promise<Nodes>;
   /** Asks the node to look for the target on our behalf. */
@@ -135,10 +133,8 @@ export class LookupRunner {
   }
 
   /**
-   * Runs a lookup and passes each answer and failure to `visit`. Resolves to the reason for the end, or to
-   * `undefined` if `visit` has ended the lookup.
-   * @throws DisgoverError `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; the signal's
-   * reason.
+   * Runs a lookup and passes each answer and failure to `visit`. Resolves as `runLookup`.
+   * @throws `ERR_NO_NODES`, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; the signal's reason.
    */
   async run(query: NodesQuery, options: RunOptions, visit: Visit): Promise<LookupEnd | undefined> {
     if (this.#closed !== undefined) throw this.#closed;
@@ -185,17 +181,14 @@ export class LookupRunner {
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
     target: Key,
-    { onBehalf, once = false }: RunOptions,
+    { onBehalf }: RunOptions,
     stop: AbortScope,
     visit: Visit,
   ): Promise<LookupEnd | undefined> {
-    const findNode: DriverParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) =>
-      this.#parts.findNode(
-        contact,
-        exactWillDo ? { ...query, exactWillDo } : query,
-        { signal, once },
-        toldBy?.contact,
-      );
+    const findNode: DriverParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
+      const request = exactWillDo ? { ...query, exactWillDo } : query;
+      return this.#parts.findNode(contact, request, { signal }, toldBy?.contact);
+    };
     const deps = { ...this.#driver, findNode };
     if (!onBehalf) return runLookup(lookup, deps, stop, visit);
     const others = this.#onBehalf(query.target, target);

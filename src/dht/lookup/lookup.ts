@@ -46,6 +46,8 @@ export type LookupEnd = 'closest' | 'requests' | 'no-nodes';
 
 export class Lookup {
   readonly target: Key;
+  requests = 0;
+  answers = 0;
   readonly #options: LookupOptions;
   // The candidates and the nodes that have answered, closest first. Bounded by maxCandidates.
   readonly #peers: ClosestList<LookupPeer>;
@@ -55,10 +57,8 @@ export class Lookup {
   readonly #failed = new Map<ContactId, EncodedContact[]>();
   // Bounded by alpha (k in a burst) plus the late requests.
   readonly #inFlight = new Set<LookupPeer>();
-  #requests = 0;
   /** Nodes that could not be dialled at all. Up to maxRequests of them do not count against the budget. */
   #freeFailures = 0;
-  #answers = 0;
   /** Set once a likely holder has answered. From then on, alpha nodes are asked at once. */
   #hasDenied: boolean;
   /** Whether a reply has contained the target. */
@@ -69,14 +69,6 @@ export class Lookup {
     this.#options = options;
     this.#hasDenied = options.holders === undefined;
     this.#peers = new ClosestList(target, options.maxCandidates);
-  }
-
-  get requests(): number {
-    return this.#requests;
-  }
-
-  get answers(): number {
-    return this.#answers;
   }
 
   /** The k closest nodes that have answered, closest first. */
@@ -113,11 +105,11 @@ export class Lookup {
       this.#tryElsewhere(peer);
     }
     const candidate = this.#candidate();
-    if (candidate !== undefined && this.#requests < this.#options.maxRequests) {
+    if (candidate !== undefined && this.requests < this.#options.maxRequests) {
       return this.#hasRoom() ? { type: 'ask', peer: candidate } : { type: 'wait', until: this.#nextLate() };
     }
     if (this.#isDenied() || this.#isSettled())
-      return { type: 'end', reason: this.#answers === 0 ? 'no-nodes' : 'closest' };
+      return { type: 'end', reason: this.answers === 0 ? 'no-nodes' : 'closest' };
     if (this.#inFlight.size > 0) return { type: 'wait', until: this.#nextLate() };
     return { type: 'end', reason: 'requests' };
   }
@@ -130,7 +122,7 @@ export class Lookup {
     // A node from a reply must also return its neighbours, because our table knows few nodes in its region.
     peer.exactWillDo = peer.isLikely && peer.toldBy === undefined && !this.#hasDenied;
     this.#inFlight.add(peer);
-    this.#requests++;
+    this.requests++;
   }
 
   /**
@@ -148,7 +140,7 @@ export class Lookup {
     peer.state = 'answered';
     if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#setCurrent(peer);
     if (peer.isLikely) this.#hasDenied = true;
-    this.#answers++;
+    this.answers++;
     this.hear(contacts, peer);
     peer.isHolder = this.#isHolder(peer, all);
     return true;
@@ -157,7 +149,7 @@ export class Lookup {
   /** Makes a peer that has answered a candidate again, to ask for its neighbours this time. */
   again(peer: LookupPeer): void {
     peer.state = 'heard';
-    this.#answers--;
+    this.answers--;
   }
 
   /** Records a failure. `wasAsked` is false if the peer was not even dialled. */
@@ -165,7 +157,7 @@ export class Lookup {
     if (!this.#inFlight.delete(peer)) return false;
     if (!wasAsked && this.#freeFailures < this.#options.maxRequests) {
       this.#freeFailures++;
-      this.#requests--;
+      this.requests--;
     }
     peer.state = 'failed';
     const { contact } = peer;
@@ -198,10 +190,7 @@ export class Lookup {
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
   }
 
-  /**
-   * The closest unasked node among the k closest. A late node gives up its place, except in a burst, which
-   * waits for all nodes anyway.
-   */
+  /** The closest unasked node among the k closest. A late node gives up its place, except in a burst. */
   #candidate(): LookupPeer | undefined {
     const isBurst = this.#isBurst();
     const denials = this.#denials;

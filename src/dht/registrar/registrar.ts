@@ -141,7 +141,7 @@ export class Registrar {
       isNeeded: () => self.isDialOnly && contacts.registrations.size > 0,
       candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
       ping: (relay) => client.ping(relay, relay.idBytes, {}, (_pong, session) => session),
-      tellAll: async (relay) => {
+      announceAll: async (relay) => {
         await this.#publisher.announceAllTo(relay);
         this.triggers.onRelayReconnected();
       },

@@ -1,7 +1,6 @@
 // Pings the host of a contact: directly, or through each of its relays in turn if the host cannot be dialled.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
-import type { ContactId } from '../../base/id/contact-id.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import { addressesOf, type RelayAddress, relaysOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -80,13 +79,10 @@ function askerOf(
     };
   }
   // Prefer our own entry: the relay may have another address for us than for the host.
-  const relay = routing.get(via) ?? (self.hasTransport(address.type) ? relayAt(via, address) : undefined);
-  if (relay === undefined) return undefined;
+  const known = routing.get(via);
+  if (known === undefined && !self.hasTransport(address.type)) return undefined;
+  const relay = known ?? EncodedContact.from({ id: via, transport: address });
   return async () => contactIn(await client.pingThrough(relay, asked.idBytes, { signal }), asked);
-}
-
-function relayAt(id: ContactId, transport: RelayAddress['address']): EncodedContact {
-  return EncodedContact.from({ id, transport });
 }
 
 function contactIn({ contact }: Pong, asked: EncodedContact): EncodedContact | undefined {

@@ -1,5 +1,4 @@
-// Runs finds for nodes that have fewer transports. Limits their number, and aborts them when the asker
-// leaves.
+// Runs a limited number of finds for nodes that have fewer transports. Aborts them when the asker leaves.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';

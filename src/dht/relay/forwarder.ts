@@ -76,7 +76,7 @@ export class Forwarder {
     if (this.#isBeingSent(update, session)) return;
     this.#drop(session, contact.id);
     contact.forgetParsed();
-    const host = this.#hosts.get(session) ?? this.#newHost(session);
+    const host = this.#hosts.get(session) ?? { waiting: new Map(), slot: this.#buckets.slotOf(update.by) };
     this.#hosts.set(session, host);
     host.waiting.set(contact.id, update);
     if (++this.#size > limits.onwardWaiting) this.#dropOne();
@@ -137,10 +137,6 @@ export class Forwarder {
       if (this.#inFlight.get(contact.id) === update) this.#inFlight.delete(contact.id);
       this.#run();
     }
-  }
-
-  #newHost({ peer }: Session): Host {
-    return { waiting: new Map(), slot: this.#buckets.slotOf((peer as EncodedContact).id) };
   }
 
   #drop(session: Session, id: ContactId): void {

@@ -77,12 +77,12 @@ export class RelayedHosts {
     if (host === undefined || host === asker) return undefined;
     const isTooMuch = asker !== undefined && this.#inFlightOf(asker) >= limits.requestsInFlightPerPeer;
     if (isTooMuch || host.pending.size >= limits.requestsInFlightPerPeer)
-      return new Refusal('RATE_LIMITED', 'PINGs to be passed on');
+      return new Refusal('RATE_LIMITED', 'relayed PINGs');
     return this.#ask(host, id, asker);
   }
 
   async #ask(host: Session, id: ContactId, asker: Session | undefined): Promise<EncodedContact | undefined> {
-    if (asker !== undefined) this.#inFlight.set(asker, this.#inFlightOf(asker) + 1);
+    if (asker !== undefined) this.#count(asker, 1);
     try {
       const make = (requestId: number) => ({ type: 'ping', requestId, id: bytesOfContactId(id) }) as const;
       const { contact } = await host.pending.request(make, 'pong', {});
@@ -90,7 +90,7 @@ export class RelayedHosts {
     } catch {
       return undefined; // a timeout, an ERROR and a closed session look the same to the asker
     } finally {
-      if (asker !== undefined) this.#answered(asker);
+      if (asker !== undefined) this.#count(asker, -1);
     }
   }
 
@@ -98,9 +98,9 @@ export class RelayedHosts {
     return this.#inFlight.get(asker) ?? 0;
   }
 
-  #answered(asker: Session): void {
-    const left = this.#inFlightOf(asker) - 1;
-    if (left > 0) this.#inFlight.set(asker, left);
+  #count(asker: Session, change: 1 | -1): void {
+    const count = this.#inFlightOf(asker) + change;
+    if (count > 0) this.#inFlight.set(asker, count);
     else this.#inFlight.delete(asker);
   }
 

@@ -22,7 +22,7 @@ export interface RelaysParts {
   /** Resolves to the session over which the node has answered. Rejects if it does not answer. */
   readonly ping: (relay: EncodedContact) => Promise<Session>;
   /** Announces all registrations to one relay. Does not reject. */
-  readonly tellAll: (relay: EncodedContact) => Promise<unknown>;
+  readonly announceAll: (relay: EncodedContact) => Promise<unknown>;
   /** Called when the relay addresses have changed, so that the registered contacts are updated. */
   readonly onChanged: () => void;
 }
@@ -148,7 +148,7 @@ export class Relays {
     }
     relay.session = session;
     relay.renewedAt = now;
-    await this.#parts.tellAll(contact);
+    await this.#parts.announceAll(contact);
   }
 
   async #take(contact: EncodedContact): Promise<void> {
@@ -157,7 +157,7 @@ export class Relays {
     if (this.#isClosed) return;
     this.#relays.set(contact.id, { contact, session, renewedAt: Number.NEGATIVE_INFINITY });
     // A returning relay that our contacts still name needs the announces again.
-    if (this.#addresses.some(({ via }) => via === contact.id)) await this.#parts.tellAll(contact);
+    if (this.#addresses.some(({ via }) => via === contact.id)) await this.#parts.announceAll(contact);
   }
 
   /** The session over which the node answers a ping, if it does. */

@@ -46,11 +46,8 @@ const REQUESTS_PER_ENTRY = 2;
 const SPARE_REQUESTS = 4;
 
 export class BucketFill {
-  readonly #own: Key;
+  readonly #options: BucketFillOptions;
   readonly #bucket: number;
-  readonly #k: number;
-  readonly #isEligible: BucketFillOptions['isEligible'];
-  readonly #randomBytes: BucketFillOptions['randomBytes'];
   /** Indexed by the key bits that follow the bucket's bit. */
   readonly #ranges: readonly SubRange[];
   /** The number of key bits that select a sub-range. */
@@ -62,19 +59,13 @@ export class BucketFill {
   #taken: number;
   #requestsLeft: number;
 
-  constructor({ own, bucket, k, entries, isEligible, randomBytes }: BucketFillOptions) {
-    this.#own = own;
+  constructor(options: BucketFillOptions) {
+    const { bucket, k, entries } = options;
+    this.#options = options;
     this.#bucket = bucket;
-    this.#k = k;
-    this.#isEligible = isEligible;
-    this.#randomBytes = randomBytes;
     this.#bits = Math.min(bucket, Math.ceil(Math.log2(k)));
-    this.#ranges = Array.from({ length: 2 ** this.#bits }, (_, index) => ({
-      index,
-      taken: 0,
-      candidates: [],
-      searches: 0,
-    }));
+    const length = 2 ** this.#bits;
+    this.#ranges = Array.from({ length }, (_, index) => ({ index, taken: 0, candidates: [], searches: 0 }));
     for (const { key } of entries) this.#rangeOf(key).taken++;
     this.#taken = entries.length;
     this.#requestsLeft = REQUESTS_PER_ENTRY * (k - entries.length) + SPARE_REQUESTS;
@@ -109,10 +100,10 @@ export class BucketFill {
   answered(request: FillRequest, by: Key, contacts: readonly EncodedContact[]): void {
     if (!this.#inFlight.delete(request)) return;
     for (const contact of contacts) this.hear(contact);
-    if (bucketIndex(this.#own, by) !== this.#bucket) return;
+    if (!this.#contains(by)) return;
     // A node in this bucket knows its neighbours, so its reply covers all keys up to its furthest contact.
     const furthest = contacts.at(-1);
-    if (furthest === undefined || bucketIndex(this.#own, furthest.key) !== this.#bucket)
+    if (furthest === undefined || !this.#contains(furthest.key))
       for (const range of this.#ranges) range.searches++;
     else this.#markSearched(this.#indexOf(request.target), this.#indexOf(furthest.key));
   }
@@ -129,28 +120,28 @@ export class BucketFill {
 
   /** Offers a contact from a reply as a candidate. */
   hear(contact: EncodedContact): void {
-    if (bucketIndex(this.#own, contact.key) !== this.#bucket) return;
+    if (!this.#contains(contact.key)) return;
     const { candidates } = this.#rangeOf(contact.key);
     if (candidates.length >= MAX_CANDIDATES) return;
     for (const { key } of candidates) if (equalBytes(key, contact.key)) return;
-    if (!this.#asked.has(contact.id) && this.#isEligible(contact)) candidates.push(contact);
+    if (!this.#asked.has(contact.id) && this.#options.isEligible(contact)) candidates.push(contact);
   }
 
   /** Removes a candidate that has left the network. */
   forget({ id, key }: EncodedContact): void {
-    if (bucketIndex(this.#own, key) !== this.#bucket) return;
+    if (!this.#contains(key)) return;
     const range = this.#rangeOf(key);
     range.candidates = range.candidates.filter((contact) => contact.id !== id);
   }
 
   get #hasMore(): boolean {
-    return this.#taken < this.#k && this.#requestsLeft > 0 && this.#ranges.some(isOpen);
+    return this.#taken < this.#options.k && this.#requestsLeft > 0 && this.#ranges.some(isOpen);
   }
 
   /** Finds a matching sub-range by descending into the emptier half each time. Ties are broken at random. */
   #emptiest(isFit: (range: SubRange) => boolean): SubRange | undefined {
     if (!this.#ranges.some(isFit)) return undefined;
-    const chance = this.#randomBytes(1)[0] as number;
+    const chance = this.#options.randomBytes(1)[0] as number;
     let begin = 0;
     let length = this.#ranges.length;
     for (let level = 0; length > 1; level++) {
@@ -177,6 +168,10 @@ export class BucketFill {
     return false;
   }
 
+  #contains(key: Key): boolean {
+    return bucketIndex(this.#options.own, key) === this.#bucket;
+  }
+
   #rangeOf(key: Key): SubRange {
     return this.#ranges[this.#indexOf(key)] as SubRange;
   }
@@ -188,7 +183,7 @@ export class BucketFill {
   }
 
   #targetIn(index: number): Key {
-    const target = keyInBucket(this.#own, this.#bucket, this.#randomBytes(keyBytes));
+    const target = keyInBucket(this.#options.own, this.#bucket, this.#options.randomBytes(keyBytes));
     for (let bit = 1; bit <= this.#bits; bit++) {
       const position = this.#bucket - bit;
       const byte = keyBytes - 1 - (position >> 3);
@@ -204,22 +199,8 @@ export class BucketFill {
   }
 }
 
-function hasCandidate({ candidates }: SubRange): boolean {
-  return candidates.length > 0;
-}
-
-function isUnsearched({ candidates, searches }: SubRange): boolean {
-  return candidates.length === 0 && searches < FULL_SEARCH;
-}
-
-function isEmptyWithCandidate(range: SubRange): boolean {
-  return range.taken === 0 && hasCandidate(range);
-}
-
-function isEmptyAndUnsearched(range: SubRange): boolean {
-  return range.taken === 0 && isUnsearched(range);
-}
-
-function isOpen(range: SubRange): boolean {
-  return hasCandidate(range) || isUnsearched(range);
-}
+const hasCandidate = ({ candidates }: SubRange) => candidates.length > 0;
+const isUnsearched = (range: SubRange) => !hasCandidate(range) && range.searches < FULL_SEARCH;
+const isEmptyWithCandidate = (range: SubRange) => range.taken === 0 && hasCandidate(range);
+const isEmptyAndUnsearched = (range: SubRange) => range.taken === 0 && isUnsearched(range);
+const isOpen = (range: SubRange) => hasCandidate(range) || isUnsearched(range);

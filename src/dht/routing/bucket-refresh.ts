@@ -1,9 +1,6 @@
 // Bucket refresh: runs the self-lookup, and fills buckets that have room and have seen no recent lookup.
 
-import type { Key } from '../../base/id/key.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { Filler, type FillerParts } from './filler.js';
-import { healthReport, type RoutingHealth } from './health-report.js';
 import type { RoutingParts } from './parts.js';
 import { RefreshState } from './refresh-state.js';
 import { refreshIntervalMs } from './schedule.js';
@@ -11,9 +8,9 @@ import { refreshIntervalMs } from './schedule.js';
 type BucketRefreshParts = RoutingParts & Pick<FillerParts, 'table' | 'isEligible' | 'isQuarantined'>;
 
 export class BucketRefresh {
+  readonly state: RefreshState;
+  readonly filler: Filler;
   readonly #parts: BucketRefreshParts;
-  readonly #state: RefreshState;
-  readonly #filler: Filler;
   /** When to repeat the self-lookup, because the nodes that it skipped have left the quarantine by then. */
   #selfLookupAt: number | undefined;
   #isRefreshing = false;
@@ -21,29 +18,14 @@ export class BucketRefresh {
 
   constructor(parts: BucketRefreshParts) {
     this.#parts = parts;
-    this.#state = new RefreshState(parts.own);
-    this.#filler = new Filler({
+    this.state = new RefreshState(parts.own);
+    this.filler = new Filler({
       ...parts,
       findNode: (contact, target) => parts.peers.findNode(contact, target),
       due: () => this.#due(),
-      wasFilled: (bucket) => this.#state.wasFilled(bucket),
-      onFilled: (bucket) => this.#state.filled(bucket, parts.runtime.now()),
+      wasFilled: (bucket) => this.state.wasFilled(bucket),
+      onFilled: (bucket) => this.state.filled(bucket, parts.runtime.now()),
     });
-  }
-
-  /** Marks the bucket of `target` as fresh. */
-  lookedUp(target: Key): void {
-    this.#state.lookedUp(target, this.#parts.runtime.now());
-  }
-
-  /** Called when a bucket has lost an entry and has no replacement. */
-  lost(bucket: number): void {
-    this.#state.lost(bucket);
-  }
-
-  /** Called when a node has left the network. */
-  forget(contact: EncodedContact): void {
-    this.#filler.forget(contact);
   }
 
   /**
@@ -51,7 +33,7 @@ export class BucketRefresh {
    * reached no node. Another self-lookup follows at `passedOverUntil`, the end of the last quarantine.
    */
   joined(passedOverUntil: number | undefined): Promise<void> {
-    this.#state.forgetFilled();
+    this.state.forgetFilled();
     this.#selfLookupAt = passedOverUntil;
     return this.refresh();
   }
@@ -64,23 +46,18 @@ export class BucketRefresh {
     try {
       const isDue = runtime.now() >= (this.#selfLookupAt ?? Number.POSITIVE_INFINITY);
       if (isDue) this.#selfLookupAt = undefined;
-      // A restarted node may be dialled before it has asked a seed. It still has no replicas, so it is
-      // joining.
-      const isJoining = !this.#state.hasRunSelfLookup;
+      // A restarted node may be dialled before it has asked a seed. It has no replicas, so it is joining.
+      const isJoining = !this.state.hasRunSelfLookup;
       if (isDue || isJoining) await peers.selfLookup([], isJoining);
     } finally {
       this.#isRefreshing = false;
     }
-    if (fillsBuckets && !this.#isClosed && this.#due().length > 0) this.#filler.start();
-  }
-
-  health(): RoutingHealth {
-    return healthReport(this.#parts.table, this.#state, this.#parts.runtime.now());
+    if (fillsBuckets && !this.#isClosed && this.#due().length > 0) this.filler.start();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#filler.close();
+    this.filler.close();
   }
 
   /** The buckets to fill now, furthest first. */
@@ -88,6 +65,6 @@ export class BucketRefresh {
     const { table, own, k, runtime } = this.#parts;
     const nearest = table.bucketOfNearest(k);
     if (nearest === undefined) return [];
-    return this.#state.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
+    return this.state.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
   }
 }

@@ -118,17 +118,15 @@ export class Filler {
       const named = await this.#parts.findNode(peer, request.target);
       fill.answered(request, peer.key, named);
       for (const other of this.#fills.values()) for (const contact of named) other.hear(contact);
-      for (const contact of named) if (this.#parts.isQuarantined(contact)) this.#holdBack(contact.key);
+      for (const { key } of named.filter(this.#parts.isQuarantined)) {
+        const bucket = bucketIndex(this.#parts.own, key);
+        if (bucket !== undefined) this.#heldBack.add(bucket);
+      }
     } catch {
       fill.failed(request);
     } finally {
       this.#inFlight--;
     }
-  }
-
-  #holdBack(key: Key): void {
-    const bucket = bucketIndex(this.#parts.own, key);
-    if (bucket !== undefined) this.#heldBack.add(bucket);
   }
 
   #fillOf(bucket: number): BucketFill {

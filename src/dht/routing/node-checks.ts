@@ -1,5 +1,4 @@
-// Liveness checks. A table entry may answer over any session. A newcomer must answer at the address it
-// claims.
+// Liveness checks. A table entry may answer over any session, a newcomer only at the address it claims.
 
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';

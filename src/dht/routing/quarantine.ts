@@ -20,10 +20,7 @@ export class Quarantine {
     this.#decayMs = decayMs;
   }
 
-  /**
-   * Records a failure. The backoff starts at `firstMs` (5 s) and doubles up to 10 minutes. `contact` is the
-   * contact that failed; see `holdsContact`.
-   */
+  /** Records a failure of the id, or of one `contact`. The backoff doubles from `firstMs` to 10 minutes. */
   strike(
     id: ContactId,
     now: number,

@@ -4,6 +4,7 @@ import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 
 export class RefreshState {
+  hasRunSelfLookup = false;
   readonly #own: Key;
   // By bucket. Each collection here has at most 256 entries.
   readonly #lookedUpAt = new Map<number, number>();
@@ -11,7 +12,6 @@ export class RefreshState {
   readonly #filled = new Set<number>();
   // Buckets that have lost an entry since their last fill.
   readonly #lost = new Set<number>();
-  #hasRunSelfLookup = false;
 
   constructor(own: Key) {
     this.#own = own;
@@ -19,7 +19,7 @@ export class RefreshState {
 
   lookedUp(target: Key, now: number): void {
     const bucket = bucketIndex(this.#own, target);
-    if (bucket === undefined) this.#hasRunSelfLookup = true;
+    if (bucket === undefined) this.hasRunSelfLookup = true;
     else this.#lookedUpAt.set(bucket, now);
   }
 
@@ -42,10 +42,6 @@ export class RefreshState {
 
   wasFilled(bucket: number): boolean {
     return this.#filled.has(bucket);
-  }
-
-  get hasRunSelfLookup(): boolean {
-    return this.#hasRunSelfLookup;
   }
 
   /**

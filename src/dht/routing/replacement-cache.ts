@@ -1,5 +1,4 @@
-// The replacement cache (Kademlia §4.1): newcomers that wait for a free place in a bucket, or for their
-// check.
+// The replacement cache (Kademlia §4.1): newcomers that wait for a place in a bucket or for their check.
 
 import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
@@ -25,32 +24,25 @@ export class ReplacementCache {
   }
 
   remove({ id, key }: EncodedContact): void {
-    const bucket = bucketIndex(this.#own, key);
-    const waiting = bucket === undefined ? undefined : this.#byBucket.get(bucket);
-    if (bucket === undefined || waiting === undefined) return;
-    const others = waiting.filter((other) => other.id !== id);
-    if (others.length > 0) this.#byBucket.set(bucket, others);
+    const bucket = bucketIndex(this.#own, key) ?? -1;
+    const others = this.#byBucket.get(bucket)?.filter((other) => other.id !== id);
+    if (others?.length) this.#byBucket.set(bucket, others);
     else this.#byBucket.delete(bucket);
   }
 
   has(contact: EncodedContact): boolean {
-    const bucket = bucketIndex(this.#own, contact.key);
-    const waiting = bucket === undefined ? undefined : this.#byBucket.get(bucket);
-    return waiting?.some((other) => other.equals(contact)) ?? false;
+    return this.#at(contact.key).some((other) => other.equals(contact));
   }
 
   /** The number of replacements for the bucket of the key. */
   countAt(key: Key): number {
-    return this.#byBucket.get(bucketIndex(this.#own, key) ?? -1)?.length ?? 0;
+    return this.#at(key).length;
   }
 
   /** Removes and returns the most recently seen replacement for the bucket of the key. */
   take(key: Key): EncodedContact | undefined {
-    const bucket = bucketIndex(this.#own, key);
-    if (bucket === undefined) return undefined;
-    const waiting = this.#byBucket.get(bucket);
-    const newest = waiting?.pop();
-    if (waiting?.length === 0) this.#byBucket.delete(bucket);
+    const newest = this.#at(key).at(-1);
+    if (newest !== undefined) this.remove(newest);
     return newest;
   }
 
@@ -63,5 +55,9 @@ export class ReplacementCache {
     let size = 0;
     for (const waiting of this.#byBucket.values()) size += waiting.length;
     return size;
+  }
+
+  #at(key: Key): readonly EncodedContact[] {
+    return this.#byBucket.get(bucketIndex(this.#own, key) ?? -1) ?? [];
   }
 }

@@ -65,9 +65,7 @@ interface Buckets {
 const REORDER_MS = 1_000;
 
 export class RoutingTable {
-  readonly #own: Key;
-  readonly #arbitrate: RoutingTableOptions['arbitrate'];
-  readonly #isDialable: RoutingTableOptions['isDialable'];
+  readonly #options: RoutingTableOptions;
   readonly #kinds = new KindCounts();
   // At most k entries in each of 256 buckets, least recently seen first.
   readonly #buckets: Buckets;
@@ -75,13 +73,11 @@ export class RoutingTable {
   readonly #entries: TableEntry[] = [];
   #outcome: AddOutcome | undefined;
 
-  constructor({ own, k, arbitrate, isDialable }: RoutingTableOptions) {
-    this.#own = own;
-    this.#arbitrate = arbitrate;
-    this.#isDialable = isDialable;
-    const options = { localNodeId: own, numberOfNodesPerKBucket: k, numberOfNodesToPing: 1 };
+  constructor(options: RoutingTableOptions) {
+    this.#options = options;
+    const shape = { localNodeId: options.own, numberOfNodesPerKBucket: options.k, numberOfNodesToPing: 1 };
     const arbiter = (incumbent: TableEntry, candidate: TableEntry) => this.#decide(incumbent, candidate);
-    this.#buckets = new KBucket({ ...options, arbiter: arbiter as never }) as unknown as Buckets;
+    this.#buckets = new KBucket({ ...shape, arbiter: arbiter as never }) as unknown as Buckets;
     this.#buckets.on('added', (entry) => this.#added(entry));
     this.#buckets.on('updated', (before, after) => this.#updated(before, after));
     this.#buckets.on('removed', (entry) => this.#removed(entry));
@@ -97,11 +93,13 @@ export class RoutingTable {
   /** Adds or updates the entry of a node that has just been verified. */
   add(contact: EncodedContact, now: number): AddOutcome {
     const { key } = contact;
-    const bucket = bucketIndex(this.#own, key);
+    const bucket = bucketIndex(this.#options.own, key);
     if (bucket === undefined) return { type: 'own' };
     const incumbent = this.at(key)?.contact;
     const accepted =
-      incumbent === undefined ? this.#dialable(this.#arbitrate(undefined, contact), contact) : contact;
+      incumbent === undefined
+        ? this.#dialable(this.#options.arbitrate(undefined, contact), contact)
+        : contact;
     this.#outcome = undefined;
     this.#buckets.add({
       key,
@@ -143,11 +141,7 @@ export class RoutingTable {
   }
 
   /** The `count` entries closest to a key, closest first. */
-  closest(
-    target: Key,
-    count: number,
-    { doubtful = false, reach }: ClosestOptions = {},
-  ): readonly TableEntry[] {
+  closest(target: Key, count: number, { doubtful, reach }: ClosestOptions = {}): readonly TableEntry[] {
     const filter = this.#filterOf(reach);
     const closest = new ClosestList<TableEntry>(target, count);
     for (const entry of this.#entries) {
@@ -186,7 +180,7 @@ export class RoutingTable {
 
   /** The bucket of the furthest among our `count` closest neighbours. */
   bucketOfNearest(count: number): number | undefined {
-    return this.closest(this.#own, count, { doubtful: true }).at(-1)?.bucket;
+    return this.closest(this.#options.own, count, { doubtful: true }).at(-1)?.bucket;
   }
 
   sizeOf(bucket: number): number {
@@ -211,13 +205,13 @@ export class RoutingTable {
     const [stored, latest] = [incumbent.contact, candidate.contact];
     if (stored.equals(latest)) return { ...candidate, contact: stored };
     // At the same address, the node's latest contact wins. Between two addresses, the arbiter chooses.
-    const winner = haveSameAddresses(stored, latest) ? latest : this.#arbitrate(stored, latest);
+    const winner = haveSameAddresses(stored, latest) ? latest : this.#options.arbitrate(stored, latest);
     return winner === stored ? incumbent : { ...candidate, contact: this.#dialable(winner, latest) };
   }
 
   /** The arbiter may return a merge without a dialable address. The verified contact is used then. */
   #dialable(winner: EncodedContact, proved: EncodedContact): EncodedContact {
-    return this.#isDialable(winner) ? winner : proved;
+    return this.#options.isDialable(winner) ? winner : proved;
   }
 
   #added(entry: TableEntry): void {

@@ -14,7 +14,7 @@ import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addr
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { AddressOwners } from './address-owners.js';
 import { BucketRefresh } from './bucket-refresh.js';
-import type { RoutingHealth } from './health-report.js';
+import { healthReport, type RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
 import { NetworkSize } from './network-size.js';
 import { type CheckedTable, NodeChecks } from './node-checks.js';
@@ -25,7 +25,7 @@ import { ReplacementCache } from './replacement-cache.js';
 import { RoutingTable, type TableEntry } from './routing-table.js';
 import { checkIntervalMs, nextToCheck, TICK_MS } from './schedule.js';
 
-/** How many nodes a walk asks first. A hint must be closer than the last of them. */
+/** How many nodes a lookup asks first. A hint must be closer than the last of them. */
 const FIRST_ASKED = 3;
 /** An entry is removed after this many consecutive failures. */
 const MAX_FAILURES = 2;
@@ -199,9 +199,10 @@ export class Routing implements CheckedTable {
     const now = this.#parts.runtime.now();
     this.#failedAt = now;
     this.#quarantine.strike(id, now, asked);
-    if (asked !== undefined) this.#hints.forget(asked.key);
-    const entry = asked === undefined ? undefined : this.#table.at(asked.key);
-    if (entry === undefined || asked === undefined || this.isElsewhere(asked)) return;
+    if (asked === undefined) return;
+    this.#hints.forget(asked.key);
+    const entry = this.#table.at(asked.key);
+    if (entry === undefined || this.isElsewhere(asked)) return;
     if (entry.failures > 0 && askedAt < entry.failedAt) return;
     entry.failedAt = now;
     entry.failures++;
@@ -248,7 +249,7 @@ export class Routing implements CheckedTable {
     this.#quarantine.clear(id);
     this.#quarantine.strike(id, this.#parts.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
-    this.#bucketRefresh.forget(contact);
+    this.#bucketRefresh.filler.forget(contact);
     this.#replacements.remove(contact);
     this.remove(id);
     // The table is nearly empty. Checking the remaining neighbours brings new nodes.
@@ -315,7 +316,7 @@ export class Routing implements CheckedTable {
 
   /** Marks the bucket of `target` as fresh. */
   lookedUp(target: Key): void {
-    this.#bucketRefresh.lookedUp(target);
+    this.#bucketRefresh.state.lookedUp(target, this.#parts.runtime.now());
   }
 
   /** Called when this node joins or rejoins the network. Refreshes all buckets. */
@@ -329,7 +330,7 @@ export class Routing implements CheckedTable {
   }
 
   health(): RoutingHealth {
-    return this.#bucketRefresh.health();
+    return healthReport(this.#table, this.#bucketRefresh.state, this.#parts.runtime.now());
   }
 
   /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
@@ -399,7 +400,7 @@ export class Routing implements CheckedTable {
     const bucket = bucketIndex(this.#parts.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
     const replacement = this.#replacements.take(key);
-    if (replacement === undefined) this.#bucketRefresh.lost(bucket);
+    if (replacement === undefined) this.#bucketRefresh.state.lost(bucket);
     else this.#checks.add(replacement);
   }
 

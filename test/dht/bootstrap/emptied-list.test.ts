@@ -5,7 +5,7 @@ import { addressOf, SimulatedNodes } from '../../support/simulated-nodes.js';
 
 const MINUTE = 60_000;
 
-describe('a node whose source names nobody any more', () => {
+describe('a node whose source names no node any more', () => {
   it('finds its only peer again when that restarts', async () => {
     const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
     await nodes.run(async () => {

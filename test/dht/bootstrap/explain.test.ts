@@ -48,20 +48,20 @@ describe('node.bootstrap.explain', () => {
     expect(hint).to.equal('no seed lets this node in: see why each of them fails');
     expect(seeds[0]?.state).to.equal('failed');
     expect(seeds[0]?.fault?.code).to.equal('ERR_DIAL_FAILED');
-    expect(seeds[0]?.fault?.hint).to.match(/^nobody listens there/);
+    expect(seeds[0]?.fault?.hint).to.match(/^nothing listens there/);
     expect(seeds[0]?.nextTryAt).to.be.greaterThan(seeds[0]?.triedAt ?? Number.POSITIVE_INFINITY);
   });
 
   for (const [what, fault, hint] of [
     [
-      'a host name does not exist, and not that nobody listens there',
+      'a host name does not exist, and not that nothing listens there',
       new DisgoverError('DIAL_FAILED', 'typo.example:1: ENOTFOUND', { cause: { code: 'ENOTFOUND' } }),
       /^there is no such host name/,
     ],
     [
       'another service answers, whose first word is read as a length',
       new DisgoverError('FRAME_TOO_LARGE', '1213486160 B > 4096 B'),
-      /^something else listens there/,
+      /^another service listens there/,
     ],
     ['a peer refuses, once', DisgoverError.from(faultOfPeer('BAD_SECRET', 'close')), /^$/],
   ] as const) {
@@ -96,7 +96,7 @@ describe('node.bootstrap.explain', () => {
     expect(seeds.map(({ sources: by }) => by)).to.deep.equal([['list']]);
   });
 
-  it('says of a source that names nobody what to check', async () => {
+  it('says of a source that names no node what to check', async () => {
     const empty = {
       name: 'empty',
       async *seeds() {
@@ -116,7 +116,7 @@ describe('node.bootstrap.explain', () => {
     });
   });
 
-  it('says of a source that fails why, and that nobody is named', async () => {
+  it('says of a source that fails why, and that no node is named', async () => {
     const { state, hint, sources } = await told(() => [new ScriptedSource().fail('DNS_TIMEOUT')]);
     expect([state, hint]).to.deep.equal([
       'isolated',

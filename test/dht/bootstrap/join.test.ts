@@ -78,7 +78,7 @@ class Joining {
 }
 
 describe('Join', () => {
-  it('is isolated, and asks again, when the seed that answered is nobody to start from', async () => {
+  it('is isolated, and asks again, when the seed that answered is no usable node', async () => {
     const joining = new Joining(['a'], { hasNodes: () => false });
     await joining.runtime.run(joining.join.join());
     expect([joining.join.state, joining.selfLookups]).to.deep.equal(['isolated', 0]);
@@ -94,7 +94,7 @@ describe('Join', () => {
       expect([joining.states, joining.runtime.pendingTimers]).to.deep.equal([['alone'], 0]);
     });
 
-    it('has joined when somebody came', async () => {
+    it('has joined when a node came', async () => {
       const joining = new Joining([]);
       await joining.run();
       joining.hasNodes = true;
@@ -106,7 +106,7 @@ describe('Join', () => {
   });
 
   context('when a seed answers', () => {
-    it('walks home, and then has joined', async () => {
+    it('runs the self-lookup, and then has joined', async () => {
       const joining = new Joining(['a']);
       const joined = joining.join.join();
       await joining.runtime.advance(25);
@@ -196,7 +196,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('walks home again from a seed that names neighbours which it has not met', async () => {
+    it('repeats the self-lookup from a seed that names neighbours which it has not met', async () => {
       const joining = new Joining(['a', 'b']);
       await joining.run();
       joining.hasNewNeighbour = true;
@@ -253,7 +253,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('has joined all the same when somebody comes', async () => {
+    it('has joined all the same when a node comes', async () => {
       const joining = new Joining(['silent']);
       joining.silent.add('silent');
       const joined = joining.join.join();
@@ -491,7 +491,7 @@ describe('Join', () => {
       expect([joining.states, joining.failed, joining.runtime.pendingTimers]).to.deep.equal([[], [], 0]);
     });
 
-    it('asks nobody again', async () => {
+    it('asks no node again', async () => {
       const joining = new Joining(['a']).fail('a');
       await joining.run();
       joining.join.close();

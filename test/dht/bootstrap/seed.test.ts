@@ -182,7 +182,7 @@ describe('parseSeed', () => {
   });
 
   for (const text of ['host:0', 'host:65536', 'tcp://host:99999']) {
-    it(`refuses ${text}, which nobody can dial`, () => {
+    it(`refuses ${text}, which no node can dial`, () => {
       expectThrowsCode(() => parseSeed(text, 'own'), 'ERR_BAD_SEED');
     });
   }

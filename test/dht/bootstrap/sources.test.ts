@@ -49,7 +49,7 @@ describe('Sources', () => {
     void read.sources.close();
   });
 
-  it('is not well where nobody is named for what could not be read', async () => {
+  it('is not healthy where no node is named for what could not be read', async () => {
     const read = new Read(new ScriptedSource(['what']));
     read.sources.start();
     await read.runtime.advance(10);

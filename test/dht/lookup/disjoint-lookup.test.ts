@@ -74,7 +74,7 @@ describe('DisjointLookup', () => {
       expect(manual.lookup.next(0)).to.deep.equal({ type: 'wait', until: 100 });
     });
 
-    it('ends with nobody when nobody is known', () => {
+    it('ends with no-nodes when no node is known', () => {
       expect(new ManualLookup(2, [], {}).lookup.next(0)).to.deep.equal({ type: 'end', reason: 'no-nodes' });
     });
   });
@@ -110,7 +110,10 @@ describe('DisjointLookup', () => {
       contactAtDistance(target, 1, { transport: { type: 'memory', host, port: 1 } });
     const hostOf = ({ contact }: LookupPeer) => addressesOf(contact)[0]?.host;
 
-    /** Each of two paths is told of it at one address; it answers at `there` only. Returns the hosts that were asked, and the closest. */
+    /**
+     * Each of two paths is told of it at one address; it answers at `there` only. Returns the hosts that were
+     * asked, and the closest.
+     */
     const lookUp = (told: readonly [string, string], there: string) => {
       const lookup = new DisjointLookup(target, 2, { k: 3, alpha: 3, maxRequests: 128, maxCandidates: 256 });
       const { network } = new ManualLookup(2, [], {});

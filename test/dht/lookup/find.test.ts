@@ -15,7 +15,7 @@ const union: ArbiterFunction = (incumbent, candidate) => {
 describe('Finder', () => {
   describe('find', () => {
     context('when the id is registered here', () => {
-      it('asks nobody', async () => {
+      it('asks no node', async () => {
         const finding = new Finding({ start: [1] });
         const registered = EncodedContact.from(finding.thing({ data: 'mine' }));
         finding.contacts.register(registered);
@@ -34,7 +34,7 @@ describe('Finder', () => {
         expect(await finding.find()).to.include({ clock: 2 });
       });
 
-      it('is content with the registration when nobody answers', async () => {
+      it('is content with the registration when no node answers', async () => {
         const finding = new Finding({ start: [1] });
         const registered = EncodedContact.from(finding.thing());
         finding.contacts.register(registered);
@@ -190,7 +190,7 @@ describe('Finder', () => {
       });
     });
 
-    context('when nobody has it', () => {
+    context('when no node has it', () => {
       it('resolves to undefined once the k closest have said so', async () => {
         const finding = new Finding({ start: [8], knows: { 8: [1, 2, 3] } });
         expect(await finding.find()).to.equal(undefined);
@@ -223,7 +223,7 @@ describe('Finder', () => {
         expect(await finding.find({ fresh: true })).to.deep.equal(finding.thing());
       });
 
-      it('remembers nothing when nobody was reached', async () => {
+      it('remembers nothing when no node was reached', async () => {
         const finding = new Finding({ start: [1] });
         finding.dead.add(1);
         await expectCode(finding.find(), 'ERR_NO_NODES');
@@ -232,7 +232,7 @@ describe('Finder', () => {
     });
 
     context('when many ask at once', () => {
-      it('walks once', async () => {
+      it('runs once', async () => {
         const finding = new Finding({ start: [1, 2, 3] });
         finding.holds.set(3, finding.thing());
         const found = await finding.runtime.run(
@@ -314,7 +314,7 @@ describe('Finder', () => {
         expect(finding.requests).to.equal(0);
       });
 
-      it('ends the requests in flight when nobody else wants to know', async () => {
+      it('ends the requests in flight when no other caller waits', async () => {
         const finding = new Finding({ start: [1, 2] });
         finding.silent.add(1).add(2);
         const controller = new AbortController();

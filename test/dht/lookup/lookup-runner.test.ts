@@ -24,14 +24,14 @@ const failed = (count: number, fault?: DisgoverError) => ({ start: async () => {
 
 describe('LookupRunner', () => {
   context('when it knows nodes', () => {
-    it('starts with them, and says where it walked to', async () => {
+    it('starts with them, and reports the target', async () => {
       const network = new LookupNetwork({ start: [8, 9], knows: { 8: [1] } });
       expect(await network.runtime.run(finish(network))).to.equal('closest');
       expect(network.asked).to.deep.equal([8, 9, 1]);
       expect(network.targets).to.deep.equal([network.target]);
     });
 
-    it('walks to a bare key', async () => {
+    it('looks up a bare key', async () => {
       const network = new LookupNetwork({ start: [8] });
       const query = { target: { key: network.target } };
       await network.runtime.run(async () => {
@@ -40,7 +40,7 @@ describe('LookupRunner', () => {
       expect(network.queries).to.deep.equal([query]);
     });
 
-    it('leaves no timer and no walk behind', async () => {
+    it('leaves no timer and no lookup behind', async () => {
       const network = new LookupNetwork({ start: [8, 9] });
       await network.runtime.run(finish(network));
       expect([network.runtime.pendingTimers, network.lookupRunner.size, network.inFlight]).to.deep.equal([
@@ -49,7 +49,7 @@ describe('LookupRunner', () => {
     });
   });
 
-  context('when it knows nobody', () => {
+  context('when it knows no node', () => {
     it('tries to join, and starts with the nodes that this brings', async () => {
       const network: LookupNetwork = new LookupNetwork({
         start: [],
@@ -121,7 +121,7 @@ describe('LookupRunner', () => {
     });
   });
 
-  context('when more walks are under way than may be', () => {
+  context('when more lookups are under way than may be', () => {
     it('lets some wait, and refuses the others', async () => {
       const network = new LookupNetwork({ start: [1] });
       network.silent.add(1);
@@ -168,7 +168,7 @@ describe('LookupRunner', () => {
     });
   });
 
-  context('when the caller stays at a step for longer than the walk may take', () => {
+  context('when the caller stays at a step for longer than the lookup may take', () => {
     it('does not keep its place', async () => {
       const network = new LookupNetwork({ start: [1, 2] });
       const steps = stepsIn(network);
@@ -179,7 +179,7 @@ describe('LookupRunner', () => {
   });
 
   context('when it is closed', () => {
-    it('ends every walk with the reason given, and begins no other', async () => {
+    it('ends every lookup with the reason given, and begins no other', async () => {
       const network = new LookupNetwork({ start: [1] });
       network.silent.add(1);
       const outcome = finish(network);
@@ -191,7 +191,7 @@ describe('LookupRunner', () => {
   });
 
   context('with several paths', () => {
-    it('asks one node at a time on each, and nobody twice', async () => {
+    it('asks one node at a time on each, and no node twice', async () => {
       const network = new LookupNetwork({
         start: [6, 7, 8],
         knows: { 6: [1, 2, 3], 7: [1, 2, 3], 8: [1, 2] },

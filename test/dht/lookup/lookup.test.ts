@@ -90,8 +90,8 @@ class ManualLookup {
 const ended = (reason: string) => ({ type: 'end', reason });
 
 describe('Lookup', () => {
-  context('when it knows nobody', () => {
-    it('ends with nobody', () => {
+  context('when it knows no node', () => {
+    it('ends with no-nodes', () => {
       expect(new ManualLookup([]).move).to.deep.equal(ended('no-nodes'));
     });
   });
@@ -149,7 +149,7 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([5]);
     });
 
-    it('asks alpha at once as long as nobody is likely', () => {
+    it('asks alpha at once as long as no node is likely', () => {
       const manual = new ManualLookup([7, 9, 8], { 7: [2, 3] }, { likelyUntil: 5 });
       expect(manual.ask()).to.deep.equal([7, 8]);
       manual.answer(7);
@@ -302,7 +302,7 @@ describe('Lookup', () => {
       expect(manual.lookup.answers).to.equal(1);
     });
 
-    it('asks nobody for being named twice, by others or by itself', () => {
+    it('asks no node for being named twice, by others or by itself', () => {
       const manual = new ManualLookup([8, 9], { 8: [8, 9, 2, 2], 9: [8, 9, 2] });
       manual.ask();
       manual.answer(8, 9);
@@ -314,7 +314,7 @@ describe('Lookup', () => {
   });
 
   context('when the k closest have answered', () => {
-    it('ends, and asks nobody further', () => {
+    it('ends, and asks no further node', () => {
       const manual = new ManualLookup([1, 2, 3, 4, 5], {}, { alpha: 3 });
       expect(manual.ask()).to.deep.equal([1, 2, 3]);
       manual.answer(1, 2, 3);
@@ -373,7 +373,7 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([]);
     });
 
-    it('ends with nobody when all of them fail', () => {
+    it('ends with no-nodes when all of them fail', () => {
       const manual = new ManualLookup([1, 2]);
       manual.ask();
       manual.fail(1, 2);
@@ -433,7 +433,10 @@ describe('Lookup', () => {
   context('when a node is named at several addresses', () => {
     const moved = (host: string) =>
       contactAtDistance(target, 1, { transport: { type: 'memory', host, port: 1 } });
-    /** 7, 8 and 9 are known; the first of them to answer names 1 at the first host, and so on. Returns where 1 was asked. */
+    /**
+     * 7, 8 and 9 are known; the first of them to answer names 1 at the first host, and so on. Returns where 1
+     * was asked.
+     */
     const named = (...hosts: readonly string[]) => {
       const lookup = new Lookup(target, { k: 4, alpha: 4, maxRequests: 64, maxCandidates: 256 });
       const { network } = new ManualLookup([]);
@@ -507,7 +510,7 @@ describe('Lookup', () => {
   });
 
   context('when its requests are spent', () => {
-    it('asks nobody else, and ends when those in flight have settled', () => {
+    it('asks no other node, and ends when those in flight have settled', () => {
       const manual = new ManualLookup([1, 2, 3], {}, { maxRequests: 2 });
       manual.ask();
       manual.answer(1);
@@ -548,7 +551,7 @@ describe('Lookup', () => {
       expect(manual.move).to.deep.equal(ended('requests'));
     });
 
-    it('does not try them again in the same walk, however often they are named', () => {
+    it('does not try them again in the same lookup, however often they are named', () => {
       const manual = new ManualLookup([1, 9], { 9: [1, 2] });
       manual.ask();
       manual.deny(1);
@@ -556,7 +559,7 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([2]);
     });
 
-    it('ends with nobody when there is nobody else', () => {
+    it('ends with no-nodes when there is no other node', () => {
       const manual = new ManualLookup([1]);
       manual.ask();
       manual.deny(1);

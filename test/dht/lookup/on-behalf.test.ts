@@ -6,8 +6,8 @@ import { expectCode } from '../../support/expect-code.js';
 import { Finding } from '../../support/finding.js';
 
 describe('a find among nodes of which some cannot be dialled', () => {
-  context('when nobody says that there are such', () => {
-    it('asks nobody to look for it', async () => {
+  context('when no node says that there are such', () => {
+    it('asks no node to look for it', async () => {
       const finding = new Finding({ start: [1, 2, 3] });
       finding.findsFor.set(1, finding.thing());
       expect(await finding.find()).to.equal(undefined);
@@ -16,7 +16,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
   });
 
   context('when some of those that answered say so', () => {
-    it('has them look for it once nobody else has it, the closest first', async () => {
+    it('has them look for it once no other node has it, the closest first', async () => {
       const finding = new Finding({ start: [5, 4, 3], knows: { 5: [2, 1] } });
       for (const distance of [5, 2, 3]) finding.beyond.add(distance);
       finding.findsFor.set(3, finding.thing({ data: 'beyond' }));
@@ -25,7 +25,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       expect(finding.askedOnBehalf).to.deep.equal([2, 3]);
     });
 
-    it('asks none of them where somebody has it', async () => {
+    it('asks none of them where a node has it', async () => {
       const finding = new Finding({ start: [1, 2] });
       finding.beyond.add(1);
       finding.holds.set(2, finding.thing());
@@ -128,7 +128,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       return world;
     };
 
-    it('has nobody look for it in turn, and does not take that for the last word', async () => {
+    it('has no node look for it in turn, and does not take that for the last word', async () => {
       const world = finding();
       const found = await world.runtime.run(world.finder.findFor(world.id, new AbortScope()));
       expect([found, world.askedOnBehalf, world.contacts.cache.misses]).to.deep.equal([undefined, [], 0]);

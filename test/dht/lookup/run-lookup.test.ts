@@ -130,8 +130,8 @@ describe('runLookup', () => {
     });
   });
 
-  context('when nobody is known', () => {
-    it('returns nobody', async () => {
+  context('when no node is known', () => {
+    it('returns no-nodes', async () => {
       const driven = new Driven([]);
       expect(await driven.runtime.run(driven.collect())).to.deep.equal({ steps: [], end: 'no-nodes' });
     });
@@ -241,7 +241,7 @@ describe('runLookup', () => {
       expect(scope.size).to.equal(0);
     });
 
-    it('asks nobody when it has aborted before', async () => {
+    it('asks no node when it has aborted before', async () => {
       const driven = new Driven([1, 2]);
       const scope = new AbortScope();
       scope.abort('enough');

@@ -34,7 +34,7 @@ const reasonOf = (promise: Promise<unknown>) =>
 
 describe('SingleFlight', () => {
   context('when a thousand ask for the same', () => {
-    it('walks once and tells all of them', async () => {
+    it('runs once and tells all of them', async () => {
       const flights = new Flights();
       const asked = Array.from({ length: 1_000 }, () => flights.join('a'));
       flights.end('found');
@@ -51,7 +51,7 @@ describe('SingleFlight', () => {
   });
 
   context('when they ask for different things', () => {
-    it('walks for each', () => {
+    it('runs for each', () => {
       const flights = new Flights();
       flights.join('a');
       flights.join('b');
@@ -73,7 +73,7 @@ describe('SingleFlight', () => {
   });
 
   context('when the last of them leaves', () => {
-    it('stops the walk with that reason', async () => {
+    it('stops the lookup with that reason', async () => {
       const flights = new Flights();
       const [first, last] = [new AbortController(), new AbortController()];
       const left = [flights.join('a', first.signal), flights.join('a', last.signal)].map(reasonOf);
@@ -106,7 +106,7 @@ describe('SingleFlight', () => {
   });
 
   context('when it has ended', () => {
-    it('begins another walk for the next caller', async () => {
+    it('begins another lookup for the next caller', async () => {
       const flights = new Flights();
       const first = flights.join('a');
       flights.end('found');

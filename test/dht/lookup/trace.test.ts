@@ -65,7 +65,7 @@ describe('collectTrace', () => {
     }
   }
 
-  it('collects the steps up to the one that found it, and leaves the walk', async () => {
+  it('collects the steps up to the one that found it, and leaves the lookup', async () => {
     let hasEnded = false;
     const found = contactOf('target');
     const steps = [step(1), step(3), step(2, { found }), step(4)];
@@ -93,7 +93,7 @@ describe('collectTrace', () => {
     });
   }
 
-  it('is of no hops when nobody had to be asked', async () => {
+  it('is of no hops when no node had to be asked', async () => {
     expect(await collectTrace(id, iterate([], 'closest'), () => 0)).to.include({ hops: 0, requests: 0 });
   });
 

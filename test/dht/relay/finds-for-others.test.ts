@@ -64,7 +64,7 @@ describe('FindsForOthers', () => {
     expect([await running, finds.size]).to.deep.equal([undefined, 1]);
   });
 
-  it('bring nothing where nobody is reached in time, and say so where there is no place to look', async () => {
+  it('bring nothing where no node is reached in time, and say so where there is no place to look', async () => {
     for (const [code, refused] of [
       ['LOOKUP_TIMEOUT', false],
       ['NO_NODES', false],

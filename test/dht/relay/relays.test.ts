@@ -33,7 +33,7 @@ class World {
     isNeeded: () => this.isNeeded,
     candidates: () => [...this.nodes.values()],
     ping: async (relay) => this.#ping(relay),
-    tellAll: async (relay) => void this.told.push(nameOf(relay)),
+    announceAll: async (relay) => void this.told.push(nameOf(relay)),
     onChanged: () => void this.changes.push(this.runtime.now()),
   });
 

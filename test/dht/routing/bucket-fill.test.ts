@@ -40,7 +40,10 @@ function fillOf(
   });
 }
 
-/** Asks until no node is left. Each answers with the closest of all. Returns the nodes that answered, and the number of requests. */
+/**
+ * Asks until no node is left. Each answers with the closest of all. Returns the nodes that answered, and the
+ * number of requests.
+ */
 function run(fill: BucketFill, all: readonly EncodedContact[], named = 20) {
   const met = new Set<EncodedContact>();
   let requests = 0;
@@ -126,7 +129,7 @@ describe('BucketFill', () => {
     expect(asked).to.deep.equal([good]);
   });
 
-  it('asks little more than twice as many as are missing, though nobody answers', () => {
+  it('asks little more than twice as many as are missing, though no node answers', () => {
     const fill = fillOf();
     let requests = 0;
     for (let request = fill.next(); request !== undefined; request = fill.next(), requests++)
@@ -166,7 +169,7 @@ describe('BucketFill', () => {
       expect(requests).to.be.at.most(8);
     });
 
-    it('ends where there is nobody', () => {
+    it('ends where there is no node', () => {
       const outside = [contactAtDistance(own, 1n << 200n)];
       const { requests } = run(fillOf(), outside);
       expect(requests).to.be.at.most(44);

@@ -10,7 +10,10 @@ const own = keyOfName('own');
 const k = 20;
 const farthest = (low: number) => contactAtDistance(own, (1n << 255n) + BigInt(low));
 
-/** How many requests fill a bucket in so many seconds. `lateMs`: how late timers ring in the first part. Each answer names a node that was not known. */
+/**
+ * How many requests fill a bucket in so many seconds. `lateMs`: how late timers ring in the first part. Each
+ * answer names a node that was not known.
+ */
 async function requestsIn(seconds: number, lateMs: number, lateForMs = 60_000): Promise<number> {
   const runtime = new VirtualRuntime();
   const alarms = new Alarms(runtime);

@@ -15,7 +15,7 @@ describe('reachOf', () => {
     ]);
   });
 
-  it('is how it has come, of one that nobody can dial', () => {
+  it('is how it has come, of one that no node can dial', () => {
     expect([...reachOf({ peer: encodedOf('dial-only'), linkType: 'ws' })]).to.deep.equal(['ws']);
   });
 });

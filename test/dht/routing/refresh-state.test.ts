@@ -20,14 +20,14 @@ describe('Refresh', () => {
     expect(refresh.stale(254, 1_001, age)).to.deep.equal([255, 254]);
   });
 
-  it('names none that was filled once, and walked to within the time', () => {
+  it('names none that was filled once, and looked up within the time', () => {
     const refresh = new RefreshState(own);
     refresh.filled(255, 100);
     refresh.lookedUp(inBucket(255), 500);
     expect(refresh.stale(255, 1_400, age)).to.deep.equal([]);
   });
 
-  it('names one that was walked to, and never filled', () => {
+  it('names one that was looked up, and never filled', () => {
     const refresh = new RefreshState(own);
     refresh.lookedUp(inBucket(255), 500);
     expect(refresh.stale(255, 500, age)).to.deep.equal([255]);
@@ -55,7 +55,7 @@ describe('Refresh', () => {
     expect(refresh.hasRunSelfLookup).to.equal(true);
   });
 
-  it('knows when a bucket was walked to', () => {
+  it('knows when a bucket was looked up', () => {
     const refresh = new RefreshState(own);
     refresh.lookedUp(own, 1);
     refresh.lookedUp(inBucket(7), 5);

@@ -113,7 +113,7 @@ describe('RoutingTable', () => {
       expect(table.entriesOf(255).map(({ contact }) => contact)).to.deep.equal([second, third, first]);
     });
 
-    it('takes a newcomer once somebody has left', () => {
+    it('takes a newcomer once a node has left', () => {
       const table = tableOf({ k: 3 });
       fillBucket(table, own, 254, 3);
       const [oldest] = fillBucket(table, own, 255, 3);

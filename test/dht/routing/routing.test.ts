@@ -116,7 +116,7 @@ describe('Routing', () => {
       expect(table.added).to.deep.equal([contact.id]);
     });
 
-    it('does not add one that nobody can dial', () => {
+    it('does not add one that no node can dial', () => {
       const table = new Table();
       table.add(encodedOf('a'), encodedOf('b', { transport: [] }));
       expect(table.routing.size).to.equal(0);
@@ -152,7 +152,7 @@ describe('Routing', () => {
       expect(table.routing.get(contact.id)).to.equal(contact);
     });
 
-    it('does not add it when another session of the same id answers, but nobody at its address', async () => {
+    it('does not add it when another session of the same id answers, but no node at its address', async () => {
       const table = new Table();
       const [real, claimed] = [encodedNodeOf('a'), encodedNodeOf('a', { data: 'claimed' })];
       table.add(real);
@@ -189,7 +189,7 @@ describe('Routing', () => {
   });
 
   context('when a node does not answer', () => {
-    it('is asked again, and names nobody to others meanwhile', async () => {
+    it('is asked again, and names no node to others meanwhile', async () => {
       const table = new Table();
       const [a, b] = [encodedNodeOf('a'), encodedNodeOf('b')];
       table.add(a, b);
@@ -232,7 +232,7 @@ describe('Routing', () => {
       expect(table.routing.isQuarantined(a.id, a)).to.equal(true);
     });
 
-    it('is still where a walk starts when there is nobody else', () => {
+    it('is still where a lookup starts when there is no other node', () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.add(a);
@@ -271,7 +271,7 @@ describe('Routing', () => {
       return { table, a, b: b as EncodedContact, d: d as EncodedContact, e: e as EncodedContact };
     };
 
-    it('lets newcomers wait, and asks nobody for their sake', async () => {
+    it('lets newcomers wait, and asks no node for their sake', async () => {
       const { table, a, d, e } = await setUp();
       table.add(d, e);
       await table.settle();
@@ -363,7 +363,7 @@ describe('Routing', () => {
       expect(table.routing.get(there.id)).to.equal(there);
     });
 
-    it('takes the newcomer when nobody answers there', async () => {
+    it('takes the newcomer when no node answers there', async () => {
       const { table, there, newcomer } = setUp();
       table.addressPings.dead.add(there.id);
       table.add(newcomer);
@@ -526,7 +526,7 @@ describe('Routing', () => {
   });
 
   context('as time passes', () => {
-    it('walks home once, and then asks its neighbours which nodes they know near it', async () => {
+    it('runs the self-lookup once, and then asks its neighbours which nodes they know near it', async () => {
       const table = new Table();
       const [neighbour, news] = nodesInBucket(own, 253, 2) as [EncodedContact, EncodedContact];
       table.add(neighbour);
@@ -541,7 +541,7 @@ describe('Routing', () => {
       expect(table.routing.get(news.id)).to.equal(news);
     });
 
-    it('walks home once at a time', async () => {
+    it('runs one self-lookup at a time', async () => {
       let selfLookups = 0;
       const table: Table = new Table({
         peers: {
@@ -556,7 +556,7 @@ describe('Routing', () => {
       expect(selfLookups).to.equal(1);
     });
 
-    it('walks nowhere while it knows nobody', async () => {
+    it('runs no lookup while it knows no node', async () => {
       const table = new Table();
       await table.routing.refresh();
       expect(table.selfLookups).to.equal(0);
@@ -607,7 +607,7 @@ describe('Routing', () => {
     });
   });
 
-  context('when a walk begins', () => {
+  context('when a lookup begins', () => {
     const target = keyOfName('target');
     const [referrer, ...named] = Array.from({ length: 12 }, (_, i) => encodedNodeOf(`n-${i}`)) as [
       EncodedContact,
@@ -631,7 +631,7 @@ describe('Routing', () => {
       expect(start.map(({ id }) => id)).to.deep.equal(closestOf(target, start, 9).map(({ id }) => id));
     });
 
-    it('tells nobody else of them', () => {
+    it('tells no other node of them', () => {
       expect(setUp().routing.closest(target, 20)).to.deep.equal([referrer]);
     });
 
@@ -693,7 +693,7 @@ describe('Routing', () => {
   });
 
   context('when it is closed', () => {
-    it('keeps no timer, and takes nobody in', async () => {
+    it('keeps no timer, and takes no node in', async () => {
       const table = new Table();
       table.add(encodedNodeOf('a'));
       table.routing.close();

@@ -99,7 +99,7 @@ describe('Verifier', () => {
     expect([checked.length, verifier.size]).to.deep.equal([8, 0]);
   });
 
-  it('checks nobody, and keeps no timer, once it is closed', async () => {
+  it('checks no node, and keeps no timer, once it is closed', async () => {
     const { runtime, checked, verifier } = setUp();
     for (const contact of nodes(rate + 5)) verifier.add(contact);
     verifier.close();
