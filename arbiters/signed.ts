@@ -34,13 +34,9 @@ import {
 import { SignatureChecks } from './lib/signature-checks.js';
 
 export interface SignedOptions {
-  /**
-   * Breaks ties between contacts with the same owner and `seq`, and adds its fields. Default `vectorClock()`.
-   */
+  /** Breaks ties of one owner and `seq`, and adds its own fields. Default `vectorClock()`. */
   readonly inner?: Arbiter;
-  /**
-   * The key pair that signs registrations. Default: the node's, which always signs the node's own contact.
-   */
+  /** Signs registrations. Default: the node's key pair, which always signs the node's own contact. */
   readonly identity?: Identity;
 }
 

@@ -1,5 +1,4 @@
-// Every failure has a stable code. Local failures are thrown as DisgoverError. A peer's bad input is returned
-// as a Refusal.
+// Error codes. Local failures are thrown as DisgoverError. A peer's bad input is returned as a Refusal.
 
 /** All codes, without `ERR_`, as they travel on the wire. `docs/ERRORS.md` explains each of them. */
 export const faultCodes = [
@@ -217,9 +216,7 @@ export type FaultCode = (typeof faultCodes)[number];
 /** The value of `error.code`. A code keeps its meaning in all later releases. */
 export type ErrorCode = `ERR_${FaultCode}`;
 
-/**
- * The class of all disgover errors. Only an aborted call rejects with something else: its signal's reason.
- */
+/** The class of all disgover errors. An aborted call rejects with its signal's reason instead. */
 export class DisgoverError extends Error {
   override readonly name = 'DisgoverError';
   readonly code: ErrorCode;
@@ -245,9 +242,7 @@ export function isContactRefused(fault: unknown): boolean {
   return fault instanceof RequestRefused && refusedContactCodes.has(fault.fault);
 }
 
-/**
- * The reason for rejecting a peer's input. It is no Error, so a flood of bad frames costs no stack traces.
- */
+/** Why a peer's input is rejected. It is not an Error, so a flood of bad frames costs no stack traces. */
 export class Refusal {
   readonly code: FaultCode;
   readonly detail: string;

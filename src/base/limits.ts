@@ -165,9 +165,7 @@ export const limits = Object.freeze({
   signaturesRemembered: 10_000,
   seqRemembered: 10_000,
   forgeriesRemembered: 1_000,
-  /**
-   * A check takes 0.2 ms on Node, so this is a fifth of a core. Browsers take 0.9 ms but hold no replicas.
-   */
+  /** A fifth of a core on Node, at 0.2 ms a check. Browsers take 0.9 ms but hold no replicas. */
   signaturesPerSecond: 1_000,
   /** Bad signatures from one peer. Above this rate, its contacts are refused without a check. */
   forgeriesPerPeerPerSecond: 20,
@@ -285,9 +283,7 @@ export const limits = Object.freeze({
   sweepHosts: 64,
 
   // Directory of a cluster
-  /**
-   * Origins stop adding rows at `rows`. Concurrent adds can exceed it, so members accept up to `rowsMost`.
-   */
+  /** Origins stop adding at `rows`. Concurrent adds can exceed it, so members accept `rowsMost`. */
   rows: 100_000,
   rowsMost: 200_000,
   /** Ended rows are kept, so that a returning member needs only the changes. */
@@ -322,8 +318,6 @@ export const limits = Object.freeze({
   suspecting: 3,
   /** Clusters that a control plane names as its predecessors. They must fit into a member's pass. */
   formerClusters: 8,
-  /**
-   * The highest change number of an earlier run that is accepted from peers. Half the safe integers remain.
-   */
+  /** The highest change number that peers may report for an earlier run. It leaves room to count on. */
   rememberedNumber: 2 ** 52,
 });

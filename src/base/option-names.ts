@@ -12,10 +12,7 @@ export function unknownName(what: string, name: string, known: readonly string[]
   return `unknown ${what} ${quote(name)}${hint}; known: ${known.join(', ')}`;
 }
 
-/**
- * Checks that `value` is a plain object with only known fields. `where` prefixes the message.
- * @throws DisgoverError `ERR_BAD_OPTION`.
- */
+/** Requires a plain object with only known fields. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkOptionNames(where: string, value: unknown, known: readonly string[]): void {
   if (typeName(value) !== 'object')
     throw new DisgoverError('BAD_OPTION', `${where}: options must be an object, got ${typeName(value)}`);
@@ -24,9 +21,7 @@ export function checkOptionNames(where: string, value: unknown, known: readonly 
       throw new DisgoverError('BAD_OPTION', `${where}: ${unknownName('option', name, known)}`);
 }
 
-/**
- * The closest known name, if `name` looks like a typo: one edit in three letters, wrong case, or cut short.
- */
+/** The closest known name, if `name` is a typo: one edit in three letters, wrong case, or cut short. */
 export function nearest(name: string, known: readonly string[]): string | undefined {
   if (name.length > MAX_NAME) return undefined;
   const given = name.toLowerCase();

@@ -48,9 +48,7 @@ export function checkTls(transport: string, tls: TlsOptions, { listens }: { list
 
 let defaultTls: CheckedTls | undefined;
 
-/**
- * For dialling TLS peers when this node has no TLS options: Node's authorities, and no client certificate.
- */
+/** The TLS settings of a node without TLS options: Node's authorities, and no client certificate. */
 export function systemTrust(): CheckedTls {
   defaultTls ??= checkTls('transport', {}, { listens: false });
   return defaultTls;

@@ -3,9 +3,7 @@ import { type LookupAddress, lookup as systemLookup } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { type DialGuard, DisgoverError, unmapped } from '../../src/plugin.js';
 
-/**
- * A `lookup` function that omits forbidden addresses. If none is left, it fails with the guard's first error.
- */
+/** A `lookup` that omits forbidden addresses. If none is left, it fails with the guard's first error. */
 export function guardedLookup(
   guard: DialGuard,
   port: number,

@@ -46,9 +46,7 @@ export class TlsAcceptor {
     this.#server.on('tlsClientError', (error, socket) => this.#onTlsError(error, socket));
   }
 
-  /**
-   * Takes over an unread socket. It gets limits.handshakeMs for its first byte, and again for the handshake.
-   */
+  /** Takes over an unread socket. Its first byte and its handshake each get limits.handshakeMs. */
   accept(socket: Socket): void {
     const { allowHalfOpen } = socket;
     this.#waiting.set(socket, { remote: remoteOf(socket), host: remoteHostOf(socket), allowHalfOpen });

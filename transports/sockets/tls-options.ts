@@ -16,9 +16,7 @@ export interface TlsOptions {
   readonly passphrase?: string;
   /** The authorities to trust, in PEM. They replace Node's built-in ones. */
   readonly ca?: Pem;
-  /**
-   * Requires diallers to present a certificate from `ca` (mutual TLS). Default false: any peer may connect.
-   */
+  /** Requires diallers to present a certificate from `ca` (mutual TLS). Default false. */
   readonly requestCert?: boolean;
   /** The name to expect in every node's certificate. Default: the dialled host. */
   readonly servername?: string;

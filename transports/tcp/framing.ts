@@ -25,9 +25,7 @@ export class FrameReader {
   #block: Uint8Array | undefined;
   #length = 0;
   #lengthRead = 0;
-  /**
-   * The start of a frame from earlier chunks. Bounded by twice the received bytes and by the frame's length.
-   */
+  /** The start of a frame from earlier chunks. It takes at most twice the received bytes. */
   #part = NOTHING;
   #partRead = 0;
   #isFirst = true;

@@ -10,9 +10,7 @@ const SHORT = 64;
 /** The pool of free blocks, at most 1 MiB. An idle link holds none. */
 const spare: Buffer[] = [];
 
-/**
- * Returns a block to the pool. Call it only after the write has finished, or another link's bytes are sent.
- */
+/** Returns a block to the pool. Wait for the write to finish, or it would send another link's bytes. */
 export function recycle(block: Buffer): void {
   // `block` may be a view of only the filled part.
   if (spare.length < SPARE_BLOCKS) spare.push(Buffer.from(block.buffer));

@@ -64,9 +64,7 @@ export class OwnServer {
     return new Promise((resolve) => this.server.close(() => resolve()));
   }
 
-  /**
-   * Routes connections through a `TlsAcceptor`. A `node:https` server could not answer a peer without TLS.
-   */
+  /** Accepts through a `TlsAcceptor`. A `node:https` server could not answer a peer without TLS. */
   #requireTls(tls: CheckedTls): void {
     const serve = this.server.listeners('connection');
     this.server.removeAllListeners('connection');

@@ -32,9 +32,7 @@ export class WsListener {
   #binding: Promise<void> | undefined;
   #isClosed = false;
 
-  /**
-   * `sharedListens` resolves when a shared server listens. `onLink` runs within the event that opens a link.
-   */
+  /** `sharedListens` resolves when a shared server listens. `onLink` runs within the upgrade event. */
   constructor(
     options: CheckedOptions,
     sharedListens: Promise<void> | undefined,

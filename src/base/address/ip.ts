@@ -11,9 +11,7 @@ const DOT = 0x2e;
 const ZERO = 0x30;
 const group = /^[\da-f]{1,4}$/;
 
-/**
- * Parses an address in canonical text (RFC 5952 for IPv6, without a zone). `undefined` for any other text.
- */
+/** Parses an address, but only in canonical text (RFC 5952 for IPv6, without a zone). */
 export function parseIp(text: string): Uint8Array | undefined {
   if (text.length > MAX_TEXT) return undefined;
   if (!text.includes(':')) return parseIPv4(text);

@@ -23,9 +23,7 @@ export function oldestOfMost<Item>(
   return largest?.oldest;
 }
 
-/**
- * The key by which hosts are counted: an IPv4 address, or the /56 of an IPv6 address, which one host may own.
- */
+/** The key for counting hosts: an IPv4 address, or the /56 of an IPv6 address, which one host may own. */
 export function subnetOf(host: string): string {
   const bytes = host.includes(':') ? parseIp(host) : undefined;
   const plain = bytes && unmappedIp(bytes);

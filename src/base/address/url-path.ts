@@ -1,5 +1,4 @@
-// Validates the path of an address. It allows only characters and segments that URL handling leaves
-// unchanged.
+// Validates the path of an address. It allows only paths that URL parsers leave unchanged.
 
 import { DisgoverError, quote, typeName } from '../errors.js';
 

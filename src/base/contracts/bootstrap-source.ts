@@ -33,10 +33,7 @@ export interface SourceContext {
   seal(bytes: Uint8Array): Uint8Array | undefined;
 }
 
-/**
- * Makes a source the last resort. Its seeds are dialled only after all other seeds have failed, and never
- * once a seed has answered.
- */
+/** A source of last resort. Its seeds are dialled only if all others fail and none has ever answered. */
 export interface Fallback {
   /**
    * Whether a seed with an id still belongs to this node's network. `ask` sends extension bytes to the seed

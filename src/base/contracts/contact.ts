@@ -16,9 +16,7 @@ export interface Contact<Data = unknown> {
   readonly id: ContactId;
   /** Application data. Keep it small: a contact says where to find something and does not store it. */
   readonly data?: Data;
-  /**
-   * The addresses of the hosting node. Absent for a node that only dials, and for plain data such as a set.
-   */
+  /** The hosting node's addresses. Absent for a node that only dials, and for plain data such as a set. */
   readonly transport?: TransportInfo | readonly TransportInfo[];
   readonly [field: string]: unknown;
 }

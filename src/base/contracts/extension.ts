@@ -6,9 +6,7 @@ import type { ContactId } from '../id/contact-id.js';
 import type { Contact, ContactInput } from './contact.js';
 import type { Runtime } from './runtime.js';
 
-/**
- * Why a session ended: the peer closed (`goodbye`), the link broke or timed out (`lost`), or it was unused.
- */
+/** `goodbye`: the peer closed. `lost`: the link broke or timed out. `idle`: the session was unused. */
 export type SessionEnd = 'goodbye' | 'lost' | 'idle';
 
 /**
@@ -28,9 +26,7 @@ export type Staleness = 'ended' | 'doubtful';
  * throws, the node reports `ERR_EXTENSION_FAILED` and continues without the extension's bytes.
  */
 export interface Extension {
-  /**
-   * Identifies the extension's bytes in a message. Unique per node: use 64 to 127; disgover uses 32 to 63.
-   */
+  /** Marks the extension's bytes in a message. Unique per node: use 64 to 127. disgover uses 32 to 63. */
   readonly tag: number;
 
   /**
@@ -74,10 +70,7 @@ export interface Extension {
    * results of your `find` unchecked, so check them yourself with `host.refusalOf`.
    */
   vet?(copy: Contact): Staleness | undefined;
-  /**
-   * Whether `find` knows every contact that this node hosts. `find` then overrides that node's held set
-   * parts.
-   */
+  /** Whether `find` knows all contacts of that node. If so, it overrides the node's stored set parts. */
   covers?(node: ContactId): boolean;
 
   /**
@@ -108,10 +101,7 @@ export interface Extension {
 
 export interface AskOptions {
   readonly signal?: AbortSignal;
-  /**
-   * Rejects with `ERR_TIMEOUT` after this many milliseconds. Default: derived from the peer's round-trip
-   * time.
-   */
+  /** Rejects with `ERR_TIMEOUT` after this time. Default: derived from the peer's round-trip time. */
   readonly timeoutMs?: number;
   /** Uses a new link even if a session is open. Default false. */
   readonly anew?: boolean;
@@ -160,9 +150,7 @@ export interface ExtensionHost {
 export interface NodeExtensionHost extends ExtensionHost {
   /** The answer of `arbiterParts`. A part replaces its host's previous part without the arbiter. */
   isPart(contact: Contact): boolean;
-  /**
-   * The code with which `arbiterAdmission` refuses a remote contact. Absent if the node lacks that option.
-   */
+  /** The code with which `arbiterAdmission` refuses a remote contact. Absent without that option. */
   readonly refusalOf:
     | ((contact: Contact, known: Contact | undefined, isListed?: boolean) => FaultCode | undefined)
     | undefined;
@@ -191,10 +179,7 @@ export interface Registrations {
 export interface Versions {
   /** The version that this node hosts, holds or has seen withdrawn, or that an extension knows. */
   latest(id: ContactId): Contact | undefined;
-  /**
-   * Creates the version after `known`: adds the address and the arbiter's fields.
-   * @throws as `node.register`.
-   */
+  /** Builds the version after `known`, with address and arbiter fields. @throws as `node.register`. */
   next(contact: ContactInput, known: Contact | undefined): PackedContact;
   /** The version that is registered here. */
   own(id: ContactId): PackedContact | undefined;

@@ -6,15 +6,9 @@ export interface Timer {
 }
 
 export interface Runtime {
-  /**
-   * A monotonic clock in milliseconds, for durations and deadlines. The system runtime starts it at the Unix
-   * time of the process start.
-   */
+  /** Monotonic milliseconds for durations and deadlines. The system's clock starts at the Unix time. */
   now(): number;
-  /**
-   * Milliseconds since the Unix epoch, for times that other machines read. It may jump forward or back.
-   * Default: `now()`.
-   */
+  /** Unix time in milliseconds, for other machines to read. It may jump either way. Default: `now()`. */
   wallClock?(): number;
   /** Calls `run` once, after at least `ms` milliseconds. Keeps the process alive only if `ms` is 0. */
   setTimer(ms: number, run: () => void): Timer;

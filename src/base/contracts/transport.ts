@@ -65,9 +65,7 @@ export interface Transport {
    */
   dial(info: TransportInfo, options: DialOptions): Promise<Link>;
 
-  /**
-   * Stops listening and closes every link. Resolves when all is closed. Safe to call at any time, and again.
-   */
+  /** Stops listening, closes every link, and resolves when done. Safe to call at any time, and again. */
   close(): Promise<void>;
 }
 
@@ -101,9 +99,7 @@ export interface Link {
    */
   maxFrameBytes: number;
 
-  /**
-   * True from the time `send` returns false until the peer catches up. The engine closes the link after 10 s.
-   */
+  /** True from when `send` returns false until the peer catches up. The engine allows that for 10 s. */
   readonly isCongested: boolean;
 
   /** Starts delivering frames. The engine calls it once. Frames that arrive earlier must wait. */

@@ -7,10 +7,7 @@ import { nameOf } from './name.js';
 /** Shorter ids are neither random nor derived from a key. */
 const MIN_RANDOM_BYTES = 16;
 
-/**
- * An id derived from a key ends with `=`. An unpadded id must have a capital, and be long or decode to a
- * word.
- */
+/** A key's id ends with `=`. An unpadded id needs a capital, and must be long or decode to a word. */
 export function isWholeId(text: string): text is ContactId {
   const id = checkContactId(text);
   if (id instanceof Refusal) return false;

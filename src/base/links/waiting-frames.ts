@@ -1,5 +1,4 @@
-// A queue of frames in one byte buffer. Thousands of small frames as objects would take many times their
-// size.
+// A queue of frames in one buffer. As separate objects, small frames would take many times their size.
 
 const LENGTH_BYTES = 4;
 const NOTHING = new Uint8Array(0);

@@ -71,8 +71,7 @@ export class Alarms {
   readonly #onAbsence: () => void;
   // Bounded by the longest deadline divided by the grid. Empty slots are removed.
   readonly #slots = new Map<number, Slot>();
-  // Set for the earliest point. Cancelling that point's alarms does not move it, because new ones follow
-  // soon.
+  // Set for the earliest point. It stays if that point's alarms are cancelled: new ones follow soon.
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #ringing: Slot | undefined;

@@ -3,9 +3,7 @@
 
 const EMPTY = new Map<never, never>();
 
-/**
- * Allocates at the first entry and frees at the last. Avoid it for maps that each request fills and empties.
- */
+/** Allocates at the first entry and frees at the last. Avoid it if each request fills and empties it. */
 export class LazyMap<Key, Value> implements Iterable<[Key, Value]> {
   #entries: Map<Key, Value> | undefined;
 

@@ -17,10 +17,7 @@ export class Semaphore {
     this.#what = what;
   }
 
-  /**
-   * Waits for a permit, and resolves to the function that releases it.
-   * @throws DisgoverError `ERR_BUSY` if the queue is full; the signal's reason.
-   */
+  /** Resolves to the permit's release function. @throws DisgoverError `ERR_BUSY`; the signal's reason. */
   async acquire(signal: Abortable): Promise<() => void> {
     signal.throwIfAborted();
     if (this.#taken >= this.#max) {

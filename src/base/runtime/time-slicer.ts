@@ -5,9 +5,7 @@ import type { Runtime } from '../contracts/runtime.js';
 const SLICE_MS = 10;
 /** A longer gap between two items means that they came in different turns of the event loop. */
 const APART_MS = 1;
-/**
- * After this many items, the handlers of the promises that they settled run. Their time counts for the slice.
- */
+/** Promise handlers get to run after each group of this many items. Their time counts for the slice. */
 const GROUP = 64;
 
 export class TimeSlicer<Item> {

@@ -164,10 +164,7 @@ export class EncodedContact {
     this.#lifetimeSeconds = seconds;
   }
 
-  /**
-   * On the host: the change that registered it, counted from this run's first so that it stays a small
-   * integer.
-   */
+  /** On the host: the change that registered it. Counted within this run, to stay a small integer. */
   get change(): number {
     return this.#change;
   }
@@ -230,9 +227,7 @@ export class EncodedContact {
     this.#idBytes = undefined;
   }
 
-  /**
-   * Prepares the contact for long storage: copies it out of the slab that it shares with short-lived ones.
-   */
+  /** For long storage: moves the contact out of the slab that it shares with short-lived ones. */
   keep(): void {
     this.forgetParsed();
     if ((this.#marks & KEPT) > 0) return;

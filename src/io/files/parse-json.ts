@@ -6,10 +6,7 @@ import { decodeText } from './decode-text.js';
 
 const SHOWN = 12;
 
-/**
- * `where` prefixes the message, as `--register`.
- * @throws DisgoverError `ERR_BAD_ENCODING`, `ERR_BAD_JSON`.
- */
+/** `where` prefixes the message. @throws DisgoverError `ERR_BAD_ENCODING`, `ERR_BAD_JSON`. */
 export function parseJson(saved: string | Uint8Array, where: string): unknown {
   const { text, fault } = decodeText(saved);
   if (fault !== undefined) throw new DisgoverError('BAD_ENCODING', `${where}: ${fault}`);

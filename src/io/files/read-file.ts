@@ -11,10 +11,7 @@ const reasons: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
 };
 
-/**
- * Reads a whole file.
- * @throws DisgoverError `code` with the system's error as `cause`; `tooLongCode` if it exceeds `maxBytes`.
- */
+/** @throws DisgoverError `code` with the system's error as `cause`; `tooLongCode` above `maxBytes`. */
 export async function readFileBytes(
   path: string,
   code: FaultCode,
