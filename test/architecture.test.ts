@@ -249,7 +249,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       ),
   ],
   'the platform pair imports nothing': [
-    'src/base/platform/warn.ts → src/base/errors.ts',
+    'src/base/platform/platform.ts → src/base/errors.ts',
     only(['src/base/platform/']),
   ],
   'ids rest on contracts, errors and limits': [

@@ -1,9 +1,39 @@
 // Everything that differs between Node and browsers. Browsers use platform.browser.ts.
 
+import { hash } from 'node:crypto';
+import { types } from 'node:util';
+
 export * from './crypto.js';
-export { mayHoldProxy } from './may-hold-proxy.js';
-export { sha256 } from './sha256.js';
-export { warn } from './warn.js';
 
 /** A page is short-lived and has few connections. By default it keeps no hints and does not fill buckets. */
 export const isPage = false;
+
+const DIGEST_BYTES = 32;
+
+export function sha256(bytes: Uint8Array): Uint8Array {
+  // For short inputs, Node returns hex several times faster than a Buffer (bench: `micro key`).
+  const text = hash('sha256', bytes, 'hex');
+  const digest = new Uint8Array(DIGEST_BYTES);
+  for (let i = 0; i < DIGEST_BYTES; i++)
+    digest[i] = (hexValue(text.charCodeAt(2 * i)) << 4) | hexValue(text.charCodeAt(2 * i + 1));
+  return digest;
+}
+
+function hexValue(code: number): number {
+  return code < 58 ? code - 48 : code - 87;
+}
+
+/** Cheaper than a trial `structuredClone` (bench: `memory`). The object must be shallow and acyclic. */
+export function mayHoldProxy(object: object): boolean {
+  if (types.isProxy(object)) return true;
+  for (const key of Object.keys(object)) {
+    const value: unknown = (object as Record<string, unknown>)[key];
+    if (typeof value === 'object' && value !== null && mayHoldProxy(value)) return true;
+  }
+  return false;
+}
+
+/** Warns if the node has no logger. `--no-warnings` and `process.on('warning')` apply. */
+export function warn(message: string, code: string, detail: string | undefined): void {
+  process.emitWarning(message, { type: 'DisgoverWarning', code, ...(detail !== undefined && { detail }) });
+}

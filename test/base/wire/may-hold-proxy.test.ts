@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { mayHoldProxy as mayHoldProxyInBrowsers } from '../../../src/base/platform/may-hold-proxy.browser.js';
-import { mayHoldProxy } from '../../../src/base/platform/may-hold-proxy.js';
+import { mayHoldProxy as mayHoldProxyInBrowsers } from '../../../src/base/platform/platform.browser.js';
+import { mayHoldProxy } from '../../../src/base/platform/platform.js';
 
 describe('mayHoldProxy', () => {
   it('finds one at any depth', () => {

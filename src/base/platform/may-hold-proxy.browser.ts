@@ -1,5 +1,0 @@
-// Browsers cannot detect a Proxy.
-
-export function mayHoldProxy(_object: object): boolean {
-  return true;
-}
