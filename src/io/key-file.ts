@@ -2,14 +2,14 @@
 // `openssl genpkey -algorithm ed25519`: PKCS #8 (RFC 8410 §7) in PEM (RFC 7468 §10).
 
 import { randomUUID } from 'node:crypto';
-import { type FileHandle, link, open, unlink } from 'node:fs/promises';
+import { link, open, stat, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DisgoverError, quote } from '../base/errors.js';
 import { Identity } from '../base/identity/identity.js';
 import { limits } from '../base/limits.js';
 import { decodeText } from './files/decode-text.js';
 import { pemOf } from './files/pem.js';
-import { readBytes, reasonOf } from './files/read-file.js';
+import { readFileBytes, reasonOf } from './files/read-file.js';
 import { syncFolder } from './files/sync-folder.js';
 
 export interface KeyFileOptions {
@@ -65,7 +65,8 @@ export async function saveIdentity(identity: Identity, path: string): Promise<vo
     }
     await syncFolder(dirname(path));
   } catch (cause) {
-    throw unusable(path, 'written', cause);
+    const detail = `${quote(path)} cannot be written: ${reasonOf(cause)}`;
+    throw new DisgoverError('KEY_FILE_UNREADABLE', detail, { cause });
   }
 }
 
@@ -118,32 +119,14 @@ function secretOf(text: string, where: string): Uint8Array {
 }
 
 async function read(path: string, { onWarning }: KeyFileOptions): Promise<Uint8Array> {
-  let warning: DisgoverError | undefined;
-  let bytes: Uint8Array;
-  try {
-    const file = await open(path, 'r');
-    try {
-      warning = await exposureOf(file, path);
-      bytes = await readBytes(file, limits.keyFileBytes + 1);
-    } finally {
-      await file.close();
-    }
-  } catch (cause) {
-    throw unusable(path, 'read', cause);
-  }
-  if (bytes.length > limits.keyFileBytes)
-    throw new DisgoverError('BAD_KEY', `${quote(path)} is longer than ${limits.keyFileBytes} B`);
+  const bytes = await readFileBytes(path, 'KEY_FILE_UNREADABLE', limits.keyFileBytes, 'BAD_KEY');
+  const { mode } = await stat(path).catch(() => ({ mode: OWNER_ALONE }));
+  // Windows reports mode 0666 for every file.
+  if ((mode & OTHERS) === 0 || process.platform === 'win32') return bytes;
+  const detail = `${quote(path)} is open to others (${(mode & 0o777).toString(8).padStart(4, '0')}): chmod 600`;
   // The callback may be async. Awaiting it passes its rejection to the caller.
-  if (warning !== undefined) await onWarning?.(warning);
+  await onWarning?.(new DisgoverError('KEY_FILE_PERMISSIONS', detail));
   return bytes;
-}
-
-/** Skipped on Windows, which reports mode 0666 for every file. */
-async function exposureOf(file: FileHandle, path: string): Promise<DisgoverError | undefined> {
-  const { mode } = await file.stat();
-  if ((mode & OTHERS) === 0 || process.platform === 'win32') return undefined;
-  const shown = (mode & 0o777).toString(8).padStart(4, '0');
-  return new DisgoverError('KEY_FILE_PERMISSIONS', `${quote(path)} is open to others (${shown}): chmod 600`);
 }
 
 async function write(path: string, text: string): Promise<void> {
@@ -154,12 +137,6 @@ async function write(path: string, text: string): Promise<void> {
   } finally {
     await file.close();
   }
-}
-
-function unusable(path: string, what: 'read' | 'written', cause: unknown): DisgoverError {
-  return new DisgoverError('KEY_FILE_UNREADABLE', `${quote(path)} cannot be ${what}: ${reasonOf(cause)}`, {
-    cause,
-  });
 }
 
 function hasCause(error: unknown, code: string): boolean {

@@ -34,7 +34,7 @@ export async function readFileBytes(
 }
 
 /** Reads up to `maxBytes`. It does not ask for the file's size, because a pipe has none. */
-export async function readBytes(file: FileHandle, maxBytes: number): Promise<Uint8Array> {
+async function readBytes(file: FileHandle, maxBytes: number): Promise<Uint8Array> {
   const buffer = new Uint8Array(maxBytes);
   let length = 0;
   while (length < maxBytes) {
