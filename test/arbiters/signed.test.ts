@@ -422,7 +422,7 @@ describe('signed', () => {
       expect(arbiter(moved, withdrawn)).to.equal(moved);
     });
 
-    it('returns one of two that the inner arbiter merges, since nobody has signed the merge', () => {
+    it('returns one of two that the inner arbiter merges, since a merge has no signature', () => {
       const sets = signed({ inner: gSet({ path: 'nodes' }) });
       const set = (names: object, known?: Contact) =>
         sets.arbiterDefaults({ id, data: { nodes: names } } as Contact, { now: NOW, known, identity: owner });

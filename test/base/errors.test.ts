@@ -92,7 +92,7 @@ describe('DisgoverError', () => {
 });
 
 describe('faultOfPeer', () => {
-  it('has the code that the peer told, where a peer can tell it', () => {
+  it('has the code that the peer sent, if a peer may send it', () => {
     expect(faultOfPeer('FOREIGN_TRANSPORT', 'error').code).to.equal('FOREIGN_TRANSPORT');
     expect(faultOfPeer('BAD_SECRET', 'close').code).to.equal('BAD_SECRET');
   });

@@ -25,7 +25,7 @@ describe('oldestOfMost', () => {
     expect(chosen('not:an:address', 'x', 'not:an:address')).to.equal(0);
   });
 
-  it('is nobody where nobody waits', () => {
+  it('is undefined for an empty list', () => {
     expect(chosen()).to.equal(undefined);
   });
 });

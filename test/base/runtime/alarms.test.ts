@@ -111,7 +111,7 @@ describe('Alarms', () => {
       expect(events).to.deep.equal(['read', 'rung', 'read']);
     });
 
-    it('ring though it stands still again', async () => {
+    it('ring even if the process stalls again', async () => {
       const { runtime, events } = setUpLate(700, 700);
       await runtime.advance(3_000);
       expect(events.filter((event) => event === 'rung')).to.have.length(1);

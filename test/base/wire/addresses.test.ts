@@ -25,7 +25,7 @@ describe('addressesOf', () => {
   });
 
   for (const forged of [null, 5, '', 'no id', 'Zh==', { id: via }, [via]]) {
-    it(`takes an address with the via ${JSON.stringify(forged)} for nobody's`, () => {
+    it(`finds no relay in an address with the via ${JSON.stringify(forged)}`, () => {
       const contact = at([{ ...relay, via: forged }]);
       expect([addressesOf(contact), relaysOf(contact)]).to.deep.equal([[], []]);
     });

@@ -15,7 +15,7 @@ const contactOf = (name: string, data: unknown = null) =>
   EncodedContact.from({ id: Buffer.from(name).toString('base64'), data });
 
 describe('contactIn', () => {
-  it('is the same object for the same bytes, wherever they stand', () => {
+  it('is the same object for the same bytes, at any offset', () => {
     const contact = contactOf('met twice');
     const met = contactIn(...framed(contact));
     expect(contactIn(...framed(contact, 40))).to.equal(met);

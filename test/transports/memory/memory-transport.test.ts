@@ -118,7 +118,7 @@ describe('the memory transport', () => {
       expect(near.attests?.({ type: 'memory', host: '10.0.0.2', port: 2 })).to.equal(true);
     });
 
-    it('attests nothing of an end that nobody can dial', async () => {
+    it('attests nothing of an end that only dials', async () => {
       const { far } = await pair(memory({ network: hub, host: '10.0.0.1', port: 1, listen: false }));
       expect(far.attests?.({ type: 'memory', host: '10.0.0.1', port: 1 })).to.equal(false);
     });
@@ -191,7 +191,7 @@ describe('the memory transport', () => {
   });
 
   describe('close', () => {
-    it('has told every owner of a link by the time it resolves', async () => {
+    it('has called onClose of every link by the time it resolves', async () => {
       await memory({ network: hub, host: 'server', port: 1 }).listen(record);
       const client = memory({ network: hub });
       const dial = () => client.dial({ type: 'memory', host: 'server', port: 1 }, { signal });

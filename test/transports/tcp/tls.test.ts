@@ -506,7 +506,7 @@ describe('tcp with tls', () => {
       return Buffer.concat(chunks).toString('latin1');
     };
 
-    it('is told of by its address, and attests it', () => {
+    it('reports its remote address, and attests it', () => {
       expect(link.remote).to.equal(`127.0.0.1:${peer.localPort}`);
       expect(link.attests?.({ type: 'tcp', host: '127.0.0.1', port: 9 })).to.equal(true);
     });
@@ -524,7 +524,7 @@ describe('tcp with tls', () => {
       expect(await rest()).to.equal('\0\0\0\x01a\0\0\0\x01b\0\0\0\x01c');
     });
 
-    it('sends its last word to a peer that goes on sending', async () => {
+    it('sends its last frame to a peer that goes on sending', async () => {
       const { closed } = listenTo(link);
       peer.write('\0\0\0\x01x');
       for (let count = 0; count < 20; count++) peer.write(Buffer.alloc(100));
@@ -534,7 +534,7 @@ describe('tcp with tls', () => {
       expect(await closed).to.deep.equal({ code: 'IDLE' });
     });
 
-    it('sends its last word behind 100 KiB of the same turn', async () => {
+    it('sends its last frame behind 100 KiB of the same turn', async () => {
       for (let count = 0; count < 100; count++) link.send(Buffer.alloc(1_020));
       link.send(Buffer.from('bye'));
       link.close();

@@ -158,7 +158,7 @@ describe('ws', () => {
       expect(server.listening).to.equal(true);
     });
 
-    it('rejects with ERR_BAD_OPTION on a server that nobody has told to listen, and leaves nothing on it', async () => {
+    it('rejects with ERR_BAD_OPTION on a server that does not listen, and leaves nothing on it', async () => {
       const server = createServer();
       const before = server.eventNames().map((name) => [name, server.listenerCount(name)]);
       const transport = make({ server });
@@ -205,7 +205,7 @@ describe('ws', () => {
       expect(others).to.deep.equal(['/other']);
     });
 
-    it('answers 404 at other paths when nobody else takes upgrades', async () => {
+    it('answers 404 at other paths when no other listener takes upgrades', async () => {
       const { server, port } = await serve(createServer());
       await listen({ server });
       const raw = await RawWebSocket.connect(port);
@@ -284,7 +284,7 @@ describe('ws', () => {
       expect((await dial({ ...info, host: '::ffff:127.0.0.1' })).remote).to.equal(`127.0.0.1:${info.port}`);
     });
 
-    it('rejects with the reason of its signal while nobody answers the upgrade, and leaves nothing', async () => {
+    it('rejects with the reason of its signal while the upgrade is unanswered, and leaves nothing', async () => {
       const server = await rawServer();
       open.push(server);
       const abort = new AbortController();
@@ -296,7 +296,7 @@ describe('ws', () => {
       await once(socket, 'end');
     });
 
-    it('rejects with ERR_CLOSED when it is closed while nobody answers the upgrade', async () => {
+    it('rejects with ERR_CLOSED when it is closed while the upgrade is unanswered', async () => {
       const server = await rawServer();
       open.push(server);
       const transport = make({ listen: false });
