@@ -15,7 +15,7 @@ export interface AgentRows {
   readonly members: Pick<MemberList, 'get' | 'living'>;
   readonly own: Pick<OwnRows, 'set'>;
   readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
-  /** Judges a copy from the DHT by the list. */
+  /** Checks a DHT replica against the list. */
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Whether this member has once had the whole list of another one. */
   readonly hasCompared: () => boolean;

@@ -1,6 +1,6 @@
-// Two members compare their lists and exchange the differences. This repairs lost news.
-//
-// For equal lists, each side only sends a digest. Members are compared by hashes of groups, rows by the last known number of each origin.
+// Anti-entropy (push-pull): two members compare their lists and exchange the differences, which repairs lost
+// gossip. For equal lists, each side sends only a digest. Otherwise members are compared by hashes of groups,
+// and rows by the last known number of each origin.
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { ExtensionHost } from '../base/contracts/extension.js';
@@ -24,13 +24,13 @@ import { TombstoneSync } from './tombstone-sync.js';
 
 /** Time limit for one question of a comparison. */
 const ANSWER_MS = 2_000;
-/** Most positions in a message. The answer has as many. */
+/** The limit on positions in a question and in its answer. */
 const POSITIONS = 60;
 /** Groups of members in the digest. */
 const DIGEST_GROUPS = 4;
 /** Number of nodes that are asked at the same time whether they are members. */
 const ASKED_AT_ONCE = 8;
-/** Lists up to this size are so short that comparisons need not spare each other. */
+/** Up to this many members, a comparison is cheap and does not wait for other ones. */
 export const FEW = 16;
 
 /** The result of a comparison: claims and rows that were new to the other member, and to this one. */
@@ -39,7 +39,7 @@ export interface Compared {
   readonly received: number;
 }
 
-/** The known members, of a member or an observer. */
+/** The member list that a member or an observer holds. */
 export interface KnownMembers {
   readonly me: Pick<Member, 'contact'>;
   readonly list: Pick<
@@ -54,11 +54,11 @@ export interface AntiEntropyParts {
   readonly members: KnownMembers;
   readonly directory: Directory;
   readonly rules: RowRules;
-  /** Whether the peer must not get or give lists, although it answers. */
+  /** Whether the peer is a guest, with which no lists are exchanged. */
   readonly isGuest?: (peer: ContactId) => boolean;
-  /** Called when both sides know the same members. Resolves to whether this process has a place among them. */
+  /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
   readonly place?: () => Promise<boolean>;
-  /** This node has all that another member had. */
+  /** Called when this node has received everything that another member had. */
   onCompared(): void;
   /** Applies claims and rows. Returns how many of them were new. */
   hear(peer: ContactId, items: readonly Item[]): number;
@@ -75,7 +75,7 @@ export class AntiEntropy {
   readonly #sources: RowSources;
   // At most one comparison per member.
   readonly #underWay = new Map<ContactId, Promise<Compared | undefined>>();
-  // Counts for `wholly`. Bounded by the members.
+  // The row counts of running `compareFully` calls. Bounded by the members.
   readonly #rowCounts = new Map<ContactId, { sent: number; received: number }>();
   /** Rows are compared with one member at a time. Otherwise each of them would send all rows. */
   #rowsCompared: Promise<void> = Promise.resolve();
@@ -126,8 +126,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Compares the lists with a node. Resolves when both are equal, or to `undefined` if the node is not a member or does not answer.
-   * `isOptional`: a long list is left as it is if another comparison has listed the node meanwhile.
+   * Compares the lists with a node. Resolves when both are equal, or to `undefined` if the node is not a
+   * member or does not answer. `isOptional` skips a long list if another comparison has added the node
+   * meanwhile.
    */
   with(contact: EncodedContact, isOptional = false): Promise<Compared | undefined> {
     const { id } = contact;
@@ -138,7 +139,7 @@ export class AntiEntropy {
     return antiEntropy;
   }
 
-  /** As `with`, but also waits for the rows that the other member was missing, and counts them. */
+  /** Like `with`, but also waits until the other member has received its missing rows, and counts them. */
   async wholly(contact: EncodedContact): Promise<Compared | undefined> {
     const { id } = contact;
     const rows = { sent: 0, received: 0 };
@@ -163,7 +164,10 @@ export class AntiEntropy {
     if (rows !== undefined) rows[way] += news;
   }
 
-  /** Compares with one member among the nodes and the peers. Resolves to false if none of them is a member. @throws the signal's reason. */
+  /**
+   * Compares with one member among the nodes and the peers. Resolves to false if none of them is a member.
+   * @throws the signal's reason.
+   */
   async withAny(nodes: readonly Contact[], signal: AbortSignal | undefined): Promise<boolean> {
     const known = new Map([...this.#parts.host.peers(), ...nodes].map((contact) => [contact.id, contact]));
     const left = [...known.values()];
@@ -175,7 +179,7 @@ export class AntiEntropy {
     return false;
   }
 
-  /** This node is new in the cluster, and asks others than the leader for what is registered. */
+  /** Makes this newly admitted node fetch the rows from members other than the leader first. */
   spare(leader: ContactId | undefined): void {
     this.#sources.spare(leader);
   }
@@ -260,7 +264,7 @@ export class AntiEntropy {
     return levelled;
   }
 
-  /** Exchanges what the digests show to differ. Resolves to false if this process has no place in the cluster. */
+  /** Exchanges the differences. Resolves to false if a twin holds this node's id. */
   async #level(
     contact: EncodedContact,
     digest: Uint8Array,
@@ -319,7 +323,7 @@ export class AntiEntropy {
   }
 
   async #takeRows(contact: EncodedContact, count: { received: number }): Promise<void> {
-    // One of them may be new itself, or have ended.
+    // A source may fail because it is new itself or has ended.
     for (const source of this.#sources.before(contact))
       await this.#compareRows(source, count).catch(() => {});
     this.#sources.hasAll();
@@ -340,7 +344,7 @@ export class AntiEntropy {
     }
   }
 
-  /** Answers with the origins in which this node is ahead, and sends their rows. Asks for the rows in which the other one is ahead. */
+  /** Sends the rows of origins in which this node is ahead, and asks for those in which the peer is ahead. */
   #answerPositions(
     peer: ContactId,
     { after, isLast, positions }: Extract<Item, { type: 'positions' }>,

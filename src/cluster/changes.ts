@@ -17,15 +17,17 @@ export type ClusterNews =
   | { readonly type: 'registered'; readonly contact: Contact }
   /** An entity was withdrawn, or its host has ended. `contact` is its last contact. */
   | { readonly type: 'ended'; readonly contact: Contact }
-  /** Only on request: an entry warns, fails or is in maintenance. Without `health`, it passes again or has ended. */
+  /**
+   * Only with the option `health`: an entry's health has changed. No `health` means it passes or has ended.
+   */
   | { readonly type: 'health'; readonly contact: Contact; readonly health?: Health }
   /** An order is new, or its members, shards or herald have changed. */
   | { readonly type: 'order'; readonly order: Order }
   /** An order has ended. Other orders have taken over its members and shards. */
   | { readonly type: 'disbanded'; readonly name: string }
-  /** This member has become the herald of its order, or is no longer the herald. It sends `office` along with its requests as herald. */
+  /** This member has become or ceased to be its order's herald. A herald sends `office` with its requests. */
   | { readonly type: 'appointed' | 'dismissed'; readonly office: Office }
-  /** The state, epoch or leader of the control plane, or the number of this member has changed. `control`: the value of `cluster.control`. */
+  /** `cluster.control` has a new state, epoch, leader or member number. */
   | { readonly type: 'control'; readonly control: ControlView };
 
 /** `all` comes first, and again in place of changes that a slow reader has missed. */
@@ -35,7 +37,7 @@ export type ClusterChange = { readonly number: number } & (
       readonly type: 'all';
       readonly members: readonly Member[];
       readonly contacts: readonly Contact[];
-      /** Only on request. */
+      /** Only with the option `health`. */
       readonly unhealthy?: readonly Unhealthy[];
       /** Absent if there are no orders. */
       readonly orders?: readonly Order[];
@@ -44,5 +46,5 @@ export type ClusterChange = { readonly number: number } & (
     }
 );
 
-/** The contacts that changes of type `registered` have replaced, as long as the changes are kept. */
+/** The previous contact of each `registered` change, for as long as the feed keeps the change. */
 export const replaced = new WeakMap<ClusterChange, EncodedContact>();

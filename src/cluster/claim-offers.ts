@@ -1,5 +1,5 @@
-// Saves bytes in the gossip of a large cluster. A member sends a claim a dozen times, mostly to members that
-// have it. After the first few times it only offers the claim by a fingerprint, and a member that lacks it asks.
+// Saves gossip bytes in a large cluster. A member retransmits a claim a dozen times, mostly to members that
+// have it. After the first sends it offers only a fingerprint, and a member that lacks the claim asks.
 
 import type { ExtensionHost } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -10,7 +10,7 @@ import { type Claim, fingerprintOf } from './members/claim.js';
 import type { MemberList } from './members/member-list.js';
 import { NEIGHBOURS } from './members/neighbours.js';
 
-/** Times that a member sends a claim in full. */
+/** How often a member sends a claim in full. */
 const FULL_SENDS = 2;
 /** The field of a member's contact that says it takes offers. Members of earlier releases lack it. */
 export const TAKES_OFFERS = { v: 2 } as const;
@@ -42,7 +42,7 @@ export class ClaimOffers {
     return isOffered ? { type: 'offer', fingerprint: fingerprintOf(claim) } : { type: 'claim', claim };
   }
 
-  /** This member has the claim. */
+  /** Records that this member has the claim. */
   note(claim: Claim): { sends: number } | undefined {
     if (claim.state !== 'alive' || this.#parts.list.living <= NEIGHBOURS) return undefined;
     const fingerprint = fingerprintOf(claim);
@@ -69,7 +69,7 @@ export class ClaimOffers {
       });
   }
 
-  /** The present claims about the members of these offers. */
+  /** Returns the current claims about the members that these offers concern. */
   answer(fingerprints: readonly number[]): readonly Item[] {
     return fingerprints.flatMap((fingerprint): Item[] => {
       const id = this.#recent.get(fingerprint)?.id;

@@ -48,7 +48,7 @@ export interface WatchOptions extends ReadOptions {
 /** The kept changes, for callers that serve many readers. */
 export type ChangeFeed = Pick<Feed<ClusterChange>, 'last' | 'isEnded' | 'after' | 'onNext'>;
 
-/** `host` and `known` are functions because both are created after this object. They are not called before the first change. */
+/** `host` and `known` are functions because they are created later. The first change needs them. */
 export interface ClusterListParts {
   readonly host: () => NodeExtensionHost;
   readonly known: () => Pick<MemberList, 'get' | typeof Symbol.iterator>;
@@ -109,7 +109,9 @@ export class ClusterList {
     });
   }
 
-  /** Call it before the first change. Change numbers start above those of earlier processes. Returns the number before the first one. */
+  /**
+   * Starts the change numbers above those of earlier processes. Returns the number before the first change.
+   */
   start(): number {
     this.#feed.continueAfter(Math.floor(wallClock(this.#parts.host().runtime)) * 1_000);
     return this.#feed.last;
@@ -169,7 +171,9 @@ export class ClusterList {
     return latest;
   }
 
-  /** Judges a copy from the DHT. `isCurrent`: this list should have all that members have registered. */
+  /**
+   * Checks a DHT replica against the list. `isCurrent`: the list should hold all registrations of members.
+   */
   vet(copy: EncodedContact, isCurrent: boolean): Staleness | undefined {
     const { directory, runs } = this;
     if (directory.find(copy.id)?.equals(copy) || this.#parts.known().get(copy.id)) return undefined;

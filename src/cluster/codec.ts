@@ -1,6 +1,8 @@
-// Encodes and decodes the items that members of a cluster exchange. A message holds several items: kind (1 byte) · length (2) · fields.
+// Encodes and decodes the items that members of a cluster exchange. A message holds several items: kind (1
+// byte) · length (2) · fields.
 //
-// docs/PROTOCOL.md specifies the layout. `readItems` never throws: it skips malformed items and unknown kinds.
+// docs/PROTOCOL.md specifies the layout. `readItems` never throws: it skips malformed items and unknown
+// kinds.
 
 import { Refusal } from '../base/errors.js';
 import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../base/id/contact-id.js';
@@ -36,9 +38,11 @@ export type Item =
   | { readonly type: 'batch'; readonly batch: Batch }
   /** Digest of the sender's lists. Equal digests mean equal lists. */
   | { readonly type: 'digest'; readonly digest: Uint8Array }
-  /** Hashes of groups of members, from `MemberList.hashes`. The receiver answers with its claims about groups that differ. */
+  /** Hashes of groups of members. The receiver answers with its claims in the groups that differ. */
   | { readonly type: 'groups'; readonly hashes: Uint32Array }
-  /** The sender's position in each origin whose id lies after `after` and up to the last one listed. `isLast`: no origins follow. */
+  /**
+   * The sender's position in each origin from `after` to the last one listed. `isLast`: no origins follow.
+   */
   | {
       readonly type: 'positions';
       readonly after: string;
@@ -49,13 +53,13 @@ export type Item =
   | { readonly type: 'want'; readonly position: Position }
   /** The sender knows the origin up to a number, but the message has no room for the rows. */
   | { readonly type: 'has'; readonly position: Position }
-  /** Asks the receiver to ping a member. */
+  /** Asks the receiver to ping a member: the ping-req of SWIM. */
   | { readonly type: 'probe'; readonly id: ContactId }
   /** The answer to `probe`. */
   | { readonly type: 'probed'; readonly id: ContactId; readonly hasAnswered: boolean }
-  /** Asks a member that is missing at the sender whether it still belongs to the sender's cluster. */
+  /** Asks a suspect or dead member whether it still belongs to the sender's cluster. */
   | { readonly type: 'recall' }
-  /** The answer to `recall`: some living members beside the sender. None if it knows the asking node. */
+  /** The answer to `recall`: some other living members of the sender. Empty if it knows the asking node. */
   | { readonly type: 'company'; readonly ids: readonly ContactId[] }
   /** The sender has a claim with this fingerprint. */
   | { readonly type: 'offer'; readonly fingerprint: number }
@@ -71,7 +75,7 @@ export type Item =
   /** Asks for the tombstones in groups whose hashes differ, as in `Tombstones.differing`. */
   | { readonly type: 'tombstoneGroups'; readonly hashes: Uint32Array; readonly before?: Cursor };
 
-/** `states` follows a batch that has states, and `evicted` replaces an evicted one. Both are read as batches. */
+/** `states` follows a batch with states, and `evicted` replaces a batch. Both are decoded as batches. */
 const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   claim: 1,
   batch: 2,

@@ -1,4 +1,4 @@
-// Sends missing rows to a member, in order. Several messages are in flight at once, since each holds few rows.
+// Sends missing rows to a member, in order. Messages are pipelined, since each holds few rows.
 
 import type { ExtensionHost } from '../base/contracts/extension.js';
 import { DisgoverError } from '../base/errors.js';
@@ -10,7 +10,7 @@ import { itemBytes, type Position } from './codec.js';
 import type { Directory } from './directory/directory.js';
 import { isOver } from './members/claim.js';
 
-/** Most messages in flight to one member. */
+/** The limit on messages in flight to one member. */
 const AT_ONCE = 16;
 /** Time without rows after which an origin may be asked for again. */
 const PATIENCE_MS = 2_000;
@@ -126,7 +126,9 @@ export class Deliveries {
     await Promise.all(inFlight);
   }
 
-  /** Resolves to whether to send more. A time-out is no reason to stop: a busy member answers late, and the link keeps messages and their order. */
+  /**
+   * Resolves to whether to send more. A timeout does not stop it: a busy member answers late but in order.
+   */
   async #send(peer: ContactId, bytes: Uint8Array): Promise<boolean> {
     const { members, host } = this.#parts;
     const member = members.list.get(peer);

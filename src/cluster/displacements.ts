@@ -1,7 +1,7 @@
 // Keeps list and node in agreement on a program's registrations that have lost to another contact.
 //
-// Such a row usually stays: the arbiter leaves it out at each member, and it counts again when its rival ends.
-// It is ended only if the list would show it, as when the rival's host is no member.
+// Such a row usually stays: the arbiter leaves it out at each member, and it counts again when its rival
+// ends. It is ended only if the list would show it, as when the rival's host is no member.
 
 import type { NodeExtensionHost, Staleness } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -10,7 +10,7 @@ import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Directory } from './directory/directory.js';
 import type { OwnRows } from './own-rows.js';
 
-/** How long the row of a rival may take to arrive, and how often a rival outside the list is looked at. */
+/** The wait for a rival's row, and the interval between checks of a rival that is not in the list. */
 const REVIEW_MS = 5_000;
 
 export interface DisplacementsParts {
@@ -21,7 +21,7 @@ export interface DisplacementsParts {
 }
 
 interface Displacement {
-  /** The last rival that was no outdated copy. */
+  /** The last rival that was not a stale replica. */
   rival?: EncodedContact;
   alarm?: Alarm;
 }
@@ -79,7 +79,7 @@ export class Displacements {
     if (rival !== undefined && !hasWaited && !entry.rival?.equals(rival)) return this.#plan(id, REVIEW_MS);
     host.versions.reinstate(id);
     ownRows.onChange({ id, contact: own });
-    // A newly signed version would outrank a rival that only fails or is away. Its end brings the next review.
+    // A newly signed version would beat a rival that may come back. The rival's end triggers the next review.
     const mayReturn = directory
       .listings(id)
       .some(({ status }) => status === 'failing' || status === 'hidden');
@@ -92,7 +92,7 @@ export class Displacements {
   #announce(own: EncodedContact, rival: EncodedContact): void {
     const { versions, refusalOf } = this.#parts.host;
     try {
-      // Holders and members take a signed contact for a replay once they have seen a later one.
+      // Holders and members reject a signed contact as a replay once they have seen a later one.
       const next =
         refusalOf === undefined ? own : (versions.next(own.contact, rival.contact) as EncodedContact);
       next.lifetimeSeconds = own.lifetimeSeconds;

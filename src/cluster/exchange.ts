@@ -1,4 +1,5 @@
-// The extension through which a member exchanges data: adds claims and rows to the node's messages, and distributes received ones.
+// The gossip extension of a member. It piggybacks claims and rows on the node's messages, and passes received
+// items to the member list, the directory and anti-entropy.
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost, SessionEnd, Staleness } from '../base/contracts/extension.js';
@@ -245,7 +246,7 @@ export class Exchange implements Extension {
     return ({ id }, greeting, hasKey) => this.#gate.admission(id, greeting, hasKey);
   }
 
-  /** The control plane has decided something: guests may be members now, and members guests. `ended`: members that are none any more. */
+  /** Call it after each decision. `ended` lists the nodes that have lost their membership. */
   onDecided(ended: readonly ContactId[]): void {
     this.#outsiders.onDecided(ended);
     this.host.judge();
@@ -267,7 +268,7 @@ export class Exchange implements Extension {
     const isOfGuest = ({ origin, contact }: Listing) =>
       !this.#gate.isAdmitted(origin) && contact.equals(encoded);
     if (staleness) return this.#directory.listings(encoded.id).some(isOfGuest) ? 'ended' : staleness;
-    // Only members register under a control plane. A guest's copy may have come before this node had the decisions.
+    // Only members register under a control plane. A guest's replica may predate the decisions here.
     const isListed = this.members.list.get(encoded.id) ?? this.#directory.find(encoded.id);
     return this.#gate.hasCurrentDecisions && this.covers(this.members.me.contact.id) && !isListed
       ? 'doubtful'
@@ -298,7 +299,7 @@ export class Exchange implements Extension {
       return this.#answerRecall(peer, items, budget);
     if (!this.#mayRead(peer.id, items)) return isRequest ? this.#answerGuest(peer.id, items) : undefined;
     this.antiEntropy.heard(peer.id, this.#learn(peer.id, items));
-    // Answers only one question per message, so that a question costs the sender about as much as this node.
+    // One question per message, so that a request costs its sender about as much as it costs this node.
     const question = isRequest ? items.findLast(isQuestion) : undefined;
     const answers = question === undefined ? [] : this.#answer(peer.id, question);
     if (answers.length === 0) return undefined;
@@ -318,7 +319,7 @@ export class Exchange implements Extension {
     this.#wake();
     gate.onGreeting(peer.id, greeting);
     if (greeting?.[0] !== VERSION || this.twins.isSecond) return;
-    // The peer has a pass: its cluster has a control plane, of which nothing is known here, or only what it was.
+    // The peer's pass shows a control plane whose current decisions this node lacks.
     if (!gate.hasCurrentDecisions && gate.passOf(peer.id) !== undefined) this.#onTurnedAway('ERR_GUEST');
     this.met(peer);
   }
@@ -349,7 +350,7 @@ export class Exchange implements Extension {
     await this.stop();
   }
 
-  /** The others need an agent's last rows and tombstones while it is away. They may not fit into its last message. */
+  /** Hands over an agent's last rows and tombstones, which may not fit into its last message. */
   async #sendLastRows(): Promise<void> {
     const partner = this.antiEntropy.partner();
     if (partner === undefined) return;
@@ -362,7 +363,7 @@ export class Exchange implements Extension {
     return member !== undefined && !isOver(member.state);
   }
 
-  /** News for a member. Other nodes get none, because it would count as delivered. New members compare their lists instead. */
+  /** Returns the gossip for a member. Other nodes get none, because it would count as delivered. */
   #news(peer: ContactId, budget: number): Parcel {
     const parcel = new Parcel(budget);
     const state = this.members.list.get(peer)?.state;
@@ -376,7 +377,7 @@ export class Exchange implements Extension {
     return parcel;
   }
 
-  /** Sends news in a message of its own. `undefined` if there is none for the member. The promise does not reject. */
+  /** Sends gossip in a message of its own. Returns `undefined` if there is none. Never rejects. */
   #tell(id: ContactId): Promise<void> | undefined {
     const contact = this.members.list.get(id)?.contact.contact;
     const { bytes } = this.#news(id, limits.partsBytes);
@@ -440,7 +441,7 @@ export class Exchange implements Extension {
     return rows.length;
   }
 
-  /** Whether the rows are those of a process that the listed one has overruled by raising its run. */
+  /** Whether the rows come from a twin that the listed process has overruled by raising its run. */
   #isOverruled({ origin, upTo }: Batch): boolean {
     const member = this.members.list.get(origin);
     if (member?.contact.contact.born === undefined || member === this.members.me) return false;
@@ -453,7 +454,7 @@ export class Exchange implements Extension {
     return (list.get(id) ?? list.forgotten(id) ?? this.#list.decisions.admitted(id)) !== undefined;
   }
 
-  /** Takes nothing from a node that it does not know, and names it only some ids. */
+  /** Answers a `recall`. An unknown node gets only some ids, and its items are ignored. */
   #answerRecall(peer: Contact, items: readonly Item[], budget: number): Uint8Array | undefined {
     const { members } = this;
     if (!this.twins.isPlaced) return undefined;
@@ -496,7 +497,7 @@ export class Exchange implements Extension {
     return item.type === 'probe' ? [this.#probe(item.id)] : this.antiEntropy.answer(peer, item);
   }
 
-  /** Whether the peer gets answers about the lists. A reader that turns out to be joining has to ask for admission. */
+  /** Whether the peer may read the lists. A reader that starts to join has to ask for admission. */
   #mayRead(peer: ContactId, items: readonly Item[]): boolean {
     const gate = this.#gate;
     if (!gate.isGuest(peer)) return true;

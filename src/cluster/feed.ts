@@ -1,9 +1,9 @@
-// Numbered changes in order. Readers get all of them. A reader that is too slow gets the whole list in place of the changes that it has missed.
+// A feed of numbered changes. A reader that falls too far behind gets the whole list instead.
 
 import { onAbort } from '../base/runtime/abort.js';
 
 export interface ReadOptions {
-  /** Continue after the change with this number. Without it, or if later changes are no longer kept, the whole list comes first. */
+  /** Continue after this change. If it is absent or too old, the whole list comes first. */
   readonly after?: number | undefined;
   /** Ends the iteration without an error. */
   readonly signal?: AbortSignal | undefined;
@@ -51,14 +51,14 @@ export class Feed<Item> {
     this.#wake();
   }
 
-  /** The changes after a number; `undefined` if some of them are no longer kept, or the number does not belong to this feed. */
+  /** Returns the changes after a number; `undefined` if some were dropped or the number is unknown. */
   after(number: number): readonly Item[] | undefined {
     const count = this.#last - number;
     if (count < 0 || count > Math.min(this.#most, this.#items.length)) return undefined;
     return count === 0 ? [] : this.#items.slice(-count);
   }
 
-  /** Calls `listener` once, at the next change or at the end. Returns a function that removes the listener. */
+  /** Calls `listener` once, at the next change or the end. Returns a function that removes it. */
   onNext(listener: () => void): () => void {
     this.#waiting.add(listener);
     return () => this.#waiting.delete(listener);

@@ -1,4 +1,4 @@
-// Sends news at once: while there is some, members with open sessions get PINGs that carry it.
+// The gossip rounds: while there is news, members with open sessions get PINGs that carry it.
 
 import type { Runtime } from '../base/contracts/runtime.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -7,7 +7,7 @@ import { randomFraction } from '../base/runtime/random.js';
 import { NEIGHBOURS } from './members/neighbours.js';
 
 const ROUND_MS = 200;
-/** Members per round in a large cluster. In a small one, each round tells all of them. */
+/** The fan-out in a large cluster. In a small one, each round goes to all members. */
 const PEERS_A_ROUND = 3;
 
 export interface GossipTimerParts {
@@ -30,7 +30,7 @@ export class GossipTimer {
     this.#parts = parts;
   }
 
-  /** Call it when there is news or a new peer. After a quiet time, the news goes out in the next turn, together with all other news of this turn. */
+  /** Call it when there is news or a new peer. An idle timer starts in the next turn, to batch the news. */
   wake(): void {
     this.#round ??= this.#parts.alarms.after(0, this.#run);
   }

@@ -178,7 +178,7 @@ export class Cluster {
     ];
   }
 
-  /** Finds the other members. Resolves when the lists were compared with one of them, or when there is none. */
+  /** Resolves when the lists were compared with another member, or when none was found. */
   async join(nodes: readonly Contact[], { signal, restore }: ClusterOptions): Promise<void> {
     this.#exchange.start();
     const hasJoined = await this.#exchange.antiEntropy.withAny(nodes, signal);
@@ -215,7 +215,7 @@ export class Cluster {
     return this.#admissions.view;
   }
 
-  /** Nodes that wait for admission and have asked this member. The leader of the control plane has all of them. */
+  /** Nodes that have asked this member and wait for admission. The leader knows all of them. */
   get guests(): readonly Guest[] {
     return this.#admissions.guests;
   }
@@ -230,12 +230,12 @@ export class Cluster {
     return this.#list.orders.of(contactIdOf(id));
   }
 
-  /** Present if this node is the herald of an order, as far as it knows. A node that was cut off may have been replaced meanwhile. */
+  /** Present if this node is an order's herald. A node that is cut off may have been replaced unawares. */
   get office(): Office | undefined {
     return this.#list.office;
   }
 
-  /** Whether to accept a request of a herald. False if a herald of the order with a higher term is known or has sent a request. */
+  /** Whether to accept a herald's request. False if a higher term of its order is known or was seen. */
   accepts(office: Office): boolean {
     return this.#list.orders.accepts(office);
   }
@@ -245,7 +245,7 @@ export class Cluster {
     return this.#list.members();
   }
 
-  /** Removes a dead or left member from the lists of all members. Returns false if the member lives or is unknown. */
+  /** Removes a dead or left member from all members' lists. Returns false if it lives or is unknown. */
   forget(id: IdInput): boolean {
     return !this.#serviceList.isEnded && this.#exchange.members.forget(contactIdOf(id));
   }
@@ -258,8 +258,8 @@ export class Cluster {
   }
 
   /**
-   * Each contact of `list` in JSON, or an empty text if `where` does not select it. A caller can pause between contacts, to serialize a long
-   * list without blocking the event loop.
+   * Each contact of `list` in JSON, or an empty text if `where` does not select it. A caller can pause
+   * between contacts, to serialize a long list without blocking the event loop.
    */
   eachAsJson(where?: (contact: Contact) => boolean): Iterable<string> {
     return this.#list.eachAsJson(where);
@@ -276,15 +276,15 @@ export class Cluster {
   }
 
   /**
-   * A part of the list, sorted by id. With `where`, a page may have fewer contacts than `limit`, or none. Only the last page has no
-   * `next`.
+   * Returns a page of the list, sorted by id. With `where`, a page may have fewer contacts than `limit`, or
+   * none. Only the last page has no `next`.
    */
   page(options: PageOptions = {}): Page {
     checkOptionNames('page', options, ['after', 'limit', 'most', 'where']);
     return this.#list.page(options);
   }
 
-  /** The entries of agents that warn, fail or are in maintenance, sorted by id. `list` has only those that warn. */
+  /** Agents' entries that warn, fail or are in maintenance, by id. `list` includes only those that warn. */
   unhealthy(): readonly Unhealthy[] {
     return this.#list.health.all();
   }
@@ -299,14 +299,18 @@ export class Cluster {
     return this.#list.hosts(contactIdOf(id));
   }
 
-  /** False if the members have more than 100,000 registrations together. Some are then missing in `list` and `watch`; `node.find` still finds them. */
+  /**
+   * False if the members have more than 100,000 registrations together. Some are then missing in `list` and
+   * `watch`; `node.find` still finds them.
+   */
   get isComplete(): boolean {
     return this.#list.directory.isComplete;
   }
 
   /**
-   * Yields the whole list, then each change. With `after`, the number of the last known change, it continues from there if the later changes
-   * are still kept. A reader that is too slow gets the whole list again. The loop ends without an error when the signal aborts or this member leaves.
+   * Yields the whole list, then each change. With `after`, the number of the last known change, it continues
+   * from there if the later changes are still kept. A reader that is too slow gets the whole list again. The
+   * loop ends without an error when the signal aborts or this member leaves.
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<ClusterChange, undefined> {
     return this.#list.watch(options);
@@ -317,7 +321,7 @@ export class Cluster {
     return this.#list.changes;
   }
 
-  /** Compares the lists with the next other member. Resolves to `undefined` if there is none or it does not answer. */
+  /** Runs one round of anti-entropy. Resolves to `undefined` if there is no partner or it does not answer. */
   async gossipOnce(): Promise<(Compared & { readonly with: string }) | undefined> {
     const { antiEntropy } = this.#exchange;
     const partner = antiEntropy.partner();
@@ -337,7 +341,7 @@ export class Cluster {
     await this.#admissions.join(hasJoined);
   }
 
-  /** Joins after all: the first process with this id has ended. */
+  /** Joins the cluster after the twin that held this id has ended. */
   async #takeOver(): Promise<void> {
     this.#list.onControl(this.control);
     const { members, antiEntropy } = this.#exchange;
@@ -366,14 +370,15 @@ export class Cluster {
 }
 
 /**
- * Makes the node a member of the cluster of its group, and resolves when it has the list. `node.close()` and `cluster.leave()` end the
- * membership. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`; the signal's reason.
+ * Makes the node a member of the cluster of its group, and resolves when it has the list. `node.close()` and
+ * `cluster.leave()` end the membership. @throws DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`; the signal's
+ * reason.
  */
 export function joinCluster(node: Disgover, options: ClusterOptions = {}): Promise<Cluster> {
   return joinAs(node, options);
 }
 
-/** As `joinCluster`. `agent` makes the member an agent, and is called before it joins. `formerMembers`: those of its last run. */
+/** Like `joinCluster`. `agent` is called before joining. `formerMembers` are those of the last run. */
 export async function joinAs(
   node: Disgover,
   options: ClusterOptions,

@@ -9,39 +9,43 @@ import type { Cluster } from './join-cluster.js';
 export interface ClusterOptions {
   /** The roles of this member: names of your choice, such as `printer`. */
   readonly performs?: readonly string[];
-  /** Roles that this member depends on. While no other member has one of them, `members()` lists it in `waitsFor` of this member. */
+  /** Roles that this member depends on. Those that no other member has are listed in its `waitsFor`. */
   readonly requires?: readonly string[];
-  /** Roles that this member needs to start. `joinCluster` resolves when other members have them. Until then the roles of this member do not count. */
+  /**
+   * Roles that this member needs to start. `joinCluster` resolves when other members have them. Until then
+   * the roles of this member do not count.
+   */
   readonly needs?: readonly string[];
   /** Further information for the other members. */
   readonly tags?: Readonly<Record<string, string>>;
-  /** False: after joining, this member exchanges data only in `gossipOnce`, and does not detect ended members itself. Default true. */
+  /**
+   * If false, this member detects no failures and, once joined, gossips only in `gossipOnce`. Default true.
+   */
   readonly automatic?: boolean;
   /**
-   * Time between two probes of other members. Milliseconds, 100 to 60000, default 1000. A shorter time finds dead members sooner, costs
-   * proportionally more traffic, and may take slow members for dead.
+   * Time between two probes of other members. Milliseconds, 100 to 60000, default 1000. A shorter time finds
+   * dead members sooner, costs proportionally more traffic, and may take slow members for dead.
    */
   readonly probeMs?: number;
-  /** Time between two comparisons of the lists with another member. Milliseconds, 1000 to 3600000, default 30000. */
+  /** The interval of anti-entropy with a random member. Milliseconds, 1000 to 3600000, default 30000. */
   readonly compareMs?: number;
-  /**
-   * Keeps the list through restarts, so that a restarted member needs only the changes. By default it asks the others for the whole
-   * list.
-   */
+  /** Keeps the list through restarts, so that only changes are fetched. By default the whole list is. */
   readonly store?: DirectoryStore;
   /**
-   * Registers the entities again that this member had before its restart. Called when the list of the others has arrived. The others keep the
-   * previous registrations of this member until the promise resolves, and then get all new ones at once. `joinCluster` resolves after it.
+   * Registers the entities again that this member had before its restart. Called when the list of the others
+   * has arrived. The others keep the previous registrations of this member until the promise resolves, and
+   * then get all new ones at once. `joinCluster` resolves after it.
    */
   readonly restore?: (cluster: Cluster) => Promise<unknown>;
   /**
-   * Makes this member a controller: `controller(store)` of disgover/control. In a cluster with a controller, only admitted nodes are
-   * members.
+   * Makes this member a controller: `controller(store)` of disgover/control. In a cluster with a controller,
+   * only admitted nodes are members.
    */
   readonly control?: Authority;
   /**
-   * True: this member lets no node in until it has the decisions of a control plane, and waits as a guest. Without it, a
-   * member that restarts without a `store` admits every node until the decisions arrive. Default false.
+   * True: this member lets no node in until it has the decisions of a control plane, and waits as a guest.
+   * Without it, a member that restarts without a `store` admits every node until the decisions arrive.
+   * Default false.
    */
   readonly requireControl?: boolean;
   readonly signal?: AbortSignal;

@@ -1,5 +1,5 @@
-// Compares the lists with nodes that are new or back. Many come at the same time, after a join or a partition,
-// and one comparison tells of all of them.
+// Starts anti-entropy with nodes that are new or back. After a join or a partition many appear together, and
+// one comparison covers all of them.
 
 import type { ContactId } from '../base/id/contact-id.js';
 import type { Alarms } from '../base/runtime/alarms.js';

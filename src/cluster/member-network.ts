@@ -19,7 +19,7 @@ export interface MemberNetworkParts {
   claimOn(id: ContactId): Claim | undefined;
   /** Whether the node is or was a member of this cluster. */
   isKnown(id: ContactId): boolean;
-  /** Whether this process takes no part in the cluster at the moment, and so misses nobody. */
+  /** Whether this process waits outside the cluster. It suspects no member then. */
   isOutside(): boolean;
   wake(): void;
   /** Another member does not accept this node as a member. */

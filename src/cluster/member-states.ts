@@ -1,4 +1,4 @@
-// The states of members, and which ended members a table sums up. Commands and the page share this.
+// The states of members, and which ended members a table summarises. The CLI and the web page share this.
 
 import type { Member } from './member.js';
 

@@ -11,9 +11,11 @@ export interface Member {
   /** The option `performs` of `joinCluster`. */
   readonly roles: readonly string[];
   readonly tags: Readonly<Record<string, string>>;
-  /** Roles in its options `requires` and `needs` that no other member has at the moment. Absent if it waits for none. */
+  /** Roles in its `requires` and `needs` that no other member has now. Absent if there are none. */
   readonly waitsFor?: readonly string[];
-  /** When the member died or left, in milliseconds since the Unix epoch, exact to a second. Absent while it lives. */
+  /**
+   * When the member died or left, to the second. Milliseconds since the Unix epoch; absent while it lives.
+   */
   readonly endedAt?: number;
 }
 

@@ -1,4 +1,4 @@
-// Reads the list of a cluster without becoming a member. Observers appear in no list and do not watch members.
+// Reads the list of a cluster without joining it. Observers appear in no list and probe no member.
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
@@ -145,8 +145,9 @@ export class ClusterObserver implements Extension {
 }
 
 /**
- * Reads the list of the group's cluster without becoming a member. Resolves when the list has arrived, or to `undefined` if no answering node is
- * a member. The observation ends with the node or with `stop`. @throws the signal's reason.
+ * Reads the list of the group's cluster without becoming a member. Resolves when the list has arrived, or to
+ * `undefined` if no answering node is a member. The observation ends with the node or with `stop`. @throws
+ * the signal's reason.
  */
 export async function observeCluster(
   node: Disgover,

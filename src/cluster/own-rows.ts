@@ -1,4 +1,5 @@
-// Writes this node's registrations as rows of the directory. If the directory is full, new registrations wait. `node.find` still finds them in the network.
+// Writes this node's registrations as rows of the directory. If the directory is full, new registrations
+// wait. `node.find` still finds them in the network.
 
 import type { RegistrationChange, Registrations } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -53,7 +54,7 @@ export class OwnRows {
     if (!isHeld) this.release();
   }
 
-  /** Writes all rows as a new whole table. `above`: the highest number that others know from an earlier run. */
+  /** Rewrites all rows as a new table. `above` is the highest number that others know from an earlier run. */
   listAll(above: number): void {
     if (above > limits.rememberedNumber) return;
     this.#hasPast = true;

@@ -10,7 +10,7 @@ import { type Item, itemBytes, readItems, TAG } from './codec.js';
 /** Most members that an answer names. */
 export const NAMED = 8;
 
-/** What shows the cluster of a node, besides its list of members. */
+/** The evidence of which cluster a node belongs to, besides its member list. */
 export interface Ties {
   /** The members of its last run. */
   readonly formerMembers: readonly ContactId[];
@@ -19,8 +19,8 @@ export interface Ties {
 }
 
 /**
- * The nodes that an unlisted asker has to know before it may take this node back. `living`: the other living
- * members. `undefined`: no answer is possible yet, because a seed has answered and its id is unknown.
+ * Returns members that an unknown asker must know to prove that it is in this node's cluster. Returns
+ * `undefined` if no answer is possible yet, because a seed has answered but its id is unknown.
  */
 export function companyOf(
   runtime: Runtime,
@@ -39,14 +39,14 @@ export function companyOf(
 }
 
 /**
- * Whether the asked node has no company but members that the asking one knows. It names none if it knows the
- * asking node itself. `undefined`: it is no member yet, or one of an earlier release.
+ * Whether the asker knows every member that the answer names. `undefined` if the answer has no such list: the
+ * node is not a member yet, or runs an earlier release.
  */
 export function isOurs(answer: readonly Item[], isKnown: (id: ContactId) => boolean): boolean | undefined {
   return answer.find((item) => item.type === 'company')?.ids.every(isKnown);
 }
 
-/** For a source of seeds that names the members of an earlier run. */
+/** Returns the check for seeds from an earlier run: it rejects a node that has moved to another cluster. */
 export function recalling(formerMembers: readonly ContactId[]): Fallback {
   return {
     async accepts(ask) {

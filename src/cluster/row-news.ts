@@ -1,4 +1,4 @@
-// Spreads new rows to other members. New rows of the same origin are sent together.
+// The gossip queue of rows. New rows of the same origin are sent together.
 
 import type { ContactId } from '../base/id/contact-id.js';
 import type { Parcel } from './codec.js';
@@ -9,11 +9,11 @@ interface News {
   after: number;
   upTo: number;
   sends: number;
-  /** Members that have received or sent these rows. Bounded by the members of a small cluster, or by the sends. */
+  /** Members that have received or sent these rows. Bounded by the sends, or a small cluster's size. */
   readonly knownBy: Set<ContactId>;
 }
 
-/** Most origins with news. The oldest is dropped, and the comparison of lists delivers its rows later. */
+/** The limit on origins with news. The oldest is dropped, and anti-entropy delivers its rows later. */
 const MAX_NEWS = 1_024;
 /** In a cluster up to this size, each member sends its own rows to all others. */
 const FEW_MEMBERS = 60;
@@ -67,7 +67,7 @@ export class RowNews {
     if (news.knownBy.size >= this.#parts.members() - 1) this.#news.delete(origin);
   }
 
-  /** Adds news to a message for a member. If the rows of an origin do not all fit, the last number is sent instead, and the member asks for them. */
+  /** Adds news to a message. Rows that do not fit are replaced by their last number, and the peer asks. */
   put(parcel: Parcel, peer: ContactId): void {
     const { directory, own, members } = this.#parts;
     const living = members();

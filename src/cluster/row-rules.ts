@@ -23,7 +23,7 @@ export class RowRules {
   readonly tombstones: Tombstones;
   readonly #parts: RowRulesParts;
   readonly #admitted = new WeakSet<EncodedContact>();
-  // Ids with a row that the admission had no time for. Bounded by the rows.
+  // Ids with a row whose admission check was rate-limited. Bounded by the rows.
   readonly #deferred = new Set<ContactId>();
   #retry: Timer | undefined;
 

@@ -1,4 +1,4 @@
-// Chooses the members that send all rows to a newcomer. The leader of the control plane is asked last, because it also writes the decisions.
+// Chooses the members that send the rows to a newcomer. The leader is asked last, because it is the busiest.
 
 import type { Runtime } from '../base/contracts/runtime.js';
 import type { ContactId } from '../base/id/contact-id.js';
@@ -20,17 +20,17 @@ export class RowSources {
     this.#members = members;
   }
 
-  /** Until `hasAll`, others are asked before the leader is. */
+  /** Puts the leader last until `hasAll` is called. */
   spare(leader: ContactId | undefined): void {
     this.#leader = leader;
   }
 
-  /** Call it when the rows of the other members have arrived. From then on, new rows are taken from every member. */
+  /** Call it when the rows have arrived. From then on, new rows are taken from every member. */
   hasAll(): void {
     this.#leader = undefined;
   }
 
-  /** Members that have most of the rows as well. */
+  /** Returns the members to ask before this one. */
   before(member: EncodedContact): readonly EncodedContact[] {
     return this.#isSpared(member.id) ? picked(this.#runtime, this.#others(), OTHERS) : [];
   }

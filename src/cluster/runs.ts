@@ -1,4 +1,4 @@
-// Shows and hides the rows of members. Rows belong to a run: one process of a member, from its start to its end.
+// Shows and hides the rows of members. Rows belong to a run: the lifetime of one process of a member.
 
 import type { ExtensionHost } from '../base/contracts/extension.js';
 import type { Timer } from '../base/contracts/runtime.js';
@@ -33,7 +33,7 @@ export interface RunsParts {
 
 export class Runs {
   readonly #parts: RunsParts;
-  // Living members whose rows are those of an earlier run, with the position that ends this. Bounded by the members.
+  // Members with rows of an earlier run, and the row number that replaces them. Bounded by the members.
   readonly #restarted = new Map<ContactId, number>();
   // Members that are back in the same run. They may have deleted rows meanwhile. Bounded likewise.
   readonly #returning = new Set<ContactId>();

@@ -12,7 +12,7 @@ import { Feed } from './feed.js';
 /** The instances of one service, sorted by id. Each change makes a new object. */
 export interface Instances {
   readonly name: string;
-  /** Number of the last change of this service. It only grows, also when the service ends and starts again. */
+  /** The number of this service's last change. It only grows, even if the service ends and starts again. */
   readonly number: number;
   readonly instances: readonly Contact[];
 }
@@ -65,7 +65,7 @@ export class ServiceList {
     return this.#services.get(name) ?? { name, number, instances: [] };
   }
 
-  /** Applies changes of the directory. `last`: the number of the last one. Readers see all changes of a service together. */
+  /** Applies changes of the directory, of which `last` is the last number. Readers get them as one batch. */
   change(changes: readonly Change[], last: number): void {
     const news = new Map<string, Changed>();
     let number = last - changes.length;

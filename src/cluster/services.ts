@@ -20,7 +20,10 @@ declare const dataOfService: unique symbol;
 /** The name of a service whose instances have data of this type. */
 export type ServiceName<Data> = string & { readonly [dataOfService]: Data };
 
-/** `const printing = service<{ url: string }>('printing')`: calls with this name know the type of `data`. It is not checked at run time. */
+/**
+ * `const printing = service<{ url: string }>('printing')`: calls with this name know the type of `data`. It
+ * is not checked at run time.
+ */
 export function service<Data>(name: string): ServiceName<Data> {
   return name as ServiceName<Data>;
 }
@@ -87,8 +90,9 @@ export class Services {
   }
 
   /**
-   * Registers an instance that this process hosts, like `node.register`. It stays until `node.unregister(instance)`, or until this member
-   * closes, leaves or dies. @throws as `node.register`; DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`.
+   * Registers an instance that this process hosts, like `node.register`. It stays until
+   * `node.unregister(instance)`, or until this member closes, leaves or dies. @throws as `node.register`;
+   * DisgoverError `ERR_BAD_OPTION`, `ERR_CLOSED`.
    */
   async register<Data>(
     name: ServiceName<Data> | string,
@@ -108,8 +112,8 @@ export class Services {
   }
 
   /**
-   * The living instances that this member knows, sorted by id. Instances that were reported with `node.unreachable` a moment ago are left
-   * out, unless no other one is left. Sends no request.
+   * The living instances that this member knows, sorted by id. Instances that were reported with
+   * `node.unreachable` a moment ago are left out, unless no other one is left. Sends no request.
    */
   find<Data>(name: ServiceName<Data> | string): readonly ServiceInstance<Data>[] {
     checkName(name);
@@ -119,7 +123,7 @@ export class Services {
     return reachable.length > 0 ? reachable : [...instances];
   }
 
-  /** The number of the last change of a service, or of all services. It only grows, also through restarts and when the service ends. */
+  /** The number of the last change of a service, or of all. It only grows, even across restarts. */
   number(name?: string): number {
     if (name === undefined) return this.#parts.list.number;
     checkName(name);
@@ -127,8 +131,8 @@ export class Services {
   }
 
   /**
-   * Resolves when `number(name)` differs from `after`, which may be at once. Also resolves, without an error, when the signal aborts or this
-   * member leaves.
+   * Resolves when `number(name)` differs from `after`, which may be at once. Also resolves, without an error,
+   * when the signal aborts or this member leaves.
    */
   async changed(after: number, options: ChangedOptions = {}): Promise<void> {
     const { name, signal } = checkSignal('services.changed', options, CHANGED);
@@ -148,8 +152,9 @@ export class Services {
   }
 
   /**
-   * Yields the current instances, then all instances again at each change. A reader that is many changes behind continues with the latest state.
-   * The loop ends without an error when the signal aborts or this member leaves.
+   * Yields the current instances, then all instances again at each change. A reader that is many changes
+   * behind continues with the latest state. The loop ends without an error when the signal aborts or this
+   * member leaves.
    */
   subscribe<Data>(
     name: ServiceName<Data> | string,
@@ -167,8 +172,8 @@ export class Services {
   }
 
   /**
-   * Resolves when each service has enough instances. @throws DisgoverError `ERR_SERVICE_MISSING` after the time limit, with the missing
-   * services; `ERR_CLOSED` when this member leaves; the signal's reason.
+   * Resolves when each service has enough instances. @throws DisgoverError `ERR_SERVICE_MISSING` after the
+   * time limit, with the missing services; `ERR_CLOSED` when this member leaves; the signal's reason.
    */
   async waitFor(names: readonly string[], options: WaitOptions = {}): Promise<void> {
     const { min = 1, signal, timeoutMs } = checkSignal('services.waitFor', options, WAIT);

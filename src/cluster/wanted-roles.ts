@@ -1,5 +1,5 @@
-// The roles that a member depends on: to do its work (`requires`) or to start at all (`needs`). The missing roles are in its contact, so that all
-// members see what it waits for.
+// The roles that a member depends on: to do its work (`requires`) or to start at all (`needs`). The missing
+// roles are in its contact, so that all members see what it waits for.
 
 import type { ContactId } from '../base/id/contact-id.js';
 import { isOver } from './members/claim.js';

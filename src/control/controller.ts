@@ -1,4 +1,4 @@
-// A controller: publishes the decisions in the log to all members, and decides about admissions while it leads.
+// A controller publishes the log's decisions to all members, and decides on admissions while it leads.
 
 import { warn } from '#platform';
 import { asDisgoverError, DisgoverError, detailOf, quote, shown } from '../base/errors.js';
@@ -23,14 +23,15 @@ import { Verdicts } from './verdicts.js';
 
 export interface ControllerOptions {
   /**
-   * Decides whether to admit a node. Only the leading controller calls it. `'guest'`: not yet; the node asks again each second. By default every node is admitted.
-   * Approved nodes and controllers of this store are admitted without it. It is also called when a membership ends: a
-   * member that would have to wait is then approved, so that it can return.
+   * Decides whether to admit a node. Only the leading controller calls it. `'guest'`: not yet; the node asks
+   * again each second. By default every node is admitted. Approved nodes and controllers of this store are
+   * admitted without it. It is also called when a membership ends: a member that would have to wait is then
+   * approved, so that it can return.
    */
   readonly admit?: (request: JoinRequest) => boolean | 'guest' | Promise<boolean | 'guest'>;
   /**
-   * Role → ids of the nodes that may have it. Other nodes with such a role are refused, or removed if they are members. Any node may have a role that is
-   * not listed. Give all controllers the same permissions.
+   * Role → ids of the nodes that may have it. Other nodes with such a role are refused, or removed if they
+   * are members. Any node may have a role that is not listed. Give all controllers the same permissions.
    */
   readonly permissions?: Permissions;
   /** Size and number of the replica groups. Give all controllers the same values. */
@@ -41,8 +42,9 @@ export interface ControllerOptions {
    */
   readonly readers?: boolean;
   /**
-   * Called for errors in the background. `ERR_NOT_CONTROLLER`: the cluster has a control plane in another store. This store is then not used, and the
-   * node is an ordinary member. By default, errors are process warnings.
+   * Called for errors in the background. `ERR_NOT_CONTROLLER`: the cluster has a control plane in another
+   * store. This store is then not used, and the node is an ordinary member. By default, errors are process
+   * warnings.
    */
   readonly onFault?: (fault: DisgoverError) => void;
 }
@@ -52,7 +54,10 @@ export interface Controller extends Authority {
   /** The log of decisions. Undefined until the node has joined. */
   readonly log: ControlLog | undefined;
   readonly isLeader: boolean;
-  /** Admits a node now and whenever it returns, until it is denied. It need not have asked yet. Resolves to its member number. @throws as `append` of the log, `ERR_BAD_ID`. */
+  /**
+   * Admits a node now and whenever it returns, until it is denied. It need not have asked yet. Resolves to
+   * its member number. @throws as `append` of the log, `ERR_BAD_ID`.
+   */
   approve(node: string): Promise<number>;
   /** Excludes a node, member or not, until it is approved. @throws as `approve`. */
   deny(node: string): Promise<void>;
@@ -71,7 +76,7 @@ export interface Controller extends Authority {
 const LOOK_MS = 5_000;
 const MAX_FORBIDDEN = 1_000;
 
-/** Makes a controller for `joinCluster(node, { control: controller(store) })`. The store is closed with the node. */
+/** Creates a controller for the option `control` of `joinCluster`. The store is closed with the node. */
 export function controller(store: ControlBackend, options: ControllerOptions = {}): Controller {
   checkOptionNames('controller', options, ['admit', 'permissions', 'orders', 'readers', 'onFault']);
   if (typeof (options.readers ?? false) !== 'boolean')
@@ -299,12 +304,12 @@ class StoredController implements Controller {
       host.publish(rowsAfter(after, decided, log.known(after, Number.POSITIVE_INFINITY)));
   }
 
-  /** Tells the members whether this controller can decide. `isIncluded`: the log has all decisions that this node knows. */
+  /** Tells the members whether this controller can decide. `isIncluded`: the log has all known decisions. */
   #report(isIncluded: boolean): void {
     const { host, log, succession } = this.#started();
     const { conflict } = succession;
     const isPublished = isIncluded && host.position()?.epoch === log.epoch;
-    // Every log is degraded until its first leader stands.
+    // Every log is degraded until it has its first leader.
     const isFailing =
       log.state === 'degraded' && (this.#reported !== undefined || log.storeError !== undefined);
     if (conflict === undefined && !isPublished && !isFailing) return;
@@ -317,8 +322,8 @@ class StoredController implements Controller {
   }
 
   /**
-   * The leader admits itself. At the beginning of an epoch it also admits the running members, and then arranges the
-   * orders. Members hear of the epoch only after that, so that none of them loses its place.
+   * The leader admits itself. At the beginning of an epoch it also admits the running members, and then
+   * arranges the orders. Members hear of the epoch only after that, so that none of them loses its place.
    */
   async #openEpoch(): Promise<void> {
     const { host, log, arranger } = this.#started();
@@ -351,7 +356,10 @@ class StoredController implements Controller {
     });
   }
 
-  /** Ends members that are gone, and those with a forbidden role. They may have restarted with it, or have joined before the control plane began. */
+  /**
+   * Ends members that are gone, and those with a forbidden role. They may have restarted with it, or have
+   * joined before the control plane began.
+   */
   async #endMemberships(gone: readonly ControlMember[]): Promise<void> {
     const { host, log } = this.#started();
     for (const { id, roles, state } of host.members()) {
@@ -367,7 +375,7 @@ class StoredController implements Controller {
 
   async #end(type: Leave['type'], { number, node, roles, approved }: ControlMember): Promise<void> {
     const { log } = this.#started();
-    // A member that the rule would keep waiting was admitted at the beginning of an epoch, or by an earlier release.
+    // Such a member was admitted at an epoch's start or by an earlier release. Approval lets it return.
     if (approved || (await this.#wouldWait({ node, roles })))
       await log.append((state) =>
         state.members.has(number) && !state.approved.has(node) && !state.denied.has(node)
@@ -396,12 +404,12 @@ class StoredController implements Controller {
     return cause;
   }
 
-  /** A write has failed. The next look tries again, and `state` tells of an unavailable store. */
+  /** Handles a failed write. The next check retries it, and `state` shows an unavailable store. */
   #onFault(fault: unknown): undefined {
     if (fault instanceof DisgoverError && fault.fault === 'BAD_ENTRY') this.#tell(fault);
   }
 
-  /** Most faults repeat each second, so a repeated message is reported once. */
+  /** Most errors repeat each second, so a repeated message is reported once. */
   #tell(fault: DisgoverError): void {
     const { onFault = ({ message, code }) => warn(message, code, undefined) } = this.#options;
     if (fault.message !== this.#lastFault) onFault(fault);

@@ -1,4 +1,5 @@
-// Converts log entries to rows of the directory, which all members receive. Every controller makes the same rows from the same entries.
+// Converts log entries to rows of the directory, which all members receive. Every controller makes the same
+// rows from the same entries.
 
 import { DisgoverError } from '../base/errors.js';
 import {
@@ -51,7 +52,7 @@ export function checkRows(decision: Decision, state: ControlState): void {
     );
 }
 
-/** Earlier releases committed entries without a check. Such a member loses its roles here, and other entries are left out. */
+/** Earlier releases did not check entries. An oversized join loses its roles; other entries are skipped. */
 function rowsOf(entry: LogEntry, first: number, state: ControlState): readonly Row[] {
   try {
     return encode(entry, entry.number, first, state).slice(0, ROWS_OF_ONE - 1);

@@ -4,7 +4,7 @@ import type { AuthorityHost } from '../cluster/control/authority.js';
 import type { ControlLog } from './log/control-log.js';
 import type { ControlMember } from './log/state.js';
 
-/** Time until an ended member loses its membership. A member that has left may be restarting; a dead one may be cut off. */
+/** The time until a membership ends. A member that left may be restarting; a dead one may be cut off. */
 const LEFT_MS = 10_000;
 const DEAD_MS = 600_000;
 /** Time until an order stops counting on a member. */
@@ -31,7 +31,7 @@ export class Departures {
       .map(({ member }) => member);
   }
 
-  /** The numbers of members that orders should not count on. None while this node is alone: the others may still be starting. */
+  /** The members that orders should not count on. None while this node is alone: others may be starting. */
   lost(): ReadonlySet<number> {
     if (this.#since.size === 0) return new Set();
     const away = this.#away().map(({ member }) => member);
@@ -46,7 +46,7 @@ export class Departures {
     return now - (this.#since.get(node) ?? now);
   }
 
-  /** A member that is not in the list counts as dead. It may never have returned from a stop of the whole cluster. */
+  /** An unlisted member counts as dead. It may never have returned after the whole cluster stopped. */
   #away(): readonly { readonly member: ControlMember; readonly hasLeft: boolean }[] {
     const states = new Map(this.#host.members().map(({ id, state }) => [id, state]));
     return [...this.#log.decided.members.values()].flatMap((member) => {

@@ -1,10 +1,10 @@
-// The limits of the control plane. They are separate from src/base/limits.ts, so that nodes without a control plane do not load them.
+// The limits of the control plane. They are not in src/base/limits.ts, so that other nodes do not load them.
 
 /** Names that end in `Bytes` are sizes, all others are counts. */
 export const controlLimits = /* @__PURE__ */ Object.freeze({
-  /** Most keys in one commit. etcd's default limit is 128. */
+  /** The limit on keys in one commit. etcd's default limit is 128. */
   changeKeys: 100,
-  /** Changes that a SQLite file keeps for readers that were away. After more changes, readers get all keys again. */
+  /** The changes that a SQLite file keeps. A reader that is further behind gets all keys again. */
   changes: 10_000,
   /** Largest log entry. etcd's default limit for a request is 1.5 MiB. */
   entryBytes: 65_536,
@@ -12,8 +12,8 @@ export const controlLimits = /* @__PURE__ */ Object.freeze({
   ordersBytes: 262_144,
   /** The highest epoch. The numbers of rows must stay below 2^53. */
   epochs: 32_767,
-  /** Log entries that compaction keeps for readers that were away, in addition to those of the current members. About 300 B each. */
+  /** The entries that compaction keeps for lagging readers, besides those still needed. About 300 B each. */
   entries: 10_000,
-  /** Most waiting appends. */
+  /** The limit on waiting appends. */
   appends: 1_024,
 });

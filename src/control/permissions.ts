@@ -1,4 +1,4 @@
-// Restricts roles to certain nodes. Without this, any node could claim a role such as `dns` and receive its work.
+// Restricts roles to certain nodes. Otherwise any node could claim a role such as `dns` and get its work.
 
 import { DisgoverError, typeName } from '../base/errors.js';
 import { parseContactId } from '../base/id/contact-id.js';

@@ -1,5 +1,5 @@
-// Notices decisions at members that the log does not have, and begins an epoch above them. This happens after a
-// backup was restored, or the store was lost.
+// Notices decisions at members that the log does not have, and begins an epoch above them. This happens after
+// a backup was restored, or the store was lost.
 
 import type { Alarms } from '../base/runtime/alarms.js';
 import type { AuthorityHost } from '../cluster/control/authority.js';
@@ -21,7 +21,7 @@ export interface SuccessionParts {
   readonly onChange: () => void;
 }
 
-/** `resolving`: an epoch will begin. `unused`: the members follow another store, which this one must not displace. */
+/** `resolving`: an epoch will begin. `unused`: the members follow another store, and this one yields. */
 export type Conflict = 'resolving' | 'unused';
 
 export class Succession {
@@ -61,7 +61,7 @@ export class Succession {
     return false;
   }
 
-  /** Resolves to whether the log includes the position of another member. If not, begins an epoch above it. */
+  /** Resolves to whether the log includes a member's position. If not, begins an epoch above it. */
   async covers(position: LogPosition): Promise<boolean> {
     if (this.#includes(position) || (await this.#hasCaughtUp(position))) return true;
     const { cluster, supersededIn } = this.#parts.log;
@@ -110,7 +110,7 @@ export class Succession {
       await log.markSuperseded(Math.max(position.epoch, log.epoch));
   }
 
-  /** Members may have rows from this log among those of the other one. A new epoch there replaces them all. */
+  /** Stops using this store. It asks the other log for a new epoch, which replaces any rows from this one. */
   #giveWay(): void {
     const { host, log } = this.#parts;
     const { cluster, former, epoch, last } = log.decided;

@@ -1,4 +1,5 @@
-// Decisions of operators about single nodes. Any controller accepts them and passes them to the leader through the store. The leader writes them to the log.
+// Decisions of operators about single nodes. Any controller accepts them and passes them to the leader
+// through the store. The leader writes them to the log.
 
 import { DisgoverError } from '../base/errors.js';
 import { parseContactId } from '../base/id/contact-id.js';
@@ -42,7 +43,7 @@ export class Verdicts {
     await this.deny(node);
   }
 
-  /** If this controller leads, writes the decisions that other controllers have accepted to the log. Does not reject. */
+  /** At the leader, writes the decisions that other controllers have accepted to the log. Never rejects. */
   async look(): Promise<void> {
     const { log } = this.#parts;
     if (this.#isWriting || !log.isLeader) return;
@@ -80,7 +81,7 @@ export class Verdicts {
     throw new DisgoverError('CONTROL_UNAVAILABLE', 'no controller leads that could decide it');
   }
 
-  /** Whether the decision would deny the leader itself. If it is the only controller, no other could admit it again. */
+  /** Whether the decision would deny the leader, which may be the only controller that could readmit it. */
   #isOfLeader({ type, node }: Verdict): boolean {
     return type === 'deny' && node === this.#parts.log.leader?.node;
   }

@@ -1,4 +1,4 @@
-// The control plane at one member: admits other nodes, asks for this node's own admission, and starts the controller.
+// The control plane at one member: it admits other nodes, asks for admission, and starts the controller.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ExtensionHost } from '../../base/contracts/extension.js';
@@ -45,7 +45,7 @@ export interface AdmissionsParts {
   /** Whether the node has answered at the address of a seed. */
   readonly isSeed: (node: ContactId) => boolean;
   readonly forgetDecisions: () => void;
-  /** The gate may judge some peers differently now. */
+  /** Applies the gate to all open sessions again. */
   readonly judge: () => void;
   /** `view` may have changed. */
   readonly onView: () => void;
@@ -53,7 +53,7 @@ export interface AdmissionsParts {
   readonly retry: () => Promise<void>;
   /** Joins the members among the known nodes. Resolves to whether there is one. */
   readonly meet: () => Promise<boolean>;
-  /** Makes this node read the registrations from other members than the leader, which has just admitted it. */
+  /** Makes this newly admitted node fetch the rows from members other than the leader first. */
   readonly spare: (leader: ContactId | undefined) => void;
 }
 
@@ -181,7 +181,7 @@ export class Admissions {
     onView();
   }
 
-  /** Another member refuses this node as not admitted. The node was away for long, or has just met members of a control plane. */
+  /** Call it when a member refuses this node, which was away for long or has just met a control plane. */
   turnedAway(code: ErrorCode): void {
     const { joinRequester } = this.#running ?? {};
     if (!this.#hasLooked || (code === 'ERR_NOT_ADMITTED' && this.gate.isOpen)) return;
@@ -226,7 +226,10 @@ export class Admissions {
     if (Object.entries(fields).some(([name, value]) => contact[name] !== value)) describe(fields);
   }
 
-  /** Whether there is a control plane that decides about this node, which has asked then. @throws DisgoverError `ERR_NOT_ADMITTED`. */
+  /**
+   * Asks for admission if a control plane may exist, and resolves to whether one decides about this node.
+   * @throws DisgoverError `ERR_NOT_ADMITTED`.
+   */
   async #hasToAsk(): Promise<boolean> {
     const { joinRequester } = this.#running as Running;
     return (this.#parts.isAnswered() || this.#isControlled()) && joinRequester.begin();
@@ -285,7 +288,7 @@ export class Admissions {
     else if (!gate.isOpen) judge();
   }
 
-  /** Whether to believe that the peer has later decisions. A node that has a leader gets them from there. */
+  /** Whether to believe that the peer has later decisions. A node with a leader gets them from the leader. */
   #isAhead(peer: ContactId, theirs: LogPosition | undefined, certificate: unknown): boolean {
     const { contact, decisions, isSeed } = this.#parts;
     const own = decisions.position;

@@ -1,4 +1,4 @@
-// The contract between a cluster and its controller, which `controller()` of disgover/control creates. The cluster itself decides nothing.
+// The contract between a cluster and its controller, which `controller()` of disgover/control creates.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -18,7 +18,7 @@ export type Standing =
   | { readonly standing: 'guest' }
   | { readonly standing: 'refused'; readonly cause?: string };
 
-/** `degraded`: no decision is possible at the moment. Earlier decisions stay valid, and everything else works. */
+/** `degraded`: no new decision is possible. Earlier decisions stay valid, and everything else works. */
 export type ControlHealth = 'normal' | 'degraded';
 
 export interface AuthorityHost {
@@ -33,7 +33,7 @@ export interface AuthorityHost {
   cluster(): string | undefined;
   /** The last decision that this node knows, from its controller, other members or its store. */
   position(): LogPosition | undefined;
-  /** Shows a position to a working controller, which begins an epoch if its log lacks it. */
+  /** Sends a position to a working controller, which begins an epoch if its log lacks the position. */
   show(position: LogPosition): void;
   /** The states of the other controllers that are alive or suspect. */
   controllers(): readonly { readonly health: ControlHealth; readonly isSuspect: boolean }[];
@@ -45,7 +45,7 @@ export interface AuthorityHost {
   whyOutside?(): string | undefined;
   /** Publishes rows of decisions to all members. All controllers publish the same rows. */
   publish(batch: Omit<Batch, 'origin'>): void;
-  /** Tells all members the state of the control plane. `undefined`: this node does not speak for it. */
+  /** Tells all members the state of the control plane. `undefined`: this node's controller is not in use. */
   report(health: ControlHealth | undefined, cause?: string): void;
 }
 
@@ -63,9 +63,11 @@ export interface Authority {
   decide(request: JoinRequest, certificate?: unknown): Promise<Standing | undefined>;
   /** Proves to members that this node is a controller. Undefined while it cannot reach its store. */
   certificate?(): string | undefined;
-  /** Resolves to whether the log includes a member's position. If not, an epoch above it begins. Does not reject. */
+  /**
+   * Resolves to whether the log includes a member's position; if not, begins a later epoch. Never rejects.
+   */
   covers?(position: LogPosition): Promise<boolean>;
-  /** Whether this control plane may be the replacement of another cluster's, whose members have asked for one. */
+  /** Whether this control plane may take over the members of another cluster, which have lost theirs. */
   maySucceed?(position: LogPosition): boolean;
   /** The result of `position` has changed. */
   onDecided?(): void;

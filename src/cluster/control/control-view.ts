@@ -9,12 +9,13 @@ import type { Decisions } from './decisions.js';
 /** The control plane, as far as this node knows. */
 export interface ControlView {
   /**
-   * `none`: there is none, and every node may join. `guest`: this node waits for admission, or for its twin to end.
-   * `refused`: the control plane has refused this node, which keeps asking. `degraded`: no node is admitted at the moment, and everything
-   * else works. The fields after `cause` come with `normal` and `degraded`, once the decisions are known.
+   * `none`: there is none, and every node may join. `guest`: this node waits for admission, or for its twin
+   * to end. `refused`: the control plane has refused this node, which keeps asking. `degraded`: no node is
+   * admitted at the moment, and everything else works. The fields after `cause` come with `normal` and
+   * `degraded`, once the decisions are known.
    */
   readonly state: 'none' | Exclude<Standing['standing'], 'member'> | ControlHealth;
-  /** Why the state is `guest`, `refused` or `degraded`, and what mends it. With `normal`: why this node's controller is not used. */
+  /** The reason and remedy for the state. With `normal`: why this node's controller is not used. */
   readonly cause?: string;
   /** The id of the cluster, 12 hexadecimal digits. */
   readonly cluster?: string;
@@ -36,7 +37,7 @@ export interface ControlFacts {
   readonly standing: Standing['standing'];
   /** The last answer to this node's request for admission. */
   readonly answer: Contact | undefined;
-  /** Why this node's own controller does not speak for the control plane. */
+  /** Why this node's own controller is not used. */
   readonly unused: string | undefined;
   readonly isController: boolean;
   readonly isOpen: boolean;

@@ -20,7 +20,7 @@ export class Controllers {
     return this.#members.size;
   }
 
-  /** Those that can decide for the cluster that this node knows. Controllers of earlier releases name no cluster. */
+  /** The controllers that can decide for this cluster. Those of earlier releases name no cluster. */
   get deciding(): readonly EncodedContact[] {
     const own = this.#decisions.system?.cluster;
     return this.#contacts.filter(
@@ -37,7 +37,7 @@ export class Controllers {
     return this.#contacts.map(({ contact }) => contact.cause).find((cause) => typeof cause === 'string');
   }
 
-  /** Why this node's own controller does not speak for the control plane. */
+  /** Why this node's own controller is not used. */
   unusedCause(own: ContactId): string | undefined {
     const { control, cause } = this.#members.get(own)?.contact.contact ?? { control: '', cause: undefined };
     return control === undefined && typeof cause === 'string' ? cause : undefined;

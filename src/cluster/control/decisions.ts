@@ -53,7 +53,7 @@ const SYSTEM = idOf('disgover cluster');
 const LAST = idOf('disgover last');
 const idOfMember = (member: number) => idOf(`disgover member ${member}`);
 
-/** Most rows of one decision. */
+/** The limit on rows of one decision. */
 export const ROWS_OF_ONE = 64;
 /** The number of a row. Later epochs have higher numbers. `part`: index among the rows of one decision. */
 export const rowNumber = (epoch: number, entry: number, part = 0) =>

@@ -1,5 +1,6 @@
-// Of controllers that start together where there is no control plane yet, one begins it, and the others follow. Where all of them use one
-// store, it decides by itself. This is for those that have a store each, by mistake: there would be two control planes.
+// Chooses which controller founds the control plane when several start together. A shared store would settle
+// that by itself. This file covers controllers that have separate stores by mistake, which would otherwise
+// found two control planes.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, detailOf } from '../../base/errors.js';
@@ -24,7 +25,7 @@ export interface FoundingParts {
   readonly own: ContactId;
   /** Contacts of the living members. */
   readonly living: () => Iterable<EncodedContact>;
-  /** There is a control plane: this node knows it from members or from its store, or has to wait as a guest. */
+  /** Whether a control plane exists: this node knows its decisions, or waits as its guest. */
   readonly isSettled: () => boolean;
   /** Dials the seeds again, and joins the members that have started there meanwhile. */
   readonly meet: () => Promise<unknown>;
@@ -44,7 +45,7 @@ export class Founding {
   }
 
   /**
-   * Resolves when there is a control plane, or the store cannot be reached: then it goes on in the background.
+   * Resolves when a control plane exists. If the store is unreachable, it resolves and keeps trying.
    * @throws DisgoverError `ERR_CONTROL_FILE_UNREADABLE`, `ERR_CONTROL_DENIED`, `ERR_NOT_ADMITTED`.
    */
   async begin(): Promise<void> {
@@ -79,12 +80,12 @@ export class Founding {
       onFailed(detailOf(fault));
       void sleep(runtime, AGAIN_MS, this.#end)
         .then(() => this.#found())
-        // The controller tells of its store, and `standing` of another control plane that does not let this node in.
+        // The controller reports errors of its store, and the view shows a refusal by another cluster.
         .catch(() => {});
     }
   }
 
-  /** Another controller has a control plane, which this node will hear of, or has the right to begin one. */
+  /** Whether another controller already has a control plane, or is founding one and has a lower id. */
   #isPreceded(): boolean {
     const { own, living } = this.#parts;
     for (const { id, contact } of living()) {

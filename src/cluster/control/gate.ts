@@ -8,7 +8,7 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 import { areRelated, type Decisions } from './decisions.js';
 import { greetingOf, type Pass, passIn, VERSION } from './greeting.js';
 
-/** How long peers with the previous epoch are accepted, so that running members have time to learn the new one. */
+/** How long peers of the previous epoch are accepted, so that they have time to learn the new one. */
 const GRACE_MS = 60_000;
 /** How long a trusted peer counts as a member without being admitted. */
 export const TRUST_MS = 15_000;
@@ -27,7 +27,7 @@ export interface GateParts {
 
 export class Gate {
   readonly #parts: GateParts;
-  /** What each peer has said last. `plain`: it has not greeted as a member. */
+  /** The last greeting of each peer. `plain`: it has not greeted as a member. */
   readonly #peers = new LatestMap<ContactId, Pass | 'plain' | undefined>(MAX_PEERS);
   readonly #joining = new LatestMap<ContactId, true>(MAX_PEERS);
   readonly #trustedUntil = new LatestMap<ContactId, number>(MAX_PEERS);
@@ -60,7 +60,7 @@ export class Gate {
     return decisions.system === undefined || decisions.admitted(node) !== undefined || this.#isTrusted(node);
   }
 
-  /** Whether no lists are exchanged with the peer. Without decisions, a closed gate lets in those with a pass. */
+  /** Whether the peer is kept from the lists. Before decisions are known, any peer with a pass is let in. */
   isGuest(peer: ContactId): boolean {
     if (this.isOpen || this.#isTrusted(peer)) return false;
     if (this.#parts.decisions.system === undefined) return this.passOf(peer) === undefined;
@@ -73,7 +73,7 @@ export class Gate {
     return isPlain && this.#parts.decisions.system?.readers === true;
   }
 
-  /** A peer that has dialled as a plain node wants to be a member now. It is no reader from here on. */
+  /** Call it when a peer that dialled as a plain node starts to join. It stops being a reader. */
   onJoining(peer: ContactId): void {
     this.#joining.set(peer, true);
   }

@@ -1,4 +1,4 @@
-// Answers nodes that ask for admission. The leading controller decides; all other members pass the question on to it.
+// Answers requests for admission. The leading controller decides; other members forward the request to it.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { ExtensionHost } from '../../base/contracts/extension.js';
@@ -42,7 +42,7 @@ export class JoinHandler {
     this.guests = new PendingJoins(() => parts.host().runtime.now());
   }
 
-  /** `undefined`: this node knows no control plane that could admit the other one. The promise does not reject. */
+  /** Returns `undefined` if no known control plane could admit the node. The promise does not reject. */
   answer(ask: EncodedContact): Promise<EncodedContact> | undefined {
     const { decisions, authority } = this.#parts;
     const { system } = decisions;
@@ -86,7 +86,7 @@ export class JoinHandler {
         ? await authority?.decide(requestIn(ask), ask.contact.certificate)
         : ({ standing: 'member', member: known.member } as const);
     const { leader } = decisions.system ?? {};
-    // The new member reads registrations from others than the leader first.
+    // The answer names the leader, so that the new member can fetch the rows elsewhere.
     if (decided !== undefined) return { id, ...decided, leader: isLed() ? leader : undefined };
     const contact = leader && leader !== host().contact.id ? contactOf(leader) : undefined;
     const answer = contact && (await askPeer(host(), contact.contact, ask, DECIDING_MS));

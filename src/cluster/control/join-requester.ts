@@ -13,7 +13,7 @@ import { areRelated, isLater, positionIn } from './decisions.js';
 import { askPeer } from './join-handler.js';
 
 const AGAIN_MS = 1_000;
-/** While one peer has a leader, all seeds and peers are asked only in every so many rounds. */
+/** While one peer has a leader, the other seeds and peers are asked only in every fourth round. */
 const FULL_ROUND = 4;
 /** Pause if no member answers or the node is refused. An operator may still approve it. */
 const LATER_MS = 5_000;
@@ -30,7 +30,7 @@ export interface JoinRequesterParts {
   /** Whether this node is an admitted controller that can decide. */
   readonly isDeciding: () => boolean;
   readonly onAnswer: (peer: ContactId, answer: Contact) => void;
-  /** Joins the members after the admission. Resolves to whether it succeeded; the members may not know of the admission yet. */
+  /** Joins the members after admission. Resolves to false if that fails: they may not know of it yet. */
   readonly onAdmitted: (leader: ContactId | undefined) => Promise<boolean>;
   /** `standing` or `answer` may have changed. */
   readonly onStanding: () => void;
@@ -76,7 +76,7 @@ export class JoinRequester {
     const { meet, host, isControlled } = this.#parts;
     if (this.#isAsking) return true;
     await meet();
-    // The seed may have refused an earlier greeting, from before this node announced that it wants to be a member.
+    // The seed may have refused an earlier greeting, sent before this node asked to be a member.
     if (host.peers().length === 0) await meet();
     const answered = await this.#ask();
     if (answered === undefined && !isControlled()) return false;
@@ -137,7 +137,7 @@ export class JoinRequester {
     const { standing, leader } = answer;
     if (standing !== 'member') return standing === 'refused' ? standing : 'guest';
     if (await this.#parts.onAdmitted(leader as ContactId | undefined)) return 'member';
-    // Only members name a position. A controller that is the only member has nobody to join.
+    // Only members name a position. A controller that is the only member has no other member to join.
     return answer.position === undefined && this.#parts.isDeciding() ? 'member' : 'guest';
   }
 
@@ -173,7 +173,7 @@ export class JoinRequester {
   }
 }
 
-/** Whether the sender of `a` knows later decisions than that of `b`. One that is no member, or has them only from its store, names none. */
+/** Whether answer `a` has later decisions than `b`. Only a member with current decisions names a position. */
 function outranks(a: Contact | undefined, b: Contact | undefined): boolean {
   const [first, second] = [positionIn(a?.position), positionIn(b?.position)];
   if (first === undefined || second === undefined) return first !== undefined;

@@ -47,7 +47,9 @@ export class LeaderSearch {
     this.#parts = parts;
   }
 
-  /** Call it when the controllers or the decisions have changed. `isNew`: a controller has started, perhaps with another log. */
+  /**
+   * Call it when controllers or decisions change. `isNew`: a controller has started, maybe on another log.
+   */
   look(isNew = false): void {
     const { alarms, host, decisions, unconfirmed, controllers } = this.#parts;
     if (this.#isEnded) return;
@@ -63,7 +65,7 @@ export class LeaderSearch {
     });
   }
 
-  /** Has a controller check another position than this node's own. */
+  /** Queues a position other than this node's own for a controller's check. */
   show(position: LogPosition): void {
     if (!this.#isEnded) this.#parts.unconfirmed.add(position);
     this.look();
@@ -98,7 +100,7 @@ export class LeaderSearch {
     return answer !== undefined && answer.ahead !== true;
   }
 
-  /** Asks peers that may have newer decisions, and that this node exchanges no lists with. */
+  /** Asks peers outside the member list that may have newer decisions. */
   async #askStrangers(): Promise<void> {
     const { host, decisions, gate, isMember, isSeed, meet, onAnswer, askToJoin } = this.#parts;
     await meet();

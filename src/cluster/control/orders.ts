@@ -21,7 +21,7 @@ export interface Order {
   readonly shards: readonly number[];
 }
 
-/** A herald sends its office along with its requests. The receivers pass it to `cluster.accepts`. */
+/** A fencing token: a herald sends it with its requests, and receivers pass it to `cluster.accepts`. */
 export interface Office {
   /** The name of the order. */
   readonly order: string;
@@ -43,8 +43,8 @@ const idOfPage = (name: string, page: number) => idOf(`disgover page ${page} ${n
 const PAGE_LENGTH = limits.contactBytes - 256;
 
 /**
- * The contacts of an order's rows. Lists that are too long for one contact become a text, which is cut into pages.
- * The order's own row comes last, and has the last page.
+ * The contacts of an order's rows. Lists that are too long for one contact become a text, which is cut into
+ * pages. The order's own row comes last, and has the last page.
  */
 export function orderContacts(fields: OrderFields): readonly EncodedContact[] {
   const { order, members, shards, herald, term } = fields;
@@ -78,7 +78,7 @@ export class Orders {
   readonly #parts: OrdersParts;
   // By the ids of their rows. Bounded by the rows of the control plane.
   readonly #orders = new Map<ContactId, OrderFields>();
-  // Bounded likewise.
+  // Bounded by the rows of the control plane.
   readonly #pages = new Map<ContactId, string>();
   // Order → highest term seen in requests. Bounded by the orders.
   readonly #terms = new Map<string, number>();

@@ -6,9 +6,9 @@ import { type Claim, isOver } from '../members/claim.js';
 import type { Members } from '../members/members.js';
 import type { Gate } from './gate.js';
 
-/** Most held claims. Dropped ones come again when lists are compared. */
+/** The limit on held claims. Anti-entropy delivers dropped ones again. */
 const MAX_EARLY_CLAIMS = 1_000;
-/** Time until members without admission are removed. When a control plane begins, it admits the present members one after the other. */
+/** The time until unadmitted members are removed. A new control plane admits the members one by one. */
 const PATIENCE_MS = 10_000;
 
 export interface OutsidersParts {
@@ -38,7 +38,7 @@ export class Outsiders {
     return true;
   }
 
-  /** The control plane has decided something. `ended`: members that are none any more. */
+  /** Call it after each decision. `ended` lists the nodes that have lost their membership. */
   onDecided(ended: readonly ContactId[]): void {
     const { alarms, gate, members } = this.#parts;
     for (const id of ended) this.#end(id);

@@ -1,4 +1,4 @@
-// Reads which control planes the peers of a node belong to, from their greetings. For programs that are not members.
+// Reads from the greetings of a node's peers which control planes they belong to. Used by non-members.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import type { Disgover } from '../../node/disgover.js';

@@ -11,7 +11,7 @@ export type Guest = Omit<Member, 'state'> & {
   readonly waitsMs: number;
 };
 
-/** Most listed guests. Further ones are listed when there is room. */
+/** Further guests are listed when there is room. */
 const MAX_PENDING = 1_000;
 /** Time without a question after which a guest is dropped. It has ended, or asks another member. */
 const GONE_MS = 15_000;

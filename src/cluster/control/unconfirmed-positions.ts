@@ -1,5 +1,5 @@
-// The positions of this member that no controller has confirmed yet. They are stored, because later rows hide
-// them: after a restore, the member's table may have rows of two logs, and a position that is in the new one.
+// The log positions of this member that no controller has confirmed yet. They are stored because later rows
+// hide them: after a restore, the member may hold rows of two logs while its position is in the new one.
 
 import { type ContactId, idOf } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';

@@ -1,4 +1,4 @@
-// Rows of the directory, and the batches in which they are sent. Each origin is a node and numbers its own rows.
+// Rows of the directory, and the batches that carry them. Each origin is a node and numbers its own rows.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -13,18 +13,15 @@ export interface Row {
   readonly state?: RowState;
 }
 
-/**
- * All rows of an origin with numbers above `after` and up to `upTo`, in order. If an id has changed several times, only its last row is
- * included.
- */
+/** The rows of an origin with numbers in (`after`, `upTo`], in order. Each id has only its last row. */
 export interface Batch {
   readonly origin: ContactId;
   readonly after: number;
   readonly upTo: number;
   readonly rows: readonly Row[];
   /**
-   * Absent for a list of changes, which includes ended registrations. Otherwise the batch is a part of the origin's whole table, which starts
-   * at 0: registrations that are in none of the parts have ended.
+   * Absent for a list of changes, which includes ended registrations. Otherwise the batch is a part of the
+   * origin's whole table, which starts at 0: registrations that are in none of the parts have ended.
    */
   readonly part?: 'more' | 'last';
   /** The origin is an agent, and no member on the way has dropped the states of its rows. */
@@ -61,7 +58,7 @@ function headBytes(origin: ContactId): number {
   return 3 + idBytes(origin) + 7 + 7 + 1;
 }
 
-/** Size of a row: the distance of its number from the previous one, seven bits per byte; a length; the contact or the id. */
+/** The size of a row: its distance from the previous number as a varint, a length, the contact or id. */
 function rowBytes({ number, id, contact }: Row, before: number): number {
   let bytes = 3;
   for (let rest = number - before; rest >= 128; rest = Math.floor(rest / 128)) bytes++;

@@ -1,4 +1,4 @@
-// The origin of the control plane's decisions. It is not a node, so its rows are never hidden by the end of a member.
+// The origin of the control plane's decisions. It is not a node, so its rows are never hidden.
 
 import { idOf } from '../../base/id/contact-id.js';
 

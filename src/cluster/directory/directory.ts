@@ -1,4 +1,5 @@
-// The table of all registrations, which every member has: rows by origin. For each id, readers see the arbiter's merge of the rows of all visible origins.
+// The table of all registrations, which every member has: rows by origin. For each id, readers see the
+// arbiter's merge of the rows of all visible origins.
 
 import { sha256 } from '#platform';
 import { utf8 } from '../../base/id/bytes.js';
@@ -31,8 +32,9 @@ export interface DirectoryParts extends MergeRules {
 }
 
 /**
- * `known`: the batch has nothing new. `missing`: not applied, because earlier rows are missing here. `collected`: stored until the other parts
- * of the table arrive. `full`: not applied, because the directory is full.
+ * `known`: the batch has nothing new. `missing`: not applied, because earlier rows are missing here.
+ * `collected`: stored until the other parts of the table arrive. `full`: not applied, because the directory
+ * is full.
  */
 export type Outcome = 'applied' | 'known' | 'missing' | 'collected' | 'full';
 
@@ -145,7 +147,7 @@ export class Directory {
     return 'applied';
   }
 
-  /** The rows of an origin after a number, in batches of at most `budget` bytes. A snapshot, unaffected by later changes. */
+  /** Returns a snapshot of an origin's rows after a number, in batches of at most `budget` bytes. */
   batches(origin: ContactId, after: number, budget: number): Iterable<Batch> {
     const known = this.#origins.get(origin);
     return known === undefined || known.upTo <= after ? [] : split(known.after(after), budget);
@@ -179,8 +181,8 @@ export class Directory {
   }
 
   /**
-   * The origin is no longer a member. An agent may still return with its records, so its rows stay for deletes
-   * and moves to end them. They are no longer compared with other members.
+   * The origin is no longer a member. An agent may still return with its records, so its rows stay for
+   * deletes and moves to end them. They are no longer compared with other members.
    */
   retire(id: ContactId): void {
     const origin = this.#origins.get(id);

@@ -1,6 +1,6 @@
 // Binary search.
 
-/** The first index at which `isReached` holds; the length if there is none. It must hold for all later items. */
+/** Returns the first index at which `isReached` holds, or the length. It must hold for all later items. */
 export function firstIndex<Item>(sorted: readonly Item[], isReached: (item: Item) => boolean): number {
   let low = 0;
   let high = sorted.length;

@@ -1,4 +1,4 @@
-// The contact that readers see for each id: the arbiter's merge of all visible rows. Merged contacts are neither stored nor sent.
+// Merges the visible rows of each id with the arbiter. Readers see the result, which is never stored or sent.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -104,7 +104,7 @@ export class MergedContacts {
       .sort((a, b) => (a.origin < b.origin ? -1 : 1));
   }
 
-  /** Call it when rows of the origin have changed, or the origin was shown or hidden. Without an origin: the rules give another result. */
+  /** Call it when the origin's rows or visibility have changed; without an origin, when the rules have. */
   refresh(origin: OriginRows | undefined, rows: readonly Pick<Row, 'id'>[]): readonly Change[] {
     const changes: Change[] = [];
     for (const { id } of rows) {
@@ -133,7 +133,10 @@ export class MergedContacts {
   }
 }
 
-/** The list with or without the origin. A new array, because an array that grows in place reserves room for 17 items, and each contact has a list. */
+/**
+ * The list with or without the origin. A new array, because an array that grows in place reserves room for 17
+ * items, and each contact has a list.
+ */
 function placed(
   origins: readonly OriginRows[],
   origin: OriginRows,

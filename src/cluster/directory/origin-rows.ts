@@ -4,7 +4,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import type { Batch, Row } from './batch.js';
 import { firstIndex } from './first-index.js';
 
-/** Least number of replaced rows before the log is cleaned. Above it, the log is cleaned when more than half of it is replaced rows. */
+/** The log is compacted when its replaced rows outnumber the current ones by this many. */
 const MIN_REPLACED = 64;
 
 export class OriginRows {

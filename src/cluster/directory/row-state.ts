@@ -1,4 +1,4 @@
-// What an agent says about a registration beside its contact. A change of it makes no new version.
+// The state that an agent attaches to a registration. Changing it does not create a new contact version.
 
 import { limits } from '../../base/limits.js';
 
@@ -17,7 +17,7 @@ export interface RowState {
   readonly isStandby?: boolean | undefined;
 }
 
-/** Cuts the reason to the length that travels, and to one line. */
+/** Truncates the reason to one line of the length that messages allow. */
 export function unhealthy(status: Health['status'], reason: string): Health {
   return { status, reason: reason.slice(0, limits.reasonLength).replace(/[\p{Cc}\p{Cs}]/gu, ' ') };
 }
@@ -26,7 +26,7 @@ export function isFailing(health: Health | undefined): boolean {
   return health !== undefined && health.status !== 'warning';
 }
 
-/** Whether members that know no states must take the row for ended. */
+/** Whether members of releases without states must see the row as ended. */
 export function isWithheld(state: RowState | undefined): boolean {
   return state !== undefined && (state.isStandby === true || isFailing(state.health));
 }

@@ -1,4 +1,4 @@
-// The contract of stores that keep the rows of a directory through restarts. Without a store, the rows are only in memory.
+// The contract of stores that keep a directory's rows through restarts. By default rows are only in memory.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { RowState } from './row-state.js';

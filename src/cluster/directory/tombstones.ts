@@ -52,7 +52,7 @@ export class Tombstones {
     return this.#byId.get(id) ?? NONE;
   }
 
-  /** Whether the set lacks the tombstone and has no later one in its place. */
+  /** Whether the set has neither this tombstone nor a later one that supersedes it. */
   lacks(tombstone: Tombstone): boolean {
     const known = this.#inPlaceOf(tombstone);
     return known === undefined || (tombstone.stamp - known.stamp || tombstone.at - known.at) > 0;
@@ -78,7 +78,7 @@ export class Tombstones {
       this.#onChange(this.#remove(0));
   }
 
-  /** The tombstones in groups whose hashes differ, the newest first. `before`: the last of the previous page. */
+  /** Yields the tombstones in groups whose hashes differ, newest first. `before` ends the previous page. */
   *differing(hashes: Uint32Array, before: Cursor | undefined): Generator<Tombstone> {
     const end = before && this.#indexOf({ tombstone: before, hash: before.hash });
     for (let index = (end ?? this.#oldestFirst.length) - 1; index >= 0; index--) {

@@ -1,5 +1,5 @@
-// Collects the parts of an origin's whole table. The table is applied only when it is complete, because a missing row can mean that it has ended
-// or that its part has not arrived.
+// Collects the parts of an origin's whole table. The table is applied only when it is complete, because a
+// missing row can mean that it has ended or that its part has not arrived.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -16,7 +16,7 @@ export class WholeTables {
   // Bounded by limits.rowsMost.
   #rows = 0;
 
-  /** Returns the whole table with its last part. `collected`: more parts will come. `missing`: an earlier part was lost. */
+  /** Returns the table with its last part. `collected`: more will come. `missing`: a part was lost. */
   add(batch: Batch): Batch | 'collected' | 'missing' {
     const { origin, after, upTo, rows, part } = batch;
     if (after === 0) this.drop(origin);

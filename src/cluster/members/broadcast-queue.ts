@@ -1,4 +1,4 @@
-// Spreads news about members. News that was sent least often goes first, so that old news does not delay new.
+// The gossip queue of claims. The least retransmitted go first, so that old news does not delay new.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -14,7 +14,7 @@ interface News {
   /** Whether this node is the source of the claim. */
   readonly isOwn: boolean;
   sends: number;
-  /** Members that have received or sent the claim. Bounded by the members of a small cluster, or by the sends. */
+  /** Members that have received or sent the claim. Bounded by the sends, or a small cluster's size. */
   readonly knownBy: Set<ContactId>;
 }
 
@@ -22,9 +22,9 @@ export class BroadcastQueue {
   readonly #living: () => number;
   // Bounded by limits.memberNews. The news that was sent most often is dropped.
   readonly #news = new Map<ContactId, News>();
-  /** The same news by the number of its sends. A partition makes news of half of all members, too much to sort for each message. */
+  /** The same news by send count. A partition creates too much news to sort it for each message. */
   readonly #bySends: Set<News>[] = [];
-  /** Newer claims for members that have sent outdated ones. Bounded by limits.memberNews, in members and per member. The oldest is dropped. */
+  /** Newer claims for members that sent outdated ones. Both levels are bounded by limits.memberNews. */
   readonly #corrections = new Map<ContactId, Map<ContactId, Claim>>();
 
   /** `living`: number of living members, this one included. */
@@ -126,7 +126,10 @@ export class BroadcastQueue {
   }
 }
 
-/** Whether the news needs no more sends: all others know it, or it was sent often enough to reach them by gossip. In a small cluster, its source tells each member. */
+/**
+ * Whether the news needs no more sends: all others know it, or it was sent often enough to reach them by
+ * gossip. In a small cluster, its source tells each member.
+ */
 function isTold({ sends, isOwn, knownBy }: News, living: number): boolean {
   // A new member does not know the others yet.
   if (living === 1) return false;

@@ -18,12 +18,12 @@ export interface Claim {
   readonly endedAt: number;
 }
 
-/** Numbers of the wire format. Of two claims with the same incarnation, the one with the higher number wins. */
+/** The wire numbers of the states. At equal incarnations, the higher number wins. */
 export const stateNumbers: Readonly<Record<MemberState, number>> = { alive: 1, suspect: 2, dead: 3, left: 4 };
 
 /**
- * The `endedAt` of a member that is to be forgotten. The least `endedAt` wins a join, so members of all
- * releases take the member for one that ended long ago.
+ * The `endedAt` of a member that is to be forgotten. The lowest `endedAt` wins a join, so all releases treat
+ * the member as having ended long ago.
  */
 export const LONG_AGO = 1;
 
@@ -68,7 +68,7 @@ function together(known: readonly ContactId[], heard: readonly ContactId[]): rea
   return more.length === 0 ? known : [...known, ...more].slice(0, limits.suspecting);
 }
 
-/** Two processes with the same id may use the same incarnation with different contacts. All members choose by this arbitrary rule, so they agree. */
+/** An arbitrary order that all members share. It decides between twins with the same incarnation. */
 function isAfter(a: EncodedContact, b: EncodedContact): boolean {
   if (a === b) return false;
   const [left, right] = [a.bytes, b.bytes];

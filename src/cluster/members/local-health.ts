@@ -1,4 +1,5 @@
-// Estimates how reliable this node's own probes are. A slow or badly connected node waits longer before it declares others dead. From Lifeguard, §IV-A.
+// Estimates how reliable this node's own probes are. A slow or badly connected node waits longer before it
+// declares others dead. From Lifeguard, §IV-A.
 
 const WORST = 7;
 

@@ -26,12 +26,12 @@ export class MemberList implements Iterable<Member> {
   readonly #runtime: Runtime;
   // Bounded by limits.members. Further members are ignored.
   readonly #members = new Map<ContactId, Member>();
-  /** Members that were forgotten on request. They are kept for a day, for peers that have missed the request. */
+  /** Members that were forgotten on request. They are kept for a day, for peers that missed the request. */
   readonly #forgotten = new LatestMap<ContactId, Member>(limits.members);
-  /** The results of `hashes` by the number of groups. Each change updates them, so a comparison reads no member. */
+  /** The results of `hashes` by group count. Each change updates them, so comparisons need no scan. */
   readonly #hashes = new LatestMap<number, Uint32Array>(KEPT_HASHES);
   #over = 0;
-  /** Set while comparisons show the others' claim about this member in the place of its own. */
+  /** While this is set, comparisons use the cluster's claim about this id instead of this member's own. */
   standIn: { readonly id: ContactId; readonly member: Member | undefined } | undefined;
 
   constructor(runtime: Runtime) {
@@ -109,7 +109,7 @@ export class MemberList implements Iterable<Member> {
     return hashes;
   }
 
-  /** The members in groups whose hashes differ. Group after group, so that even a part of the result completes some groups. */
+  /** Returns the members of differing groups, group by group, so that a partial result completes some. */
   differing(hashes: Uint32Array): Member[] {
     const own = this.hashes(hashes.length);
     const groups = new Map<number, Member[]>();

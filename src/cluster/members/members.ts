@@ -1,5 +1,6 @@
-// Tracks the members of a cluster: SWIM (Das, Gupta, Motivala 2002) with Lifeguard, over sessions. `heard` receives claims, `claimsFor` hands
-// them out, and the prober detects failures. Time, random numbers and the network are passed in.
+// Tracks the members of a cluster: SWIM (Das, Gupta, Motivala 2002) with Lifeguard, over sessions. `heard`
+// receives claims, `claimsFor` hands them out, and the prober detects failures. Time, random numbers and the
+// network are passed in.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -21,15 +22,15 @@ import { Suspicions } from './suspicions.js';
 const RETRY_MS = 10_000;
 /** Average number of members that probe a suspect at once when they hear of the suspicion. */
 const CONFIRMING = 3;
-/** Time limit of a ping for another member. That member needs the result before its own period ends. */
+/** The timeout of an indirect probe. The asking member needs the result before its own period ends. */
 const ERRAND_MS = 400;
-/** Incarnations have 48 bits. Claims above this limit are ignored, so that a member can always refute them with a higher one. */
+/** Claims with higher incarnations are ignored, so that a refutation always fits into 48 bits. */
 const REFUTABLE = 2 ** 47;
 /** How long this member counts as new. During that time it does not forward claims about older members. */
 const NEW_MS = 10_000;
-/** Least time between two refutations of another process with the same id. Without it, both would answer each other endlessly. */
+/** The minimum time between refutations of a twin. Without it, the two would answer each other endlessly. */
 const CONTESTED_MS = 1_000;
-/** The score of this node's health from which it counts as cut off. */
+/** From this local health score on, the node counts as cut off. */
 const CUT_OFF_SCORE = 4;
 
 export interface MembersParts {
@@ -70,7 +71,7 @@ export class Members {
       list: this.#list,
       periodMs: () => parts.probeMs * this.#health.factor,
       onWait: (member) => {
-        // Spread again like a claim from another member. A member that knows the refutation will answer with it.
+        // Gossip the suspicion again. A member that knows the refutation will answer with it.
         this.#news.add(member, this.#id);
         network.wake();
       },
@@ -127,7 +128,7 @@ export class Members {
     this.#take({ ...this.me, state: 'left', endedAt: this.#seconds() });
   }
 
-  /** Ends the membership of another node, whether or not it answers. If it is admitted again, it refutes this claim. */
+  /** Ends another node's membership, even if it answers. If it is admitted again, it refutes this claim. */
   end(id: ContactId, state: 'left' | 'dead'): void {
     const member = this.#list.get(id);
     if (member === undefined || [state, 'left'].includes(member.state) || id === this.#id) return;
@@ -257,13 +258,15 @@ export class Members {
     return true;
   }
 
-  /** Whether this is a suspicion or its end, in a small cluster. Its author tells all members at once, so others need not send extra messages for it. */
+  /** Whether this is a suspicion or refutation in a small cluster, which its author sends to all members. */
   #isDoubt(member: Member, before: Member | undefined): boolean {
     if (before === undefined || this.#list.living > NEIGHBOURS) return false;
     return member.contact === before.contact && !isOver(member.state) && !isOver(before.state);
   }
 
-  /** Whether to keep a claim back. A new member would otherwise spread the whole list that it has just received. */
+  /**
+   * Whether to skip gossip of a claim. A new member would otherwise spread the whole list it has received.
+   */
   #isOld({ incarnation }: Claim): boolean {
     const { runtime } = this.#parts;
     return runtime.now() < this.#newUntil && incarnation < wallClock(runtime) - NEW_MS;

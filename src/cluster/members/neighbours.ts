@@ -1,5 +1,6 @@
-// Selects the members that a member of a large cluster probes: its neighbours. The relation is symmetric, so that one session serves both and
-// stays open; a probe with a dial costs six times the bytes. It follows pseudo-randomly from the two ids.
+// Selects the members that a member of a large cluster probes: its neighbours. The relation is symmetric, so
+// that one session serves both and stays open; a probe with a dial costs six times the bytes. It follows
+// pseudo-randomly from the two ids.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 

@@ -5,8 +5,9 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 export interface MemberNetwork {
   /**
-   * Sends PING over the open session, or over a new link if there is none or `isAnew` is set. `onEnd` is called once. `refused`: the address
-   * refuses connections. `silent`: no answer in time, or the link has failed.
+   * Sends PING over the open session, or over a new link if there is none or `isAnew` is set. `onEnd` is
+   * called once. `refused`: the address refuses connections. `silent`: no answer in time, or the link has
+   * failed.
    */
   ping(
     contact: EncodedContact,

@@ -1,4 +1,4 @@
-// Selects the next member to probe: each member once per round, in random order. So no member waits longer than two rounds.
+// The randomised round-robin of SWIM: each member is probed once per round, in random order.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -16,7 +16,7 @@ export class ProbeOrder {
     this.#all = all;
   }
 
-  /** Inserts a new member at a random place of this round, so that not all members probe it at the same time. */
+  /** Inserts a new member at a random place, so that not all members probe it at the same time. */
   add(id: ContactId): void {
     const place = Math.floor(randomFraction(this.#runtime) * (this.#left.length + 1));
     this.#left.splice(place, 0, id);

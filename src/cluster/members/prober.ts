@@ -1,5 +1,5 @@
-// Probes one member per period, in three ways: over the open session, over a new link, and through other members. The member is suspected if no
-// answer comes by the end of the period.
+// Probes one member per period, in three ways: over the open session, over a new link, and through other
+// members. The member is suspected if no answer comes by the end of the period.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
@@ -7,7 +7,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { LocalHealth } from './local-health.js';
 import type { MemberNetwork } from './network.js';
 
-/** Number of PINGs per period, since a transport may lose frames. Half-way through, the other two ways are tried as well. */
+/** PINGs per period, since frames may be lost. Half-way through, the other two ways are tried too. */
 const TRIES = 4;
 const HELPERS = 3;
 

@@ -1,7 +1,7 @@
-// Time from the suspicion of a member until it counts as dead. From Lifeguard (Dadgar, Phillips, Currey 2018, §IV-B): the more members suspect
-// it by their own probes, the shorter the time.
+// Time from the suspicion of a member until it counts as dead. From Lifeguard (Dadgar, Phillips, Currey 2018,
+// §IV-B): the more members suspect it by their own probes, the shorter the time.
 
-/** The paper's `min`, in periods per power of ten of the members. Clusters of fewer than 10 members count as 10. */
+/** The paper's `min`, in periods per power of ten of the members. Fewer than 10 members count as 10. */
 const PERIODS = 3;
 /** The paper's `max` as a multiple of `min`. */
 const MAX_TIMES = 6;

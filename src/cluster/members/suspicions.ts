@@ -31,7 +31,7 @@ export class Suspicions {
   // One for each suspected member.
   readonly #suspects = new Map<ContactId, Suspect>();
   #needed = 0;
-  /** The most suspects at one time, since there were none. */
+  /** The highest number of simultaneous suspects since the last time there were none. */
   #peak = 0;
 
   constructor(parts: SuspicionsParts) {

@@ -1,5 +1,5 @@
-// Protects a living member from a later process with its id, which has taken its place beyond a partition.
-// The claim of that process waits until the member has had the chance to refute it.
+// Protects a living member from a later process with its id that joined beyond a partition. The claim of that
+// process is held until the member has had a chance to refute it.
 
 import type { ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';

@@ -4,8 +4,8 @@ import { addressesOf, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /**
- * When the process has started, in milliseconds since the Unix epoch. A contact has `born` where its run
- * no longer tells this. Members of the first release tell neither, and get 0.
+ * The start of the process, in milliseconds since the Unix epoch: `born` if present, else derived from `run`.
+ * Members of the first release send neither, and get 0.
  */
 export function startOf({ contact: { born, run } }: EncodedContact): number {
   if (typeof born === 'number') return born;
@@ -16,7 +16,7 @@ export function isDialable(contact: EncodedContact): boolean {
   return addressesOf(contact).length > 0;
 }
 
-/** Whether two processes may live at the same time. A process at the address of another one has replaced it. */
+/** Whether both processes may be alive. A process at the address of another one has replaced it. */
 export function mayBeTwins(a: EncodedContact, b: EncodedContact): boolean {
   if (startOf(a) === 0 || startOf(b) === 0) return false;
   return isDialable(a) || isDialable(b) ? !haveSameAddresses(a, b) : startOf(a) !== startOf(b);

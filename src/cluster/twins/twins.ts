@@ -19,7 +19,7 @@ import type { Members } from '../members/members.js';
 import { runOf } from '../runs.js';
 import { isDialable, mayBeTwins, startOf, whereIs } from './process.js';
 
-/** Time for the answer of a process that may have ended without a word. */
+/** The timeout for a process that may have crashed. */
 export const ANSWER_MS = 500;
 /** Time between two questions of the second process to the first. */
 const POLL_MS = 1_000;
@@ -41,7 +41,7 @@ const GREETING_BYTES = 10;
 /** Another living process has the id of this member. */
 export interface Twin {
   readonly id: ContactId;
-  /** Whether this process keeps its place. Otherwise it waits outside the cluster until the other one ends. */
+  /** Whether this process stays a member. Otherwise it waits outside the cluster until the other one ends. */
   readonly isFirst: boolean;
   /** The address of this process. */
   readonly transport?: Contact['transport'];
@@ -56,9 +56,9 @@ export interface TwinsParts {
   compareWith(member: EncodedContact): Promise<boolean>;
   /** Makes this process count its rows from above the number, and write them all again. */
   countAbove(number: number): void;
-  /** This process is the second from now on. */
+  /** Called when this process becomes the second twin. */
   onGiveWay(): void;
-  /** This process has waited as the second, and has its place now. */
+  /** Called when this process stops waiting and becomes the member. */
   onTakeOver(): void;
 }
 
@@ -106,7 +106,7 @@ export class Twins {
     return peer === this.#asked ? 'guest' : 'ID_MISMATCH';
   }
 
-  /** Call it when the cluster's claim about this id is known, or there is no cluster. Resolves to `isPlaced`. */
+  /** Call it when the cluster's claim about this id is known, if there is one. Resolves to `isPlaced`. */
   async place(): Promise<boolean> {
     if (this.#standing === 'new') {
       this.#placing ??= this.#place();
@@ -115,7 +115,7 @@ export class Twins {
     return this.isPlaced;
   }
 
-  /** Zero, which is no version of a member's greeting, then the standing and the start. */
+  /** The greeting for a twin: 0 (never a member's version), this process's state, and its start time. */
   greeting(): Uint8Array {
     const bytes = new Uint8Array(GREETING_BYTES);
     bytes[1] = standings.indexOf(this.#standing);
@@ -244,7 +244,7 @@ export class Twins {
     if (!this.#isStopped) this.#parts.alarms.after(POLL_MS, () => void this.#wait(lastAt));
   }
 
-  /** Whether the cluster has another living process of this id. `undefined` if the asked member does not answer. */
+  /** Whether the cluster has another living process of this id. `undefined` if there is no answer. */
   async #isTaken(): Promise<boolean | undefined> {
     const { members, host, compareWith } = this.#parts;
     const others = [...members.livingContacts()].filter(({ id }) => id !== this.#own.id);

@@ -7,9 +7,9 @@ import { sqlite } from './sqlite.js';
 import { etcdOptionsOf, withoutPassword } from './store-url.js';
 
 /**
- * `sqlite:PATH`, or `etcd://HOST:PORT,HOST:PORT,…` with all servers. `etcds://` uses TLS. `USER:PASSWORD@` may
- * precede the servers. A path after them is the prefix of the keys. The parameters `cacert`, `cert`, `key` and
- * `password-file` name files.
+ * `sqlite:PATH`, or `etcd://HOST:PORT,HOST:PORT,…` with all servers. `etcds://` uses TLS. `USER:PASSWORD@`
+ * may precede the servers. A path after them is the prefix of the keys. The parameters `cacert`, `cert`,
+ * `key` and `password-file` name files.
  * @throws DisgoverError `ERR_BAD_URL`, and the errors of `etcd`.
  */
 export function backendOfUrl(url: string, options: Pick<EtcdOptions, 'runtime'> = {}): ControlBackend {

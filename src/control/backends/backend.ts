@@ -1,20 +1,22 @@
-// The contract of the control plane's store: a small key-value store that several controllers write to. SQLite and etcd implement it and provide the
-// consistency that the log needs.
+// The contract of the control plane's store: a small key-value store that several controllers write to.
+// SQLite and etcd implement it and provide the consistency that the log needs.
 
 export interface ControlBackend {
   /** The name for messages: `sqlite`, `etcd`. */
   readonly name: string;
 
   /**
-   * A consistent snapshot of all keys that begin with `prefix`, sorted. It includes everything that was committed before the call.
+   * A consistent snapshot of all keys that begin with `prefix`, sorted. It includes everything that was
+   * committed before the call.
    * @throws DisgoverError `ERR_CONTROL_UNAVAILABLE`, like all other methods.
    */
   read(prefix: string): Promise<Reading>;
 
   /**
-   * Writes a change atomically and at most once. Resolves to its revision, or to undefined if a condition does not hold. If it rejects with
-   * `ERR_CONTROL_UNAVAILABLE`, the change may have been written or may still be written later. A condition on a key that the change itself writes
-   * prevents it from overwriting later changes. At most `controlLimits.changeKeys` keys.
+   * Writes a change atomically and at most once. Resolves to its revision, or to undefined if a condition
+   * does not hold. If it rejects with `ERR_CONTROL_UNAVAILABLE`, the change may have been written or may
+   * still be written later. A condition on a key that the change itself writes prevents it from overwriting
+   * later changes. At most `controlLimits.changeKeys` keys.
    */
   commit(change: Commit): Promise<number | undefined>;
 
@@ -22,8 +24,8 @@ export interface ControlBackend {
   lease(ttlMs: number): Promise<Lease>;
 
   /**
-   * Yields the changes of keys that begin with `prefix` after the revision `after`, in order. 0 begins with all existing keys. Continues when servers
-   * fail. Ends without an error when the signal aborts.
+   * Yields the changes of keys that begin with `prefix` after the revision `after`, in order. 0 begins with
+   * all existing keys. Continues when servers fail. Ends without an error when the signal aborts.
    */
   watch(prefix: string, after: number, options: { readonly signal: AbortSignal }): AsyncIterable<Change>;
 
@@ -34,7 +36,7 @@ export interface ControlBackend {
   close(): Promise<void>;
 }
 
-/** At least 1, even in an empty store. Grows with each change of any key, and falls only when a backup is restored. */
+/** At least 1. It grows with each change of any key, and falls only when a backup is restored. */
 export type Revision = number;
 
 export interface Entry {
@@ -74,7 +76,7 @@ export interface Commit {
 
 export interface Lease {
   readonly id: string;
-  /** The lease holds at least until this time of `runtime.now()`. It is counted from before the last renewal was sent. */
+  /** The lease holds at least until this `runtime.now()`, counted from before the last renewal was sent. */
   readonly until: number;
   /** Resolves to false if the lease has run out. Its keys are then deleted, and it cannot be renewed. */
   renew(): Promise<boolean>;
@@ -86,7 +88,7 @@ export interface Lease {
 export interface Change {
   /** Lower than the previous one if a backup was restored. */
   readonly revision: Revision;
-  /** Whether `puts` has all existing keys, and all others are gone. Sent when earlier changes are no longer available or were undone. */
+  /** Whether `puts` replaces all keys. This happens when earlier changes are unavailable or were undone. */
   readonly isWhole: boolean;
   readonly puts: readonly Entry[];
   readonly deletes: readonly string[];

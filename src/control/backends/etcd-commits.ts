@@ -1,5 +1,6 @@
-// Repeats transactions until they are answered, but lets them take effect only once. Each transaction also writes a mark, on condition that the mark
-// is unchanged. So at most one of several attempts takes effect, even if a server processes the others much later.
+// Repeats transactions until they are answered, but lets them take effect only once. Each transaction also
+// writes a mark, on condition that the mark is unchanged. So at most one of several attempts takes effect,
+// even if a server processes the others much later.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -43,7 +44,9 @@ export class EtcdCommits {
     this.#prefix = prefix;
   }
 
-  /** Resolves to the revision, or to undefined if `compare` does not hold. @throws EtcdRefusal if a lease has ended. */
+  /**
+   * Resolves to the revision, or `undefined` if `compare` fails. @throws EtcdRefusal if a lease has ended.
+   */
   async commit(compare: readonly object[], operations: readonly object[]): Promise<Revision | undefined> {
     for (;;) {
       const mark = await this.#take();
@@ -95,7 +98,7 @@ function transaction(
   const isAsBefore = { key, target: 'MOD', mod_revision: revision, result: 'EQUAL' };
   const write = (outcome: string) => ({ request_put: { key, value: encode(`${count} ${outcome}`), lease } });
   const read = { request_range: { key } };
-  // The conditions do not hold now, but may hold when a delayed attempt is processed. Writing the mark invalidates such attempts.
+  // The conditions may hold later, when a delayed attempt is processed. Writing the mark invalidates it.
   const refuse = { request_txn: { compare: [isAsBefore], success: [write('refused')], failure: [read] } };
   return {
     compare: [isAsBefore, ...compare],

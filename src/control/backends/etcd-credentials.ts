@@ -1,5 +1,4 @@
-// The user and the certificates for etcd. Their files are read again when they are needed again, so that they
-// can be renewed while a controller runs.
+// The user and the certificates for etcd. Their files are reread on use, so they can be renewed at run time.
 
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -1,5 +1,4 @@
-// What the errors of etcd and of the connections to it mean. etcd uses one gRPC code for several errors, so
-// some are recognised by their text.
+// Interprets errors of etcd and its connections. Some share a gRPC code, and are recognised by their text.
 
 import { DisgoverError, quote } from '../../base/errors.js';
 
@@ -22,7 +21,7 @@ export class EtcdRefusal extends Error {
   }
 }
 
-/** The set-up of one server does not fit ours. Asking it again is useless, but another server may differ. */
+/** A server's configuration does not match ours. A retry is useless, but another server may work. */
 export class EtcdMismatch extends Error {
   readonly code: 'CONTROL_UNAVAILABLE' | 'CONTROL_DENIED';
 
@@ -41,7 +40,7 @@ export const needsToken = (error: unknown): boolean =>
   (error.code === UNAUTHENTICATED ||
     /user name is empty|revision (?:of auth store|in header) is old/.test(error.message));
 
-/** The JSON value of an answer. @throws EtcdRefusal, EtcdMismatch, or an Error if the answer is not etcd's. */
+/** Parses an answer. @throws EtcdRefusal, EtcdMismatch, or an Error if the answer is not etcd's. */
 export function answerIn(status: number, text: string): unknown {
   const answer = objectIn(text);
   if (answer === undefined) throw foreignAnswer(status, text.trim());
@@ -100,7 +99,7 @@ export function connectionError(cause: NodeJS.ErrnoException, isTls: boolean): E
       { cause },
     );
   if (code === 'EPROTO' || code === 'ECONNRESET' || code.startsWith('ERR_SSL')) {
-    // etcd closes the connection without a word if the client speaks the other protocol.
+    // etcd closes the connection silently if the client uses the wrong protocol.
     const advice = isTls
       ? 'if it has no TLS, write http://, or etcd:// in a store URL'
       : 'if it has TLS, write https://, or etcds:// in a store URL';

@@ -1,5 +1,5 @@
-// Calls whichever etcd server answers. If an answer does not begin within half a second, the next server is
-// asked as well. The first answer that begins is read, and the other requests end.
+// Hedged requests to etcd. If an answer does not begin within half a second, the next server is asked as
+// well. The first answer that begins is read, and the other requests are cancelled.
 
 import type { IncomingMessage } from 'node:http';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -101,7 +101,7 @@ export class EtcdGateway {
     return first;
   }
 
-  /** Reads the answer of an attempt. The other attempts end first, because their answers would share the link. */
+  /** Reads an attempt's answer. It first cancels the others, whose answers would share the bandwidth. */
   async #answerOf<Answer>(attempt: Attempt, attempts: Set<Attempt>): Promise<Answer> {
     attempts.delete(attempt);
     const { response, error } = await attempt.outcome;

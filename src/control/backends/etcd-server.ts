@@ -1,5 +1,5 @@
-// One etcd server: JSON over HTTP at its client port, with the token of our user. `fetch` cannot send a client
-// certificate, so this uses Node's HTTP client.
+// One etcd server: JSON over HTTP at its client port, with the token of our user. `fetch` cannot send a
+// client certificate, so this uses Node's HTTP client.
 
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
@@ -97,7 +97,7 @@ export class EtcdServer {
     });
   }
 
-  /** Needs no token, because a server without a majority gives none. Later versions of etcd refuse it then. */
+  /** Asks without a token, because a server without a majority issues none. A demand for one means "up". */
   isUp(): Promise<boolean> {
     return this.#inTime(async (stop) => this.receive(await this.#post('maintenance/status', {}, stop))).then(
       () => true,
@@ -105,7 +105,7 @@ export class EtcdServer {
     );
   }
 
-  /** Yields the values of a streamed answer, one per line, until `stop` aborts. `onBytes` reports progress. */
+  /** Yields the lines of a streamed answer as JSON until `stop` aborts. `onBytes` reports progress. */
   async *stream<Value>(
     path: string,
     body: object,
@@ -178,7 +178,7 @@ export class EtcdServer {
       for (const signal of [stop, this.#closed]) sent.on('close', onAbort(signal, end));
       sent.end(JSON.stringify(body));
     });
-    // An answer that nobody reads any more still fails when it is stopped.
+    // An abandoned answer still emits an error when it is stopped.
     response.setEncoding('utf8').on('error', () => {});
     // Throws the error that the answer holds.
     if (response.statusCode !== 200) await this.receive(response);

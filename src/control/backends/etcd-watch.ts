@@ -79,8 +79,9 @@ export class EtcdWatch {
   }
 
   /**
-   * Whether etcd still has the history that was yielded. It may be compacted, or a backup may have been restored
-   * and have passed the known revision since. The question also renews an expired token for the stream.
+   * Whether etcd still has the history that was yielded. It may be compacted, or a backup may have been
+   * restored and have passed the known revision since. The question also renews an expired token for the
+   * stream.
    */
   async #canContinue(): Promise<boolean> {
     if (this.#known === 0) return false;

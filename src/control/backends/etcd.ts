@@ -1,4 +1,4 @@
-// The store of the control plane in etcd 3.4 or later. It works while more than half of the servers are running.
+// The store of the control plane in etcd 3.4 or later. It works while a majority of the servers runs.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';

@@ -1,5 +1,5 @@
-// The tables of the control plane's file. Each method is one synchronous transaction, so that a process that is stopped at another point holds no
-// lock. For the same reason, no transaction waits for the disk.
+// The tables of the control plane's file. Each method is one synchronous transaction, so that a process that
+// is stopped at another point holds no lock. For the same reason, no transaction waits for the disk.
 
 import type { Database, Statement } from 'libsql';
 import { DisgoverError } from '../../base/errors.js';

@@ -15,7 +15,7 @@ import { type Position, SqliteStore, type StoredLease } from './sqlite-store.js'
 /** How often the file is checked for changes of other processes and for expired leases. */
 const LOOK_MS = 50;
 const LOOK_AGAIN_MS = 500;
-/** Pause before another attempt while another process holds the lock. It is writing, or was stopped during a write. */
+/** The pause before a retry while another process holds the lock. */
 const AGAIN_MS = 20;
 const LOCKED_MS = 3_000;
 
@@ -24,8 +24,10 @@ export interface SqliteOptions {
 }
 
 /**
- * `file`: a path on a local disk, or `:memory:` for tests. A missing file is created. Several processes may use the same file. The first call opens it.
- * @throws DisgoverError `ERR_BAD_OPTION`. Calls of the store reject with `ERR_CONTROL_FILE_UNREADABLE` if the file cannot be used.
+ * `file`: a path on a local disk, or `:memory:` for tests. A missing file is created. Several processes may
+ * use the same file. The first call opens it.
+ * @throws DisgoverError `ERR_BAD_OPTION`. Calls of the store reject with `ERR_CONTROL_FILE_UNREADABLE` if the
+ *   file cannot be used.
  */
 export function sqlite(file: string, options: SqliteOptions = {}): ControlBackend {
   checkOptionNames('sqlite', options, ['runtime']);
@@ -53,7 +55,7 @@ class SqliteBackend implements ControlBackend {
   #closing: Promise<void> | undefined;
   #timer: Timer | undefined;
   #version = 0;
-  /** Set while expired leases cannot be ended. Reads fail meanwhile, because the keys of these leases still exist. */
+  /** Set while expired leases cannot be ended. Reads fail meanwhile, because their keys still exist. */
   #fault: unknown;
   // One for each waiting watch.
   readonly #waiting = new Set<() => void>();
@@ -235,8 +237,8 @@ class SqliteBackend implements ControlBackend {
   }
 
   /**
-   * Processes have no reliable common clock. So each one measures how long the number of renewals has been unchanged. The holder counts from before
-   * its renewal, so it always notices the end first.
+   * Processes have no reliable common clock. So each one measures how long the number of renewals has been
+   * unchanged. The holder counts from before its renewal, so it always notices the end first.
    */
   #hasEnded({ id, ttlMs, renewals }: StoredLease, now: number): boolean {
     const observed = this.#observed.get(id);

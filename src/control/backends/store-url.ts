@@ -1,5 +1,5 @@
-// The URL of an etcd store: `etcds://USER:PASSWORD@HOST:PORT,HOST:PORT/PREFIX?cacert=FILE`. `URL` cannot parse
-// several hosts.
+// The URL of an etcd store: `etcds://USER:PASSWORD@HOST:PORT,HOST:PORT/PREFIX?cacert=FILE`. `URL` cannot
+// parse several hosts.
 
 import { resolve } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';

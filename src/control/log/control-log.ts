@@ -1,4 +1,4 @@
-// The log of decisions at one controller: follows the log, tries to become the leader, and appends entries while it leads.
+// The log of decisions at one controller. It follows the log, runs for leader, and appends while it leads.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { asDisgoverError, DisgoverError, detailOf, shown } from '../../base/errors.js';
@@ -29,7 +29,7 @@ import { type ControlState, isNeeded } from './state.js';
 /** Time between two renewals. The leader's lease lasts three times as long. */
 const BEAT_MS = 1_000;
 const DEGRADED_MS = 3_000;
-/** Attempts of one append. The log can only have changed meanwhile through an earlier append of this leader whose answer was lost. */
+/** The attempts of one append. A retry is needed only after an earlier append whose answer was lost. */
 const ATTEMPTS = 5;
 const CLOSE_MS = 2_000;
 
@@ -37,13 +37,13 @@ export interface ControlLogOptions {
   /** The id of this controller's node. */
   readonly node: ContactId;
   readonly runtime?: Runtime;
-  /** Called for errors in the background, except for an unreachable store. Repeated messages are reported once. */
+  /** Called for background errors other than an unreachable store. A repeated message is reported once. */
   readonly onFault?: (fault: DisgoverError) => void;
   /** Further fields of this node's `lead` entries. It gets the secret of the store. */
   readonly settings?: (secret: string) => LeaderSettings;
   /** Called for each entry before it is committed. It throws to refuse the entry. */
   readonly check?: (draft: Draft, state: ControlState) => void;
-  /** While it returns false, this controller resigns and does not stand. */
+  /** While it returns false, this controller resigns and does not run for leader. */
   readonly mayLead?: () => boolean;
 }
 
@@ -94,8 +94,8 @@ export class ControlLog {
   }
 
   /**
-   * Resolves when the log was read, or after 3 s; the log is `degraded` until the store can be reached. Closing the log does not close the store,
-   * because several logs can share it.
+   * Resolves when the log was read, or after 3 s; the log is `degraded` until the store can be reached.
+   * Closing the log does not close the store, because several logs can share it.
    * @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_ID`.
    */
   static async open(backend: ControlBackend, options: ControlLogOptions): Promise<ControlLog> {
@@ -107,7 +107,10 @@ export class ControlLog {
     return log;
   }
 
-  /** `degraded`: for 3 s the store had no majority or took no writes, or there was no leader. No decision is possible, but known entries can be read. */
+  /**
+   * `degraded`: for 3 s the store had no majority or took no writes, or there was no leader. No decision is
+   * possible, but known entries can be read.
+   */
   get state(): 'normal' | 'degraded' {
     const since = Math.min(
       this.#reachedAt,
@@ -182,17 +185,17 @@ export class ControlLog {
     return this.decided.epoch;
   }
 
-  /** From this number on, the log is complete. Of earlier entries, only those are kept that determine the current state. */
+  /** The log is complete from this number on. Earlier entries are kept only if the state needs them. */
   get first(): number {
     return this.#follower.replica.first;
   }
 
-  /** Calls the listener when `state`, `leader` or `decided` has changed. Returns a function that removes it. */
+  /** Calls the listener when `state`, `leader` or `decided` changes. Returns a function that removes it. */
   onChange(listener: () => void): () => void {
     return this.#follower.onChange(listener);
   }
 
-  /** Waits up to 5 s until `isSo` returns true, and resolves to its last result. It is called after each change. */
+  /** Waits up to 5 s for the condition, which is checked after each change. Resolves to its last result. */
   until(isSo: () => boolean): Promise<boolean> {
     return this.#follower.until(isSo);
   }
@@ -208,7 +211,7 @@ export class ControlLog {
     await this.#commit({ deletes: [keys.verdict(node)] });
   }
 
-  /** Begins the log with a new cluster, if the store has none. Resolves to whether this call has created it. */
+  /** Begins the log with a new cluster if the store has none. Resolves to whether this call created it. */
   async found(): Promise<boolean> {
     const id = Array.from(this.#runtime.randomBytes(6), (byte) => byte.toString(16).padStart(2, '0')).join(
       '',
@@ -223,10 +226,11 @@ export class ControlLog {
   }
 
   /**
-   * Writes the result of `decide` as the next entry. The same transaction checks that this controller still leads. `decide` gets the current state,
-   * and is called again if the state was out of date. It returns `undefined` to write nothing. Appends run one after the other.
-   * @throws DisgoverError `ERR_NOT_LEADER`; `ERR_BAD_ENTRY`; `ERR_CONTROL_UNAVAILABLE`: the entry may be in the log already, or appear there
-   * later. In another call, let `decide` check the state for it.
+   * Writes the result of `decide` as the next entry. The same transaction checks that this controller still
+   * leads. `decide` gets the current state, and is called again if the state was out of date. It returns
+   * `undefined` to write nothing. Appends run one after the other.
+   * @throws DisgoverError `ERR_NOT_LEADER`; `ERR_BAD_ENTRY`; `ERR_CONTROL_UNAVAILABLE`: the entry may be in
+   *   the log already, or appear there later. In another call, let `decide` check the state for it.
    */
   append(decide: (state: ControlState) => Draft | undefined): Promise<LogEntry | undefined> {
     return this.#lead((state) => {
@@ -239,8 +243,8 @@ export class ControlLog {
   }
 
   /**
-   * Up to `most` entries after a number, including everything that was appended before the call. @throws DisgoverError
-   * `ERR_CONTROL_UNAVAILABLE`; use `known` then.
+   * Up to `most` entries after a number, including everything that was appended before the call. @throws
+   * DisgoverError `ERR_CONTROL_UNAVAILABLE`; use `known` then.
    */
   async entries(after = 0, most: number = controlLimits.entries): Promise<readonly LogEntry[]> {
     const { replica } = this.#follower;
@@ -259,14 +263,18 @@ export class ControlLog {
   }
 
   /**
-   * Yields the entries after a number, then each new one. If some of them were deleted or undone, it starts again with the first entry, whose type is
-   * `found`, and the reader must drop its old state. Ends without an error.
+   * Yields the entries after a number, then each new one. If some of them were deleted or undone, it starts
+   * again with the first entry, whose type is `found`, and the reader must drop its old state. Ends without
+   * an error.
    */
   watch(options: ReadLogOptions = {}): AsyncGenerator<LogEntry, void, undefined> {
     return this.#follower.read(options);
   }
 
-  /** Deletes entries that no longer affect the state, except for the last `keep`. Leaders do this automatically. @throws DisgoverError `ERR_NOT_LEADER`. */
+  /**
+   * Deletes entries that no longer affect the state, except for the last `keep`. Leaders do this
+   * automatically. @throws DisgoverError `ERR_NOT_LEADER`.
+   */
   async compact(keep: number = controlLimits.entries): Promise<void> {
     if (!Number.isInteger(keep) || keep < 0)
       throw new DisgoverError('BAD_OPTION', `compact: keep must be an integer from 0 up, got ${shown(keep)}`);
@@ -288,12 +296,15 @@ export class ControlLog {
     });
   }
 
-  /** Begins a new epoch, in which all members get the whole state again. @throws DisgoverError `ERR_NOT_LEADER`. */
+  /** Begins an epoch, which sends all members the whole state. @throws DisgoverError `ERR_NOT_LEADER`. */
   async newEpoch(reason = 'asked for'): Promise<void> {
     await this.#beginEpoch({ reason, above: this.epoch, former: [] });
   }
 
-  /** As `newEpoch`, at any controller. Does nothing if the request is fulfilled. @throws DisgoverError `ERR_CONTROL_UNAVAILABLE`. */
+  /**
+   * As `newEpoch`, at any controller. Does nothing if the request is fulfilled. @throws DisgoverError
+   * `ERR_CONTROL_UNAVAILABLE`.
+   */
   async requestEpoch(request: EpochRequest): Promise<void> {
     if (this.isLeader) return this.#beginEpoch(request);
     await this.#commit({ puts: [{ key: keys.epochRequest, value: JSON.stringify(request) }] });
@@ -351,7 +362,7 @@ export class ControlLog {
     if (this.decided.last - this.first >= 2 * controlLimits.entries) await this.compact();
   }
 
-  /** A leader that cannot write resigns. Other controllers then lead, or find out that they cannot write either. */
+  /** Tests a write. A leader that cannot write resigns, so that another controller can try. */
   async #probe(): Promise<void> {
     try {
       await this.#commit({ puts: [{ key: keys.probe, value: this.#node }] });
@@ -465,7 +476,7 @@ export class ControlLog {
     throw new DisgoverError('CONTROL_UNAVAILABLE', `the log has changed ${ATTEMPTS} times meanwhile`);
   }
 
-  /** Reads the current state after a commit whose conditions did not hold. @throws DisgoverError `ERR_NOT_LEADER`. */
+  /** Reads the current state after a failed condition. @throws DisgoverError `ERR_NOT_LEADER`. */
   async #catchUp(term: number): Promise<void> {
     const [leader] = (await this.#backend.read(keys.leader)).entries;
     if (leader?.created !== term) throw this.#notLeader();

@@ -15,10 +15,11 @@ const LED_MS = 6_000;
 const LOOK_MS = 100;
 
 /**
- * Copies all entries and begins a new epoch. Stop all controllers first, and start them with the new store: with both stores in use, there would be two
- * clusters with the same id. An interrupted copy can be repeated. Resolves to the number of entries.
- * @throws DisgoverError `ERR_BAD_OPTION` if a controller leads, there is no log, or the new store has a cluster already;
- * `ERR_CONTROL_UNAVAILABLE`.
+ * Copies all entries and begins a new epoch. Stop all controllers first, and start them with the new store:
+ * with both stores in use, there would be two clusters with the same id. An interrupted copy can be repeated.
+ * Resolves to the number of entries.
+ * @throws DisgoverError `ERR_BAD_OPTION` if a controller leads, there is no log, or the new store has a
+ *   cluster already; `ERR_CONTROL_UNAVAILABLE`.
  */
 export async function copyLog(
   from: ControlBackend,

@@ -10,7 +10,7 @@ export interface Stamp {
   readonly number: number;
   /** The generation of the log, from 1. It grows when a backup was restored or the log was copied. */
   readonly epoch: number;
-  /** The term of the leader that has written the entry. It only grows within an epoch. 0 in the first entry, which is written before there is a leader. */
+  /** The term of the leader that wrote the entry. It only grows within an epoch. 0 in the first entry. */
   readonly term: number;
   /** Milliseconds since the Unix epoch, by the clock of the leader's machine. */
   readonly at: number;
@@ -28,7 +28,7 @@ export interface Lead extends LeaderSettings {
   readonly node: ContactId;
 }
 
-/** What a leader tells all members. */
+/** The settings that a leader publishes to all members. */
 export interface LeaderSettings {
   /** The public key of the store, in base64. Members check the certificates of controllers with it. */
   readonly key?: string;
@@ -81,7 +81,7 @@ export interface Arrange {
   readonly orders: Readonly<Record<string, Arranged | null>>;
 }
 
-/** Begins a new epoch: `epoch` is higher than in the previous entry, and than all that members are known to have. */
+/** Begins an epoch that is higher than the previous one and than any that members are known to have. */
 export interface NextEpoch {
   readonly type: 'epoch';
   readonly reason: string;

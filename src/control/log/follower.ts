@@ -97,7 +97,7 @@ export class Follower {
     throw new DisgoverError('CONTROL_UNAVAILABLE', `entry ${number} has not come to this controller in time`);
   }
 
-  /** Waits until `isSo` returns true, and resolves to its last result. It is called after each change. */
+  /** Waits for the condition, which is checked after each change. Resolves to its last result. */
   until(isSo: () => boolean, ms = BEHIND_MS): Promise<boolean> {
     if (isSo()) return Promise.resolve(true);
     if (this.#end.aborted) return Promise.resolve(false);

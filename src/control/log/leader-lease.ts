@@ -1,4 +1,4 @@
-// The leadership: a key with a lease that only one controller at a time can create.
+// Leader election: the leader holds a leased key that only one controller at a time can create.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -19,7 +19,7 @@ export class LeaderLease {
     this.#node = node;
   }
 
-  /** The term of this controller; 0 if it does not lead. By the local clock it ends before the lease does, even if the process was stopped. */
+  /** This controller's term, or 0. It ends locally before the lease does, even if the process was paused. */
   get term(): number {
     if (this.#held === undefined || this.#runtime.now() >= this.#held.lease.until) return 0;
     return this.#held.term;
@@ -37,7 +37,7 @@ export class LeaderLease {
     return term !== undefined;
   }
 
-  /** Renews the lease. If the lease has survived a failure of the store, the same term continues, because no other controller could lead meanwhile. */
+  /** Renews the lease. If it survived an outage of the store, the term continues: no other could lead. */
   async renew(): Promise<void> {
     const held = this.#held;
     if (held === undefined || (await held.lease.renew())) return;

@@ -18,7 +18,7 @@ export const keys = {
   last: 'last',
   /** The number from which the log is complete. Earlier entries exist only if they are still needed. */
   first: 'first',
-  /** A decision that an operator has sent to a controller that does not lead. The leader writes it to the log and deletes the key. */
+  /** An operator's decision made at a follower. The leader writes it to the log and deletes the key. */
   verdict: (node: ContactId) => `${VERDICTS}${node}`,
   /** An `EpochRequest` for the leader, which deletes the key. */
   epochRequest: 'epoch-request',
@@ -77,7 +77,7 @@ export class Replica {
     return this.#history;
   }
 
-  /** Whether a change continues the known entries. Otherwise changes were lost, for example because a backup was restored and has new entries. */
+  /** Whether a change continues the known entries. It does not if, for example, a backup was restored. */
   follows({ isWhole, puts, deletes }: Change): boolean {
     if (isWhole) return true;
     // An operator has deleted the keys.

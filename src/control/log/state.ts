@@ -22,7 +22,7 @@ export interface ControlState {
   /** The ids of clusters whose members this control plane has taken over, the latest first. */
   readonly former: readonly string[];
   readonly members: ReadonlyMap<number, ControlMember>;
-  /** Nodes with an `approve` entry, and its number. Members may have their approval in their `join` instead. */
+  /** Nodes with an `approve` entry, and its number. A member's `join` may hold its approval instead. */
   readonly approved: ReadonlyMap<ContactId, number>;
   /** Denied nodes, with the numbers of their `deny` entries. */
   readonly denied: ReadonlyMap<ContactId, number>;
@@ -110,8 +110,9 @@ export class Fold implements ControlState {
 }
 
 /**
- * Whether the state would change without this entry. Entries that are not needed can be deleted in the order of their numbers, in several steps: a
- * member's `join` is deleted before its `leave`, so that no ended member reappears in between.
+ * Whether the state would change without this entry. Entries that are not needed can be deleted in the order
+ * of their numbers, in several steps: a member's `join` is deleted before its `leave`, so that no ended
+ * member reappears in between.
  */
 export function isNeeded(entry: LogEntry, state: ControlState): boolean {
   const { last, leader, members, approved, denied, arranged, former } = state;

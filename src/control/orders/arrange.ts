@@ -16,9 +16,9 @@ const NAMES = [
 ];
 
 /**
- * Returns the new orders. Their numbers of members differ by at most one, and so do their numbers of shards. As few members and shards as possible move.
- * `stays`: members that should move last, which are the heralds. `lost`: members that cannot be heralds. Each order gets
- * at least one other member.
+ * Returns the new orders. Their numbers of members differ by at most one, and so do their numbers of shards.
+ * As few members and shards as possible move. `stays`: members that should move last, which are the heralds.
+ * `lost`: members that cannot be heralds. Each order gets at least one other member.
  */
 export function arrange(
   standing: readonly Order[],
@@ -54,7 +54,10 @@ export function arrange(
   }));
 }
 
-/** The number of orders. Each order may lack one member before an order is dissolved, so that restarts, as in a deployment, cause no moves. */
+/**
+ * The number of orders. Each order may lack one member before an order is dissolved, so that restarts, as in
+ * a deployment, cause no moves.
+ */
 function ordersFor(members: number, standing: number, { size, most }: OrderSizes): number {
   const grown = Math.floor(members / size);
   const shrunk = Math.floor(members / Math.max(1, size - 1));
@@ -92,7 +95,10 @@ function resized(orders: readonly Order[], count: number, lost: ReadonlySet<numb
   return result;
 }
 
-/** Distributes the items over the groups. Sizes differ by at most one. A group that is too large gives away its last items. */
+/**
+ * Distributes the items over the groups. Sizes differ by at most one. A group that is too large gives away
+ * its last items.
+ */
 function spread(groups: readonly (readonly number[])[], items: readonly number[]): number[][] {
   const least = Math.floor(items.length / groups.length);
   const larger = items.length % groups.length;

@@ -1,4 +1,4 @@
-// Updates the orders while this controller leads: at once if a herald has ended, and after a short delay if members join or leave.
+// Updates the orders at the leader: at once if a herald has ended, and after a delay if members come or go.
 
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Member } from '../../cluster/member.js';
@@ -40,7 +40,7 @@ export class Arranger {
       this.#settling = alarms.after(SETTLE_MS, () => void this.#write());
   }
 
-  /** Writes the next orders now. `epoch`: the epoch whose first orders these are. @throws as `append` of the log. */
+  /** Writes the next orders now; with `epoch`, the first of that epoch. @throws as `append` of the log. */
   async arrange(epoch?: number): Promise<boolean> {
     const { log, sizes, lost, isHeld } = this.#parts;
     const entry = await log.append((state) =>
@@ -53,7 +53,7 @@ export class Arranger {
     this.#settling?.cancel();
     this.#settling = undefined;
     this.#isWriting = true;
-    // After a fault, the controller tries again every few seconds.
+    // After an error, the controller tries again every few seconds.
     const isWritten = await this.arrange().catch(this.#parts.onFault);
     this.#isWriting = false;
     // Another herald may have died during the write.

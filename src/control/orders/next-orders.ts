@@ -41,7 +41,7 @@ export function nextOrders(
   return Object.keys(changed).length === 0 ? undefined : { type: 'arrange', orders: changed };
 }
 
-/** The term of a new herald, from the number of its entry. Terms of a new epoch are above all earlier ones, even after a backup was restored. */
+/** A herald's term, from its entry number. A new epoch has higher terms, even after a restore. */
 const termOf = (epoch: number, entry: number) => (epoch - 1) * 2 ** 32 + entry;
 
 /** Whether the orders were arranged in the current epoch. Until then, members hear nothing of the epoch. */

@@ -5,9 +5,9 @@ import { checkOptionNames } from '../../base/option-names.js';
 import { ROWS_OF_ONE } from '../../cluster/control/decisions.js';
 
 export interface OrderSizes {
-  /** Members of an order. Another order begins when there are enough members to give each order this many. Default 3. */
+  /** The members per order. A new order begins when every order can have this many. Default 3. */
   readonly size: number;
-  /** Most orders. Further members enlarge them. Default 16. */
+  /** The maximum number of orders. Further members enlarge them. Default 16. */
   readonly most: number;
   /** Number of parts of the key space. It is fixed when the first order begins. Default 64. */
   readonly shards: number;
