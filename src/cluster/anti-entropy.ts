@@ -15,7 +15,7 @@ import { DIGEST_BYTES, type Item, Parcel, type Position, readItems } from './cod
 import { Deliveries } from './deliveries.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
-import type { Member, MemberList } from './members/member-list.js';
+import type { KnownMembers, Member } from './members/member-list.js';
 import { ProbeOrder } from './members/probe-order.js';
 import type { RowRules } from './row-rules.js';
 import { RowSources } from './row-sources.js';
@@ -37,15 +37,6 @@ export const FEW = 16;
 export interface Compared {
   readonly sent: number;
   readonly received: number;
-}
-
-/** The member list that a member or an observer holds. */
-export interface KnownMembers {
-  readonly me: Pick<Member, 'contact'>;
-  readonly list: Pick<
-    MemberList,
-    'get' | 'hashes' | 'differing' | 'standIn' | 'size' | typeof Symbol.iterator
-  >;
 }
 
 export interface AntiEntropyParts {

@@ -5,10 +5,10 @@ import { DisgoverError } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import type { Alarm, Alarms } from '../base/runtime/alarms.js';
-import type { KnownMembers } from './anti-entropy.js';
 import { itemBytes, type Position } from './codec.js';
 import type { Directory } from './directory/directory.js';
 import { isOver } from './members/claim.js';
+import type { KnownMembers } from './members/member-list.js';
 
 /** The limit on messages in flight to one member. */
 const AT_ONCE = 16;

@@ -10,8 +10,8 @@ export type { Guest } from './control/pending-joins.js';
 export type { Health } from './directory/row-state.js';
 export type { DirectoryStore, StoredRow, StoredRows } from './directory/store.js';
 export type { Unhealthy } from './health-list.js';
-export { type Cluster, joinCluster } from './join-cluster.js';
-export type { ClusterOptions } from './join-options.js';
+export { type Cluster, type ClusterOptions, joinCluster } from './join-cluster.js';
+
 export type { Member } from './member.js';
 export { type ClusterObserver, observeCluster } from './observe-cluster.js';
 export {

@@ -22,7 +22,7 @@ import { CONTROL } from './directory/control-origin.js';
 import { Displacements } from './displacements.js';
 import { Exchange } from './exchange.js';
 import type { Unhealthy } from './health-list.js';
-import { type ClusterOptions, checkJoin } from './join-options.js';
+import { checkJoin, type JoinOptions } from './join-options.js';
 import { type Member, memberOf } from './member.js';
 import { OwnRows } from './own-rows.js';
 import { runOf } from './runs.js';
@@ -31,6 +31,8 @@ import { Services } from './services.js';
 import { startOf } from './twins/process.js';
 import type { Twin } from './twins/twins.js';
 import { WantedRoles } from './wanted-roles.js';
+
+export type ClusterOptions = JoinOptions<Cluster>;
 
 /** Codes of seeds that accept only members. */
 const TURNED_AWAY: ReadonlySet<unknown> = new Set(['ERR_NOT_ADMITTED', 'ERR_GUEST'] satisfies ErrorCode[]);

@@ -4,9 +4,9 @@ import { checkSignal } from '../base/call-options.js';
 import { DisgoverError, shown, typeName } from '../base/errors.js';
 import type { Authority } from './control/authority.js';
 import type { DirectoryStore } from './directory/store.js';
-import type { Cluster } from './join-cluster.js';
 
-export interface ClusterOptions {
+/** Generic in the argument of `restore`, so that this file need not import the class `Cluster`. */
+export interface JoinOptions<Cluster> {
   /** The roles of this member: names of your choice, such as `printer`. */
   readonly performs?: readonly string[];
   /** Roles that this member depends on. Those that no other member has are listed in its `waitsFor`. */
@@ -64,12 +64,12 @@ const JOIN = [
   'control',
   'requireControl',
   'signal',
-] satisfies (keyof ClusterOptions)[];
+] satisfies (keyof JoinOptions<never>)[];
 
 const STORE = ['load', 'save', 'delete'] satisfies (keyof DirectoryStore)[];
 
 /** @throws DisgoverError `ERR_BAD_OPTION`. */
-export function checkJoin(options: ClusterOptions): void {
+export function checkJoin(options: JoinOptions<never>): void {
   const {
     performs = [],
     requires = [],

@@ -12,7 +12,8 @@ export type {
   Revision,
 } from './backends/backend.js';
 export { backendOfUrl } from './backends/backend-of-url.js';
-export { type EtcdOptions, etcd } from './backends/etcd.js';
+export { etcd } from './backends/etcd.js';
+export type { EtcdOptions } from './backends/etcd-options.js';
 export { type SqliteOptions, sqlite } from './backends/sqlite.js';
 export { type Controller, type ControllerOptions, controller } from './controller.js';
 export { ControlLog, type ControlLogOptions } from './log/control-log.js';

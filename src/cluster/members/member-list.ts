@@ -22,6 +22,15 @@ export interface Member extends Claim {
   readonly since: number;
 }
 
+/** The member list that a member or an observer holds. */
+export interface KnownMembers {
+  readonly me: Pick<Member, 'contact'>;
+  readonly list: Pick<
+    MemberList,
+    'get' | 'hashes' | 'differing' | 'standIn' | 'size' | typeof Symbol.iterator
+  >;
+}
+
 export class MemberList implements Iterable<Member> {
   readonly #runtime: Runtime;
   // Bounded by limits.members. Further members are ignored.

@@ -2,7 +2,8 @@
 
 import { DisgoverError, quote, typeName } from '../../base/errors.js';
 import type { ControlBackend } from './backend.js';
-import { type EtcdOptions, etcd } from './etcd.js';
+import { etcd } from './etcd.js';
+import type { EtcdOptions } from './etcd-options.js';
 import { sqlite } from './sqlite.js';
 import { etcdOptionsOf, withoutPassword } from './store-url.js';
 

@@ -8,7 +8,7 @@ import { DisgoverError, quote, typeName } from '../../base/errors.js';
 import { decodeText } from '../../io/files/decode-text.js';
 import { pemOf } from '../../io/files/pem.js';
 import { reasonOf } from '../../io/files/read-file.js';
-import type { EtcdOptions } from './etcd.js';
+import type { EtcdOptions } from './etcd-options.js';
 
 export const CREDENTIALS = ['user', 'password', 'passwordFile', 'caFile', 'certFile', 'keyFile'] as const;
 type Given = Partial<Record<(typeof CREDENTIALS)[number], string>>;

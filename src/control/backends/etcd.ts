@@ -11,29 +11,11 @@ import { CREDENTIALS, EtcdCredentials } from './etcd-credentials.js';
 import { EtcdRefusal, NOT_FOUND } from './etcd-errors.js';
 import { EtcdGateway } from './etcd-gateway.js';
 import { EtcdKeys, encode } from './etcd-keys.js';
+import type { EtcdOptions } from './etcd-options.js';
 import { readPages } from './etcd-read.js';
 import { EtcdServer } from './etcd-server.js';
 import { EtcdWatch } from './etcd-watch.js';
 import { withoutPassword } from './store-url.js';
-
-export interface EtcdOptions {
-  /** URLs of the servers, `http://10.0.0.1:2379`. One is enough, but all are better. */
-  readonly endpoints: readonly string[];
-  /** Prefix of all keys, so that several clusters can share the servers. Default `disgover`. */
-  readonly prefix?: string;
-  /** A user of etcd. It needs `readwrite` on the keys that begin with `prefix` and a slash. */
-  readonly user?: string;
-  readonly password?: string;
-  /** A file whose first line is the password. */
-  readonly passwordFile?: string;
-  /** A PEM file with the authorities of the servers' certificates. Default: those that Node.js trusts. */
-  readonly caFile?: string;
-  /** A PEM file with a client certificate. If etcd has users, the certificate must have no common name. */
-  readonly certFile?: string;
-  /** A PEM file with the key of the client certificate. */
-  readonly keyFile?: string;
-  readonly runtime?: Runtime;
-}
 
 const OPTIONS = ['endpoints', 'prefix', ...CREDENTIALS, 'runtime'] satisfies (keyof EtcdOptions)[];
 

@@ -3,7 +3,7 @@
 
 import { resolve } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
-import type { EtcdOptions } from './etcd.js';
+import type { EtcdOptions } from './etcd-options.js';
 
 /** The user and the password end at the last `@` before the query, so a password may hold `@` and `/`. */
 const ETCD_URL =
