@@ -13,7 +13,8 @@ import { copyOf } from '../base/wire/slab.js';
 import type { Batch } from './directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from './directory/tombstones.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
-import { type Claim, claimBytes, isOver, type MemberState, stateNumbers } from './members/claim.js';
+import { hasEnded, type MemberState } from './member-states.js';
+import { type Claim, claimBytes, stateNumbers } from './members/claim.js';
 import {
   readBatch,
   readStates,
@@ -225,7 +226,7 @@ function writeFields(item: Item): void {
         writer.u8(suspectedBy.length);
         for (const id of suspectedBy) writeId(id);
       }
-      if (isOver(state)) writer.u32(endedAt);
+      if (hasEnded(item.claim)) writer.u32(endedAt);
       return;
     }
     case 'batch':
@@ -360,7 +361,7 @@ function readClaim(reader: ByteReader): Claim {
     if (count === 0 || count > limits.suspecting) throw new Refusal('BAD_FRAME', `suspected by ${count}`);
     for (let i = 0; i < count; i++) suspectedBy.push(readId(reader));
   }
-  return { contact, state, incarnation, suspectedBy, endedAt: isOver(state) ? reader.u32('ended') : 0 };
+  return { contact, state, incarnation, suspectedBy, endedAt: hasEnded({ state }) ? reader.u32('ended') : 0 };
 }
 
 const EMPTY = new Uint8Array(0);

@@ -7,7 +7,7 @@ import { limits } from '../base/limits.js';
 import type { Alarm, Alarms } from '../base/runtime/alarms.js';
 import { itemBytes, type Position } from './codec.js';
 import type { Directory } from './directory/directory.js';
-import { isOver } from './members/claim.js';
+import { hasEnded } from './member-states.js';
 import type { KnownMembers } from './members/member-list.js';
 
 /** The limit on messages in flight to one member. */
@@ -132,7 +132,7 @@ export class Deliveries {
   async #send(peer: ContactId, bytes: Uint8Array): Promise<boolean> {
     const { members, host } = this.#parts;
     const member = members.list.get(peer);
-    if (member !== undefined && isOver(member.state)) return false;
+    if (member !== undefined && hasEnded(member)) return false;
     // An observer is not in the list of members, but it has a session.
     const contact = member?.contact.contact ?? host.peers().find(({ id }) => id === peer);
     if (contact === undefined) return false;

@@ -23,7 +23,8 @@ import type { Listing } from './directory/merged-contacts.js';
 import { GossipTimer } from './gossip-timer.js';
 import { Meetings } from './meetings.js';
 import { SessionNetwork } from './member-network.js';
-import { type Claim, isOver } from './members/claim.js';
+import { hasEnded, isLiving } from './member-states.js';
+import type { Claim } from './members/claim.js';
 import type { Member } from './members/member-list.js';
 import { Members } from './members/members.js';
 import { companyOf, type Ties } from './recall.js';
@@ -72,35 +73,30 @@ export class Exchange implements Extension {
   readonly members: Members;
   readonly antiEntropy: AntiEntropy;
   readonly twins: Twins;
+  readonly #parts: ExchangeParts;
   readonly #challenges: Challenges;
   readonly #offers: ClaimOffers;
   readonly #meetings: Meetings;
   readonly #list: ClusterList;
   readonly #directory: Directory;
   readonly #gate: Gate;
-  readonly #answerAsk: ExchangeParts['answer'];
-  readonly #onTurnedAway: ExchangeParts['onTurnedAway'];
-  readonly #onEnd: ExchangeParts['onEnd'];
-  readonly #ties: Ties;
+
   readonly #rows: RowNews;
   readonly #outsiders: Outsiders;
   readonly #alarms: Alarms;
   readonly #gossipTimer: GossipTimer;
   readonly #isQuiet: boolean;
-  readonly #compareMs: number;
 
   constructor(parts: ExchangeParts) {
-    const { contact, isQuiet, list, extend, onMember, onRemembered, onEnd } = parts;
+    const { contact, isQuiet, list, extend, onMember, onRemembered } = parts;
     const { directory } = list;
+    this.#parts = parts;
     this.#list = list;
     this.#isQuiet = isQuiet;
-    this.#compareMs = parts.compareMs;
+
     this.#directory = directory;
     this.#gate = parts.gate;
-    this.#answerAsk = parts.answer;
-    this.#onTurnedAway = parts.onTurnedAway;
-    this.#onEnd = onEnd;
-    this.#ties = parts.ties;
+
     this.#rows = new RowNews({ directory, own: contact.id, members: () => this.members.list.living });
     this.host = extend(this);
     const { host } = this;
@@ -130,7 +126,7 @@ export class Exchange implements Extension {
       send: (peer) => this.#tell(peer) !== undefined,
     });
     const onChange = (member: Member | undefined, before: Member | undefined) => {
-      if (member !== undefined && isOver(member.state)) this.#rows.ended(member.contact.id);
+      if (member !== undefined && hasEnded(member)) this.#rows.ended(member.contact.id);
       onMember(member, before);
       // The new process learns from the comparison that it has rows to replace.
       const hasOldRows =
@@ -138,14 +134,8 @@ export class Exchange implements Extension {
       // A member that was alone may be found by others first.
       const isFirstMet =
         before === undefined && this.antiEntropy?.hasCompared === false && this.members.list.living === 2;
-      if (
-        member &&
-        (hasOldRows || isFirstMet) &&
-        !isQuiet &&
-        member.contact.id !== contact.id &&
-        !isOver(member.state)
-      )
-        void this.antiEntropy.with(member.contact);
+      const isOther = isLiving(member) && member.contact.id !== contact.id;
+      if (isOther && (hasOldRows || isFirstMet) && !isQuiet) void this.antiEntropy.with(member.contact);
     };
     const run = Math.floor(wallClock(runtime)) * 1_000;
     const claimed = EncodedContact.from({
@@ -189,7 +179,7 @@ export class Exchange implements Extension {
   start(): void {
     if (this.#isQuiet) return;
     this.members.start();
-    this.antiEntropy.start(this.#compareMs);
+    this.antiEntropy.start(this.#parts.compareMs);
   }
 
   stop(): Promise<void> | void {
@@ -199,7 +189,7 @@ export class Exchange implements Extension {
     this.#challenges.stop();
     this.#alarms.clear();
     this.host.detach();
-    return this.#onEnd();
+    return this.#parts.onEnd();
   }
 
   /** Spreads new rows of this or another node. */
@@ -320,7 +310,8 @@ export class Exchange implements Extension {
     gate.onGreeting(peer.id, greeting);
     if (greeting?.[0] !== VERSION || this.twins.isSecond) return;
     // The peer's pass shows a control plane whose current decisions this node lacks.
-    if (!gate.hasCurrentDecisions && gate.passOf(peer.id) !== undefined) this.#onTurnedAway('ERR_GUEST');
+    if (!gate.hasCurrentDecisions && gate.passOf(peer.id) !== undefined)
+      this.#parts.onTurnedAway('ERR_GUEST');
     this.met(peer);
   }
 
@@ -359,8 +350,7 @@ export class Exchange implements Extension {
   }
 
   #isLiving(id: ContactId): boolean {
-    const member = this.members.list.get(id);
-    return member !== undefined && !isOver(member.state);
+    return isLiving(this.members.list.get(id));
   }
 
   /** Returns the gossip for a member. Other nodes get none, because it would count as delivered. */
@@ -464,7 +454,7 @@ export class Exchange implements Extension {
     // Stored decisions may be those of a cluster that this node has left.
     const isKnown = this.#isKnown(peer.id) && (living.length > 0 || members.list.get(peer.id) !== undefined);
     if (!isKnown) {
-      const ids = companyOf(this.host.runtime, peer.id, living, this.#ties);
+      const ids = companyOf(this.host.runtime, peer.id, living, this.#parts.ties);
       return ids && itemBytes({ type: 'company', ids });
     }
     const parcel = new Parcel(budget, { type: 'company', ids: [] });
@@ -490,7 +480,7 @@ export class Exchange implements Extension {
 
   #answer(peer: ContactId, item: Item): readonly (Item | Promise<Item>)[] {
     if (item.type === 'ask') {
-      const answer = this.#answerAsk(item.contact);
+      const answer = this.#parts.answer(item.contact);
       return answer === undefined ? [] : [answer.then((contact) => ({ type: 'answer', contact }))];
     }
     if (item.type === 'wantClaims') return this.#offers.answer(item.fingerprints);

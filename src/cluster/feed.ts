@@ -1,6 +1,7 @@
 // A feed of numbered changes. A reader that falls too far behind gets the whole list instead.
 
-import { onAbort } from '../base/runtime/abort.js';
+import { AbortScope, onAbort } from '../base/runtime/abort.js';
+import { firstEvent } from '../base/runtime/first-event.js';
 
 export interface ReadOptions {
   /** Continue after this change. If it is absent or too old, the whole list comes first. */
@@ -84,9 +85,7 @@ export class Reader<Item> implements AsyncIterableIterator<Item, undefined> {
   // Changes to return next. Bounded by the changes that the feed keeps.
   #ahead: readonly Item[] = [];
   #taken = 0;
-  #isOver = false;
-  // One for each pending call of `next`.
-  readonly #waiting = new Set<() => void>();
+  readonly #end = new AbortScope();
 
   /** `list` returns the whole current list as an item. */
   constructor(
@@ -108,19 +107,22 @@ export class Reader<Item> implements AsyncIterableIterator<Item, undefined> {
   }
 
   async next(): Promise<IteratorResult<Item, undefined>> {
-    while (!this.#isOver && !this.#signal?.aborted) {
+    while (!this.#end.aborted && !this.#signal?.aborted) {
       const value = this.#take();
       if (value !== undefined) return { value, done: false };
       if (this.#feed.isEnded) break;
-      await this.#changed();
+      await firstEvent(
+        (wake) => this.#feed.onNext(wake),
+        (wake) => onAbort(this.#end, wake),
+        (wake) => onAbort(this.#signal, wake),
+      );
     }
     return this.return();
   }
 
   async return(): Promise<IteratorResult<Item, undefined>> {
-    if (!this.#isOver) this.#onEnd();
-    this.#isOver = true;
-    for (const wake of this.#waiting) wake();
+    if (!this.#end.aborted) this.#onEnd();
+    this.#end.abort(undefined);
     return { value: undefined, done: true };
   }
 
@@ -133,20 +135,5 @@ export class Reader<Item> implements AsyncIterableIterator<Item, undefined> {
       this.#taken = 0;
     }
     return this.#taken < this.#ahead.length ? this.#ahead[this.#taken++] : undefined;
-  }
-
-  #changed(): Promise<void> {
-    return new Promise((resolve) => {
-      let removeAbort = () => {};
-      const wake = () => {
-        removeAbort();
-        removeNext();
-        this.#waiting.delete(wake);
-        resolve();
-      };
-      const removeNext = this.#feed.onNext(wake);
-      this.#waiting.add(wake);
-      removeAbort = onAbort(this.#signal, wake);
-    });
   }
 }

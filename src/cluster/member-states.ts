@@ -1,8 +1,8 @@
 // The states of members, and which ended members a table summarises. The CLI and the web page share this.
 
-import type { Member } from './member.js';
+export type MemberState = 'alive' | 'suspect' | 'dead' | 'left';
 
-export const memberStates: readonly Member['state'][] = ['alive', 'suspect', 'dead', 'left'];
+export const memberStates: readonly MemberState[] = ['alive', 'suspect', 'dead', 'left'];
 
 interface Stated {
   readonly state: string;
@@ -14,6 +14,13 @@ const RECENT_MS = 600_000;
 const MAX_ENDED_ROWS = 5;
 
 export const hasEnded = ({ state }: Stated): boolean => state === 'dead' || state === 'left';
+
+/** Whether the member is known, and is alive or suspect. */
+export function isLiving<Item extends Stated>(
+  member?: Item,
+): member is Item & { state: 'alive' | 'suspect' } {
+  return member !== undefined && !hasEnded(member);
+}
 
 export interface SummedUp<Item> {
   /** In the given order. */

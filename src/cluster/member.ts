@@ -2,7 +2,8 @@
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import { type Claim, LONG_AGO, type MemberState } from './members/claim.js';
+import type { MemberState } from './member-states.js';
+import { type Claim, LONG_AGO } from './members/claim.js';
 
 export interface Member {
   readonly id: ContactId;

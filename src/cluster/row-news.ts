@@ -1,22 +1,19 @@
 // The gossip queue of rows. New rows of the same origin are sent together.
 
 import type { ContactId } from '../base/id/contact-id.js';
+import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Parcel } from './codec.js';
 import type { Directory } from './directory/directory.js';
+import { type Gossip, isSpread } from './members/retransmit.js';
 
-interface News {
+interface News extends Gossip {
   /** Rows up to this number are no longer news. */
   after: number;
   upTo: number;
-  sends: number;
-  /** Members that have received or sent these rows. Bounded by the sends, or a small cluster's size. */
-  readonly knownBy: Set<ContactId>;
 }
 
 /** The limit on origins with news. The oldest is dropped, and anti-entropy delivers its rows later. */
 const MAX_NEWS = 1_024;
-/** In a cluster up to this size, each member sends its own rows to all others. */
-const FEW_MEMBERS = 60;
 
 export interface RowNewsParts {
   readonly directory: Directory;
@@ -28,8 +25,7 @@ export interface RowNewsParts {
 
 export class RowNews {
   readonly #parts: RowNewsParts;
-  // Bounded by MAX_NEWS.
-  readonly #news = new Map<ContactId, News>();
+  readonly #news = new LatestMap<ContactId, News>(MAX_NEWS);
 
   constructor(parts: RowNewsParts) {
     this.#parts = parts;
@@ -42,16 +38,14 @@ export class RowNews {
   /** The origin has new rows after this number. `from`: the member that has sent them. */
   add(origin: ContactId, after: number, from?: ContactId): void {
     const waiting = this.#news.get(origin);
-    this.#news.delete(origin);
     this.#news.set(origin, {
       // Includes earlier news that was not sent yet.
       after: waiting?.sends === 0 ? Math.min(waiting.after, after) : after,
       upTo: this.#parts.directory.upTo(origin),
+      isOwn: origin === this.#parts.own,
       sends: 0,
       knownBy: new Set(from === undefined ? [] : [from]),
     });
-    const [oldest] = this.#news.keys();
-    if (this.#news.size > MAX_NEWS && oldest !== undefined) this.#news.delete(oldest);
   }
 
   /** The member has ended and no longer counts as informed. */
@@ -69,9 +63,9 @@ export class RowNews {
 
   /** Adds news to a message. Rows that do not fit are replaced by their last number, and the peer asks. */
   put(parcel: Parcel, peer: ContactId): void {
-    const { directory, own, members } = this.#parts;
+    const { directory, members } = this.#parts;
     const living = members();
-    const byChance = 4 * Math.ceil(Math.log10(living + 1));
+
     for (const [origin, news] of [...this.#news]) {
       if (origin === peer || news.knownBy.has(peer)) continue;
       const batch = directory.batch(origin, news.after, parcel.room);
@@ -79,9 +73,7 @@ export class RowNews {
       if (!isWhole && !parcel.add({ type: 'has', position: { origin, number: news.upTo } })) return;
       news.sends++;
       news.knownBy.add(peer);
-      const isTold = news.knownBy.size >= living - 1;
-      const isTellingAll = origin === own && living <= FEW_MEMBERS;
-      if (isTold || (!isTellingAll && news.sends >= byChance)) this.#news.delete(origin);
+      if (isSpread(news, living)) this.#news.delete(origin);
     }
   }
 }

@@ -4,7 +4,7 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { picked } from '../base/runtime/random.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { isOver } from './members/claim.js';
+import { isLiving } from './member-states.js';
 import type { KnownMembers } from './members/member-list.js';
 
 /** Members that are asked before the leader is. */
@@ -46,8 +46,7 @@ export class RowSources {
 
   #others(): readonly EncodedContact[] {
     const { list, me } = this.#members;
-    return Array.from(list)
-      .filter(({ state, contact: { id } }) => !isOver(state) && id !== me.contact.id && !this.#isSpared(id))
-      .map(({ contact }) => contact);
+    const living = [...list].filter(isLiving).map(({ contact }) => contact);
+    return living.filter(({ id }) => id !== me.contact.id && !this.#isSpared(id));
   }
 }

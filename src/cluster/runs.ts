@@ -8,7 +8,7 @@ import { LatestMap } from '../base/runtime/latest-map.js';
 import { placeOf } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Directory } from './directory/directory.js';
-import { isOver } from './members/claim.js';
+import { hasEnded, isLiving } from './member-states.js';
 import type { Member, MemberList } from './members/member-list.js';
 
 /** Longest time for which the rows of a returning member wait for a comparison. */
@@ -62,13 +62,13 @@ export class Runs {
     const host = this.#parts.host();
     const { id, contact } = member.contact;
     const place = placeOf(member.contact);
-    const wasOver = before === undefined || isOver(before.state);
+    const wasOver = !isLiving(before);
     const run = runOf(member) ?? 0;
     // An older member or a store has dropped the states, so failing rows would count.
     if (hasStates(member) && !directory.origin(id)?.hasStates && directory.upTo(id) >= run)
       directory.forget(id);
-    if (!isOver(member.state) || !this.#places.has(place)) this.#places.set(place, id);
-    if (isOver(member.state)) {
+    if (isLiving(member) || !this.#places.has(place)) this.#places.set(place, id);
+    if (hasEnded(member)) {
       this.#restarted.delete(id);
       if (!wasOver) this.#vacate(member.contact);
     } else {
@@ -129,6 +129,6 @@ export class Runs {
 
   #living(id: ContactId): Member | undefined {
     const member = this.#parts.known().get(id);
-    return member === undefined || isOver(member.state) ? undefined : member;
+    return !isLiving(member) ? undefined : member;
   }
 }

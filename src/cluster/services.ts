@@ -12,7 +12,8 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import { DisgoverError, shown } from '../base/errors.js';
 import { contactIdOf, type IdInput, idOf } from '../base/id/contact-id.js';
 import { checkOptionNames } from '../base/option-names.js';
-import { AbortScope, abortable, onAbort } from '../base/runtime/abort.js';
+import { type Abortable, onAbort, withTimeout } from '../base/runtime/abort.js';
+import { firstEvent } from '../base/runtime/first-event.js';
 import { Reader } from './feed.js';
 import { ANY_SERVICE, type ServiceList } from './service-list.js';
 
@@ -138,17 +139,7 @@ export class Services {
     const { name, signal } = checkSignal('services.changed', options, CHANGED);
     const { list } = this.#parts;
     if (this.number(name) !== after || list.isEnded) return;
-    const { feed, release } = list.feed(name ?? ANY_SERVICE);
-    await new Promise<void>((resolve) => {
-      const removeNext = feed.onNext(() => {
-        removeAbort();
-        resolve();
-      });
-      const removeAbort = onAbort(signal, () => {
-        removeNext();
-        resolve();
-      });
-    }).finally(release);
+    await this.#nextChange(name ?? ANY_SERVICE, signal);
   }
 
   /**
@@ -184,36 +175,24 @@ export class Services {
       throw new DisgoverError('BAD_OPTION', `min must be an integer from 1, got ${shown(min)}`);
     checkDuration('timeoutMs', timeoutMs);
     const { list, runtime } = this.#parts;
-    const stop = new AbortScope();
-    const fail = () => stop.abort(new DisgoverError('SERVICE_MISSING', this.#missing(names, min)));
-    const timer = timeoutMs === undefined ? undefined : runtime.setTimer(timeoutMs, fail);
-    const removeAbort = onAbort(signal, () => stop.abort(signal?.reason));
-    try {
+    const reason = () => new DisgoverError('SERVICE_MISSING', this.#missing(names, min));
+    await withTimeout({ timers: runtime, ms: timeoutMs, signal, reason }, async (scope) => {
       for (;;) {
-        stop.throwIfAborted();
-        const missing = names.find((name) => list.get(name).instances.length < min);
-        if (missing === undefined) return;
-        await this.#changed(missing, stop);
+        scope.throwIfAborted();
+        const name = names.find((one) => list.get(one).instances.length < min);
+        if (name === undefined) return;
+        if (list.isEnded) throw hasLeft();
+        await this.#nextChange(name, scope);
       }
-    } finally {
-      timer?.cancel();
-      removeAbort();
-    }
+    });
   }
 
-  /** Resolves at the next change of a service. */
-  async #changed(name: string, stop: AbortScope): Promise<void> {
+  #nextChange(name: string, signal: Abortable | undefined): Promise<void> {
     const { feed, release } = this.#parts.list.feed(name);
-    try {
-      if (feed.isEnded) throw hasLeft();
-      let removeNext = () => {};
-      const next = new Promise<void>((resolve) => {
-        removeNext = feed.onNext(resolve);
-      });
-      await abortable(next, stop).finally(removeNext);
-    } finally {
-      release();
-    }
+    return firstEvent(
+      (wake) => feed.onNext(wake),
+      (wake) => onAbort(signal, wake),
+    ).finally(release);
   }
 
   /** `printing has 0 of 1, billing has 1 of 2`. */

@@ -2,7 +2,7 @@
 // roles are in its contact, so that all members see what it waits for.
 
 import type { ContactId } from '../base/id/contact-id.js';
-import { isOver } from './members/claim.js';
+import { hasEnded } from './member-states.js';
 import type { Member } from './members/member-list.js';
 
 export interface WantedRolesParts {
@@ -86,6 +86,7 @@ export class WantedRoles {
 }
 
 /** The roles of a member that is still waiting to start do not count. */
-function rolesOf({ state, contact: { contact } }: Member): readonly unknown[] {
-  return isOver(state) || contact.isStarting === true || !Array.isArray(contact.roles) ? [] : contact.roles;
+function rolesOf(member: Member): readonly unknown[] {
+  const { isStarting, roles } = member.contact.contact;
+  return hasEnded(member) || isStarting === true || !Array.isArray(roles) ? [] : roles;
 }

@@ -8,6 +8,7 @@ import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
 import { certify, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
 import type { LogPosition } from '../cluster/control/decisions.js';
+import { isLiving } from '../cluster/member-states.js';
 import type { ControlBackend } from './backends/backend.js';
 import { checkRows, rowsAfter } from './decided-rows.js';
 import { Departures } from './departures.js';
@@ -334,7 +335,7 @@ class StoredController implements Controller {
       for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided); ) {
         epoch = log.epoch;
         for (const { id, roles, state } of host.members())
-          if ((state === 'alive' || state === 'suspect') && !this.#checkRoles({ node: id, roles }))
+          if (isLiving({ state }) && !this.#checkRoles({ node: id, roles }))
             await this.#letIn({ node: id, roles });
         await arranger.arrange(epoch);
       }

@@ -10,7 +10,7 @@ import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import { memberOf } from '../../cluster/member.js';
-import { isOver } from '../../cluster/members/claim.js';
+import { hasEnded } from '../../cluster/member-states.js';
 import { runOf } from '../../cluster/runs.js';
 import { type Contact, type ContactId, DisgoverError } from '../../index.js';
 import type { Handle } from './handle.js';
@@ -123,7 +123,9 @@ export class Rivals {
     const isDropped = ({ origin, contact, state }: Listing) => {
       const row = directory.origin(origin)?.get(contact.id);
       return (
-        isOver(members.get(origin)?.state ?? 'dead') || !row?.contact || row.state?.stamp !== state?.stamp
+        hasEnded(members.get(origin) ?? { state: 'dead' }) ||
+        !row?.contact ||
+        row.state?.stamp !== state?.stamp
       );
     };
     return this.until(() => awaited.every(isDropped), HOST_MS);

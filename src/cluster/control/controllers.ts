@@ -2,7 +2,7 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isOver } from '../members/claim.js';
+import { isLiving } from '../member-states.js';
 import type { Member } from '../members/member-list.js';
 import type { AuthorityHost } from './authority.js';
 import type { Decisions } from './decisions.js';
@@ -55,8 +55,7 @@ export class Controllers {
   onMember(member: Member | undefined, before: Member | undefined): boolean {
     const { id, contact } = (member ?? (before as Member)).contact;
     const was = this.#members.delete(id);
-    const is =
-      member !== undefined && !isOver(member.state) && (contact.control ?? contact.cause) !== undefined;
+    const is = isLiving(member) && (contact.control ?? contact.cause) !== undefined;
     if (is) this.#members.set(id, member);
     return was || is;
   }

@@ -197,7 +197,8 @@ function admittedIn({ member, node, roles }: Contact): Admitted | undefined {
   return { member, node, roles: roles.filter((role) => typeof role === 'string') };
 }
 
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
+export const isCount = (value: unknown): value is number =>
+  Number.isSafeInteger(value) && (value as number) > 0;
 const isId = (value: unknown): value is ContactId => !(checkContactId(value) instanceof Refusal);
 const isCluster = (value: unknown): value is string =>
   typeof value === 'string' && /^[0-9a-f]{12}$/.test(value);

@@ -6,7 +6,7 @@ import { keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Row } from '../directory/batch.js';
-import { ROWS_OF_ONE } from './decisions.js';
+import { isCount, ROWS_OF_ONE } from './decisions.js';
 
 /** A replica group. */
 export interface Order {
@@ -181,6 +181,5 @@ function fieldsIn({ id, order, members, shards, herald, term }: Contact): OrderF
   return { order, members, shards, herald, term };
 }
 
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
 const areCounts = (value: unknown): value is readonly number[] =>
   Array.isArray(value) && value.every(isCount);

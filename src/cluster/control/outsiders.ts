@@ -2,7 +2,8 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
-import { type Claim, isOver } from '../members/claim.js';
+import { hasEnded, isLiving } from '../member-states.js';
+import type { Claim } from '../members/claim.js';
 import type { Members } from '../members/members.js';
 import type { Gate } from './gate.js';
 
@@ -32,8 +33,8 @@ export class Outsiders {
     const { id } = claim.contact;
     const { gate, members } = this.#parts;
     const known = members().list.get(id);
-    const isNew = known === undefined || isOver(known.state);
-    if (!isNew || isOver(claim.state) || gate.isAdmitted(id)) return false;
+    const isNew = !isLiving(known);
+    if (!isNew || hasEnded(claim) || gate.isAdmitted(id)) return false;
     if (this.#early.has(id) || this.#early.size < MAX_EARLY_CLAIMS) this.#early.set(id, { claim, from });
     return true;
   }
@@ -49,8 +50,7 @@ export class Outsiders {
     }
     this.#alarm ??= alarms.after(PATIENCE_MS, () => {
       this.#alarm = undefined;
-      for (const { contact, state } of [...members().list])
-        if (!isOver(state) && !gate.isAdmitted(contact.id)) this.#end(contact.id);
+      for (const { id } of [...members().livingContacts()]) if (!gate.isAdmitted(id)) this.#end(id);
     });
   }
 
@@ -61,6 +61,6 @@ export class Outsiders {
   #end(id: ContactId): void {
     const { gate, members } = this.#parts;
     const leader = gate.leader && members().list.get(gate.leader);
-    members().end(id, leader !== undefined && !isOver(leader.state) ? 'left' : 'dead');
+    members().end(id, isLiving(leader) ? 'left' : 'dead');
   }
 }

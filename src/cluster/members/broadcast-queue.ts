@@ -3,19 +3,14 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Claim, claimBytes } from './claim.js';
-import { NEIGHBOURS } from './neighbours.js';
+import { type Gossip, isSpread } from './retransmit.js';
 
 /** A message with less than this share of its room left counts as full. */
 const FULL_SHARE = 1 / 16;
 
-interface News {
+interface News extends Gossip {
   readonly claim: Claim;
   readonly bytes: number;
-  /** Whether this node is the source of the claim. */
-  readonly isOwn: boolean;
-  sends: number;
-  /** Members that have received or sent the claim. Bounded by the sends, or a small cluster's size. */
-  readonly knownBy: Set<ContactId>;
 }
 
 export class BroadcastQueue {
@@ -93,7 +88,8 @@ export class BroadcastQueue {
         knownBy.add(peer);
         taken.push(claim);
       }
-      if (isTold(news, living)) this.#drop(news);
+      // A new member keeps its news until it knows other members.
+      if (living !== 1 && isSpread(news, living)) this.#drop(news);
     }
     return taken;
   }
@@ -124,15 +120,4 @@ export class BroadcastQueue {
     this.#news.delete(news.claim.contact.id);
     this.#sent(news.sends).delete(news);
   }
-}
-
-/**
- * Whether the news needs no more sends: all others know it, or it was sent often enough to reach them by
- * gossip. In a small cluster, its source tells each member.
- */
-function isTold({ sends, isOwn, knownBy }: News, living: number): boolean {
-  // A new member does not know the others yet.
-  if (living === 1) return false;
-  const byChance = 4 * Math.ceil(Math.log10(living + 1));
-  return knownBy.size >= living - 1 || (sends >= byChance && !(isOwn && living <= NEIGHBOURS));
 }

@@ -3,9 +3,9 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { MemberState } from '../member-states.js';
+import { hasEnded } from '../member-states.js';
 import { hashOf, mixed } from './neighbours.js';
-
-export type MemberState = 'alive' | 'suspect' | 'dead' | 'left';
 
 export interface Claim {
   readonly contact: EncodedContact;
@@ -43,10 +43,6 @@ export function joined(known: Claim, heard: Claim): Claim {
   return isSame ? known : { ...known, contact, suspectedBy, endedAt };
 }
 
-export function isOver(state: MemberState): boolean {
-  return state === 'dead' || state === 'left';
-}
-
 /** A 32-bit hash of the id, the incarnation and the state. `hash`: that of the id. */
 export function fingerprintOf({ contact, incarnation, state }: Claim, hash = hashOf(contact.id)): number {
   const high = Math.floor(incarnation / 2 ** 32);
@@ -58,7 +54,7 @@ export function claimBytes({ contact, state, suspectedBy }: Claim): number {
   let bytes = 12 + contact.bytes.length;
   if (state === 'suspect') bytes++;
   for (const id of suspectedBy) bytes += 1 + Math.ceil((id.length * 3) / 4);
-  return isOver(state) ? bytes + 4 : bytes;
+  return hasEnded({ state }) ? bytes + 4 : bytes;
 }
 
 /** Joins two lists of suspecting members. More than `limits.suspecting` have no effect. */

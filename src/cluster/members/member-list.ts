@@ -6,7 +6,8 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
-import { type Claim, fingerprintOf, isOver, joined, LONG_AGO } from './claim.js';
+import { hasEnded, isLiving } from '../member-states.js';
+import { type Claim, fingerprintOf, joined, LONG_AGO } from './claim.js';
 import { hashOf, mixed } from './neighbours.js';
 
 /** How long ended members are remembered, so that an old claim cannot revive them. */
@@ -140,14 +141,15 @@ export class MemberList implements Iterable<Member> {
 
   #set(id: ContactId, member: Member): Member {
     const before = this.#members.get(id);
-    this.#over += Number(isOver(member.state)) - Number(before !== undefined && isOver(before.state));
+    this.#over += Number(hasEnded(member)) - Number(before !== undefined && hasEnded(before));
     this.#members.set(id, member);
     for (const [, hashes] of this.#hashes) replace(hashes, before, member);
     return member;
   }
 
-  #isForgotten({ state, endedAt }: Claim): boolean {
-    if (!isOver(state)) return false;
+  #isForgotten(claim: Claim): boolean {
+    if (isLiving(claim)) return false;
+    const { endedAt } = claim;
     return endedAt === LONG_AGO || wallClock(this.#runtime) / 1_000 - endedAt >= REMEMBERED_SECONDS;
   }
 }

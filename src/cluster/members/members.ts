@@ -8,8 +8,9 @@ import { Alarms } from '../../base/runtime/alarms.js';
 import { picked, randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { hasEnded, isLiving } from '../member-states.js';
 import { BroadcastQueue } from './broadcast-queue.js';
-import { type Claim, claimBytes, isOver, joined, LONG_AGO } from './claim.js';
+import { type Claim, claimBytes, joined, LONG_AGO } from './claim.js';
 import { LocalHealth } from './local-health.js';
 import { type Member, MemberList } from './member-list.js';
 import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
@@ -138,7 +139,7 @@ export class Members {
   /** Makes all members forget one that has ended. Returns false if it lives or is unknown. */
   forget(id: ContactId): boolean {
     const member = this.#list.get(id);
-    if (member === undefined || !isOver(member.state) || id === this.#id) return false;
+    if (member === undefined || isLiving(member) || id === this.#id) return false;
     return this.#take({ ...member, endedAt: LONG_AGO });
   }
 
@@ -154,7 +155,7 @@ export class Members {
   }
 
   *livingContacts(): Iterable<EncodedContact> {
-    for (const { state, contact } of this.#list) if (!isOver(state)) yield contact;
+    for (const member of this.#list) if (isLiving(member)) yield member.contact;
   }
 
   /** Whether most recent probes have failed in all ways. The fault is then probably on this side. */
@@ -191,7 +192,7 @@ export class Members {
       return;
     }
     if (this.#take(claim, from)) return;
-    const isOutdated = known !== undefined && isOver(known.state) && !isOver(claim.state);
+    const isOutdated = known !== undefined && hasEnded(known) && isLiving(claim);
     if (isOutdated && !this.#news.has(id)) this.#news.correct(from, known);
     else this.#news.knows(from, claim);
   }
@@ -215,7 +216,7 @@ export class Members {
   /** A session with a member has broken. Its process may have ended. */
   lost(id: ContactId): void {
     const member = this.#list.get(id);
-    if (member !== undefined && !isOver(member.state)) this.#prober.probe(member.contact);
+    if (isLiving(member)) this.#prober.probe(member.contact);
   }
 
   /** Pings a member on behalf of another one. */
@@ -232,7 +233,7 @@ export class Members {
    */
   #isHearsay(claim: Claim, known: Member | undefined): boolean {
     const isProbing = this.#newUntil !== Number.POSITIVE_INFINITY;
-    if (claim.state !== 'dead' || known === undefined || isOver(known.state) || !isProbing) return false;
+    if (claim.state !== 'dead' || !isLiving(known) || !isProbing) return false;
     return !this.#suspicions.isOverdue(claim, this.#parts.probeMs);
   }
 
@@ -242,7 +243,7 @@ export class Members {
     const before = this.#list.get(id);
     const member = this.#list.take(claim);
     if (member === undefined) return false;
-    if (isOver(member.state)) this.#news.ended(id);
+    if (hasEnded(member)) this.#news.ended(id);
     if (before !== undefined || !this.#isOld(claim)) {
       this.#news.add(member, from);
       if (from === undefined || !this.#isDoubt(member, before)) this.#parts.network.wake();
@@ -261,7 +262,7 @@ export class Members {
   /** Whether this is a suspicion or refutation in a small cluster, which its author sends to all members. */
   #isDoubt(member: Member, before: Member | undefined): boolean {
     if (before === undefined || this.#list.living > NEIGHBOURS) return false;
-    return member.contact === before.contact && !isOver(member.state) && !isOver(before.state);
+    return member.contact === before.contact && isLiving(member) && isLiving(before);
   }
 
   /**
@@ -274,7 +275,7 @@ export class Members {
 
   #follow({ contact, state }: Member, before: Member | undefined): void {
     const { id } = contact;
-    const wasLiving = before !== undefined && !isOver(before.state);
+    const wasLiving = isLiving(before);
     if (state === 'alive' && !wasLiving) {
       if (this.#isNeighbour(id)) this.#order.add(id);
       // Members that were separated together come back together, so compare the whole lists.
@@ -308,7 +309,7 @@ export class Members {
 
   #suspect(id: ContactId, isRefused: boolean): void {
     const member = this.#list.get(id);
-    if (member === undefined || isOver(member.state)) return;
+    if (!isLiving(member)) return;
     this.#take({ ...member, state: 'suspect', suspectedBy: [this.#id] });
     if (isRefused) this.#suspicions.refuse(id);
   }
@@ -327,7 +328,7 @@ export class Members {
   }
 
   #neighbours(): Member[] {
-    return [...this.#list].filter(({ state, contact }) => !isOver(state) && this.#isNeighbour(contact.id));
+    return [...this.#list].filter((one) => isLiving(one) && this.#isNeighbour(one.contact.id));
   }
 
   #isNeighbour(id: ContactId): boolean {
@@ -335,8 +336,7 @@ export class Members {
   }
 
   #isLiving(id: ContactId): boolean {
-    const member = this.#list.get(id);
-    return member !== undefined && !isOver(member.state);
+    return isLiving(this.#list.get(id));
   }
 
   #contactOf(id: ContactId | undefined): EncodedContact | undefined {

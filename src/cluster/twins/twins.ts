@@ -14,7 +14,8 @@ import { picked } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { placeOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { type Claim, isOver } from '../members/claim.js';
+import { isLiving } from '../member-states.js';
+import type { Claim } from '../members/claim.js';
 import type { Members } from '../members/members.js';
 import { runOf } from '../runs.js';
 import { isDialable, mayBeTwins, startOf, whereIs } from './process.js';
@@ -142,20 +143,20 @@ export class Twins {
   /** Call it with each claim about this id, before the members hear it. */
   heard(claim: Claim): void {
     const { members, host, countAbove } = this.#parts;
-    const { contact, incarnation, state } = claim;
+    const { contact, incarnation } = claim;
     if (!this.isPlaced || !mayBeTwins(contact, this.#own)) return;
-    if (!isOver(state) && this.#now - this.#checkedAt >= POLL_MS) void this.#check(contact);
+    if (isLiving(claim) && this.#now - this.#checkedAt >= POLL_MS) void this.#check(contact);
     if (incarnation < members.me.incarnation) return;
     const start = startOf(contact);
     if (start < startOf(this.#own)) {
       // Only a living process answers the claim that has overruled it.
       const hasAnswered = this.#overruled?.start === start && incarnation > this.#overruled.incarnation;
-      if (hasAnswered && !isOver(state)) this.#yieldTo(contact);
+      if (hasAnswered && isLiving(claim)) this.#yieldTo(contact);
       else this.#overruled = { start, incarnation };
       return;
     }
-    const isLiving = !isOver(state) && start <= wallClock(host.runtime);
-    if (isLiving && !isDialable(contact)) this.#report(contact);
+    const isRunning = isLiving(claim) && start <= wallClock(host.runtime);
+    if (isRunning && !isDialable(contact)) this.#report(contact);
     // The rows of the later process have higher numbers, and would replace those of this one.
     const run = runOf(claim) ?? 0;
     if (run >= (runOf(members.me) ?? 0)) countAbove(Math.max(run + ROWS_OF_TWIN, this.#newRun));
@@ -257,7 +258,7 @@ export class Twins {
     host.judge();
     const holder = members.predecessor;
     if (!hasAnswered) return undefined;
-    if (holder === undefined || isOver(holder.state) || !mayBeTwins(holder.contact, this.#own)) return false;
+    if (!isLiving(holder) || !mayBeTwins(holder.contact, this.#own)) return false;
     this.#other = { contact: holder.contact, heardAt: this.#now };
     return true;
   }

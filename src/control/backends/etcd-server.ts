@@ -5,7 +5,7 @@ import { Agent, type IncomingMessage, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote } from '../../base/errors.js';
-import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
+import { type Abortable, AbortScope, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import type { EtcdCredentials } from './etcd-credentials.js';
 import {
   answerIn,
@@ -185,14 +185,8 @@ export class EtcdServer {
     return response;
   }
 
-  async #inTime<Result>(work: (stop: Abortable) => Promise<Result>): Promise<Result> {
-    const stop = new AbortScope();
-    const timer = this.#runtime.setTimer(ANSWER_MS, () => stop.abort(undefined));
-    try {
-      return await work(stop);
-    } finally {
-      timer.cancel();
-    }
+  #inTime<Result>(work: (stop: Abortable) => Promise<Result>): Promise<Result> {
+    return withTimeout({ timers: this.#runtime, ms: ANSWER_MS }, work);
   }
 }
 

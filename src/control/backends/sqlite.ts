@@ -3,7 +3,8 @@
 import type { Runtime, Timer } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote, shown } from '../../base/errors.js';
 import { checkOptionNames } from '../../base/option-names.js';
-import { onAbort } from '../../base/runtime/abort.js';
+import { AbortScope, onAbort } from '../../base/runtime/abort.js';
+import { firstEvent } from '../../base/runtime/first-event.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import type { Change, Commit, ControlBackend, Lease, Reading, Revision } from './backend.js';
@@ -57,8 +58,8 @@ class SqliteBackend implements ControlBackend {
   #version = 0;
   /** Set while expired leases cannot be ended. Reads fail meanwhile, because their keys still exist. */
   #fault: unknown;
-  // One for each waiting watch.
-  readonly #waiting = new Set<() => void>();
+  /** Aborts at the next change, which wakes the waiting watches. */
+  #changed = new AbortScope();
   // One for each lease in the file. Each controller has at most one.
   #observed = new Map<number, Observed>();
 
@@ -121,7 +122,11 @@ class SqliteBackend implements ControlBackend {
       let news: Promise<void> | undefined;
       const found = await this.#run((store) => {
         const next = store.changesAfter(prefix, known);
-        if (next.changes.length === 0) news = this.#news(signal);
+        if (next.changes.length === 0)
+          news = firstEvent(
+            (wake) => onAbort(this.#changed, wake),
+            (wake) => onAbort(signal, wake),
+          );
         return next;
       }).catch(notForever);
       if (found === undefined) {
@@ -245,22 +250,9 @@ class SqliteBackend implements ControlBackend {
     return observed?.renewals === renewals && now - observed.since >= ttlMs;
   }
 
-  /** Resolves at the next change or when the signal aborts. */
-  #news(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = () => {
-        forget();
-        this.#waiting.delete(wake);
-        resolve();
-      };
-      let forget = () => {};
-      this.#waiting.add(wake);
-      forget = onAbort(signal, wake);
-    });
-  }
-
   #wake(): void {
-    for (const wake of [...this.#waiting]) wake();
+    this.#changed.abort(undefined);
+    this.#changed = new AbortScope();
   }
 
   #explain(fault: unknown): DisgoverError {

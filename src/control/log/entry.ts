@@ -2,6 +2,7 @@
 
 import { DisgoverError, shown, typeName } from '../../base/errors.js';
 import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
+import { isCount } from '../../cluster/control/decisions.js';
 import { controlLimits } from '../limits.js';
 
 /** The common fields of all entries. */
@@ -115,8 +116,7 @@ export function checkDraft(draft: Draft): void {
     if (!isRoles) refuse('roles must be an array of texts');
   } else if (draft.type === 'leave' || draft.type === 'remove') {
     const { member } = draft;
-    if (!Number.isSafeInteger(member) || member < 1)
-      refuse(`member must be an integer from 1 up, got ${shown(member)}`);
+    if (!isCount(member)) refuse(`member must be an integer from 1 up, got ${shown(member)}`);
   } else if (draft.type === 'arrange') {
     if (typeName(draft.orders) !== 'object' || !Object.values(draft.orders).every(isOrder))
       refuse('orders must map names to null, or to members, shards, herald and term, all from 1 up');
@@ -126,7 +126,7 @@ export function checkDraft(draft: Draft): void {
 function isOrder(order: Arranged | null): boolean {
   if (order === null) return true;
   const { members, shards, herald, term } = Object(order) as Arranged;
-  const isCount = (value: number) => Number.isSafeInteger(value) && value > 0;
+
   return [members, shards, [herald, term]].every((list) => Array.isArray(list) && list.every(isCount));
 }
 

@@ -3,6 +3,7 @@
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import { onAbort } from '../../base/runtime/abort.js';
+import { firstEvent } from '../../base/runtime/first-event.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { ControlBackend, Revision } from '../backends/backend.js';
 import type { LogEntry } from './entry.js';
@@ -128,7 +129,12 @@ export class Follower {
         yield entry;
         known = entry.number;
       }
-      if (entries.length === 0) await this.#next(signal);
+      if (entries.length === 0)
+        await firstEvent(
+          (wake) => this.onChange(wake),
+          (wake) => onAbort(signal, wake),
+          (wake) => onAbort(this.#end, wake),
+        );
     }
   }
 
@@ -148,17 +154,5 @@ export class Follower {
       this.changed();
     }
     return known;
-  }
-
-  /** Resolves at the next change, or when the signal or `end` aborts. */
-  #next(signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      const removals: (() => void)[] = [];
-      const settle = () => {
-        for (const remove of removals) remove();
-        resolve();
-      };
-      removals.push(this.onChange(settle), onAbort(signal, settle), onAbort(this.#end, settle));
-    });
   }
 }

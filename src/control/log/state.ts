@@ -116,25 +116,24 @@ export class Fold implements ControlState {
  */
 export function isNeeded(entry: LogEntry, state: ControlState): boolean {
   const { last, leader, members, approved, denied, arranged, former } = state;
+  // The last entry also holds the current epoch.
+  if (entry.number === last) return true;
   switch (entry.type) {
     case 'lead':
-      return entry.number === leader?.entry || entry.number === last;
+      return entry.number === leader?.entry;
     case 'join':
-      return members.has(entry.number) || entry.number === last;
+      return members.has(entry.number);
     case 'approve':
-      return approved.get(entry.node) === entry.number || entry.number === last;
+      return approved.get(entry.node) === entry.number;
     case 'deny':
-      return denied.get(entry.node) === entry.number || entry.number === last;
+      return denied.get(entry.node) === entry.number;
     case 'arrange':
-      return (
-        Object.keys(entry.orders).some((name) => arranged.get(name) === entry.number) || entry.number === last
-      );
+      return Object.keys(entry.orders).some((name) => arranged.get(name) === entry.number);
     case 'epoch':
-      return entry.former === former || entry.number === last;
+      return entry.former === former;
     case 'leave':
     case 'remove':
-      // The last entry also holds the current epoch.
-      return entry.number === last;
+      return false;
     default:
       // The first entry, and types of later releases.
       return true;

@@ -2,6 +2,7 @@
 
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Member } from '../../cluster/member.js';
+import { isLiving } from '../../cluster/member-states.js';
 import type { ControlLog } from '../log/control-log.js';
 import { lacksHerald, nextOrders } from './next-orders.js';
 import type { OrderSizes } from './order-sizes.js';
@@ -62,8 +63,11 @@ export class Arranger {
 
   #isHere(): (member: number) => boolean {
     const { log, members } = this.#parts;
-    const here = new Set<string>();
-    for (const { id, state } of members()) if (state === 'alive' || state === 'suspect') here.add(id);
+    const here = new Set<string>(
+      members()
+        .filter(isLiving)
+        .map(({ id }) => id),
+    );
     return (member) => here.has(log.decided.members.get(member)?.node ?? '');
   }
 }

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Claim, MemberState } from '../../../src/cluster/members/claim.js';
+import type { MemberState } from '../../../src/cluster/member-states.js';
+import type { Claim } from '../../../src/cluster/members/claim.js';
 import { type Member, MemberList } from '../../../src/cluster/members/member-list.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { idOf } from '../../support/ids.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
-import type { MemberState } from '../../../src/cluster/members/claim.js';
+import type { MemberState } from '../../../src/cluster/member-states.js';
 import { Members } from '../../../src/cluster/members/members.js';
 import type { MemberNetwork } from '../../../src/cluster/members/network.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';

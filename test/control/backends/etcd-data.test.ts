@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { ControlBackend } from '../../../src/control/backends/backend.js';
-import { type EtcdOptions, etcd } from '../../../src/control/backends/etcd.js';
+import { etcd } from '../../../src/control/backends/etcd.js';
+import type { EtcdOptions } from '../../../src/control/backends/etcd-options.js';
 import { EtcdServers, hasEtcdctl } from '../../support/etcd-servers.js';
 import { put, Reader } from './reader.js';
 

@@ -2,7 +2,7 @@
 
 import { type Health, isFailing } from '../../../../cluster/directory/row-state.js';
 import type { Cluster, Member } from '../../../../cluster/index.js';
-import { isOver } from '../../../../cluster/members/claim.js';
+import { isLiving } from '../../../../cluster/member-states.js';
 import type { AgentParts } from '../../../parts.js';
 import { type ServiceInstance, serviceInstanceOf, serviceInstances } from '../service-instances.js';
 
@@ -42,7 +42,7 @@ export async function* inState(
   if (state !== 'critical')
     for await (const one of listed(parts)) if (state === 'any' || state === statusOf(one.health)) yield one;
   if (state !== 'any' && state !== 'critical') return undefined;
-  const living = cluster.members().filter(({ state }) => !isOver(state));
+  const living = cluster.members().filter(({ state }) => isLiving({ state }));
   const members = new Map(living.map((member) => [JSON.stringify(member.transport), member]));
   for (const { contact, health } of cluster.unhealthy()) {
     const instance = isFailing(health) ? serviceInstanceOf(contact) : undefined;
