@@ -1,6 +1,6 @@
 // How much moves between replica groups while members come and go. The rule alone is run, over a log in memory: exact under the seed.
 
-import { defaultSizes, Fold, nextOrders, SeededRandom } from './lib/internals.js';
+import { defaultSizes, nextOrders, SeededRandom, StateMachine } from './lib/internals.js';
 import { file, type Given, integer, number, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 import { isReached, printFigures } from './processes/figures.js';
@@ -13,13 +13,13 @@ export const flags = {
   json: file('where the figures are written'),
 };
 
-type State = InstanceType<typeof Fold>;
+type State = InstanceType<typeof StateMachine>;
 type Entry = Parameters<State['add']>[0];
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
   const { members, hours, replaced } = parameters;
   const chance = new SeededRandom(parameters.seed);
-  const state = new Fold();
+  const state = new StateMachine();
   const append = (draft: object) =>
     state.add({ number: state.last + 1, epoch: 1, term: 1, at: 0, ...draft } as Entry);
   const join = () => append({ type: 'join', node: `node ${state.last}`, roles: [] });

@@ -90,7 +90,7 @@ export type Identity = import('../../src/base/identity/identity.js').Identity;
 export type EncodedContact = import('../../src/base/wire/contact-codec.js').EncodedContact;
 export type SessionPool = import('../../src/net/session/session-pool.js').SessionPool;
 
-export const { Fold } = (await load(
+export const { StateMachine } = (await load(
   'src/control/log/state',
 )) as typeof import('../../src/control/log/state.js');
 export const { nextOrders } = (await load(

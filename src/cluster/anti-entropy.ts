@@ -11,7 +11,7 @@ import { abortable } from '../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../base/runtime/alarms.js';
 import { jittered, picked } from '../base/runtime/random.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
-import { DIGEST_BYTES, type Item, Parcel, type Position, readItems } from './codec.js';
+import { DIGEST_BYTES, type Item, MessageBuilder, type Position, readItems } from './codec.js';
 import { Deliveries } from './deliveries.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
@@ -29,9 +29,9 @@ const POSITIONS = 60;
 /** Groups of members in the digest. */
 const DIGEST_GROUPS = 4;
 /** Number of nodes that are asked at the same time whether they are members. */
-const ASKED_AT_ONCE = 8;
+const MAX_PARALLEL = 8;
 /** Up to this many members, a comparison is cheap and does not wait for other ones. */
-export const FEW = 16;
+export const SHORT_LIST = 16;
 
 /** The result of a comparison: claims and rows that were new to the other member, and to this one. */
 export interface Compared {
@@ -71,7 +71,7 @@ export class AntiEntropy {
   /** Rows are compared with one member at a time. Otherwise each of them would send all rows. */
   #rowsCompared: Promise<void> = Promise.resolve();
   /** Long lists of members are compared with one member at a time, for the same reason. */
-  #levelled: Promise<unknown> = Promise.resolve();
+  #reconciled: Promise<unknown> = Promise.resolve();
   readonly #partners: ProbeOrder;
   /** Whether this node has once had the members and rows of another one. */
   #hasLists = false;
@@ -131,7 +131,7 @@ export class AntiEntropy {
   }
 
   /** Like `with`, but also waits until the other member has received its missing rows, and counts them. */
-  async wholly(contact: EncodedContact): Promise<Compared | undefined> {
+  async compareFully(contact: EncodedContact): Promise<Compared | undefined> {
     const { id } = contact;
     const rows = { sent: 0, received: 0 };
     this.#rowCounts.set(id, rows);
@@ -163,7 +163,7 @@ export class AntiEntropy {
     const known = new Map([...this.#parts.host.peers(), ...nodes].map((contact) => [contact.id, contact]));
     const left = [...known.values()];
     while (left.length > 0) {
-      const asked = left.splice(0, ASKED_AT_ONCE);
+      const asked = left.splice(0, MAX_PARALLEL);
       const compared = asked.map((contact) => this.with(EncodedContact.from(contact), !this.hasCompared));
       if (await abortable(firstOf(compared), signal)) return true;
     }
@@ -234,9 +234,9 @@ export class AntiEntropy {
       const theirs = answer?.find((item) => item.type === 'digest');
       if (theirs === undefined || this.#parts.isGuest?.(contact.id)) return undefined;
       const isEqual = equalBytes(theirs.digest, this.#digest());
-      const isLong = this.#parts.members.list.size > FEW || !this.hasCompared;
-      const level = () => this.#level(contact, theirs.digest, count, isOptional);
-      const isPlaced = await (isEqual || !isLong ? level() : this.#inTurn(level));
+      const isLong = this.#parts.members.list.size > SHORT_LIST || !this.hasCompared;
+      const reconcile = () => this.#reconcile(contact, theirs.digest, count, isOptional);
+      const isPlaced = await (isEqual || !isLong ? reconcile() : this.#inTurn(reconcile));
       if (!isPlaced) return count;
       const tombstones = answer?.find((item) => item.type === 'tombstoneDigest');
       if (tombstones !== undefined) await this.tombstones.fetch(contact, tombstones.digest);
@@ -249,21 +249,22 @@ export class AntiEntropy {
     }
   }
 
-  #inTurn(level: () => Promise<boolean>): Promise<boolean> {
-    const levelled = this.#levelled.then(level);
-    this.#levelled = levelled.catch(() => {});
-    return levelled;
+  #inTurn(reconcile: () => Promise<boolean>): Promise<boolean> {
+    const reconciled = this.#reconciled.then(reconcile);
+    this.#reconciled = reconciled.catch(() => {});
+    return reconciled;
   }
 
   /** Exchanges the differences. Resolves to false if a twin holds this node's id. */
-  async #level(
+  async #reconcile(
     contact: EncodedContact,
     digest: Uint8Array,
     count: { sent: number; received: number },
     isOptional: boolean,
   ): Promise<boolean> {
     const { members, directory, place } = this.#parts;
-    if (isOptional && this.#hasLists && members.list.size > FEW && this.#isPartner(contact.id)) return true;
+    if (isOptional && this.#hasLists && members.list.size > SHORT_LIST && this.#isPartner(contact.id))
+      return true;
     const wasWithheld = members.list.standIn !== undefined;
     if (!equalBytes(digest, this.#digest())) await this.#compareMembers(contact, count);
     if ((await place?.()) === false) return false;
@@ -292,7 +293,7 @@ export class AntiEntropy {
     first?: Member,
   ): Promise<void> {
     const { list } = this.#parts.members;
-    const told = new Map<ContactId, number>();
+    const exchanged = new Map<ContactId, number>();
     let claims: Item[] = first === undefined ? [] : [{ type: 'claim', claim: first }];
     count.sent += claims.length;
     let groups = list.hashes().length;
@@ -303,12 +304,12 @@ export class AntiEntropy {
       if (theirs === undefined) return;
       groups = theirs.hashes.length;
       for (const item of answer ?? [])
-        if (item.type === 'claim') told.set(item.claim.contact.id, item.claim.incarnation);
+        if (item.type === 'claim') exchanged.set(item.claim.contact.id, item.claim.incarnation);
       const differing = list.differing(theirs.hashes);
       if (differing.length === 0) return;
-      const news = differing.filter(({ contact, incarnation }) => told.get(contact.id) !== incarnation);
+      const news = differing.filter(({ contact, incarnation }) => exchanged.get(contact.id) !== incarnation);
       claims = news.map((claim) => ({ type: 'claim', claim }));
-      for (const { contact, incarnation } of news) told.set(contact.id, incarnation);
+      for (const { contact, incarnation } of news) exchanged.set(contact.id, incarnation);
       count.sent += claims.length;
     }
   }
@@ -371,9 +372,9 @@ export class AntiEntropy {
     count: { received: number },
     news: readonly Item[] = [],
   ): Promise<readonly Item[] | undefined> {
-    const parcel = new Parcel(limits.partsBytes, question);
-    for (const item of news) parcel.add(item);
-    const answer = await this.#parts.host.ask(contact.contact, parcel.bytes, { timeoutMs: ANSWER_MS });
+    const message = new MessageBuilder(limits.partsBytes, question);
+    for (const item of news) message.add(item);
+    const answer = await this.#parts.host.ask(contact.contact, message.bytes, { timeoutMs: ANSWER_MS });
     if (answer === undefined) return undefined;
     const items = readItems(answer);
     count.received += this.#parts.hear(contact.id, items);

@@ -8,9 +8,9 @@ import type { Disgover } from '../node/disgover.js';
 export function attach(node: Disgover, extension: Extension): NodeExtensionHost {
   try {
     return node.extend(extension);
-  } catch (fault) {
-    if (!(fault instanceof DisgoverError) || fault.fault !== 'BAD_OPTION') throw fault;
+  } catch (error) {
+    if (!(error instanceof DisgoverError) || error.fault !== 'BAD_OPTION') throw error;
     const reason = 'the node has joined the cluster or observes it already: first call leave() or stop()';
-    throw new DisgoverError('BAD_OPTION', reason, { cause: fault });
+    throw new DisgoverError('BAD_OPTION', reason, { cause: error });
   }
 }

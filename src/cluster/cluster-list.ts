@@ -225,15 +225,15 @@ export class ClusterList {
   /** The contact of this member has changed. */
   onOwn(member: KnownMember, before: KnownMember): void {
     if (member.state !== 'left' && !before.contact.equals(member.contact))
-      this.#tell({ type: 'member', member: memberOf(member) });
+      this.#emit({ type: 'member', member: memberOf(member) });
   }
 
   /** Another member has changed. `member` is absent if it was forgotten. */
   onMember(member: KnownMember | undefined, before: KnownMember | undefined): void {
     const { contact } = (member ?? before) as KnownMember;
-    if (member === undefined) this.#tell({ type: 'forgotten', member: this.#shown(before as KnownMember) });
+    if (member === undefined) this.#emit({ type: 'forgotten', member: this.#shown(before as KnownMember) });
     else if (before?.state !== member.state || !before.contact.equals(member.contact))
-      this.#tell({ type: 'member', member: this.#shown(member) });
+      this.#emit({ type: 'member', member: this.#shown(member) });
     if (member === undefined) this.directory.retire(contact.id);
     else this.runs.onMember(member, before);
   }
@@ -243,7 +243,7 @@ export class ClusterList {
     const before = this.health.get(id)?.contact;
     const changed = this.health.refresh(id, listings);
     if (changed !== undefined) {
-      const change = this.#tell({ type: 'health', ...changed });
+      const change = this.#emit({ type: 'health', ...changed });
       if (before !== undefined) replaced.set(change, EncodedContact.from(before));
       for (const service of new Set([before?.service, changed.contact.service]))
         if (typeof service === 'string') this.#parts.onHealth?.(service, change.number);
@@ -256,11 +256,11 @@ export class ClusterList {
     const ended = this.decisions.take(rows);
     for (const id of ended) {
       const member = this.#parts.known().get(id);
-      if (member?.state === 'left') this.#tell({ type: 'member', member: memberOf(member) });
+      if (member?.state === 'left') this.#emit({ type: 'member', member: memberOf(member) });
     }
     const orders = this.orders.take(rows, cluster === this.decisions.system?.cluster);
-    for (const order of orders.changed) this.#tell({ type: 'order', order });
-    for (const name of orders.ended) this.#tell({ type: 'disbanded', name });
+    for (const order of orders.changed) this.#emit({ type: 'order', order });
+    for (const name of orders.ended) this.#emit({ type: 'disbanded', name });
     this.#onOffice();
     this.#parts.onDecided?.(ended);
   }
@@ -277,8 +277,8 @@ export class ClusterList {
     const before = this.#office;
     if (office?.order === before?.order && office?.term === before?.term) return;
     this.#office = office;
-    if (before !== undefined) this.#tell({ type: 'dismissed', office: before });
-    if (office !== undefined) this.#tell({ type: 'appointed', office });
+    if (before !== undefined) this.#emit({ type: 'dismissed', office: before });
+    if (office !== undefined) this.#emit({ type: 'appointed', office });
   }
 
   /** Reports the control plane if it has changed. */
@@ -292,23 +292,23 @@ export class ClusterList {
       epoch === control.epoch &&
       leader === control.leader &&
       member === control.member;
-    if (!isSame) this.#tell({ type: 'control', control });
+    if (!isSame) this.#emit({ type: 'control', control });
     this.#onOffice();
   }
 
   #onRows(changes: readonly RowChange[]): void {
     for (const { before, contact } of changes) {
       if (contact !== undefined) {
-        const change = this.#tell({ type: 'registered', contact: contact.contact });
+        const change = this.#emit({ type: 'registered', contact: contact.contact });
         if (before !== undefined) replaced.set(change, before);
-      } else if (before !== undefined) this.#tell({ type: 'ended', contact: before.contact });
+      } else if (before !== undefined) this.#emit({ type: 'ended', contact: before.contact });
     }
     this.#parts.onRows?.(changes, this.#feed.last);
     // A parsed contact takes ten times the memory of its bytes, and few are read.
     for (const { contact } of changes) contact?.forgetParsed();
   }
 
-  #tell(news: ClusterNews): ClusterChange {
+  #emit(news: ClusterNews): ClusterChange {
     const change = { ...news, number: this.#feed.last + 1 };
     this.#feed.push(change);
     return change;

@@ -150,7 +150,7 @@ function framed(kind: number, write: () => void): Uint8Array {
 }
 
 /** Collects items for one message, up to a size. */
-export class Parcel {
+export class MessageBuilder {
   readonly #items: Uint8Array[] = [];
   readonly #last: Uint8Array | undefined;
   #room: number;
@@ -209,9 +209,9 @@ export function readItems(bytes: Uint8Array): Item[] {
 function refusalOf<Result>(run: () => Result): Result | Refusal {
   try {
     return run();
-  } catch (fault) {
-    if (fault instanceof Refusal) return fault;
-    throw fault;
+  } catch (error) {
+    if (error instanceof Refusal) return error;
+    throw error;
   }
 }
 

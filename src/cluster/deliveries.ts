@@ -11,9 +11,9 @@ import { hasEnded } from './member-states.js';
 import type { KnownMembers } from './members/member-list.js';
 
 /** The limit on messages in flight to one member. */
-const AT_ONCE = 16;
+const MAX_IN_FLIGHT = 16;
 /** Time without rows after which an origin may be asked for again. */
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
 export interface DeliveriesParts {
   readonly alarms: Alarms;
@@ -100,7 +100,7 @@ export class Deliveries {
   }
 
   #patience(onOver: () => void): Alarm {
-    return this.#parts.alarms.after(PATIENCE_MS, onOver);
+    return this.#parts.alarms.after(TIMEOUT_MS, onOver);
   }
 
   #check(awaited: Awaited): void {
@@ -121,7 +121,7 @@ export class Deliveries {
       const sent = this.#send(peer, itemBytes({ type: 'batch', batch })).finally(() => inFlight.delete(sent));
       void sent.then((isTaken) => isTaken && this.#parts.onSent(peer, batch.rows.length));
       inFlight.add(sent);
-      if (inFlight.size >= AT_ONCE && !(await Promise.race(inFlight))) break;
+      if (inFlight.size >= MAX_IN_FLIGHT && !(await Promise.race(inFlight))) break;
     }
     await Promise.all(inFlight);
   }
@@ -139,8 +139,8 @@ export class Deliveries {
     try {
       await host.ask(contact, bytes);
       return true;
-    } catch (fault) {
-      return fault instanceof DisgoverError && fault.code === 'ERR_TIMEOUT';
+    } catch (error) {
+      return error instanceof DisgoverError && error.code === 'ERR_TIMEOUT';
     }
   }
 }

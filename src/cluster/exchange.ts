@@ -12,10 +12,10 @@ import { EncodedContact } from '../base/wire/contact-codec.js';
 import { AntiEntropy } from './anti-entropy.js';
 import { ClaimOffers, TAKES_OFFERS } from './claim-offers.js';
 import type { ClusterList } from './cluster-list.js';
-import { type Item, isQuestion, itemBytes, Parcel, readItems, TAG } from './codec.js';
+import { type Item, isQuestion, itemBytes, MessageBuilder, readItems, TAG } from './codec.js';
+import { AdmissionFilter } from './control/admission-filter.js';
 import type { Gate } from './control/gate.js';
 import { VERSION } from './control/greeting.js';
-import { Outsiders } from './control/outsiders.js';
 import type { Batch } from './directory/batch.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
@@ -28,7 +28,7 @@ import type { Claim } from './members/claim.js';
 import type { Member } from './members/member-list.js';
 import { Members } from './members/members.js';
 import { companyOf, type Ties } from './recall.js';
-import { RowNews } from './row-news.js';
+import { RowQueue } from './row-queue.js';
 import { hasStates, runOf } from './runs.js';
 import { Challenges } from './twins/challenges.js';
 import { Twins } from './twins/twins.js';
@@ -81,8 +81,8 @@ export class Exchange implements Extension {
   readonly #directory: Directory;
   readonly #gate: Gate;
 
-  readonly #rows: RowNews;
-  readonly #outsiders: Outsiders;
+  readonly #rows: RowQueue;
+  readonly #admissionFilter: AdmissionFilter;
   readonly #alarms: Alarms;
   readonly #gossipTimer: GossipTimer;
   readonly #isQuiet: boolean;
@@ -97,12 +97,16 @@ export class Exchange implements Extension {
     this.#directory = directory;
     this.#gate = parts.gate;
 
-    this.#rows = new RowNews({ directory, own: contact.id, members: () => this.members.list.living });
+    this.#rows = new RowQueue({ directory, own: contact.id, members: () => this.members.list.living });
     this.host = extend(this);
     const { host } = this;
     const { runtime } = host;
     this.#alarms = new Alarms(runtime);
-    this.#outsiders = new Outsiders({ alarms: this.#alarms, gate: parts.gate, members: () => this.members });
+    this.#admissionFilter = new AdmissionFilter({
+      alarms: this.#alarms,
+      gate: parts.gate,
+      members: () => this.members,
+    });
     const hear = (peer: ContactId, bytes: Uint8Array) => void this.#learn(peer, readItems(bytes));
     const isMember = (id: ContactId) => this.#isLiving(id);
     const wake = () => this.#wake();
@@ -123,7 +127,7 @@ export class Exchange implements Extension {
       hasNews: () => this.#hasNews,
       members: () => this.members.list.living,
       peers: () => network.peers(),
-      send: (peer) => this.#tell(peer) !== undefined,
+      send: (peer) => this.#sendGossip(peer) !== undefined,
     });
     const onChange = (member: Member | undefined, before: Member | undefined) => {
       if (member !== undefined && hasEnded(member)) this.#rows.ended(member.contact.id);
@@ -238,7 +242,7 @@ export class Exchange implements Extension {
 
   /** Call it after each decision. `ended` lists the nodes that have lost their membership. */
   onDecided(ended: readonly ContactId[]): void {
-    this.#outsiders.onDecided(ended);
+    this.#admissionFilter.onDecided(ended);
     this.host.judge();
     for (const peer of this.host.peers()) this.met(peer);
   }
@@ -294,11 +298,11 @@ export class Exchange implements Extension {
     const answers = question === undefined ? [] : this.#answer(peer.id, question);
     if (answers.length === 0) return undefined;
     const packed = (items: readonly Item[]) => {
-      const parcel = new Parcel(budget);
-      for (const item of items) parcel.add(item);
-      for (const claim of this.members.correctionsFor(peer.id, parcel.room))
-        parcel.add({ type: 'claim', claim });
-      return parcel.bytes;
+      const message = new MessageBuilder(budget);
+      for (const item of items) message.add(item);
+      for (const claim of this.members.correctionsFor(peer.id, message.room))
+        message.add({ type: 'claim', claim });
+      return message.bytes;
     };
     const isLater = answers.some((answer) => answer instanceof Promise);
     return isLater ? Promise.all(answers).then(packed) : packed(answers as Item[]);
@@ -336,8 +340,8 @@ export class Exchange implements Extension {
   async leave(): Promise<void> {
     if (hasStates(this.members.me) && this.twins.isPlaced && !this.#isQuiet) await this.#sendLastRows();
     this.members.leave();
-    const told = this.host.peers().filter(({ id }) => this.#isLiving(id));
-    await Promise.all(told.map((peer) => this.#tell(peer.id)));
+    const notified = this.host.peers().filter(({ id }) => this.#isLiving(id));
+    await Promise.all(notified.map((peer) => this.#sendGossip(peer.id)));
     await this.stop();
   }
 
@@ -346,7 +350,7 @@ export class Exchange implements Extension {
     const partner = this.antiEntropy.partner();
     if (partner === undefined) return;
     const late = new Promise<void>((resolve) => void this.#alarms.after(LAST_ROWS_MS, resolve));
-    await Promise.race([this.antiEntropy.wholly(partner), late]);
+    await Promise.race([this.antiEntropy.compareFully(partner), late]);
   }
 
   #isLiving(id: ContactId): boolean {
@@ -354,21 +358,21 @@ export class Exchange implements Extension {
   }
 
   /** Returns the gossip for a member. Other nodes get none, because it would count as delivered. */
-  #news(peer: ContactId, budget: number): Parcel {
-    const parcel = new Parcel(budget);
+  #news(peer: ContactId, budget: number): MessageBuilder {
+    const message = new MessageBuilder(budget);
     const state = this.members.list.get(peer)?.state;
     if (state === undefined || state === 'left' || !this.twins.isPlaced || this.#gate.isGuest(peer))
-      return parcel;
+      return message;
     const ofMembers = this.#rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
     for (const claim of this.members.claimsFor(peer, ofMembers))
-      parcel.add(this.#offers.itemFor(claim, peer));
-    this.#rows.put(parcel, peer);
-    if (state !== 'dead') this.antiEntropy.tombstones.put(parcel, peer, this.members.list.living);
-    return parcel;
+      message.add(this.#offers.itemFor(claim, peer));
+    this.#rows.put(message, peer);
+    if (state !== 'dead') this.antiEntropy.tombstones.put(message, peer, this.members.list.living);
+    return message;
   }
 
   /** Sends gossip in a message of its own. Returns `undefined` if there is none. Never rejects. */
-  #tell(id: ContactId): Promise<void> | undefined {
+  #sendGossip(id: ContactId): Promise<void> | undefined {
     const contact = this.members.list.get(id)?.contact.contact;
     const { bytes } = this.#news(id, limits.partsBytes);
     if (contact === undefined || bytes === undefined) return undefined;
@@ -401,7 +405,7 @@ export class Exchange implements Extension {
   }
 
   #hear(peer: ContactId, claim: Claim): number {
-    if (this.#outsiders.holds(claim, peer) || this.#challenges.holds(claim, peer)) return 0;
+    if (this.#admissionFilter.holds(claim, peer) || this.#challenges.holds(claim, peer)) return 0;
     const { list, me } = this.members;
     if (claim.contact.id === me.contact.id) this.twins.heard(claim);
     const before = list.get(claim.contact.id);
@@ -457,13 +461,13 @@ export class Exchange implements Extension {
       const ids = companyOf(this.host.runtime, peer.id, living, this.#parts.ties);
       return ids && itemBytes({ type: 'company', ids });
     }
-    const parcel = new Parcel(budget, { type: 'company', ids: [] });
-    if (this.#gate.isGuest(peer.id)) return parcel.bytes;
+    const message = new MessageBuilder(budget, { type: 'company', ids: [] });
+    if (this.#gate.isGuest(peer.id)) return message.bytes;
     this.#learn(peer.id, items);
     // A node that recalls its former peers has no cluster extension yet.
     if (items.some(({ type }) => type === 'claim')) this.met(peer);
-    parcel.add({ type: 'claim', claim: members.me });
-    return parcel.bytes;
+    message.add({ type: 'claim', claim: members.me });
+    return message.bytes;
   }
 
   /** Whether a member of an earlier release has forwarded the rows of another agent without their states. */

@@ -11,7 +11,7 @@ export interface ReadOptions {
 }
 
 export class Feed<Item> {
-  readonly #most: number;
+  readonly #limit: number;
   // The latest changes. Bounded by twice #most.
   #items: Item[] = [];
   #last = 0;
@@ -19,9 +19,9 @@ export class Feed<Item> {
   // Bounded by the readers.
   readonly #waiting = new Set<() => void>();
 
-  /** `most`: number of changes to keep. */
-  constructor(most: number) {
-    this.#most = most;
+  /** `limit`: number of changes to keep. */
+  constructor(limit: number) {
+    this.#limit = limit;
   }
 
   /** Continues above this number, since readers may remember numbers of an earlier process. */
@@ -42,7 +42,7 @@ export class Feed<Item> {
   push(item: Item): void {
     this.#items.push(item);
     this.#last++;
-    if (this.#items.length >= 2 * this.#most) this.#items = this.#items.slice(-this.#most);
+    if (this.#items.length >= 2 * this.#limit) this.#items = this.#items.slice(-this.#limit);
     this.#wake();
   }
 
@@ -55,7 +55,7 @@ export class Feed<Item> {
   /** Returns the changes after a number; `undefined` if some were dropped or the number is unknown. */
   after(number: number): readonly Item[] | undefined {
     const count = this.#last - number;
-    if (count < 0 || count > Math.min(this.#most, this.#items.length)) return undefined;
+    if (count < 0 || count > Math.min(this.#limit, this.#items.length)) return undefined;
     return count === 0 ? [] : this.#items.slice(-count);
   }
 

@@ -8,7 +8,7 @@ import { NEIGHBOURS } from './members/neighbours.js';
 
 const ROUND_MS = 200;
 /** The fan-out in a large cluster. In a small one, each round goes to all members. */
-const PEERS_A_ROUND = 3;
+const FANOUT = 3;
 
 export interface GossipTimerParts {
   readonly alarms: Alarms;
@@ -38,13 +38,13 @@ export class GossipTimer {
   readonly #run = (): void => {
     const { alarms, runtime, hasNews, members, peers, send } = this.#parts;
     const all = hasNews() ? peers() : [];
-    const most = members() <= NEIGHBOURS ? all.length : PEERS_A_ROUND;
+    const fanout = members() <= NEIGHBOURS ? all.length : FANOUT;
     // Starts at a random place. Shuffling all peers would cost more than the messages.
     const first = Math.floor(randomFraction(runtime) * all.length);
-    let told = 0;
-    for (let i = 0; i < all.length && told < most && hasNews(); i++) {
-      if (send(all[(first + i) % all.length] as ContactId)) told++;
+    let sent = 0;
+    for (let i = 0; i < all.length && sent < fanout && hasNews(); i++) {
+      if (send(all[(first + i) % all.length] as ContactId)) sent++;
     }
-    this.#round = told > 0 ? alarms.after(ROUND_MS, this.#run) : undefined;
+    this.#round = sent > 0 ? alarms.after(ROUND_MS, this.#run) : undefined;
   };
 }

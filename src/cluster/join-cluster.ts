@@ -327,7 +327,7 @@ export class Cluster {
   async gossipOnce(): Promise<(Compared & { readonly with: string }) | undefined> {
     const { antiEntropy } = this.#exchange;
     const partner = antiEntropy.partner();
-    const compared = partner && (await antiEntropy.wholly(partner));
+    const compared = partner && (await antiEntropy.compareFully(partner));
     return compared && { with: partner.id, ...compared };
   }
 
@@ -394,9 +394,9 @@ export async function joinAs(
   try {
     await cluster.join(node.snapshot().nodes, options);
     return cluster;
-  } catch (fault) {
+  } catch (error) {
     // Members that do not answer must not hold up an aborted call.
     await abortable(cluster.leave(), signal).catch(() => {});
-    throw fault;
+    throw error;
   }
 }

@@ -99,9 +99,9 @@ export function checkJoin(options: JoinOptions<never>): void {
     if (typeof value !== 'string') refuse(`tags.${name} must be a text`, value);
 }
 
-function checkMs(name: string, ms: unknown, least: number, most: number): void {
-  if (ms === undefined || (Number.isInteger(ms) && (ms as number) >= least && (ms as number) <= most)) return;
-  refuse(`${name} must be an integer from ${least} to ${most}`, ms);
+function checkMs(name: string, ms: unknown, min: number, max: number): void {
+  if (ms === undefined || (Number.isInteger(ms) && (ms as number) >= min && (ms as number) <= max)) return;
+  refuse(`${name} must be an integer from ${min} to ${max}`, ms);
 }
 
 function refuse(rule: string, value: unknown): never {

@@ -4,7 +4,7 @@
 import type { ContactId } from '../base/id/contact-id.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { type AntiEntropy, FEW } from './anti-entropy.js';
+import { type AntiEntropy, SHORT_LIST } from './anti-entropy.js';
 
 /** Time for the claim of a new member to arrive by gossip. */
 const GOSSIP_MS = 1_500;
@@ -34,7 +34,7 @@ export class Meetings {
     const { alarms, antiEntropy, living, isStranger } = this.#parts;
     const { id } = node;
     const compare = () => void (isStranger(id) && antiEntropy.with(node, true));
-    if (living() <= FEW || !antiEntropy.hasCompared) return compare();
+    if (living() <= SHORT_LIST || !antiEntropy.hasCompared) return compare();
     if (this.#waiting.has(id)) return;
     this.#waiting.add(id);
     alarms.after(GOSSIP_MS, () => {
@@ -46,7 +46,7 @@ export class Meetings {
   /** A dead member is back. Of those that return during a comparison, the last one is asked next. */
   async returned(member: EncodedContact): Promise<void> {
     const { antiEntropy, living } = this.#parts;
-    if (living() <= FEW) return void antiEntropy.with(member);
+    if (living() <= SHORT_LIST) return void antiEntropy.with(member);
     this.#returned = member;
     if (this.#isCatchingUp) return;
     this.#isCatchingUp = true;

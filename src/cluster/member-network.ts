@@ -5,7 +5,7 @@ import { DisgoverError, type ErrorCode, isRefused } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { itemBytes, Parcel, readItems } from './codec.js';
+import { itemBytes, MessageBuilder, readItems } from './codec.js';
 import type { Claim } from './members/claim.js';
 import type { MemberNetwork } from './members/network.js';
 import { isOurs } from './recall.js';
@@ -44,12 +44,12 @@ export class SessionNetwork implements MemberNetwork {
     const claim = claimOn(contact.id);
     const how = { timeoutMs, anew: isAnew };
     const isMissing = claim !== undefined && claim.state !== 'alive';
-    (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onEnd, (fault) => {
-      if (isTurnedAway(fault)) this.#parts.onTurnedAway(fault.code);
+    (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onEnd, (error) => {
+      if (isTurnedAway(error)) this.#parts.onTurnedAway(error.code);
       // This node cannot dial the member. The member counts as alive while it keeps a session open.
-      const isConnected = isCode(fault, 'ERR_NO_TRANSPORT_FOR') && this.peers().includes(contact.id);
+      const isConnected = isCode(error, 'ERR_NO_TRANSPORT_FOR') && this.peers().includes(contact.id);
       if (isConnected) onEnd('answered');
-      else onEnd(isRefused(fault) ? 'refused' : 'silent');
+      else onEnd(isRefused(error) ? 'refused' : 'silent');
     });
   }
 
@@ -64,7 +64,7 @@ export class SessionNetwork implements MemberNetwork {
   async #recall(claim: Claim, how: AskOptions): Promise<'answered' | 'refused'> {
     const { host, hear, isKnown } = this.#parts;
     const { contact } = claim;
-    const question = new Parcel(limits.partsBytes, { type: 'recall' });
+    const question = new MessageBuilder(limits.partsBytes, { type: 'recall' });
     question.add({ type: 'claim', claim });
     const bytes = await host.ask(contact.contact, question.bytes, { ...how, visit: true });
     if (bytes === undefined) return 'answered';
@@ -112,12 +112,12 @@ export class SessionNetwork implements MemberNetwork {
 }
 
 /** Whether the member refuses this node because it is not a member. */
-function isTurnedAway(fault: unknown): fault is DisgoverError {
+function isTurnedAway(error: unknown): error is DisgoverError {
   return ['ERR_EPOCH_MISMATCH', 'ERR_GUEST', 'ERR_NOT_ADMITTED'].some((code) =>
-    isCode(fault, code as ErrorCode),
+    isCode(error, code as ErrorCode),
   );
 }
 
-function isCode(fault: unknown, code: DisgoverError['code']): boolean {
-  return fault instanceof DisgoverError && fault.code === code;
+function isCode(error: unknown, code: DisgoverError['code']): boolean {
+  return error instanceof DisgoverError && error.code === code;
 }

@@ -20,7 +20,7 @@ import { MemberList } from './members/member-list.js';
 /** Time between two comparisons. For equal lists, each costs about 100 bytes. */
 const PERIOD_MS = 500;
 /** Time without an answer after which the observation ends. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 export class ClusterObserver implements Extension {
   readonly tag = TAG;
@@ -110,7 +110,7 @@ export class ClusterObserver implements Extension {
       if (compared === undefined) this.#source = undefined;
       else this.#answeredAt = runtime.now();
       for (const member of this.#members.reap()) this.#list.onMember(undefined, member);
-      if (runtime.now() - this.#answeredAt < PATIENCE_MS) this.#follow();
+      if (runtime.now() - this.#answeredAt < TIMEOUT_MS) this.#follow();
       else this.stop();
     });
   }
@@ -157,9 +157,9 @@ export async function observeCluster(
   const observer = new ClusterObserver(node);
   try {
     if (await observer.start(node.snapshot().nodes, signal)) return observer;
-  } catch (fault) {
+  } catch (error) {
     observer.stop();
-    throw fault;
+    throw error;
   }
   observer.stop();
   return undefined;

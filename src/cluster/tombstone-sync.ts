@@ -5,7 +5,7 @@ import type { ExtensionHost } from '../base/contracts/extension.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { type Item, itemBytes, Parcel, readItems } from './codec.js';
+import { type Item, itemBytes, MessageBuilder, readItems } from './codec.js';
 import { type Cursor, cursorOf } from './directory/tombstones.js';
 import type { RowRules } from './row-rules.js';
 
@@ -45,9 +45,9 @@ export class TombstoneSync {
   }
 
   /** Adds the digest to a message, if it is news. `living`: the number of living members. */
-  put(parcel: Parcel, peer: ContactId, living: number): void {
+  put(message: MessageBuilder, peer: ContactId, living: number): void {
     const sentTo = this.#sentTo;
-    if (sentTo === undefined || sentTo.has(peer) || !this.digest().every((item) => parcel.add(item))) return;
+    if (sentTo === undefined || sentTo.has(peer) || !this.digest().every((item) => message.add(item))) return;
     if (sentTo.add(peer).size >= Math.min(living - 1, MAX_SENDS)) this.#sentTo = undefined;
   }
 
@@ -69,7 +69,7 @@ export class TombstoneSync {
 
   /** One page of the tombstones that the asking member may lack. */
   answer({ hashes, before }: Extract<Item, { type: 'tombstoneGroups' }>): readonly Item[] {
-    const page = new Parcel(limits.partsBytes);
+    const page = new MessageBuilder(limits.partsBytes);
     const items: Item[] = [];
     for (const tombstone of this.#rules.tombstones.differing(hashes, before)) {
       const item: Item = { type: 'tombstone', tombstone };

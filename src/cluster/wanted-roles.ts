@@ -28,7 +28,7 @@ export class WantedRoles {
   readonly #performers: ReadonlyMap<string, Set<ContactId>>;
   #isStarting: boolean;
   /** The fields that were last written to the contact. */
-  #told: string;
+  #written: string;
   #onStarted: (() => void) | undefined;
 
   constructor(parts: WantedRolesParts) {
@@ -37,7 +37,7 @@ export class WantedRoles {
     const wanted = [...needs, ...requires].filter((role) => !performs.includes(role));
     this.#performers = new Map(wanted.map((role) => [role, new Set()]));
     this.#isStarting = needs.some((role) => this.#performers.has(role));
-    this.#told = JSON.stringify([[], this.#isStarting]);
+    this.#written = JSON.stringify([[], this.#isStarting]);
   }
 
   /** Whether this member still waits for roles that it needs to start. */
@@ -55,7 +55,7 @@ export class WantedRoles {
       if (performs.includes(role)) performers.add(contact.id);
       else performers.delete(contact.id);
     }
-    if (this.#onStarted !== undefined) this.#tell();
+    if (this.#onStarted !== undefined) this.#update();
   }
 
   /** Call it when the other members are known. Resolves when all needed roles are present, or at `end`. */
@@ -64,7 +64,7 @@ export class WantedRoles {
     const started = new Promise<void>((resolve) => {
       this.#onStarted = resolve;
     });
-    this.#tell();
+    this.#update();
     if (this.#isStarting) await started;
   }
 
@@ -72,13 +72,13 @@ export class WantedRoles {
     this.#onStarted?.();
   }
 
-  #tell(): void {
+  #update(): void {
     const { needs, describe } = this.#parts;
     const missing = [...this.#performers].filter(([, { size }]) => size === 0).map(([role]) => role);
     const isStarting = this.#isStarting && needs.some((role) => missing.includes(role));
-    const told = JSON.stringify([missing, isStarting]);
-    if (told === this.#told) return;
-    this.#told = told;
+    const written = JSON.stringify([missing, isStarting]);
+    if (written === this.#written) return;
+    this.#written = written;
     this.#isStarting = isStarting;
     describe({ waitsFor: missing.length === 0 ? undefined : missing, isStarting: isStarting || undefined });
     if (!isStarting) this.#onStarted?.();

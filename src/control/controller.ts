@@ -47,7 +47,7 @@ export interface ControllerOptions {
    * store. This store is then not used, and the node is an ordinary member. By default, errors are process
    * warnings.
    */
-  readonly onFault?: (fault: DisgoverError) => void;
+  readonly onFault?: (error: DisgoverError) => void;
 }
 
 /** The interface for operators. It works at every controller, whether or not it leads. */
@@ -70,11 +70,11 @@ export interface Controller extends Authority {
    */
   newEpoch(): Promise<number>;
   /** `entries` of the log, or `known` while the store cannot be reached. */
-  entries(after?: number, most?: number): Promise<readonly LogEntry[]>;
+  entries(after?: number, limit?: number): Promise<readonly LogEntry[]>;
 }
 
 /** How often the leader checks for ended and forbidden members. */
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 const MAX_FORBIDDEN = 1_000;
 
 /** Creates a controller for the option `control` of `joinCluster`. The store is closed with the node. */
@@ -109,7 +109,7 @@ class StoredController implements Controller {
   /** Why nodes with a reserved role were refused. */
   readonly #forbidden = new LatestMap<string, string>(MAX_FORBIDDEN);
   #signed: { readonly secret: string; readonly certificate: string } | undefined;
-  #lastFault = '';
+  #lastError = '';
   #isOpening = false;
   #isClosed = false;
 
@@ -131,7 +131,7 @@ class StoredController implements Controller {
     const { orders, readers } = this.#options;
     const log = await ControlLog.open(this.#store, {
       ...{ node: own.node, runtime, check: checkRows },
-      onFault: (fault) => this.#tell(fault),
+      onFault: (error) => this.#reportError(error),
       mayLead: () => host.whyOutside?.() === undefined,
       settings: (secret) => ({ key: publicKeyOf(secret), ...(readers && { readers }) }),
     });
@@ -143,14 +143,14 @@ class StoredController implements Controller {
       ...{ alarms, log, members, sizes: { ...defaultSizes, ...orders } },
       lost: () => departures.lost(),
       isHeld: () => !isArranged(log.decided) || (host.isCutOff() && log.decided.members.size > 2),
-      onFault: (fault) => this.#onFault(fault),
+      onFault: (error) => this.#onFault(error),
     });
     const rolesOf = (node: string) => host.guests().find(({ id }) => id === node)?.roles ?? [];
     const verdicts = new Verdicts({ log, rolesOf });
     this.#running = { host, log, alarms, arranger, departures, succession, verdicts };
     log.onChange(() => this.#onChange());
     this.#onChange();
-    this.#look();
+    this.#review();
   }
 
   async isEmpty(): Promise<boolean> {
@@ -163,9 +163,9 @@ class StoredController implements Controller {
     if (this.log?.cluster !== '') return;
     try {
       await this.log.found();
-    } catch (fault) {
-      this.#tell(unfounded(fault));
-      throw fault;
+    } catch (error) {
+      this.#reportError(unfounded(error));
+      throw error;
     }
   }
 
@@ -182,9 +182,9 @@ class StoredController implements Controller {
       const verdict = isKnown || ((await this.#options.admit?.(request)) ?? true);
       if (verdict === 'guest') return { standing: 'guest' };
       return verdict === true ? await this.#letIn(request) : { standing: 'refused' };
-    } catch (fault) {
-      const isUnfit = fault instanceof DisgoverError && fault.fault === 'BAD_ENTRY';
-      if (isUnfit) this.#tell(fault);
+    } catch (error) {
+      const isUnfit = error instanceof DisgoverError && error.fault === 'BAD_ENTRY';
+      if (isUnfit) this.#reportError(error);
       // A guest will ask again.
       return { standing: isUnfit ? 'refused' : 'guest' };
     }
@@ -212,7 +212,7 @@ class StoredController implements Controller {
   }
 
   onMember(): void {
-    this.#running?.arranger.look();
+    this.#running?.arranger.review();
   }
 
   onDecided(): void {
@@ -241,10 +241,10 @@ class StoredController implements Controller {
     return log.epoch;
   }
 
-  async entries(after?: number, most?: number): Promise<readonly LogEntry[]> {
+  async entries(after?: number, limit?: number): Promise<readonly LogEntry[]> {
     const { log } = this.#used();
     if (log.cluster === '') throw new DisgoverError('CONTROL_UNAVAILABLE', 'the log was not read yet');
-    return log.state === 'normal' ? log.entries(after, most) : log.known(after, most);
+    return log.state === 'normal' ? log.entries(after, limit) : log.known(after, limit);
   }
 
   async close(): Promise<void> {
@@ -286,12 +286,12 @@ class StoredController implements Controller {
     if (this.#running === undefined || this.#isClosed) return;
     const { host, log, succession, arranger, verdicts } = this.#running;
     if (host.whyOutside?.() !== undefined) return;
-    const isIncluded = succession.look();
+    const isIncluded = succession.review();
     if (isIncluded && isArranged(log.decided)) this.#publish();
     this.#report(isIncluded);
-    void this.#openEpoch().catch((fault) => this.#onFault(fault));
-    arranger.look();
-    void verdicts.look();
+    void this.#openEpoch().catch((error) => this.#onFault(error));
+    arranger.review();
+    void verdicts.review();
   }
 
   /** Publishes the entries that this node's directory lacks. */
@@ -319,7 +319,7 @@ class StoredController implements Controller {
     if (report === this.#reported) return;
     this.#reported = report;
     host.report(health, conflict === undefined ? log.cause : CONFLICTS[conflict]);
-    if (conflict === 'unused') this.#tell(unused());
+    if (conflict === 'unused') this.#reportError(unused());
   }
 
   /**
@@ -344,16 +344,16 @@ class StoredController implements Controller {
     }
   }
 
-  #look(): void {
+  #review(): void {
     const { alarms, host, log, departures } = this.#started();
-    alarms.after(LOOK_MS, () => {
-      this.#look();
-      const gone = departures.look();
+    alarms.after(POLL_MS, () => {
+      this.#review();
+      const gone = departures.review();
       this.#onChange();
       if (!log.isLeader) return;
       // Another controller may have found the store full.
       if (host.controllers().some(({ health }) => health === 'degraded')) log.checkWrites();
-      this.#endMemberships(gone).catch((fault) => this.#onFault(fault));
+      this.#endMemberships(gone).catch((error) => this.#onFault(error));
     });
   }
 
@@ -400,21 +400,22 @@ class StoredController implements Controller {
     const role = permissions && forbiddenRole(permissions, request);
     if (role === undefined) return void this.#forbidden.delete(request.node);
     const cause = `${request.node} takes the role ${quote(role)}, which the permissions do not let it: start it without the role, or permit it at the controllers`;
-    if (this.#forbidden.get(request.node) !== cause) this.#tell(new DisgoverError('NOT_ADMITTED', cause));
+    if (this.#forbidden.get(request.node) !== cause)
+      this.#reportError(new DisgoverError('NOT_ADMITTED', cause));
     this.#forbidden.set(request.node, cause);
     return cause;
   }
 
   /** Handles a failed write. The next check retries it, and `state` shows an unavailable store. */
-  #onFault(fault: unknown): undefined {
-    if (fault instanceof DisgoverError && fault.fault === 'BAD_ENTRY') this.#tell(fault);
+  #onFault(error: unknown): undefined {
+    if (error instanceof DisgoverError && error.fault === 'BAD_ENTRY') this.#reportError(error);
   }
 
   /** Most errors repeat each second, so a repeated message is reported once. */
-  #tell(fault: DisgoverError): void {
+  #reportError(error: DisgoverError): void {
     const { onFault = ({ message, code }) => warn(message, code, undefined) } = this.#options;
-    if (fault.message !== this.#lastFault) onFault(fault);
-    this.#lastFault = fault.message;
+    if (error.message !== this.#lastError) onFault(error);
+    this.#lastError = error.message;
   }
 }
 

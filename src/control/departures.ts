@@ -22,7 +22,7 @@ export class Departures {
   }
 
   /** Call it every few seconds. Returns the members whose membership should end. */
-  look(): readonly ControlMember[] {
+  review(): readonly ControlMember[] {
     const now = this.#host.runtime.now();
     const away = this.#away();
     this.#since = new Map(away.map(({ member: { node } }) => [node, this.#since.get(node) ?? now]));

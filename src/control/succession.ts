@@ -40,7 +40,7 @@ export class Succession {
   }
 
   /** Whether the log includes all decisions that this node knows. If not, checks the store soon. */
-  look(): boolean {
+  review(): boolean {
     const { alarms, host } = this.#parts;
     const position = host.position();
     if (position === undefined || this.#includes(position)) {

@@ -44,7 +44,7 @@ export class Verdicts {
   }
 
   /** At the leader, writes the decisions that other controllers have accepted to the log. Never rejects. */
-  async look(): Promise<void> {
+  async review(): Promise<void> {
     const { log } = this.#parts;
     if (this.#isWriting || !log.isLeader) return;
     this.#isWriting = true;

@@ -38,11 +38,10 @@ export function textsOf<Name extends string>(
 }
 
 /** `where` names the option in the message: `dnsSrv: timeoutMs`. */
-export function checkInteger(where: string, value: unknown, least: number, most: number): number {
-  if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most)
-    return value as number;
+export function checkInteger(where: string, value: unknown, min: number, max: number): number {
+  if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return value as number;
   const shown = typeof value === 'number' ? value : typeName(value);
-  throw new DisgoverError('BAD_SOURCE', `${where} must be an integer ${least}..${most}, got ${shown}`);
+  throw new DisgoverError('BAD_SOURCE', `${where} must be an integer ${min}..${max}, got ${shown}`);
 }
 
 /** Checks the option `scheme`. `where` names the source in the message: `dnsSrv`. */

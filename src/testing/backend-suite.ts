@@ -1,7 +1,8 @@
 // The compliance suite for back ends of the control plane. It imports no test runner and no back end.
+
+import { type CreateBackend, type Facts, Fixture } from './backend-suite/fixture.js';
 import { keyFacts } from './backend-suite/key-facts.js';
 import { leaseFacts } from './backend-suite/lease-facts.js';
-import { type CreateBackend, type Facts, Scene } from './backend-suite/scene.js';
 import { closeFacts, watchFacts } from './backend-suite/watch-facts.js';
 import { registerSuite, type TestRunner } from './suite.js';
 
@@ -24,7 +25,7 @@ export function backendSuite(
     'its end': closeFacts,
   };
   registerSuite(runner, `${name}, as the contract of a back end has it`, groups, async (fact) => {
-    const scene = new Scene(create);
-    await fact(scene).finally(() => scene.close());
+    const fixture = new Fixture(create);
+    await fact(fixture).finally(() => fixture.close());
   });
 }

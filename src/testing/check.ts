@@ -30,15 +30,14 @@ export function checkType<Type extends string>(where: string, value: unknown, kn
   throw badOption(`${where}.type must be one of ${known.join(', ')}; got ${typeName(type)}`);
 }
 
-export function checkNumber(where: string, value: unknown, least: number, most: number): number {
-  if (typeof value === 'number' && value >= least && value <= most) return value;
-  throw badOption(`${where} must be a number ${least}..${most}, got ${shown(value)}`);
+export function checkNumber(where: string, value: unknown, min: number, max: number): number {
+  if (typeof value === 'number' && value >= min && value <= max) return value;
+  throw badOption(`${where} must be a number ${min}..${max}, got ${shown(value)}`);
 }
 
-export function checkInteger(where: string, value: unknown, least: number, most: number): number {
-  if (Number.isInteger(value) && (value as number) >= least && (value as number) <= most)
-    return value as number;
-  throw badOption(`${where} must be an integer ${least}..${most}, got ${shown(value)}`);
+export function checkInteger(where: string, value: unknown, min: number, max: number): number {
+  if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return value as number;
+  throw badOption(`${where} must be an integer ${min}..${max}, got ${shown(value)}`);
 }
 
 export function checkShare(where: string, value: unknown): number {

@@ -19,13 +19,13 @@ export type Distribution =
 export type Random = () => number;
 
 /** Virtual time moves in steps of 2^-10 ms, so that sums are exact and rounding errors of draws vanish. */
-const TICKS_A_MS = 1_024;
+const TICKS_PER_MS = 1_024;
 /** About 30 years, longer than any run. */
 const MAX_MS = 1e12;
 
 /** Rounds to a step of virtual time, and clamps to 0 to 30 years. */
 export function onGrid(ms: number): number {
-  return Math.round(Math.min(Math.max(ms, 0), MAX_MS) * TICKS_A_MS) / TICKS_A_MS;
+  return Math.round(Math.min(Math.max(ms, 0), MAX_MS) * TICKS_PER_MS) / TICKS_PER_MS;
 }
 
 /** Draws from the standard normal distribution by Marsaglia's polar method, which needs no sine. */
@@ -73,8 +73,7 @@ export function checkDistribution(where: string, value: unknown): Distribution {
   const type = checkType(where, value, distributionTypes);
   const known: Record<string, readonly [number, number]> = fields[type];
   const of = checkFields(where, value, ['type', ...Object.keys(known)]);
-  for (const [name, [least, most]] of Object.entries(known))
-    checkNumber(`${where}.${name}`, of[name], least, most);
+  for (const [name, [min, max]] of Object.entries(known)) checkNumber(`${where}.${name}`, of[name], min, max);
   const { minMs, maxMs } = of as { minMs?: number; maxMs?: number };
   if (minMs !== undefined && maxMs !== undefined && maxMs < minMs)
     checkNumber(`${where}.maxMs`, maxMs, minMs, MAX_MS);

@@ -3,7 +3,7 @@
 export { type ArbiterCheckOptions, assertArbiter, checkArbiter } from './arbiter-kit/check-arbiter.js';
 export type { LawName } from './arbiter-kit/laws.js';
 export type { ArbiterCall, ArbiterReport, Counterexample } from './arbiter-kit/report.js';
-export type { CreateBackend } from './backend-suite/scene.js';
+export type { CreateBackend } from './backend-suite/fixture.js';
 export { backendSuite } from './backend-suite.js';
 export type { Distribution } from './distribution.js';
 export type { HostTraffic } from './host.js';

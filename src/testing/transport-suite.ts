@@ -1,9 +1,9 @@
 // The compliance suite for transports. It imports no test runner.
 import { registerSuite, type TestRunner } from './suite.js';
 import { closeFacts } from './transport-suite/close-facts.js';
+import { type CreateTransport, type Facts, Fixture, NotDeclared } from './transport-suite/fixture.js';
 import { frameFacts } from './transport-suite/frame-facts.js';
 import { pauseFacts } from './transport-suite/pause-facts.js';
-import { type CreateTransport, type Facts, NotDeclared, Scene } from './transport-suite/scene.js';
 import { transportFacts } from './transport-suite/transport-facts.js';
 
 export interface TransportSuiteOptions {
@@ -33,21 +33,21 @@ export function transportSuite(
     'the end of its links': closeFacts,
   };
   registerSuite(runner, `${name}, as the contract of a transport has it`, groups, async (fact, contexts) => {
-    if (!(await holds(fact, new Scene(create, listener)))) skip(contexts);
+    if (!(await holds(fact, new Fixture(create, listener)))) skip(contexts);
   });
 }
 
 /** Runs a test. Returns false if it needs a feature that the transport does not offer. */
-async function holds(fact: Facts[string], scene: Scene): Promise<boolean> {
+async function holds(fact: Facts[string], fixture: Fixture): Promise<boolean> {
   try {
-    await fact(scene);
+    await fact(fixture);
   } catch (error) {
     // An error in closing would hide the failure that caused it.
-    await scene.close().catch(() => undefined);
+    await fixture.close().catch(() => undefined);
     if (error instanceof NotDeclared) return false;
     throw error;
   }
-  await scene.end();
+  await fixture.end();
   return true;
 }
 

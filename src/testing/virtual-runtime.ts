@@ -10,7 +10,7 @@ import { TimerHeap } from './timer-heap.js';
  * (bench: `simulate`). The first batch is small, for tests that advance time in small steps.
  */
 const EVENTS_FIRST_TURN = 8;
-const EVENTS_A_TURN = 512;
+const EVENTS_PER_TURN = 512;
 
 export interface VirtualRuntimeOptions {
   /** The seed of all randomness. Integer from 0 to 2^53 − 1, default 1. */
@@ -140,7 +140,7 @@ export class VirtualRuntime implements Runtime {
     this.#isDriven = true;
     try {
       for (let events = EVENTS_FIRST_TURN; await this.#turn(events, untilMs, isOver); ) {
-        events = Math.min(4 * events, EVENTS_A_TURN);
+        events = Math.min(4 * events, EVENTS_PER_TURN);
       }
     } finally {
       this.#isDriven = false;

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { ExtensionHost } from '../../src/base/contracts/extension.js';
 import { ClaimOffers, TAKES_OFFERS } from '../../src/cluster/claim-offers.js';
-import { type Item, Parcel, readItems } from '../../src/cluster/codec.js';
+import { type Item, MessageBuilder, readItems } from '../../src/cluster/codec.js';
 import { type Claim, fingerprintOf } from '../../src/cluster/members/claim.js';
 import { idOf } from '../support/ids.js';
 import { claimOn, memberContact } from '../support/members.js';
@@ -20,9 +20,9 @@ function member(living = 100, answer: (question: Item) => readonly Item[] = () =
   const ask = async (_peer: unknown, bytes = new Uint8Array()) => {
     const [question] = readItems(bytes) as [Item];
     asked.push(question);
-    const parcel = new Parcel(4_096);
-    for (const item of answer(question)) parcel.add(item);
-    return parcel.bytes;
+    const message = new MessageBuilder(4_096);
+    for (const item of answer(question)) message.add(item);
+    return message.bytes;
   };
   const offers = new ClaimOffers({
     host: { ask, peers: () => [] } as unknown as ExtensionHost,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { type Item, itemBytes, Parcel, readItems } from '../../src/cluster/codec.js';
+import { type Item, itemBytes, MessageBuilder, readItems } from '../../src/cluster/codec.js';
 import { GROUPS } from '../../src/cluster/directory/tombstones.js';
 import type { MemberState } from '../../src/cluster/member-states.js';
 import { contactId, encodedContact } from '../support/arbitraries.js';
@@ -106,11 +106,11 @@ describe('items of a cluster', () => {
   it('fill a message as far as there is room', () => {
     fc.assert(
       fc.property(fc.array(item, { maxLength: 10 }), fc.nat(2_000), (items, budget) => {
-        const parcel = new Parcel(budget);
-        const added = items.filter((each) => parcel.add(each));
-        const bytes = parcel.bytes ?? new Uint8Array();
+        const message = new MessageBuilder(budget);
+        const added = items.filter((each) => message.add(each));
+        const bytes = message.bytes ?? new Uint8Array();
         expect(bytes.length).to.be.at.most(budget);
-        expect(bytes.length + parcel.room).to.equal(budget);
+        expect(bytes.length + message.room).to.equal(budget);
         expect(plain(readItems(bytes))).to.equal(plain(added));
       }),
     );

@@ -145,7 +145,7 @@ export class Admissions {
       askToJoin: () => this.turnedAway('ERR_GUEST'),
     });
     this.#running = { alarms, joinRequester, search };
-    search.look();
+    search.review();
     if (!this.gate.isOpen) host().judge();
   }
 
@@ -168,7 +168,7 @@ export class Admissions {
     if (this.#running === undefined || !isController) return;
     // A controller that has become a member here confirms or replaces the stored decisions.
     this.gate.isCurrent ||= !wasLed && this.#controllers.isLed;
-    this.#running.search.look(runOf(member) !== runOf(before));
+    this.#running.search.review(runOf(member) !== runOf(before));
     this.#parts.onView();
   }
 
@@ -176,7 +176,7 @@ export class Admissions {
   onDecided(): void {
     const { contact, authority, onView } = this.#parts;
     authority?.onDecided?.();
-    this.#running?.search.look();
+    this.#running?.search.review();
     if (this.#hasLooked && !this.gate.isAdmitted(contact.id)) this.#running?.joinRequester.resume();
     onView();
   }

@@ -15,10 +15,10 @@ export const FOUNDING = 'founding';
 
 /** How long a controller waits for others that start at the same time. */
 const WAIT_MS = 2_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 /** The start of the node does not wait longer than this for silent seeds and other controllers. */
-const PATIENCE_MS = 15_000;
-const AGAIN_MS = 1_000;
+const TIMEOUT_MS = 15_000;
+const RETRY_MS = 1_000;
 
 export interface FoundingParts {
   readonly runtime: Runtime;
@@ -54,7 +54,7 @@ export class Founding {
     await sleep(runtime, jittered(runtime, WAIT_MS, 0.2), this.#end);
     const done = new AbortScope();
     const attempt = this.#found().finally(() => done.abort(undefined));
-    await Promise.race([attempt, sleep(runtime, PATIENCE_MS, done)]);
+    await Promise.race([attempt, sleep(runtime, TIMEOUT_MS, done)]);
     // The error of a store that cannot be used ends the start, however late it comes.
     if (this.#hasAskedStore || done.aborted) await attempt;
   }
@@ -70,15 +70,15 @@ export class Founding {
   async #found(): Promise<void> {
     const { runtime, meet, found, onFailed } = this.#parts;
     if (!this.#isOver) await meet();
-    while (!this.#isOver && this.#isPreceded()) await sleep(runtime, LOOK_MS, this.#end);
+    while (!this.#isOver && this.#isPreceded()) await sleep(runtime, POLL_MS, this.#end);
     if (this.#isOver) return;
     this.#hasAskedStore = true;
     try {
       await found();
-    } catch (fault) {
-      if (!(fault instanceof DisgoverError) || fault.fault !== 'CONTROL_UNAVAILABLE') throw fault;
-      onFailed(detailOf(fault));
-      void sleep(runtime, AGAIN_MS, this.#end)
+    } catch (error) {
+      if (!(error instanceof DisgoverError) || error.fault !== 'CONTROL_UNAVAILABLE') throw error;
+      onFailed(detailOf(error));
+      void sleep(runtime, RETRY_MS, this.#end)
         .then(() => this.#found())
         // The controller reports errors of its store, and the view shows a refusal by another cluster.
         .catch(() => {});

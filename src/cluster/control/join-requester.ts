@@ -12,7 +12,7 @@ import { whyRefused } from './control-view.js';
 import { areRelated, isLater, positionIn } from './decisions.js';
 import { askPeer } from './join-handler.js';
 
-const AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 /** While one peer has a leader, the other seeds and peers are asked only in every fourth round. */
 const FULL_ROUND = 4;
 /** Pause if no member answers or the node is refused. An operator may still approve it. */
@@ -43,7 +43,7 @@ export class JoinRequester {
   /** Set during a long pause. */
   #later: Alarm | undefined;
   /** The best informed answer that has not admitted this node. */
-  #lastNo: Contact | undefined;
+  #lastDenial: Contact | undefined;
   #last: Contact | undefined;
   /** The peer that has last answered for a leader. */
   #lastPeer: ContactId | undefined;
@@ -80,7 +80,7 @@ export class JoinRequester {
     if (host.peers().length === 0) await meet();
     const answered = await this.#ask();
     if (answered === undefined && !isControlled()) return false;
-    this.#stand(answered ?? 'guest');
+    this.#applyAnswer(answered ?? 'guest');
     if (answered !== 'refused') return true;
     const why = whyRefused(host.contact.id as ContactId, this.#last);
     throw new DisgoverError(
@@ -92,7 +92,7 @@ export class JoinRequester {
   /** Asks again. Call it at each sign that the node is not a member. */
   resume(): void {
     if (!this.#isAsking) void this.#round();
-    else if (this.#later !== undefined && this.#standing !== 'refused') this.#askAfter(AGAIN_MS);
+    else if (this.#later !== undefined && this.#standing !== 'refused') this.#askAfter(RETRY_MS);
   }
 
   end(): void {
@@ -105,15 +105,15 @@ export class JoinRequester {
     this.#later = undefined;
     const isBrief = this.#last?.leader !== undefined && ++this.#rounds % FULL_ROUND !== 0;
     if (!isBrief) await this.#parts.meet();
-    this.#stand(await this.#ask(isBrief ? this.#lastPeer : undefined));
+    this.#applyAnswer(await this.#ask(isBrief ? this.#lastPeer : undefined));
   }
 
   /** Applies an answer, and asks again later if the node is not admitted. */
-  #stand(answered: Standing['standing'] | undefined): void {
+  #applyAnswer(answered: Standing['standing'] | undefined): void {
     if (this.#isEnded) return;
     this.#isAsking = answered !== 'member';
-    if (this.#isAsking) this.#askAfter(answered === 'guest' ? AGAIN_MS : LATER_MS);
-    else this.#lastNo = undefined;
+    if (this.#isAsking) this.#askAfter(answered === 'guest' ? RETRY_MS : LATER_MS);
+    else this.#lastDenial = undefined;
     // Only a leader takes a refusal back.
     const isStillRefused =
       this.#standing === 'refused' && answered === 'guest' && this.#last?.leader === undefined;
@@ -155,12 +155,12 @@ export class JoinRequester {
       const answer = await askPeer(host, peer, ask);
       if (answer === undefined) throw new Error('no answer');
       onAnswer(peer.id as ContactId, answer);
-      if (answer.standing !== 'member' && outranks(answer, this.#lastNo)) this.#lastNo = answer;
+      if (answer.standing !== 'member' && outranks(answer, this.#lastDenial)) this.#lastDenial = answer;
       if (answer.leader !== undefined) {
         this.#lastPeer = peer.id as ContactId;
         return answer;
       }
-      if (answer.standing === 'member' && outranks(this.#lastNo, answer)) throw new Error('outdated');
+      if (answer.standing === 'member' && outranks(this.#lastDenial, answer)) throw new Error('outdated');
       if (
         best === undefined ||
         outranks(answer, best) ||

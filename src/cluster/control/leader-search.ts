@@ -50,7 +50,7 @@ export class LeaderSearch {
   /**
    * Call it when controllers or decisions change. `isNew`: a controller has started, maybe on another log.
    */
-  look(isNew = false): void {
+  review(isNew = false): void {
     const { alarms, host, decisions, unconfirmed, controllers } = this.#parts;
     if (this.#isEnded) return;
     const { position } = decisions;
@@ -61,14 +61,14 @@ export class LeaderSearch {
       // The host throws if the node has closed meanwhile.
       await this.#confirmAll().catch(() => {});
       this.#isRunning = false;
-      this.look();
+      this.review();
     });
   }
 
   /** Queues a position other than this node's own for a controller's check. */
   show(position: LogPosition): void {
     if (!this.#isEnded) this.#parts.unconfirmed.add(position);
-    this.look();
+    this.review();
   }
 
   end(): void {

@@ -71,7 +71,7 @@ export class Directory {
       }
       const origin = this.#originOf(id);
       const inOrder = rows.map(rowOf).sort((a, b) => a.number - b.number);
-      this.#tell(origin, this.#write(origin, { origin: id, after: 0, upTo, rows: inOrder, part: 'last' }));
+      this.#notify(origin, this.#write(origin, { origin: id, after: 0, upTo, rows: inOrder, part: 'last' }));
       origin.hasStates = rows.some(({ state }) => state !== undefined);
       this.#loaded.add(id);
     }
@@ -119,10 +119,10 @@ export class Directory {
   }
 
   /** Origins with ids after `after` (as text), in order. */
-  positions(after: string, most: number): { readonly origin: ContactId; readonly number: number }[] {
+  positions(after: string, limit: number): { readonly origin: ContactId; readonly number: number }[] {
     this.#inOrder ??= [...this.#origins.keys()].filter((id) => !this.#retired.has(id)).sort();
     const first = this.#inOrder.findIndex((id) => id > after);
-    const page = first < 0 ? [] : this.#inOrder.slice(first, first + most);
+    const page = first < 0 ? [] : this.#inOrder.slice(first, first + limit);
     return page.map((origin) => ({ origin, number: this.upTo(origin) }));
   }
 
@@ -142,7 +142,7 @@ export class Directory {
     }
     const rows = this.#write(origin, whole);
     this.#parts.store?.save({ origin: origin.id, upTo: origin.upTo, rows: rows.map(storedOf) });
-    this.#tell(origin, rows);
+    this.#notify(origin, rows);
     this.#parts.onApplied?.(origin.id);
     return 'applied';
   }
@@ -172,7 +172,7 @@ export class Directory {
     if (origin.isEvicted) return this.forget(id);
     origin.isHidden = !origin.isHidden;
     this.#hiddenSize += origin.isHidden ? origin.size : -origin.size;
-    this.#tell(origin, origin.living());
+    this.#notify(origin, origin.living());
   }
 
   /** Call it when `isDeleted` or `isAdmitted` may have changed for an id. */
@@ -253,7 +253,7 @@ export class Directory {
     origin.clear();
     origin.isEvicted = true;
     this.#parts.store?.delete(origin.id);
-    this.#tell(origin, rows);
+    this.#notify(origin, rows);
   }
 
   #count({ size, isHidden }: OriginRows, sign: 1 | -1): void {
@@ -306,7 +306,7 @@ export class Directory {
     }
   }
 
-  #tell(origin: OriginRows, rows: readonly Row[]): void {
+  #notify(origin: OriginRows, rows: readonly Row[]): void {
     if (origin.id === CONTROL)
       return this.#parts.onDecided?.(rows.map(({ id, number }) => origin.get(id) ?? { id, number }));
     this.#report(this.#merged.refresh(origin, rows), rows);

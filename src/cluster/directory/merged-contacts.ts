@@ -44,7 +44,7 @@ interface Entry {
   contact: EncodedContact | undefined;
 }
 
-const NOBODY: readonly OriginRows[] = Object.freeze([]);
+const NO_ORIGINS: readonly OriginRows[] = Object.freeze([]);
 
 export class MergedContacts {
   readonly #rules: MergeRules;
@@ -85,7 +85,7 @@ export class MergedContacts {
     const { isDeleted, isAdmitted } = this.#rules;
     let first: EncodedContact | undefined;
     const listings: Listing[] = [];
-    for (const rows of this.#entries.get(id)?.origins ?? NOBODY) {
+    for (const rows of this.#entries.get(id)?.origins ?? NO_ORIGINS) {
       const { id: origin, isHidden } = rows;
       const { contact, state } = rows.get(id) ?? {};
       if (contact === undefined) continue;
@@ -109,7 +109,7 @@ export class MergedContacts {
     const changes: Change[] = [];
     for (const { id } of rows) {
       const known = this.#entries.get(id);
-      const entry: Entry = known ?? { origins: NOBODY, contact: undefined };
+      const entry: Entry = known ?? { origins: NO_ORIGINS, contact: undefined };
       if (origin) entry.origins = placed(entry.origins, origin, origin.get(id)?.contact !== undefined);
       if (entry.origins.length === 0) this.#entries.delete(id);
       else this.#entries.set(id, entry);

@@ -24,7 +24,7 @@ const RETRY_MS = 10_000;
 /** Average number of members that probe a suspect at once when they hear of the suspicion. */
 const CONFIRMING = 3;
 /** The timeout of an indirect probe. The asking member needs the result before its own period ends. */
-const ERRAND_MS = 400;
+const INDIRECT_PROBE_MS = 400;
 /** Claims with higher incarnations are ignored, so that a refutation always fits into 48 bits. */
 const REFUTABLE = 2 ** 47;
 /** How long this member counts as new. During that time it does not forward claims about older members. */
@@ -185,7 +185,7 @@ export class Members {
       if (claim.endedAt !== LONG_AGO) this.#news.correct(from, forgotten);
       return;
     }
-    if (this.#isHearsay(claim, known)) {
+    if (this.#isPrematureDeath(claim, known)) {
       if (known?.state === 'suspect' && known.incarnation === claim.incarnation) return;
       this.#take({ ...claim, state: 'suspect', suspectedBy: [from], endedAt: 0 }, from);
       if (this.#isNeighbour(id)) this.#prober.probe(claim.contact);
@@ -223,7 +223,7 @@ export class Members {
   pingFor(id: ContactId, onEnd: (hasAnswered: boolean) => void): void {
     const contact = this.#contactOf(id);
     if (contact === undefined) return onEnd(false);
-    const how = { timeoutMs: ERRAND_MS, isAnew: false };
+    const how = { timeoutMs: INDIRECT_PROBE_MS, isAnew: false };
     this.#parts.network.ping(contact, how, (end) => onEnd(end === 'answered'));
   }
 
@@ -231,7 +231,7 @@ export class Members {
    * Whether the claim says `dead` of a member that has had no time to refute it. The sender may have been cut
    * off from all others, so the claim counts as a suspicion.
    */
-  #isHearsay(claim: Claim, known: Member | undefined): boolean {
+  #isPrematureDeath(claim: Claim, known: Member | undefined): boolean {
     const isProbing = this.#newUntil !== Number.POSITIVE_INFINITY;
     if (claim.state !== 'dead' || !isLiving(known) || !isProbing) return false;
     return !this.#suspicions.isOverdue(claim, this.#parts.probeMs);
@@ -246,7 +246,7 @@ export class Members {
     if (hasEnded(member)) this.#news.ended(id);
     if (before !== undefined || !this.#isOld(claim)) {
       this.#news.add(member, from);
-      if (from === undefined || !this.#isDoubt(member, before)) this.#parts.network.wake();
+      if (from === undefined || !this.#isSuspicionGossip(member, before)) this.#parts.network.wake();
     }
     this.#suspicions.follow(member);
     if (id !== this.#id) this.#follow(member, before);
@@ -260,7 +260,7 @@ export class Members {
   }
 
   /** Whether this is a suspicion or refutation in a small cluster, which its author sends to all members. */
-  #isDoubt(member: Member, before: Member | undefined): boolean {
+  #isSuspicionGossip(member: Member, before: Member | undefined): boolean {
     if (before === undefined || this.#list.living > NEIGHBOURS) return false;
     return member.contact === before.contact && isLiving(member) && isLiving(before);
   }

@@ -29,9 +29,9 @@ export function neededConfirmations(others: number): number {
 
 export function suspicionMs(suspicion: Suspicion): number {
   const { members, others, confirmations, isRefused, periodMs } = suspicion;
-  const least = PERIODS * Math.max(1, Math.log10(members)) * periodMs;
+  const min = PERIODS * Math.max(1, Math.log10(members)) * periodMs;
   const needed = neededConfirmations(others);
-  if (confirmations >= needed) return isRefused ? Math.min(REFUSED_MS, least) : least;
-  const most = MAX_TIMES * least;
-  return most - ((most - least) * Math.log(confirmations + 1)) / Math.log(needed + 1);
+  if (confirmations >= needed) return isRefused ? Math.min(REFUSED_MS, min) : min;
+  const max = MAX_TIMES * min;
+  return max - ((max - min) * Math.log(confirmations + 1)) / Math.log(needed + 1);
 }

@@ -62,13 +62,13 @@ export class EtcdWatch {
           yield this.#note({ revision, isWhole: true, puts: entries, deletes: [] });
         }
         ({ server } = this.#gateway);
-        this.#askNowAndThen(server, stop);
+        this.#keepAlive(server, stop);
         for await (const change of this.#stream(server, stop)) {
           if (stop.aborted) break;
           yield this.#note(change);
         }
-      } catch (fault) {
-        if (fault instanceof DisgoverError && fault.fault === 'CONTROL_DENIED') throw fault;
+      } catch (error) {
+        if (error instanceof DisgoverError && error.fault === 'CONTROL_DENIED') throw error;
       } finally {
         removeAbort();
         stop.abort(undefined);
@@ -126,7 +126,7 @@ export class EtcdWatch {
   }
 
   /** Stops the stream if the server no longer answers or has lost its majority. */
-  async #askNowAndThen(server: EtcdServer, stop: AbortScope): Promise<void> {
+  async #keepAlive(server: EtcdServer, stop: AbortScope): Promise<void> {
     const question = { key: this.#keys.encode(this.#prefix), keys_only: true };
     while (!stop.aborted) {
       await sleep(this.#runtime, ASK_MS, stop);

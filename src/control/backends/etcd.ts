@@ -86,7 +86,7 @@ class EtcdBackend implements ControlBackend {
       ...deletes.map((key) => ({ request_delete_range: { key: this.#keys.encode(key) } })),
     ];
     const compare = when.flatMap((condition) => this.#keys.compare(condition));
-    return await this.#commits.commit(compare, operations).catch(undefinedWhereEnded);
+    return await this.#commits.commit(compare, operations).catch(ignoreEndedLease);
   }
 
   async lease(ttlMs: number): Promise<Lease> {
@@ -108,7 +108,7 @@ class EtcdBackend implements ControlBackend {
         return isHeld;
       },
       end: async () => {
-        await gateway.call('lease/revoke', () => ({ ID: id })).catch(undefinedWhereEnded);
+        await gateway.call('lease/revoke', () => ({ ID: id })).catch(ignoreEndedLease);
       },
     };
   }
@@ -133,8 +133,8 @@ class EtcdBackend implements ControlBackend {
 }
 
 /** Returns undefined if the error means that a lease has ended. @throws all other errors. */
-function undefinedWhereEnded(fault: unknown): undefined {
-  if (!(fault instanceof EtcdRefusal)) throw fault;
-  if (fault.code !== NOT_FOUND)
-    throw new DisgoverError('BAD_OPTION', `commit: etcd refuses it: ${fault.message}`);
+function ignoreEndedLease(error: unknown): undefined {
+  if (!(error instanceof EtcdRefusal)) throw error;
+  if (error.code !== NOT_FOUND)
+    throw new DisgoverError('BAD_OPTION', `commit: etcd refuses it: ${error.message}`);
 }

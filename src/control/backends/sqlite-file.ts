@@ -44,9 +44,9 @@ export class SqliteFile {
     try {
       await file.#attach(path);
       return file;
-    } catch (fault) {
+    } catch (error) {
       await file.close();
-      throw fault;
+      throw error;
     }
   }
 

@@ -78,14 +78,14 @@ export class SqliteStore {
 
   commit({ when = [], puts = [], deletes = [] }: Commit): Revision | undefined {
     return this.#write(() => {
-      const isSo = when.every(({ key, created, value }) => {
+      const condition = when.every(({ key, created, value }) => {
         const entry = this.#entry(key);
         return (
           (created === undefined || created === (entry?.created ?? 0)) &&
           (value === undefined || value === entry?.value)
         );
       });
-      if (!isSo || !puts.every((put) => put.lease === undefined || this.#hasLease(put.lease.id)))
+      if (!condition || !puts.every((put) => put.lease === undefined || this.#hasLease(put.lease.id)))
         return undefined;
       return this.#change(puts, deletes);
     });
@@ -203,10 +203,10 @@ export class SqliteStore {
       const result = work();
       this.#database.exec('commit');
       return result;
-    } catch (fault) {
+    } catch (error) {
       // On a full disk SQLite has rolled back already. `transaction` of libsql would hide the cause then.
       if (this.#database.inTransaction) this.#database.exec('rollback');
-      throw fault;
+      throw error;
     }
   }
 

@@ -14,10 +14,10 @@ import { SqliteFile } from './sqlite-file.js';
 import { type Position, SqliteStore, type StoredLease } from './sqlite-store.js';
 
 /** How often the file is checked for changes of other processes and for expired leases. */
-const LOOK_MS = 50;
-const LOOK_AGAIN_MS = 500;
+const POLL_MS = 50;
+const ERROR_POLL_MS = 500;
 /** The pause before a retry while another process holds the lock. */
-const AGAIN_MS = 20;
+const RETRY_MS = 20;
 const LOCKED_MS = 3_000;
 
 export interface SqliteOptions {
@@ -57,7 +57,7 @@ class SqliteBackend implements ControlBackend {
   #timer: Timer | undefined;
   #version = 0;
   /** Set while expired leases cannot be ended. Reads fail meanwhile, because their keys still exist. */
-  #fault: unknown;
+  #error: unknown;
   /** Aborts at the next change, which wakes the waiting watches. */
   #changed = new AbortScope();
   // One for each lease in the file. Each controller has at most one.
@@ -70,7 +70,7 @@ class SqliteBackend implements ControlBackend {
 
   read(prefix: string): Promise<Reading> {
     return this.#run((store) => {
-      if (this.#fault !== undefined) throw this.#fault;
+      if (this.#error !== undefined) throw this.#error;
       return store.read(prefix);
     });
   }
@@ -128,9 +128,9 @@ class SqliteBackend implements ControlBackend {
             (wake) => onAbort(signal, wake),
           );
         return next;
-      }).catch(notForever);
+      }).catch(ignoreTransient);
       if (found === undefined) {
-        if (!this.#isClosed) await sleep(this.#runtime, LOOK_AGAIN_MS, signal);
+        if (!this.#isClosed) await sleep(this.#runtime, ERROR_POLL_MS, signal);
         continue;
       }
       const { changes, ...position } = found;
@@ -180,19 +180,19 @@ class SqliteBackend implements ControlBackend {
           throw new DisgoverError('CLOSED', 'the back end of the control plane is closed');
         opened.file.checkIsInPlace();
         return await work(opened.store, opened.file);
-      } catch (fault) {
+      } catch (error) {
         // The next write may fit into the room of the write-ahead log.
-        if (isFull(fault)) opened?.file.checkpoint();
-        if (!isLocked(fault) || this.#runtime.now() >= giveUpAt) throw this.#explain(fault);
+        if (isFull(error)) opened?.file.checkpoint();
+        if (!isLocked(error) || this.#runtime.now() >= giveUpAt) throw this.#explain(error);
       }
-      await pause(this.#runtime, AGAIN_MS);
+      await pause(this.#runtime, RETRY_MS);
     }
   }
 
   #opened(): Promise<Opened> {
-    this.#opening ??= this.#open().catch((fault) => {
+    this.#opening ??= this.#open().catch((error) => {
       this.#opening = undefined;
-      throw fault;
+      throw error;
     });
     return this.#opening;
   }
@@ -202,28 +202,28 @@ class SqliteBackend implements ControlBackend {
     try {
       const store = new SqliteStore(file.database);
       this.#version = store.version();
-      if (!this.#isClosed) this.#lookLater({ file, store });
+      if (!this.#isClosed) this.#pollLater({ file, store });
       return { file, store };
-    } catch (fault) {
+    } catch (error) {
       await file.close();
-      throw fault;
+      throw error;
     }
   }
 
-  #lookLater(opened: Opened, ms = LOOK_MS): void {
+  #pollLater(opened: Opened, ms = POLL_MS): void {
     this.#timer = this.#runtime.setTimer(ms, () => {
-      this.#fault = undefined;
+      this.#error = undefined;
       try {
         opened.file.checkpointIfDue();
-        this.#look(opened.store);
-      } catch (fault) {
-        this.#fault = fault;
+        this.#poll(opened.store);
+      } catch (error) {
+        this.#error = error;
       }
-      this.#lookLater(opened, this.#fault === undefined ? LOOK_MS : LOOK_AGAIN_MS);
+      this.#pollLater(opened, this.#error === undefined ? POLL_MS : ERROR_POLL_MS);
     });
   }
 
-  #look(store: SqliteStore): void {
+  #poll(store: SqliteStore): void {
     const now = this.#runtime.now();
     const leases = store.leases();
     const ended = leases.filter((lease) => this.#hasEnded(lease, now));
@@ -255,15 +255,15 @@ class SqliteBackend implements ControlBackend {
     this.#changed = new AbortScope();
   }
 
-  #explain(fault: unknown): DisgoverError {
-    if (fault instanceof DisgoverError) return fault;
-    const { code = 'SQLITE_CANTOPEN', message } = fault as Partial<SqliteError>;
+  #explain(error: unknown): DisgoverError {
+    if (error instanceof DisgoverError) return error;
+    const { code = 'SQLITE_CANTOPEN', message } = error as Partial<SqliteError>;
     const isOfFile = /^SQLITE_(?:CANTOPEN|NOTADB|CORRUPT|READONLY|PERM|AUTH)/.test(code || 'SQLITE_CANTOPEN');
-    const reason = isFull(fault) ? `the disk is full: free some space on it (${message})` : message;
+    const reason = isFull(error) ? `the disk is full: free some space on it (${message})` : message;
     return new DisgoverError(
       isOfFile ? 'CONTROL_FILE_UNREADABLE' : 'CONTROL_UNAVAILABLE',
       `${quote(this.#path, 256)}: ${reason}`,
-      { cause: fault },
+      { cause: error },
     );
   }
 }
@@ -273,19 +273,19 @@ interface SqliteError {
   readonly message: string;
 }
 
-function isLocked(fault: unknown): boolean {
-  return /^SQLITE_(?:BUSY|LOCKED)/.test((fault as Partial<SqliteError>).code ?? '');
+function isLocked(error: unknown): boolean {
+  return /^SQLITE_(?:BUSY|LOCKED)/.test((error as Partial<SqliteError>).code ?? '');
 }
 
 /** SHMSIZE: there is no room for the index of the write-ahead log. ENOSPC and EDQUOT come from the flush. */
-function isFull(fault: unknown): boolean {
+function isFull(error: unknown): boolean {
   return /^(?:SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)$/.test(
-    (fault as Partial<SqliteError>).code ?? '',
+    (error as Partial<SqliteError>).code ?? '',
   );
 }
 
 /** Lets a watch continue after errors that can pass. @throws all other errors. */
-function notForever(fault: unknown): undefined {
-  const { fault: code } = fault as DisgoverError;
-  if (code !== 'CONTROL_UNAVAILABLE' && code !== 'CLOSED') throw fault;
+function ignoreTransient(error: unknown): undefined {
+  const { fault: code } = error as DisgoverError;
+  if (code !== 'CONTROL_UNAVAILABLE' && code !== 'CLOSED') throw error;
 }

@@ -27,7 +27,7 @@ import { clusterText, type EpochRequest, keys, type Verdict } from './replica.js
 import { type ControlState, isNeeded } from './state.js';
 
 /** Time between two renewals. The leader's lease lasts three times as long. */
-const BEAT_MS = 1_000;
+const HEARTBEAT_MS = 1_000;
 const DEGRADED_MS = 3_000;
 /** The attempts of one append. A retry is needed only after an earlier append whose answer was lost. */
 const ATTEMPTS = 5;
@@ -38,7 +38,7 @@ export interface ControlLogOptions {
   readonly node: ContactId;
   readonly runtime?: Runtime;
   /** Called for background errors other than an unreachable store. A repeated message is reported once. */
-  readonly onFault?: (fault: DisgoverError) => void;
+  readonly onFault?: (error: DisgoverError) => void;
   /** Further fields of this node's `lead` entries. It gets the secret of the store. */
   readonly settings?: (secret: string) => LeaderSettings;
   /** Called for each entry before it is committed. It throws to refuse the entry. */
@@ -60,7 +60,7 @@ export class ControlLog {
   readonly #backend: ControlBackend;
   readonly #node: ContactId;
   readonly #runtime: Runtime;
-  readonly #onFault: (fault: DisgoverError) => void;
+  readonly #onFault: (error: DisgoverError) => void;
   readonly #hooks: Pick<ControlLogOptions, 'settings' | 'check' | 'mayLead'>;
   readonly #end = new AbortController();
   readonly #leaderLease: LeaderLease;
@@ -72,8 +72,8 @@ export class ControlLog {
   #hurry = new AbortScope();
   /** When the last successful request to the store was sent. */
   #reachedAt = Number.NEGATIVE_INFINITY;
-  #toldState: ControlLog['state'] = 'degraded';
-  #lastFault = '';
+  #reportedState: ControlLog['state'] = 'degraded';
+  #lastError = '';
   /** Why the store was last unavailable. */
   #storeError: string | undefined;
   /** Since when writes have failed. A full store still answers reads. */
@@ -86,9 +86,11 @@ export class ControlLog {
     this.#runtime = runtime ?? new SystemRuntime();
     this.#onFault = onFault ?? (() => {});
     this.#leaderLease = new LeaderLease(backend, this.#runtime, node);
-    this.#follower = new Follower(backend, this.#runtime, this.#end.signal, (cause) => this.#tell(cause));
+    this.#follower = new Follower(backend, this.#runtime, this.#end.signal, (cause) =>
+      this.#reportError(cause),
+    );
     this.#follower.onChange(() => {
-      this.#toldState = this.state;
+      this.#reportedState = this.state;
       if (this.leader === undefined) this.#hurry.abort(undefined);
     });
   }
@@ -102,7 +104,7 @@ export class ControlLog {
     checkOptionNames('ControlLog.open', options, OPTIONS);
     parseContactId(options.node);
     const log = new ControlLog(backend, options);
-    log.#running = Promise.all([log.#follower.follow(), log.#keepUp()]);
+    log.#running = Promise.all([log.#follower.follow(), log.#runHeartbeats()]);
     await log.#follower.until(() => log.#follower.isRead, DEGRADED_MS);
     return log;
   }
@@ -130,7 +132,7 @@ export class ControlLog {
     if (this.state === 'normal') return undefined;
     if (this.#storeError !== undefined) return this.#storeError;
     if (this.#runtime.now() - this.#reachedAt >= DEGRADED_MS) return `${this.#backend.name} does not answer`;
-    if (this.#mayStand || this.cluster === '') return 'no controller leads';
+    if (this.#mayCampaign || this.cluster === '') return 'no controller leads';
     return `no controller leads, and this one is denied: run \`disgover control approve ${this.#node}\` at it`;
   }
 
@@ -196,8 +198,8 @@ export class ControlLog {
   }
 
   /** Waits up to 5 s for the condition, which is checked after each change. Resolves to its last result. */
-  until(isSo: () => boolean): Promise<boolean> {
-    return this.#follower.until(isSo);
+  until(condition: () => boolean): Promise<boolean> {
+    return this.#follower.until(condition);
   }
 
   /** Stores a decision of an operator for the leader, which writes it to the log. */
@@ -243,10 +245,10 @@ export class ControlLog {
   }
 
   /**
-   * Up to `most` entries after a number, including everything that was appended before the call. @throws
+   * Up to `limit` entries after a number, including everything that was appended before the call. @throws
    * DisgoverError `ERR_CONTROL_UNAVAILABLE`; use `known` then.
    */
-  async entries(after = 0, most: number = controlLimits.entries): Promise<readonly LogEntry[]> {
+  async entries(after = 0, limit: number = controlLimits.entries): Promise<readonly LogEntry[]> {
     const { replica } = this.#follower;
     const [known, { history }] = [replica.state.last, replica];
     const last = Number((await this.#backend.read(keys.last)).entries[0]?.value ?? 0);
@@ -254,12 +256,12 @@ export class ControlLog {
     if (last < known && !(await this.until(() => replica.history !== history || replica.state.last < known)))
       throw new DisgoverError('CONTROL_UNAVAILABLE', 'the store has lost entries, and is not read again yet');
     await this.#follower.know(last);
-    return this.known(after, most);
+    return this.known(after, limit);
   }
 
   /** The entries that this controller already has. Works while the log is degraded, but may lag behind. */
-  known(after = 0, most: number = controlLimits.entries): readonly LogEntry[] {
-    return this.#follower.replica.after(after).slice(0, most);
+  known(after = 0, limit: number = controlLimits.entries): readonly LogEntry[] {
+    return this.#follower.replica.after(after).slice(0, limit);
   }
 
   /**
@@ -284,12 +286,12 @@ export class ControlLog {
       const gone = this.known(0, Number.POSITIVE_INFINITY)
         .filter((entry) => entry.number < first && !isNeeded(entry, state))
         .map(({ number }) => keys.entry(number));
-      const most = controlLimits.changeKeys - 1;
-      for (let done = 0; done === 0 || done < gone.length; done += most) {
+      const limit = controlLimits.changeKeys - 1;
+      for (let done = 0; done === 0 || done < gone.length; done += limit) {
         const revision = await this.#commit({
           when: [{ key: keys.leader, created: this.#term() }],
           puts: [{ key: keys.first, value: String(first) }],
-          deletes: gone.slice(done, done + most),
+          deletes: gone.slice(done, done + limit),
         });
         if (revision === undefined) throw this.#notLeader();
       }
@@ -325,22 +327,22 @@ export class ControlLog {
     isLeft.abort(undefined);
   }
 
-  async #keepUp(): Promise<void> {
+  async #runHeartbeats(): Promise<void> {
     while (!this.#end.signal.aborted) {
       try {
-        await this.#beat();
-        this.#lastFault = '';
+        await this.#heartbeat();
+        this.#lastError = '';
         this.#storeError = undefined;
-      } catch (fault) {
-        this.#tell(fault);
+      } catch (error) {
+        this.#reportError(error);
       }
-      if (this.state !== this.#toldState) this.#follower.changed();
-      await sleep(this.#runtime, BEAT_MS, this.#hurry);
+      if (this.state !== this.#reportedState) this.#follower.changed();
+      await sleep(this.#runtime, HEARTBEAT_MS, this.#hurry);
       this.#hurry = new AbortScope();
     }
   }
 
-  async #beat(): Promise<void> {
+  async #heartbeat(): Promise<void> {
     const askedAt = this.#runtime.now();
     const [{ entries }] = await Promise.all([this.#backend.read(keys.leader), this.#leaderLease.renew()]);
     this.#reachedAt = askedAt;
@@ -349,7 +351,8 @@ export class ControlLog {
     // A restored store may have bound its former leader to a lease with the id of this one.
     const { term } = this.#leaderLease;
     if (term > 0 && (entries[0]?.created !== term || !this.isLeader)) await this.#leaderLease.resign();
-    if (entries.length === 0 && this.#mayStand && this.#hooks.mayLead?.() !== false) await this.#stand();
+    if (entries.length === 0 && this.#mayCampaign && this.#hooks.mayLead?.() !== false)
+      await this.#campaign();
     if (!this.isLeader) return;
     const { lostEpoch: above, replica } = this.#follower;
     if (above !== undefined) await this.#beginEpoch({ reason: 'a backup was restored', above, former: [] });
@@ -366,27 +369,27 @@ export class ControlLog {
   async #probe(): Promise<void> {
     try {
       await this.#commit({ puts: [{ key: keys.probe, value: this.#node }] });
-    } catch (fault) {
+    } catch (error) {
       await this.#leaderLease.resign().catch(() => {});
-      throw fault;
+      throw error;
     }
   }
 
   /** A denied controller leads only to carry out its own approval. */
-  get #mayStand(): boolean {
+  get #mayCampaign(): boolean {
     const isApproved = this.verdicts.get(keys.verdict(this.#node))?.type === 'approve';
     return this.cluster !== '' && (isApproved || !this.decided.denied.has(this.#node));
   }
 
-  async #stand(): Promise<void> {
-    if (!(await this.#writing(this.#leaderLease.stand()))) return;
+  async #campaign(): Promise<void> {
+    if (!(await this.#writing(this.#leaderLease.campaign()))) return;
     try {
       const { settings } = this.#hooks;
       const lead = { type: 'lead', node: this.#node, ...settings?.(await this.#ensureSecret()) } as const;
       await this.#inTurn(() => this.#write(() => lead));
-    } catch (fault) {
+    } catch (error) {
       await this.#leaderLease.resign();
-      throw fault;
+      throw error;
     }
   }
 
@@ -427,10 +430,10 @@ export class ControlLog {
       const result = await write;
       this.#failingSince = undefined;
       return result;
-    } catch (fault) {
-      const isOfStore = ['CONTROL_UNAVAILABLE', 'CONTROL_DENIED'].includes(asDisgoverError(fault).fault);
+    } catch (error) {
+      const isOfStore = ['CONTROL_UNAVAILABLE', 'CONTROL_DENIED'].includes(asDisgoverError(error).fault);
       if (isOfStore) this.#failingSince ??= this.#runtime.now();
-      throw fault;
+      throw error;
     }
   }
 
@@ -511,13 +514,13 @@ export class ControlLog {
     }
   }
 
-  #tell(cause: unknown): void {
-    const fault = asDisgoverError(cause);
-    if (!['NOT_LEADER', 'CLOSED'].includes(fault.fault)) this.#storeError = detailOf(fault);
-    const isUsual = ['CONTROL_UNAVAILABLE', 'NOT_LEADER', 'CLOSED'].includes(fault.fault);
-    if (isUsual || fault.message === this.#lastFault) return;
-    this.#lastFault = fault.message;
-    this.#onFault(fault);
+  #reportError(cause: unknown): void {
+    const error = asDisgoverError(cause);
+    if (!['NOT_LEADER', 'CLOSED'].includes(error.fault)) this.#storeError = detailOf(error);
+    const isUsual = ['CONTROL_UNAVAILABLE', 'NOT_LEADER', 'CLOSED'].includes(error.fault);
+    if (isUsual || error.message === this.#lastError) return;
+    this.#lastError = error.message;
+    this.#onFault(error);
   }
 }
 

@@ -12,7 +12,7 @@ import { clusterText, keys, Replica } from './replica.js';
 
 /** Longer than the lease of a killed leader. */
 const LED_MS = 6_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 /**
  * Copies all entries and begins a new epoch. Stop all controllers first, and start them with the new store:
@@ -29,7 +29,7 @@ export async function copyLog(
   const giveUpAt = runtime.now() + LED_MS;
   let replica = await read(from);
   while (replica.leader !== undefined && runtime.now() < giveUpAt) {
-    await sleep(runtime, LOOK_MS);
+    await sleep(runtime, POLL_MS);
     replica = await read(from);
   }
   const { last, epoch, cluster } = replica.state;

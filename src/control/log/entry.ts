@@ -133,9 +133,9 @@ function isOrder(order: Arranged | null): boolean {
 /** @throws DisgoverError `ERR_BAD_ENTRY` if the entry is too long. */
 export function encodeEntry(entry: LogEntry): string {
   const text = JSON.stringify(entry);
-  const most = entry.type === 'arrange' ? controlLimits.ordersBytes : controlLimits.entryBytes;
+  const limit = entry.type === 'arrange' ? controlLimits.ordersBytes : controlLimits.entryBytes;
   // A UTF-16 unit takes at most three bytes in UTF-8, so short texts need not be encoded to measure them.
-  if (text.length * 3 > most && new TextEncoder().encode(text).length > most)
-    throw new DisgoverError('BAD_ENTRY', `an entry has at most ${most} bytes`);
+  if (text.length * 3 > limit && new TextEncoder().encode(text).length > limit)
+    throw new DisgoverError('BAD_ENTRY', `an entry has at most ${limit} bytes`);
   return text;
 }

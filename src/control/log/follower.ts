@@ -11,7 +11,7 @@ import { Replica } from './replica.js';
 
 /** How long a call waits for the copy to catch up with the store. */
 const BEHIND_MS = 5_000;
-const AGAIN_MS = 500;
+const RETRY_MS = 500;
 
 export interface ReadLogOptions {
   /** Continue after the entry with this number. By default the first entry comes first. */
@@ -67,11 +67,11 @@ export class Follower {
     while (!this.#end.aborted) {
       try {
         known = await this.#followFrom(known);
-      } catch (fault) {
-        this.#onFault(fault);
+      } catch (error) {
+        this.#onFault(error);
       }
       // Also pauses if the watch has ended without an error, as it does when the store was closed first.
-      await sleep(this.#runtime, AGAIN_MS, this.#end);
+      await sleep(this.#runtime, RETRY_MS, this.#end);
     }
   }
 
@@ -99,18 +99,18 @@ export class Follower {
   }
 
   /** Waits for the condition, which is checked after each change. Resolves to its last result. */
-  until(isSo: () => boolean, ms = BEHIND_MS): Promise<boolean> {
-    if (isSo()) return Promise.resolve(true);
+  until(condition: () => boolean, ms = BEHIND_MS): Promise<boolean> {
+    if (condition()) return Promise.resolve(true);
     if (this.#end.aborted) return Promise.resolve(false);
     return new Promise((resolve) => {
       const settle = () => {
         timer.cancel();
         removeListener();
         removeAbort();
-        resolve(isSo());
+        resolve(condition());
       };
       const timer = this.#runtime.setTimer(ms, settle);
-      const removeListener = this.onChange(() => isSo() && settle());
+      const removeListener = this.onChange(() => condition() && settle());
       const removeAbort = onAbort(this.#end, settle);
     });
   }

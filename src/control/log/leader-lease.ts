@@ -26,7 +26,7 @@ export class LeaderLease {
   }
 
   /** Takes the leadership if no controller has it. */
-  async stand(): Promise<boolean> {
+  async campaign(): Promise<boolean> {
     const lease = await this.#backend.lease(LEASE_MS);
     const term = await this.#backend.commit({
       when: [{ key: keys.leader, created: 0 }],

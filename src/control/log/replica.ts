@@ -3,7 +3,7 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Change } from '../backends/backend.js';
 import type { LogEntry } from './entry.js';
-import { Fold } from './state.js';
+import { StateMachine } from './state.js';
 
 const ENTRIES = 'log/';
 const VERDICTS = 'verdict/';
@@ -54,12 +54,12 @@ export class Replica {
   readonly verdicts = new Map<string, Verdict>();
   // Bounded by the compaction of the log.
   #entries: LogEntry[] = [];
-  #state = new Fold();
+  #state = new StateMachine();
   #first = 1;
   #history = 0;
   #leader: { readonly node: ContactId; readonly term: number } | undefined;
 
-  get state(): Fold {
+  get state(): StateMachine {
     return this.#state;
   }
 
@@ -94,7 +94,7 @@ export class Replica {
     if (isWhole) {
       this.#entries = [];
       this.verdicts.clear();
-      this.#state = new Fold();
+      this.#state = new StateMachine();
       this.#first = 1;
       this.#leader = undefined;
       this.epochRequest = undefined;

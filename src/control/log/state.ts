@@ -43,7 +43,7 @@ export function isApproved(state: ControlState, node: ContactId): boolean {
 }
 
 /** Applies one entry after the other. */
-export class Fold implements ControlState {
+export class StateMachine implements ControlState {
   last = 0;
   cluster = '';
   epoch = 0;
@@ -58,8 +58,8 @@ export class Fold implements ControlState {
   readonly orders = new Map<string, Arranged>();
   readonly arranged = new Map<string, number>();
 
-  static of(entries: Iterable<LogEntry>): Fold {
-    const state = new Fold();
+  static of(entries: Iterable<LogEntry>): StateMachine {
+    const state = new StateMachine();
     for (const entry of entries) state.add(entry);
     return state;
   }

@@ -21,7 +21,7 @@ const NAMES = [
  * `lost`: members that cannot be heralds. Each order gets at least one other member.
  */
 export function arrange(
-  standing: readonly Order[],
+  current: readonly Order[],
   members: readonly number[],
   sizes: OrderSizes,
   stays: ReadonlySet<number> = new Set(),
@@ -29,13 +29,13 @@ export function arrange(
 ): readonly Order[] {
   if (members.length === 0) return [];
   const known = new Set(members);
-  const left = standing.map((order) => ({
+  const left = current.map((order) => ({
     ...order,
     members: order.members.filter((member) => known.has(member)),
   }));
   const present = members.filter((member) => !lost.has(member)).length || members.length;
-  const orders = resized(left, Math.min(present, ordersFor(members.length, standing.length, sizes)), lost);
-  const shardCount = standing.reduce((sum, { shards }) => sum + shards.length, 0) || sizes.shards;
+  const orders = resized(left, Math.min(present, ordersFor(members.length, current.length, sizes)), lost);
+  const shardCount = current.reduce((sum, { shards }) => sum + shards.length, 0) || sizes.shards;
   const inOrder = spread(
     orders.map((order) =>
       [...order.members].sort((a, b) => Number(stays.has(b)) - Number(stays.has(a)) || a - b),
@@ -58,10 +58,10 @@ export function arrange(
  * The number of orders. Each order may lack one member before an order is dissolved, so that restarts, as in
  * a deployment, cause no moves.
  */
-function ordersFor(members: number, standing: number, { size, most }: OrderSizes): number {
+function ordersFor(members: number, current: number, { size, most }: OrderSizes): number {
   const grown = Math.floor(members / size);
   const shrunk = Math.floor(members / Math.max(1, size - 1));
-  return Math.max(1, Math.min(most, Math.max(grown, Math.min(standing, shrunk))));
+  return Math.max(1, Math.min(most, Math.max(grown, Math.min(current, shrunk))));
 }
 
 /** A group that has only lost members exchanges one of them with the group that can best spare a member. */

@@ -19,7 +19,7 @@ export interface ArrangerParts {
   readonly lost: () => ReadonlySet<number>;
   /** Whether no order may change at the moment. */
   readonly isHeld: () => boolean;
-  readonly onFault: (fault: unknown) => undefined;
+  readonly onFault: (error: unknown) => undefined;
 }
 
 export class Arranger {
@@ -32,12 +32,12 @@ export class Arranger {
   }
 
   /** Call it when members or decisions may have changed. */
-  look(): void {
+  review(): void {
     const { log, alarms, sizes, lost, isHeld } = this.#parts;
     if (!log.isLeader || this.#isWriting || isHeld()) return;
-    const isHere = this.#isHere();
-    if (lacksHerald(log.decided, isHere)) void this.#write();
-    else if (this.#settling === undefined && nextOrders(log.decided, isHere, sizes, lost()) !== undefined)
+    const isAlive = this.#isAlive();
+    if (lacksHerald(log.decided, isAlive)) void this.#write();
+    else if (this.#settling === undefined && nextOrders(log.decided, isAlive, sizes, lost()) !== undefined)
       this.#settling = alarms.after(SETTLE_MS, () => void this.#write());
   }
 
@@ -45,7 +45,7 @@ export class Arranger {
   async arrange(epoch?: number): Promise<boolean> {
     const { log, sizes, lost, isHeld } = this.#parts;
     const entry = await log.append((state) =>
-      state.epoch === epoch || !isHeld() ? nextOrders(state, this.#isHere(), sizes, lost()) : undefined,
+      state.epoch === epoch || !isHeld() ? nextOrders(state, this.#isAlive(), sizes, lost()) : undefined,
     );
     return entry !== undefined;
   }
@@ -58,10 +58,10 @@ export class Arranger {
     const isWritten = await this.arrange().catch(this.#parts.onFault);
     this.#isWriting = false;
     // Another herald may have died during the write.
-    if (isWritten) this.look();
+    if (isWritten) this.review();
   }
 
-  #isHere(): (member: number) => boolean {
+  #isAlive(): (member: number) => boolean {
     const { log, members } = this.#parts;
     const here = new Set<string>(
       members()

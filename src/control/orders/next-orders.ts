@@ -6,30 +6,30 @@ import { arrange } from './arrange.js';
 import type { OrderSizes } from './order-sizes.js';
 
 /** Whether the member with this number is alive or suspect. */
-type IsHere = (member: number) => boolean;
+type IsAlive = (member: number) => boolean;
 
 /** The next entry; `undefined` if no order has to change. `lost`: members that have been away for a while. */
 export function nextOrders(
   state: ControlState,
-  isHere: IsHere,
+  isAlive: IsAlive,
   sizes: OrderSizes,
   lost: ReadonlySet<number> = new Set(),
 ): Arrange | undefined {
   const { orders, members, epoch, last } = state;
-  const standing = Array.from(orders, ([name, order]) => ({ name, ...order }));
-  const heralds = new Set(standing.map(({ herald }) => herald));
+  const current = Array.from(orders, ([name, order]) => ({ name, ...order }));
+  const heralds = new Set(current.map(({ herald }) => herald));
   const changed: Record<string, Arranged | null> = Object.fromEntries(
-    standing.map(({ name }) => [name, null]),
+    current.map(({ name }) => [name, null]),
   );
   for (const { name, members: inOrder, shards } of arrange(
-    standing,
+    current,
     [...members.keys()],
     sizes,
     heralds,
     lost,
   )) {
     const before = orders.get(name);
-    const herald = heraldOf(inOrder, before?.herald, isHere);
+    const herald = heraldOf(inOrder, before?.herald, isAlive);
     // A herald that has not heard of the change must not be accepted for a shard that has moved.
     const kept = new Set(shards);
     const isSame = before?.herald === herald && before.shards.every((shard) => kept.has(shard));
@@ -50,13 +50,13 @@ export function isArranged({ orders, epoch }: ControlState): boolean {
 }
 
 /** Whether an order has a dead herald and a living member that could replace it. */
-export function lacksHerald({ orders }: ControlState, isHere: IsHere): boolean {
-  return [...orders.values()].some(({ herald, members }) => !isHere(herald) && members.some(isHere));
+export function lacksHerald({ orders }: ControlState, isAlive: IsAlive): boolean {
+  return [...orders.values()].some(({ herald, members }) => !isAlive(herald) && members.some(isAlive));
 }
 
 /** The previous herald if it lives; otherwise the living member that joined first. */
-function heraldOf(members: readonly number[], before: number | undefined, isHere: IsHere): number {
-  const standing = members.find((member) => member === before);
-  if (standing !== undefined && isHere(standing)) return standing;
-  return members.find(isHere) ?? standing ?? (members[0] as number);
+function heraldOf(members: readonly number[], before: number | undefined, isAlive: IsAlive): number {
+  const current = members.find((member) => member === before);
+  if (current !== undefined && isAlive(current)) return current;
+  return members.find(isAlive) ?? current ?? (members[0] as number);
 }

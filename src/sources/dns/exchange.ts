@@ -133,7 +133,7 @@ function settled<Answer>(
   server: Server,
   { runtime, signal, timeoutMs }: ExchangeContext,
   release: () => void,
-  run: (resolve: (answer: Answer) => void, reject: (fault: unknown) => void) => void,
+  run: (resolve: (answer: Answer) => void, reject: (error: unknown) => void) => void,
 ): Promise<Answer> {
   const where = endpoint(server.host, server.port);
   const reason = () => new DisgoverError('DNS_TIMEOUT', `${where} did not answer within ${timeoutMs} ms`);

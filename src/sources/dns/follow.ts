@@ -4,7 +4,7 @@ import type { BootstrapSource, Seed, SourceContext } from '../../base/contracts/
 import type { DisgoverError } from '../../base/errors.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
-import { SeedNews } from '../seed-news.js';
+import { SeedChanges } from '../seed-changes.js';
 import type { ExchangeContext } from './exchange.js';
 import { type ResolvedDnsOptions, type Server, serversOf } from './options.js';
 
@@ -31,17 +31,17 @@ export function following(name: string, options: ResolvedDnsOptions, read: ReadS
     name,
     async *seeds(signal, node) {
       const { runtime } = node;
-      const news = new SeedNews();
+      const changes = new SeedChanges();
       while (!signal.aborted) {
         const context = { runtime, signal, timeoutMs: options.timeoutMs };
         let reading: Reading;
         try {
           reading = await read(serversOf(options), context, node);
-        } catch (fault) {
+        } catch (error) {
           if (signal.aborted) return;
-          throw fault;
+          throw error;
         }
-        const update = news.of(reading.seeds, reading.faults);
+        const update = changes.of(reading.seeds, reading.faults);
         if (update !== undefined) yield update;
         const waitMs = Math.min(Math.max(reading.ttlMs, options.minTtlMs), options.maxTtlMs);
         await sleep(

@@ -46,11 +46,11 @@ export function dnsOptionsOf(url: URL): DnsOptions {
 export function resolveDnsOptions(where: string, options: DnsOptions): ResolvedDnsOptions {
   const { servers = [], minTtlMs = 5_000, maxTtlMs = 300_000, timeoutMs = 2_000, scheme } = options;
   if (!Array.isArray(servers)) throw new DisgoverError('BAD_SOURCE', `${where}: servers must be an array`);
-  const least = checkInteger(`${where}: minTtlMs`, minTtlMs, 500, MAX_MS);
+  const min = checkInteger(`${where}: minTtlMs`, minTtlMs, 500, MAX_MS);
   return {
     servers: servers.map(parseServer),
-    minTtlMs: least,
-    maxTtlMs: checkInteger(`${where}: maxTtlMs`, maxTtlMs, least, MAX_MS),
+    minTtlMs: min,
+    maxTtlMs: checkInteger(`${where}: maxTtlMs`, maxTtlMs, min, MAX_MS),
     timeoutMs: checkInteger(`${where}: timeoutMs`, timeoutMs, 10, 60_000),
     scheme: scheme === undefined ? undefined : checkScheme(where, scheme),
   };

@@ -30,7 +30,7 @@ export async function resolve<Type extends keyof RecordOf>(
 ): Promise<Resolved<RecordOf[Type]>> {
   // Imported late, so that a node without a DNS source does not load `dns-packet`.
   const { exchange } = await import('./exchange.js');
-  let fault = new DisgoverError(
+  let error = new DisgoverError(
     'DNS_UNREACHABLE',
     'the system has no resolvers: name one, ?server=127.0.0.1',
   );
@@ -40,12 +40,12 @@ export async function resolve<Type extends keyof RecordOf>(
         return read(await exchange(question, server, context), question, server);
       } catch (thrown) {
         context.signal.throwIfAborted();
-        fault = asDisgoverError(thrown);
+        error = asDisgoverError(thrown);
         // NXDOMAIN is final: another resolver would say the same.
-        if (fault.fault === 'DNS_NOT_FOUND') throw fault;
+        if (error.fault === 'DNS_NOT_FOUND') throw error;
       }
     }
-  throw fault;
+  throw error;
 }
 
 function read<Type extends keyof RecordOf>(

@@ -7,7 +7,7 @@ import { randomFraction } from '../../base/runtime/random.js';
 export function inSrvOrder(records: readonly SrvData[], runtime: Runtime): SrvData[] {
   const priorities = [...new Set(records.map(({ priority = 0 }) => priority))].sort((a, b) => a - b);
   return priorities.flatMap((priority) =>
-    byLot(
+    weightedShuffle(
       records.filter((record) => (record.priority ?? 0) === priority),
       runtime,
     ),
@@ -15,7 +15,7 @@ export function inSrvOrder(records: readonly SrvData[], runtime: Runtime): SrvDa
 }
 
 /** Records of weight 0 are sorted to the front, which gives them a small chance to be drawn. */
-function byLot(records: readonly SrvData[], runtime: Runtime): SrvData[] {
+function weightedShuffle(records: readonly SrvData[], runtime: Runtime): SrvData[] {
   const left = records.toSorted((a, b) => (a.weight ?? 0) - (b.weight ?? 0));
   const drawn: SrvData[] = [];
   while (left.length > 0) {

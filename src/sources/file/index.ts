@@ -76,8 +76,8 @@ async function stateOf(path: string): Promise<string> {
   try {
     const { ino, size, mtimeMs, mode } = await stat(path);
     return `${ino} ${size} ${mtimeMs} ${mode}`;
-  } catch (fault) {
-    return (fault as NodeJS.ErrnoException).code ?? 'unknown';
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code ?? 'unknown';
   }
 }
 
@@ -85,7 +85,7 @@ async function readAll(path: string, transport: string): Promise<ReadSeeds | Dis
   try {
     const bytes = await readFileBytes(path, 'SEED_FILE_UNREADABLE', MAX_BYTES);
     return readSeeds(bytes, transport, quote(path));
-  } catch (fault) {
-    return asDisgoverError(fault);
+  } catch (error) {
+    return asDisgoverError(error);
   }
 }

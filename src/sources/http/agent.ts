@@ -5,7 +5,7 @@ import https, { type RequestOptions, Agent as TlsAgent } from 'node:https';
 import type { Socket } from 'node:net';
 import { type Attempt, connectAny } from '../../io/sockets/connect-any.js';
 
-type OnSocket = (fault: Error | null, socket: Socket) => void;
+type OnSocket = (error: Error | null, socket: Socket) => void;
 
 /** Since Node 24, agents accept the proxy variables. */
 type ProxyOptions = AgentOptions & { readonly proxyEnv?: unknown };
@@ -76,13 +76,13 @@ class Attempts {
     open: (to: Options & Attempt) => Socket,
     onSocket: OnSocket = () => {},
   ): void {
-    const done = (fault: Error | null, socket?: Socket) => {
+    const done = (error: Error | null, socket?: Socket) => {
       this.#running.delete(giveUp);
-      onSocket(fault, socket as Socket);
+      onSocket(error, socket as Socket);
     };
     const giveUp = connectAny(options.host ?? 'localhost', (attempt) => open({ ...options, ...attempt }), {
       onConnect: (socket) => done(null, socket),
-      onFailure: (fault) => done(fault ?? new Error('the connection was given up')),
+      onFailure: (error) => done(error ?? new Error('the connection was given up')),
     });
     this.#running.add(giveUp);
   }

@@ -44,9 +44,9 @@ export function get(url: URL, options: HttpOptions, context: HttpContext): Promi
       timer.cancel();
       forget();
     });
-    request.on('error', (fault) => {
+    request.on('error', (error) => {
       timer.cancel();
-      reject(unreachable(url, fault, mayUseProxy(options.agent)));
+      reject(unreachable(url, error, mayUseProxy(options.agent)));
     });
     request.end();
   });
@@ -59,7 +59,7 @@ export function get(url: URL, options: HttpOptions, context: HttpContext): Promi
 export async function readText(
   url: URL,
   response: IncomingMessage,
-  mostBytes: number,
+  maxBytes: number,
   context: HttpContext,
 ): Promise<string> {
   const { runtime, signal, timeoutMs } = context;
@@ -69,13 +69,13 @@ export async function readText(
   try {
     for await (const chunk of response) {
       length += chunk.length;
-      if (length > mostBytes)
-        throw new DisgoverError('SOURCE_BAD_ANSWER', `${url.host}: an answer of more than ${mostBytes} B`);
+      if (length > maxBytes)
+        throw new DisgoverError('SOURCE_BAD_ANSWER', `${url.host}: an answer of more than ${maxBytes} B`);
       chunks.push(chunk);
     }
-  } catch (fault) {
+  } catch (error) {
     signal.throwIfAborted();
-    throw fault instanceof DisgoverError ? fault : unreachable(url, fault);
+    throw error instanceof DisgoverError ? error : unreachable(url, error);
   } finally {
     timer.cancel();
   }
@@ -97,7 +97,7 @@ export function parseJson(url: URL, text: string): unknown {
 
 const tlsCodes = /^(?:ERR_(?:SSL|TLS)_|CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|EPROTO)/;
 
-function tlsFault(code: string, message: string): string {
+function tlsAdvice(code: string, message: string): string {
   if (/wrong version number|packet length too long/i.test(message))
     return 'the server does not use TLS: check the port, or write http://';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
@@ -124,7 +124,7 @@ function unreachable(url: URL, cause: unknown, isProxied = false): DisgoverError
   if (cause instanceof DisgoverError) return cause;
   const { code = '' } = cause as NodeJS.ErrnoException;
   if (url.protocol === 'https:' && tlsCodes.test(code))
-    return new DisgoverError('TLS_FAILED', `${url.host}: ${tlsFault(code, String(cause))} (${code})`, {
+    return new DisgoverError('TLS_FAILED', `${url.host}: ${tlsAdvice(code, String(cause))} (${code})`, {
       cause,
     });
   const why = reasons[code] ?? code;

@@ -61,9 +61,9 @@ export class ApiClient {
         for (const one of lines) if (one !== '') yield parseJson(url, one) as WatchEvent;
         timer = listen();
       }
-    } catch (fault) {
+    } catch (error) {
       // A broken connection only ends the watch.
-      if (fault instanceof DisgoverError || signal.aborted) throw fault;
+      if (error instanceof DisgoverError || signal.aborted) throw error;
     } finally {
       timer.cancel();
       response.destroy();

@@ -57,13 +57,13 @@ export async function* followSlices(
         else continue; // a bookmark
         yield slices;
       }
-    } catch (fault) {
-      if (!(fault instanceof Gone)) throw fault;
+    } catch (error) {
+      if (!(error instanceof Gone)) throw error;
       resourceVersion = undefined;
     }
     failures = runtime.now() - startedAt < GOOD_WATCH_MS ? failures + 1 : 0;
-    const mostMs = Math.min(FIRST_RETRY_MS * 2 ** failures, LAST_RETRY_MS);
-    await sleep(runtime, (mostMs / 2) * (1 + randomFraction(runtime)), signal);
+    const maxMs = Math.min(FIRST_RETRY_MS * 2 ** failures, LAST_RETRY_MS);
+    await sleep(runtime, (maxMs / 2) * (1 + randomFraction(runtime)), signal);
   }
 }
 

@@ -1,7 +1,7 @@
 // Seeds from the EndpointSlices of a Kubernetes service. Node only.
 
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
-import { SeedNews } from '../seed-news.js';
+import { SeedChanges } from '../seed-changes.js';
 import { accessTo } from './access.js';
 import { ApiClient } from './api-client.js';
 import { followSlices } from './follow.js';
@@ -26,16 +26,16 @@ export function kubernetes(source: string | KubernetesOptions): BootstrapSource 
     name: options.title,
     async *seeds(signal, node) {
       const context = { runtime: node.runtime, signal, timeoutMs: TIMEOUT_MS };
-      const news = new SeedNews();
+      const changes = new SeedChanges();
       const client = new ApiClient(await accessTo(options), context);
       try {
         for await (const slices of followSlices(client, options, node, signal)) {
           const seeds = slices.seeds(options, options.scheme ?? node.transport, node.runtime);
-          const update = news.of(seeds, [], slices.hint(options));
+          const update = changes.of(seeds, [], slices.hint(options));
           if (update !== undefined) yield update;
         }
-      } catch (fault) {
-        if (!signal.aborted) throw fault;
+      } catch (error) {
+        if (!signal.aborted) throw error;
       } finally {
         client.close();
       }

@@ -7,10 +7,10 @@ import { jittered, randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { Wakeup } from '../wakeup.js';
 import { GroupSockets, type Sender } from './group-sockets.js';
-import { Heard } from './heard.js';
+import { HeardNodes } from './heard-nodes.js';
 import type { MulticastTarget } from './options.js';
 import { decodePacket, encodePacket } from './packet.js';
-import { SecondCounts } from './second-counts.js';
+import { WindowLimiter } from './window-limiter.js';
 
 const FIRST_WAIT_MS = 250;
 const INTERFACES_MS = 1_000;
@@ -18,8 +18,8 @@ const JITTER_SHARE = 0.2;
 /** The lifetime of an announcement, in intervals. It survives two lost announcements. */
 const LIFE_INTERVALS = 3.5;
 /** Rate limits: packets accepted from each sender, and answers sent in total. */
-const MAX_HEARD_A_SECOND = 20;
-const MAX_ANSWERS_A_SECOND = 20;
+const MAX_PACKETS_PER_SECOND = 20;
+const MAX_ANSWERS_PER_SECOND = 20;
 /** The senders that the rate limit tracks in one second. */
 const MAX_SENDERS = 256;
 /** Receivers ignore packets older than the last, so timestamps keep rising over a clock step this small. */
@@ -30,9 +30,9 @@ const SOON_MS = 1_000;
 export class Beacon {
   readonly #target: MulticastTarget;
   readonly #node: SourceContext;
-  readonly #heard = new Heard();
-  readonly #packets = new SecondCounts(MAX_HEARD_A_SECOND, MAX_SENDERS);
-  readonly #answers = new SecondCounts(MAX_ANSWERS_A_SECOND, 1);
+  readonly #heard = new HeardNodes();
+  readonly #packets = new WindowLimiter(MAX_PACKETS_PER_SECOND, MAX_SENDERS);
+  readonly #answers = new WindowLimiter(MAX_ANSWERS_PER_SECOND, 1);
   #sockets: GroupSockets | undefined;
   #timer: Timer | undefined;
   #interfacesTimer: Timer | undefined;
@@ -71,7 +71,7 @@ export class Beacon {
     this.#timer?.cancel();
     this.#interfacesTimer?.cancel();
     const goodbye = this.#packet(0, false);
-    if (goodbye !== undefined) await this.#sockets?.tellAll(goodbye);
+    if (goodbye !== undefined) await this.#sockets?.sendToGroup(goodbye);
     await this.#sockets?.close();
   }
 
@@ -79,7 +79,7 @@ export class Beacon {
   #announce(): void {
     const { intervalMs } = this.#target;
     const isAlone = this.seeds().length === 0;
-    this.#tellAll(isAlone);
+    this.#sendToGroup(isAlone);
     const waitMs = isAlone ? Math.min(this.#aloneWaitMs, intervalMs) : intervalMs;
     if (isAlone) this.#aloneWaitMs = 2 * waitMs;
     this.#isSoon = false;
@@ -98,16 +98,16 @@ export class Beacon {
     this.#interfacesTimer = this.#node.runtime.setTimer(INTERFACES_MS, async () => {
       const hasChanged = await this.#sockets?.refresh();
       if (this.#isClosed) return;
-      if (hasChanged) this.#tellAll(true);
-      else if (this.#contactText !== JSON.stringify(this.#contact())) this.#tellAll(false);
+      if (hasChanged) this.#sendToGroup(true);
+      else if (this.#contactText !== JSON.stringify(this.#contact())) this.#sendToGroup(false);
       this.#watchInterfaces();
     });
   }
 
-  #tellAll(asks: boolean): void {
+  #sendToGroup(asks: boolean): void {
     this.#contactText = JSON.stringify(this.#contact());
     const packet = this.#packet((LIFE_INTERVALS * this.#target.intervalMs) / 1_000, asks);
-    if (packet !== undefined) void this.#sockets?.tellAll(packet);
+    if (packet !== undefined) void this.#sockets?.sendToGroup(packet);
   }
 
   #onPacket(bytes: Buffer, from: Sender): void {
@@ -124,14 +124,14 @@ export class Beacon {
   }
 
   /** An answer is never longer than its query, because the sender's address may be forged. */
-  #answer(mostBytes: number, to: Sender, now: number): void {
+  #answer(maxBytes: number, to: Sender, now: number): void {
     if (!this.#answers.take('', now)) {
       if (!this.#isSoon) this.#announceAfter(randomFraction(this.#node.runtime) * SOON_MS);
       this.#isSoon = true;
       return;
     }
     const packet = this.#packet((LIFE_INTERVALS * this.#target.intervalMs) / 1_000, false);
-    if (packet !== undefined && packet.length <= mostBytes) void this.#sockets?.tell(packet, to);
+    if (packet !== undefined && packet.length <= maxBytes) void this.#sockets?.sendTo(packet, to);
   }
 
   #packet(lifetimeS: number, asks: boolean): Buffer | undefined {

@@ -9,18 +9,18 @@ import { DisgoverError } from '../../base/errors.js';
 import {
   type Interface,
   interfaceNames,
+  interfaceOf,
   interfacesOf,
   networksOf,
   ownAddresses,
   whereBroadcast,
-  wireOf,
 } from './interfaces.js';
 import type { MulticastTarget } from './options.js';
 
 /** Packets do not cross routers. */
 const HOPS = 1;
 
-interface Mouth extends Interface {
+interface SendSocket extends Interface {
   readonly socket: Socket;
 }
 
@@ -36,9 +36,9 @@ export type OnPacket = (bytes: Buffer, from: Sender) => void;
 export class GroupSockets {
   readonly #target: MulticastTarget;
   readonly #onPacket: OnPacket;
-  readonly #ear: Socket;
+  readonly #receiver: Socket;
   // Bounded by MAX_INTERFACES.
-  #mouths: readonly Mouth[] = [];
+  #senders: readonly SendSocket[] = [];
   // This machine's addresses, cached so that a flood of packets causes no system calls.
   #own: ReadonlySet<string> = new Set();
   #isClosed = false;
@@ -46,16 +46,16 @@ export class GroupSockets {
   private constructor(target: MulticastTarget, onPacket: OnPacket) {
     this.#target = target;
     this.#onPacket = onPacket;
-    this.#ear = this.#createSocket(true);
+    this.#receiver = this.#createSocket(true);
   }
 
   /** @throws DisgoverError `ERR_MULTICAST_FAILED`. */
   static async open(target: MulticastTarget, onPacket: OnPacket): Promise<GroupSockets> {
     const sockets = new GroupSockets(target, onPacket);
     try {
-      await bound(sockets.#ear, target.port);
+      await bound(sockets.#receiver, target.port);
       await sockets.refresh();
-      if (sockets.#mouths.length > 0) return sockets;
+      if (sockets.#senders.length > 0) return sockets;
     } catch (cause) {
       await sockets.close();
       throw failed(target, cause);
@@ -80,26 +80,26 @@ export class GroupSockets {
     const { family, interface: wanted, isBroadcast, address } = this.#target;
     const all = interfacesOf(family, wanted);
     const now = isBroadcast ? whereBroadcast(address, all) : all;
-    const gone = this.#mouths.filter((mouth) => !now.some((one) => isSame(one, mouth)));
-    const come = now.filter((one) => !this.#mouths.some((mouth) => isSame(one, mouth)));
-    const left = this.#mouths.filter((mouth) => !gone.includes(mouth));
-    this.#mouths = left;
-    for (const mouth of gone) {
-      mouth.socket.close();
-      this.#leave(mouth);
+    const gone = this.#senders.filter((sender) => !now.some((one) => isSame(one, sender)));
+    const come = now.filter((one) => !this.#senders.some((sender) => isSame(one, sender)));
+    const left = this.#senders.filter((sender) => !gone.includes(sender));
+    this.#senders = left;
+    for (const sender of gone) {
+      sender.socket.close();
+      this.#leave(sender);
     }
-    const opened = await Promise.all(come.map((one) => this.#speakOn(one)));
-    const ready = opened.flatMap((mouth) => mouth ?? []);
+    const opened = await Promise.all(come.map((one) => this.#openSender(one)));
+    const ready = opened.flatMap((sender) => sender ?? []);
     if (this.#isClosed) for (const { socket } of ready) socket.close();
-    else this.#mouths = [...left, ...ready];
+    else this.#senders = [...left, ...ready];
     return gone.length > 0 || ready.length > 0;
   }
 
   /** Sends the packet to the group on every interface. Send errors count as packet loss. */
-  async tellAll(packet: Buffer): Promise<void> {
+  async sendToGroup(packet: Buffer): Promise<void> {
     const { address, port, isBroadcast } = this.#target;
     await Promise.all(
-      this.#mouths.map(({ socket, handle }) => {
+      this.#senders.map(({ socket, handle }) => {
         const zone = isBroadcast || !handle.startsWith('::%') ? '' : handle.slice(2);
         return sent(socket, packet, port, `${address}${zone}`);
       }),
@@ -107,20 +107,20 @@ export class GroupSockets {
   }
 
   /** Sends the packet to one host, through the interface of its subnet. */
-  async tell(packet: Buffer, { address, port }: Sender): Promise<void> {
-    const mouth = wireOf(address, this.#mouths);
-    if (mouth !== undefined) await sent(mouth.socket, packet, port, address);
+  async sendTo(packet: Buffer, { address, port }: Sender): Promise<void> {
+    const sender = interfaceOf(address, this.#senders);
+    if (sender !== undefined) await sent(sender.socket, packet, port, address);
   }
 
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    const sockets = [this.#ear, ...this.#mouths.map(({ socket }) => socket)];
-    this.#mouths = [];
+    const sockets = [this.#receiver, ...this.#senders.map(({ socket }) => socket)];
+    this.#senders = [];
     await Promise.all(sockets.map((socket) => new Promise<void>((resolve) => socket.close(resolve))));
   }
 
-  async #speakOn(one: Interface): Promise<Mouth | undefined> {
+  async #openSender(one: Interface): Promise<SendSocket | undefined> {
     const { family, isBroadcast } = this.#target;
     const socket = this.#createSocket(false);
     try {
@@ -143,16 +143,16 @@ export class GroupSockets {
 
   #join(one: Interface): void {
     try {
-      this.#ear.addMembership(this.#target.address, one.handle);
-    } catch (fault) {
+      this.#receiver.addMembership(this.#target.address, one.handle);
+    } catch (error) {
       // The interface went down and up between two refreshes, and is still a member.
-      if ((fault as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw fault;
+      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
     }
   }
 
   #leave(one: Interface): void {
     try {
-      if (!this.#target.isBroadcast) this.#ear.dropMembership(this.#target.address, one.handle);
+      if (!this.#target.isBroadcast) this.#receiver.dropMembership(this.#target.address, one.handle);
     } catch {
       // The membership ended with the interface.
     }
@@ -169,7 +169,7 @@ export class GroupSockets {
     socket.on('message', (bytes, from: RemoteInfo) => {
       const [host = ''] = from.address.split('%');
       const isLocal = this.#own.has(host);
-      if (!this.#isClosed && (isLocal || wireOf(from.address, this.#mouths) !== undefined))
+      if (!this.#isClosed && (isLocal || interfaceOf(from.address, this.#senders) !== undefined))
         this.#onPacket(bytes, { address: from.address, port: from.port, isLocal });
     });
     socket.unref();

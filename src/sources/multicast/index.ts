@@ -2,7 +2,7 @@
 
 import { endpoint } from '../../base/address/host.js';
 import type { BootstrapSource } from '../../base/contracts/bootstrap-source.js';
-import { SeedNews } from '../seed-news.js';
+import { SeedChanges } from '../seed-changes.js';
 import { Beacon } from './beacon.js';
 import { type MulticastOptions, resolveTarget } from './options.js';
 
@@ -10,7 +10,7 @@ export type { MulticastOptions } from './options.js';
 
 /** The wait for first answers before the source reports an empty list. */
 const FIRST_ANSWERS_MS = 300;
-const NOBODY =
+const EMPTY_HINT =
   'no other node is heard: check that all have the same address, port, group and secret, and that the network passes multicast';
 
 /**
@@ -26,12 +26,12 @@ export function multicast(source: string | MulticastOptions): BootstrapSource {
     name: `multicast ${endpoint(target.address, target.port)}`,
     async *seeds(signal, node) {
       const beacon = new Beacon(target, node);
-      const news = new SeedNews();
+      const changes = new SeedChanges();
       try {
         await beacon.open();
         await beacon.waitForChange(signal, FIRST_ANSWERS_MS);
         while (!signal.aborted) {
-          const update = news.of(beacon.seeds(), [], NOBODY);
+          const update = changes.of(beacon.seeds(), [], EMPTY_HINT);
           if (update !== undefined) yield update;
           await beacon.waitForChange(signal, target.intervalMs);
         }

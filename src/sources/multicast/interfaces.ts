@@ -71,7 +71,10 @@ export function ownAddresses(): ReadonlySet<string> {
 }
 
 /** Returns the interface whose subnet holds the address. There is none for a host beyond a router. */
-export function wireOf<Of extends Interface>(address: string, interfaces: readonly Of[]): Of | undefined {
+export function interfaceOf<Of extends Interface>(
+  address: string,
+  interfaces: readonly Of[],
+): Of | undefined {
   const [host = '', zone] = address.split('%');
   const bytes = parseIp(host);
   if (bytes === undefined) return undefined;

@@ -10,7 +10,7 @@ import { pemOf } from '../../io/files/pem.js';
 import { readFileBytes } from '../../io/files/read-file.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
-import { SeedNews } from '../seed-news.js';
+import { SeedChanges } from '../seed-changes.js';
 import { badSource, checkInteger } from '../source-url.js';
 
 export interface RegistryOptions {
@@ -30,7 +30,8 @@ const OPTION_NAMES = ['url', 'intervalMs', 'timeoutMs', 'tokenFile', 'caFile'];
 /** Contacts for 64 seeds take 200 KB at most. */
 const MAX_BYTES = 1_048_576;
 const JITTER_SHARE = 0.1;
-const NOBODY = 'the registry answers with an empty list: check its path, and that nodes are registered there';
+const EMPTY_HINT =
+  'the registry answers with an empty list: check its path, and that nodes are registered there';
 
 /**
  * Polls a URL for seeds, with `If-None-Match` if the server sends an ETag. The response is JSON: an array of
@@ -51,20 +52,20 @@ export function registry(source: string | RegistryOptions): BootstrapSource {
     async *seeds(signal, { runtime }) {
       const context = { runtime, signal, timeoutMs };
       const agent = agentFor(url, { hasCredentials: given.tokenFile !== undefined });
-      const news = new SeedNews();
+      const changes = new SeedChanges();
       let etag: string | undefined;
       try {
         while (!signal.aborted) {
           const list = await read(url, { ...(await credentialsOf(given)), agent }, etag, context);
           if (list !== undefined) {
             etag = list.etag;
-            const update = news.of(list.seeds, [], NOBODY);
+            const update = changes.of(list.seeds, [], EMPTY_HINT);
             if (update !== undefined) yield update;
           }
           await sleep(runtime, jittered(runtime, intervalMs, JITTER_SHARE), signal);
         }
-      } catch (fault) {
-        if (!signal.aborted) throw fault;
+      } catch (error) {
+        if (!signal.aborted) throw error;
       } finally {
         agent.destroy();
       }

@@ -6,7 +6,7 @@ import type { BootstrapSource, SeedUpdate, SourceContext } from '../../base/cont
 import { DisgoverError, quote } from '../../base/errors.js';
 import { onAbort } from '../../base/runtime/abort.js';
 import { shuffled } from '../../base/runtime/random.js';
-import { SeedNews } from '../seed-news.js';
+import { SeedChanges } from '../seed-changes.js';
 import { Wakeup } from '../wakeup.js';
 import { fieldOf, textOf } from './fields.js';
 import { type ResolvedSerfOptions, resolveSerfOptions, type SerfOptions } from './options.js';
@@ -18,7 +18,7 @@ const RPC_VERSION = 1;
 const EVENTS = 'member-join,member-leave,member-failed,member-update,member-reap';
 /** The members are also polled, which detects a connection that died silently. */
 const REFRESH_MS = 60_000;
-const NOBODY = 'no live member has the required tags: check with serf members';
+const EMPTY_HINT = 'no live member has the required tags: check with serf members';
 
 /**
  * Seeds from the live members of a Serf cluster, each with the port in its tag. The list is read again after
@@ -56,14 +56,14 @@ async function* follow(
   node: SourceContext,
   signal: AbortSignal,
 ): AsyncGenerator<SeedUpdate> {
-  const news = new SeedNews();
+  const changes = new SeedChanges();
   await greet(rpc, options);
   const wakeup = new Wakeup();
   rpc.onEvent = () => wakeup.wake();
 
   while (!signal.aborted) {
     const { seeds, faults } = await membersOf(rpc, options, node);
-    const update = news.of(seeds, faults, NOBODY);
+    const update = changes.of(seeds, faults, EMPTY_HINT);
     if (update !== undefined) yield update;
     await wakeup.wait(node.runtime, REFRESH_MS, signal);
     if (rpc.fault !== undefined) throw rpc.fault;
@@ -71,8 +71,8 @@ async function* follow(
 }
 
 async function greet(rpc: SerfRpc, { authKey }: ResolvedSerfOptions): Promise<void> {
-  await rpc.order('handshake', { Version: RPC_VERSION });
-  if (authKey !== undefined) await rpc.order('auth', { AuthKey: authKey });
+  await rpc.command('handshake', { Version: RPC_VERSION });
+  if (authKey !== undefined) await rpc.command('auth', { AuthKey: authKey });
   await rpc.listen(EVENTS);
 }
 

@@ -89,11 +89,11 @@ export class SerfRpc {
   }
 
   /** @throws DisgoverError `ERR_SOURCE_UNREACHABLE`, `ERR_SOURCE_DENIED`, `ERR_SOURCE_BAD_ANSWER`. */
-  async order(command: string, body: Encodable): Promise<void> {
+  async command(command: string, body: Encodable): Promise<void> {
     await this.#ask(command, body, false);
   }
 
-  /** Like `order`, for a command whose reply has a body. */
+  /** Like `command`, for a command whose reply has a body. */
   ask(command: string, body: Encodable): Promise<unknown> {
     return this.#ask(command, body, true);
   }
@@ -102,7 +102,7 @@ export class SerfRpc {
   async listen(types: string): Promise<void> {
     // Set before the reply, because events may arrive in the same chunk.
     this.#stream = this.#seq + 1;
-    await this.order('stream', { Type: types });
+    await this.command('stream', { Type: types });
   }
 
   close(): void {

@@ -73,10 +73,10 @@ export function search(subject: Subject, { seed, runs, writeOnce, isLate }: Sear
   function setOf(among: Among): readonly Fields[] {
     const contacts = variation.contacts(3);
     if (among === 'no clock') return contacts;
-    const most = among === 'any' ? 20 : 2;
+    const max = among === 'any' ? 20 : 2;
     const clocked = contacts.map((contact) => ({
       ...contact,
-      ...Object.fromEntries(clocks.map((clock) => [clock, random.integer(most)])),
+      ...Object.fromEntries(clocks.map((clock) => [clock, random.integer(max)])),
     }));
     // Sometimes a contact arrives twice.
     return random.integer(8) === 0 ? clocked.with(2, clocked[0] as Fields) : clocked;

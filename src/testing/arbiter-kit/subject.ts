@@ -87,9 +87,9 @@ export class Subject {
     try {
       for (const [i, contact] of contacts.entries()) filled.push(this.#registered(contact, i, filled.at(-1)));
       return filled;
-    } catch (fault) {
-      if (fault instanceof DisgoverError) return undefined;
-      throw fault;
+    } catch (error) {
+      if (error instanceof DisgoverError) return undefined;
+      throw error;
     }
   }
 

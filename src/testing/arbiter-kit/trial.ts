@@ -6,7 +6,7 @@ import { quoteThrown, Refusal, typeName } from '../../base/errors.js';
 import { catchRejection } from '../../base/runtime/catch-rejection.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
-import { type Ambience, within } from './ambience.js';
+import { type FakeGlobals, within } from './fake-globals.js';
 
 /** A contact as canonical JSON (RFC 8785), so that equal contacts have equal texts. */
 export type Text = string;
@@ -17,7 +17,7 @@ export type Decide = (incumbent: Text | undefined, candidate: Text) => Text;
 /** 2026-01-01. Fixed, so that a run can be repeated. */
 export const NOW = 1_767_225_600_000;
 
-export const USUAL: Ambience = { now: NOW, random: () => 0.5 };
+export const USUAL: FakeGlobals = { now: NOW, random: () => 0.5 };
 
 export function textOfContact(contact: unknown): Text {
   const text = canonicalJson(contact);
@@ -26,7 +26,7 @@ export function textOfContact(contact: unknown): Text {
 }
 
 /** `isReversed` reverses the key order of every object. */
-export function decideBy(arbiter: ArbiterFunction, ambience = USUAL, isReversed = false): Decide {
+export function decideBy(arbiter: ArbiterFunction, globals = USUAL, isReversed = false): Decide {
   const copyOf = (text: Text): Contact => {
     const contact = JSON.parse(text);
     return isReversed ? reversed(contact) : contact;
@@ -35,7 +35,7 @@ export function decideBy(arbiter: ArbiterFunction, ambience = USUAL, isReversed 
     const before = incumbent === undefined ? undefined : copyOf(incumbent);
     const arriving = copyOf(candidate);
     const { id } = arriving;
-    const result = within(ambience, () => call(arbiter, before, arriving));
+    const result = within(globals, () => call(arbiter, before, arriving));
     return textOfResult(result, id, [candidate, incumbent]);
   };
 }

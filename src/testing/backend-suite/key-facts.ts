@@ -1,15 +1,15 @@
 import { controlLimits } from '../../control/limits.js';
 import { check } from '../suite.js';
-import { checkSame, codeOf, type Facts, values } from './scene.js';
+import { checkSame, codeOf, type Facts, values } from './fixture.js';
 
 export const keyFacts: Facts = {
-  'a new store is empty': async (scene) => {
-    const backend = await scene.open();
+  'a new store is empty': async (fixture) => {
+    const backend = await fixture.open();
     checkSame((await backend.read('')).entries, [], 'keys');
   },
 
-  'read has the keys of a prefix, in their order': async (scene) => {
-    const backend = await scene.open();
+  'read has the keys of a prefix, in their order': async (fixture) => {
+    const backend = await fixture.open();
     const puts = ['log/2', 'log/10', 'log', 'lof/3', 'loh', 'log/é', 'LOG/1'].map((key) => ({
       key,
       value: `of ${key}`,
@@ -24,15 +24,15 @@ export const keyFacts: Facts = {
     check((await backend.read('')).entries.length === puts.length, 'the empty prefix does not have all keys');
   },
 
-  'values come back as they were, empty or of 64 KiB': async (scene) => {
-    const backend = await scene.open();
+  'values come back as they were, empty or of 64 KiB': async (fixture) => {
+    const backend = await fixture.open();
     const written = { a: '', b: 'é\u0001\n"😀', c: 'x'.repeat(controlLimits.entryBytes) };
     await backend.commit({ puts: Object.entries(written).map(([key, value]) => ({ key, value })) });
     checkSame(values((await backend.read('')).entries), written, 'values');
   },
 
-  'what one back end has committed, others read at once': async (scene) => {
-    const [one, other] = [await scene.open(), await scene.open()];
+  'what one back end has committed, others read at once': async (fixture) => {
+    const [one, other] = [await fixture.open(), await fixture.open()];
     for (let count = 1; count <= 20; count++) {
       const revision = await one.commit({ puts: [{ key: 'count', value: String(count) }] });
       const reading = await other.read('count');
@@ -41,8 +41,8 @@ export const keyFacts: Facts = {
     }
   },
 
-  'a key says when it was created and when it was last written': async (scene) => {
-    const backend = await scene.open();
+  'a key says when it was created and when it was last written': async (fixture) => {
+    const backend = await fixture.open();
     const write = () => backend.commit({ puts: [{ key: 'a', value: 'x' }] });
     const first = await write();
     const second = await write();
@@ -55,15 +55,15 @@ export const keyFacts: Facts = {
     checkSame(await read(), [[third, third]], 'created and modified of a key that was deleted in between');
   },
 
-  'a commit writes all that it has, and deletes': async (scene) => {
-    const backend = await scene.open();
+  'a commit writes all that it has, and deletes': async (fixture) => {
+    const backend = await fixture.open();
     await backend.commit({ puts: [{ key: 'a', value: '1' }] });
     await backend.commit({ puts: [{ key: 'b', value: '2' }], deletes: ['a', 'never'] });
     checkSame(values((await backend.read('')).entries), { b: '2' }, 'keys');
   },
 
-  'a commit writes nothing where one of its conditions does not hold': async (scene) => {
-    const backend = await scene.open();
+  'a commit writes nothing where one of its conditions does not hold': async (fixture) => {
+    const backend = await fixture.open();
     const created = await backend.commit({ puts: [{ key: 'a', value: '1' }] });
     const holds = { key: 'a', created: Number(created), value: '1' };
     const puts = [{ key: 'b', value: '2' }];
@@ -85,9 +85,9 @@ export const keyFacts: Facts = {
     );
   },
 
-  'of many that create one key at once, one succeeds': async (scene) => {
-    const one = await scene.open();
-    const backends = [one, await scene.open(), await scene.open()];
+  'of many that create one key at once, one succeeds': async (fixture) => {
+    const one = await fixture.open();
+    const backends = [one, await fixture.open(), await fixture.open()];
     const found = await Promise.all(
       Array.from({ length: 30 }, (_, i) =>
         backends[i % 3]?.commit({
@@ -100,9 +100,9 @@ export const keyFacts: Facts = {
     checkSame(winners, Object.values(values((await one.read('')).entries)), 'winners');
   },
 
-  'no increment is lost or made twice': async (scene) => {
-    const one = await scene.open();
-    const backends = [one, await scene.open(), await scene.open()];
+  'no increment is lost or made twice': async (fixture) => {
+    const one = await fixture.open();
+    const backends = [one, await fixture.open(), await fixture.open()];
     await one.commit({ puts: [{ key: 'count', value: '0' }] });
     await Promise.all(
       backends.map(async (backend) => {
@@ -116,8 +116,8 @@ export const keyFacts: Facts = {
     checkSame(values((await one.read('')).entries), { count: '45' }, 'count');
   },
 
-  'a commit takes 100 keys, each once, of texts without U+0000, and refuses others': async (scene) => {
-    const backend = await scene.open();
+  'a commit takes 100 keys, each once, of texts without U+0000, and refuses others': async (fixture) => {
+    const backend = await fixture.open();
     const puts = Array.from({ length: controlLimits.changeKeys }, (_, i) => ({ key: `k${i}`, value: '' }));
     check((await backend.commit({ puts })) !== undefined, 'is not written');
     check((await backend.read('k')).entries.length === puts.length, 'keys are missing');

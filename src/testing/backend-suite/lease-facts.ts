@@ -1,12 +1,12 @@
 import { check } from '../suite.js';
-import { checkSame, type Facts, values } from './scene.js';
+import { checkSame, type Facts, values } from './fixture.js';
 
 /** The shortest lease that etcd grants by default. */
 const TTL_MS = 2_000;
 
 export const leaseFacts: Facts = {
-  'the keys of a lease go when it ends, and others stay': async (scene) => {
-    const [one, other] = [await scene.open(), await scene.open()];
+  'the keys of a lease go when it ends, and others stay': async (fixture) => {
+    const [one, other] = [await fixture.open(), await fixture.open()];
     const lease = await one.lease(60_000);
     const puts = [
       { key: 'a', value: '1', lease },
@@ -19,8 +19,8 @@ export const leaseFacts: Facts = {
     checkSame(values((await other.read('')).entries), { b: 'without a lease', c: '3' }, 'keys');
   },
 
-  'a lease that has ended is not renewed, and nothing is written on it': async (scene) => {
-    const backend = await scene.open();
+  'a lease that has ended is not renewed, and nothing is written on it': async (fixture) => {
+    const backend = await fixture.open();
     const lease = await backend.lease(60_000);
     await lease.end();
     check(!(await lease.renew()), 'it was renewed');
@@ -32,21 +32,21 @@ export const leaseFacts: Facts = {
     checkSame((await backend.read('')).entries, [], 'keys');
   },
 
-  'a lease lasts while it is renewed, and runs out when its holder is gone': async (scene) => {
-    const [holder, other] = [await scene.open(), await scene.open()];
+  'a lease lasts while it is renewed, and runs out when its holder is gone': async (fixture) => {
+    const [holder, other] = [await fixture.open(), await fixture.open()];
     const lease = await holder.lease(TTL_MS);
     await holder.commit({ puts: [{ key: 'office', value: 'taken', lease }] });
-    const watched = scene.watch(other);
+    const watched = fixture.watch(other);
     let lastUntil = 0;
     for (let beat = 0; beat < 5; beat++) {
-      check(lease.until > scene.runtime.now() && lease.until > lastUntil, `until is ${lease.until}`);
+      check(lease.until > fixture.runtime.now() && lease.until > lastUntil, `until is ${lease.until}`);
       lastUntil = lease.until;
-      await scene.pause(TTL_MS / 4);
+      await fixture.pause(TTL_MS / 4);
       check(await lease.renew(), 'it was not renewed');
     }
     checkSame(watched.values, { office: 'taken' }, 'keys while it is renewed');
     await holder.close();
-    await scene.until('the lease to run out', () => watched.values.office === undefined);
-    check(scene.runtime.now() >= lease.until, 'it ran out before the time that it was good for');
+    await fixture.until('the lease to run out', () => watched.values.office === undefined);
+    check(fixture.runtime.now() >= lease.until, 'it ran out before the time that it was good for');
   },
 };

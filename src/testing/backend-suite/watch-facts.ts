@@ -1,17 +1,17 @@
 import { check } from '../suite.js';
-import { checkSame, codeOf, type Facts, values } from './scene.js';
+import { checkSame, codeOf, type Facts, values } from './fixture.js';
 
 export const watchFacts: Facts = {
-  'a watch begins with all there is, and has each change as one': async (scene) => {
-    const [one, other] = [await scene.open(), await scene.open()];
+  'a watch begins with all there is, and has each change as one': async (fixture) => {
+    const [one, other] = [await fixture.open(), await fixture.open()];
     await one.commit({
       puts: [
         { key: 'log/1', value: '1' },
         { key: 'other', value: '' },
       ],
     });
-    const watched = scene.watch(other, 'log/');
-    await scene.until('the first change', () => watched.changes.length > 0);
+    const watched = fixture.watch(other, 'log/');
+    await fixture.until('the first change', () => watched.changes.length > 0);
     await one.commit({
       puts: [
         { key: 'log/2', value: '2' },
@@ -21,7 +21,7 @@ export const watchFacts: Facts = {
     });
     await one.commit({ puts: [{ key: 'x', value: 'again' }] });
     await one.commit({ deletes: ['log/1', 'x'], puts: [{ key: 'log/2', value: 'two' }] });
-    await scene.until('three changes', () => watched.changes.length >= 3);
+    await fixture.until('three changes', () => watched.changes.length >= 3);
     const seen = watched.changes.map(({ isWhole, puts, deletes }) => [isWhole, values(puts), deletes]);
     checkSame(
       seen,
@@ -34,12 +34,12 @@ export const watchFacts: Facts = {
     );
   },
 
-  'a watch of an empty store says once that there is nothing': async (scene) => {
-    const backend = await scene.open();
-    const watched = scene.watch(backend);
-    await scene.until('the first change', () => watched.changes.length > 0);
+  'a watch of an empty store says once that there is nothing': async (fixture) => {
+    const backend = await fixture.open();
+    const watched = fixture.watch(backend);
+    await fixture.until('the first change', () => watched.changes.length > 0);
     await backend.commit({ puts: [{ key: 'a', value: '1' }] });
-    await scene.until('the key', () => watched.values.a === '1');
+    await fixture.until('the key', () => watched.values.a === '1');
     checkSame(
       watched.changes.map(({ isWhole }) => isWhole),
       [true, false],
@@ -47,14 +47,14 @@ export const watchFacts: Facts = {
     );
   },
 
-  'a watch after a revision has what follows it, and the same as a reader finds': async (scene) => {
-    const backend = await scene.open();
+  'a watch after a revision has what follows it, and the same as a reader finds': async (fixture) => {
+    const backend = await fixture.open();
     await backend.commit({ puts: [{ key: 'a', value: '1' }] });
     const { revision } = await backend.read('');
     await backend.commit({ puts: [{ key: 'b', value: '2' }] });
     await backend.commit({ puts: [{ key: 'a', value: '3' }] });
-    const watched = scene.watch(backend, '', revision);
-    await scene.until('both changes', () => watched.changes.length >= 2);
+    const watched = fixture.watch(backend, '', revision);
+    await fixture.until('both changes', () => watched.changes.length >= 2);
     check(
       watched.changes.every(({ isWhole }) => !isWhole),
       'it began anew',
@@ -64,10 +64,10 @@ export const watchFacts: Facts = {
     checkSame([...told].reverse(), found, 'entries');
   },
 
-  'a watch misses nothing while several back ends write': async (scene) => {
-    const one = await scene.open();
-    const backends = [one, await scene.open(), await scene.open()];
-    const watches = backends.map((backend) => scene.watch(backend));
+  'a watch misses nothing while several back ends write': async (fixture) => {
+    const one = await fixture.open();
+    const backends = [one, await fixture.open(), await fixture.open()];
+    const watches = backends.map((backend) => fixture.watch(backend));
     await Promise.all(
       backends.map(async (backend, i) => {
         for (let count = 0; count < 30; count++) {
@@ -82,7 +82,7 @@ export const watchFacts: Facts = {
     );
     const hasEnded = () =>
       watches.every((watched) => [0, 1, 2].every((i) => watched.values[`end${i}`] === ''));
-    await scene.until('the last changes', hasEnded);
+    await fixture.until('the last changes', hasEnded);
     const found = values((await one.read('')).entries);
     for (const watched of watches) {
       checkSame(watched.values, found, 'what the changes come to');
@@ -94,8 +94,8 @@ export const watchFacts: Facts = {
     }
   },
 
-  'a watch has the end of a lease': async (scene) => {
-    const [one, other] = [await scene.open(), await scene.open()];
+  'a watch has the end of a lease': async (fixture) => {
+    const [one, other] = [await fixture.open(), await fixture.open()];
     const lease = await one.lease(60_000);
     await one.commit({
       puts: [
@@ -103,40 +103,40 @@ export const watchFacts: Facts = {
         { key: 'b', value: '', lease },
       ],
     });
-    const watched = scene.watch(other);
-    await scene.until('both keys', () => Object.keys(watched.values).length === 2);
+    const watched = fixture.watch(other);
+    await fixture.until('both keys', () => Object.keys(watched.values).length === 2);
     await lease.end();
-    await scene.until('no keys', () => Object.keys(watched.values).length === 0);
+    await fixture.until('no keys', () => Object.keys(watched.values).length === 0);
   },
 
-  'a watch ends without an error when its signal aborts, also while nothing happens': async (scene) => {
-    const backend = await scene.open();
+  'a watch ends without an error when its signal aborts, also while nothing happens': async (fixture) => {
+    const backend = await fixture.open();
     const abort = new AbortController();
-    const watched = scene.watch(backend, '', 0, abort.signal);
-    await scene.until('the first change', () => watched.changes.length > 0);
+    const watched = fixture.watch(backend, '', 0, abort.signal);
+    await fixture.until('the first change', () => watched.changes.length > 0);
     abort.abort();
-    await scene.until('its end', () => watched.isOver);
+    await fixture.until('its end', () => watched.isOver);
     check(watched.fault === undefined, `it threw ${watched.fault}`);
-    const late = scene.watch(backend, '', 0, abort.signal);
-    await scene.until('the end of a watch that came too late', () => late.isOver);
+    const late = fixture.watch(backend, '', 0, abort.signal);
+    await fixture.until('the end of a watch that came too late', () => late.isOver);
     checkSame([late.changes, late.fault], [[], undefined], 'changes and fault of a watch that came too late');
   },
 };
 
 export const closeFacts: Facts = {
-  'it says that its servers are up': async (scene) => {
-    const { servers, up } = await (await scene.open()).status();
+  'it says that its servers are up': async (fixture) => {
+    const { servers, up } = await (await fixture.open()).status();
     check(servers > 0 && up === servers, `${up} of ${servers} are up`);
   },
 
-  'close ends watches, and other calls reject with ERR_CLOSED': async (scene) => {
-    const backend = await scene.open();
+  'close ends watches, and other calls reject with ERR_CLOSED': async (fixture) => {
+    const backend = await fixture.open();
     await backend.commit({ puts: [{ key: 'a', value: '1' }] });
-    const watched = scene.watch(backend);
-    await scene.until('the first change', () => watched.changes.length > 0);
+    const watched = fixture.watch(backend);
+    await fixture.until('the first change', () => watched.changes.length > 0);
     await backend.close();
     await backend.close();
-    await scene.until('the end of the watch', () => watched.isOver);
+    await fixture.until('the end of the watch', () => watched.isOver);
     check(watched.fault === undefined, `the watch threw ${watched.fault}`);
     const calls = [
       backend.read(''),
@@ -144,6 +144,6 @@ export const closeFacts: Facts = {
       backend.lease(10_000),
     ];
     for (const call of calls) checkSame(await codeOf(call), 'ERR_CLOSED', 'code');
-    checkSame(values((await (await scene.open()).read('')).entries), { a: '1' }, 'keys');
+    checkSame(values((await (await fixture.open()).read('')).entries), { a: '1' }, 'keys');
   },
 };

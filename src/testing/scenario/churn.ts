@@ -9,7 +9,7 @@ import type { ScenarioNode } from './scenario-node.js';
 export class Churn {
   readonly #churn: Required<ChurnOptions>;
   readonly #nodes: ScenarioNetwork;
-  readonly #onFault: (fault: unknown) => void;
+  readonly #onError: (error: unknown) => void;
   readonly #drawSession: () => number;
   readonly #drawDowntime: () => number;
   // One timer per churning node.
@@ -17,10 +17,10 @@ export class Churn {
   #isOver = false;
 
   /** `onError` receives unexpected failures of starting or stopping a node. */
-  constructor(churn: Required<ChurnOptions>, nodes: ScenarioNetwork, onFault: (fault: unknown) => void) {
+  constructor(churn: Required<ChurnOptions>, nodes: ScenarioNetwork, onError: (error: unknown) => void) {
     this.#churn = churn;
     this.#nodes = nodes;
-    this.#onFault = onFault;
+    this.#onError = onError;
     const session = samplerOf(churn.sessions);
     const downtime = samplerOf(churn.downtimes);
     this.#drawSession = () => session(this.#random);
@@ -41,7 +41,7 @@ export class Churn {
 
   #after(node: ScenarioNode, ms: number, then: () => Promise<void>): void {
     if (this.#isOver) return;
-    const run = () => void then().catch(this.#onFault);
+    const run = () => void then().catch(this.#onError);
     this.#timers.set(node, this.#nodes.runtime.setTimer(ms, run));
   }
 

@@ -52,10 +52,10 @@ function named<Node extends Named>(one: number | string, nodes: readonly Node[])
 
 /** Draws `count` items by a partial Fisher–Yates shuffle. Reorders `from`. */
 export function drawn<Item>(from: Item[], count: number, random: SeededRandom): Item[] {
-  const most = Math.min(count, from.length);
-  for (let i = 0; i < most; i++) {
+  const max = Math.min(count, from.length);
+  for (let i = 0; i < max; i++) {
     const other = i + random.integer(from.length - i);
     [from[i], from[other]] = [from[other] as Item, from[i] as Item];
   }
-  return from.slice(0, most);
+  return from.slice(0, max);
 }

@@ -64,7 +64,7 @@ class ScenarioRun {
   readonly #startMs: number;
   readonly #joinMs: number[] = []; // as many as there are nodes
   #progress: Pick<ScenarioProgress, 'phase' | 'of'> = { phase: 'join', of: 0 };
-  #fail: (fault: unknown) => void = () => {};
+  #fail: (error: unknown) => void = () => {};
 
   constructor(
     scenario: ResolvedScenario,

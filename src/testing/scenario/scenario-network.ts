@@ -19,10 +19,10 @@ import type { Latency } from '../latency.js';
 import { SimulatedNetwork } from '../network.js';
 import type { SeededRandom } from '../seeded-random.js';
 import type { VirtualRuntime } from '../virtual-runtime.js';
-import { Chance } from './chance.js';
 import type { ScenarioEvent } from './events.js';
 import type { NodeSet, Return } from './fault-types.js';
 import { drawn, resolveNodeSets } from './node-set.js';
+import { RandomStreams } from './random-streams.js';
 import type { NodeOptions, ScenarioNode, StartingNode } from './scenario-node.js';
 
 /** Every node listens on this port, at a host of its own. */
@@ -31,7 +31,7 @@ const PORT = 1;
 const SNAPSHOT_SEEDS = 20;
 
 /** The mutable state of a scenario node. It lasts across restarts, even under a new id. */
-interface Seat extends ScenarioNode {
+interface NodeState extends ScenarioNode {
   id: string;
   key: Key | undefined;
   identity: Identity | undefined;
@@ -73,13 +73,13 @@ export interface NodeCounts {
 export class ScenarioNetwork {
   readonly runtime: VirtualRuntime;
   readonly network: SimulatedNetwork;
-  readonly chance: Chance;
+  readonly chance: RandomStreams;
   readonly #scenario: NetworkSettings;
   readonly #onEvent: (event: ScenarioEvent) => void;
   // Bounded by the scenario's nodes and those that its actions add.
-  readonly #seats: Seat[] = [];
-  readonly #byName = new Map<string, Seat>();
-  readonly #up: Seat[] = [];
+  readonly #states: NodeState[] = [];
+  readonly #byName = new Map<string, NodeState>();
+  readonly #up: NodeState[] = [];
   readonly #counts = { started: 0, returned: 0, crashed: 0, left: 0 };
   readonly #startedMs: number;
   #formedMs: number | undefined;
@@ -88,7 +88,7 @@ export class ScenarioNetwork {
     const { latency: latencyMs, loss, seed } = scenario;
     this.runtime = runtime;
     this.network = new SimulatedNetwork(runtime, { latencyMs, loss });
-    this.chance = new Chance(seed);
+    this.chance = new RandomStreams(seed);
     this.#scenario = scenario;
     this.#onEvent = onEvent;
     this.#startedMs = runtime.now();
@@ -96,12 +96,12 @@ export class ScenarioNetwork {
 
   /** All nodes, up or down, by index. */
   get nodes(): readonly ScenarioNode[] {
-    return this.#seats;
+    return this.#states;
   }
 
   /** The nodes that are up, in no particular order. The array is not a copy: do not change it. */
   get up(): readonly (ScenarioNode & { readonly node: Disgover })[] {
-    return this.#up as (Seat & { node: Disgover })[];
+    return this.#up as (NodeState & { node: Disgover })[];
   }
 
   get counts(): NodeCounts {
@@ -119,14 +119,14 @@ export class ScenarioNetwork {
 
   /** By number or name. @throws DisgoverError `ERR_BAD_OPTION` when there is none. */
   get(node: number | string): ScenarioNode {
-    const seat = typeof node === 'number' ? this.#seats[node] : this.#byName.get(node);
-    if (seat === undefined) throw badOption(`there is no node ${node}`);
-    return seat;
+    const state = typeof node === 'number' ? this.#states[node] : this.#byName.get(node);
+    if (state === undefined) throw badOption(`there is no node ${node}`);
+    return state;
   }
 
   /** Resolves node sets as a fault does. A random set shares no node with another set. */
   select(...sets: readonly NodeSet[]): ScenarioNode[][] {
-    return resolveNodeSets<ScenarioNode>(sets, this.#seats, this.chance.faults);
+    return resolveNodeSets<ScenarioNode>(sets, this.#states, this.chance.faults);
   }
 
   /** Returns a random node that is up, except `other`; `undefined` if there is none. */
@@ -135,7 +135,7 @@ export class ScenarioNetwork {
     if (others <= 0) return undefined;
     const drawnAt = random.integer(others);
     // The last node takes the place of the excluded one.
-    const at = other?.isUp && (other as Seat).upAt === drawnAt ? this.#up.length - 1 : drawnAt;
+    const at = other?.isUp && (other as NodeState).upAt === drawnAt ? this.#up.length - 1 : drawnAt;
     return this.#up[at];
   }
 
@@ -144,50 +144,50 @@ export class ScenarioNetwork {
   }
 
   /** Adds a node and resolves when it has joined. The default seeds are `join.seeds` random nodes. */
-  add(name = `node-${this.#seats.length}`, seeds?: readonly ScenarioNode[]): Promise<ScenarioNode> {
+  add(name = `node-${this.#states.length}`, seeds?: readonly ScenarioNode[]): Promise<ScenarioNode> {
     if (this.#byName.has(name)) throw badOption(`there is a node ${name} already`);
-    const seat: Seat = {
-      ...{ index: this.#seats.length, name, id: '', key: undefined, identity: undefined, node: undefined },
+    const state: NodeState = {
+      ...{ index: this.#states.length, name, id: '', key: undefined, identity: undefined, node: undefined },
       ...{ isUp: false, starts: 0, entities: new Set<string>(), given: new Map(), upAt: -1, snapshot: [] },
       starting: undefined,
       ending: undefined,
     };
-    this.#seats.push(seat);
-    this.#byName.set(name, seat);
-    return this.#start(seat, {}, seeds);
+    this.#states.push(state);
+    this.#byName.set(name, state);
+    return this.#start(state, {}, seeds);
   }
 
   /** Starts the node if it is down. Resolves when it has joined and registered its entities again. */
   async start(node: ScenarioNode, how: Return = {}): Promise<void> {
-    const seat = node as Seat;
-    if (seat.isUp || seat.starting !== undefined) return;
+    const state = node as NodeState;
+    if (state.isUp || state.starting !== undefined) return;
     // The previous instance may still be closing at the same address.
-    await seat.ending;
-    if (seat.isUp || seat.starting !== undefined) return;
-    this.network.restart(seat.name);
+    await state.ending;
+    if (state.isUp || state.starting !== undefined) return;
+    this.network.restart(state.name);
     this.#counts.returned++;
-    await this.#start(seat, how);
-    for (const given of seat.given.values()) {
+    await this.#start(state, how);
+    for (const given of state.given.values()) {
       // The node may go down again, or reach no peer. In the latter case it retries the announce itself.
-      await seat.node?.register(given).catch(ignoreFaultsOfNetworks);
+      await state.node?.register(given).catch(ignoreNetworkErrors);
     }
   }
 
   /** Stops the node without notice to its peers. */
   async crash(node: ScenarioNode): Promise<void> {
     if (!this.#isThere(node)) return;
-    this.#remember(node as Seat);
+    this.#remember(node as NodeState);
     this.network.crash(node.name);
     this.#counts.crashed++;
-    await this.#stop(node as Seat, 'crashed');
+    await this.#stop(node as NodeState, 'crashed');
   }
 
   /** Closes the node gracefully. */
   async leave(node: ScenarioNode): Promise<void> {
     if (!this.#isThere(node)) return;
-    this.#remember(node as Seat);
+    this.#remember(node as NodeState);
     this.#counts.left++;
-    await this.#stop(node as Seat, 'left');
+    await this.#stop(node as NodeState, 'left');
   }
 
   /**
@@ -195,20 +195,20 @@ export class ScenarioNetwork {
    * @throws the errors of `Disgover.register`.
    */
   async register(host: ScenarioNode, contact: GivenContact = {}): Promise<Contact> {
-    const seat = host as Seat;
-    const { node } = seat;
+    const state = host as NodeState;
+    const { node } = state;
     if (node === undefined) throw badOption(`${host.name} is down`);
     const id = parseContactId(contact.id ?? this.chance.ids.bytes(20));
     const given = { ...contact, id };
-    seat.given.set(id, given);
-    seat.entities.add(id);
-    const registered = await node.register(given).catch((fault) => {
+    state.given.set(id, given);
+    state.entities.add(id);
+    const registered = await node.register(given).catch((error) => {
       // If the host went down during the call, it keeps the entity for its restart.
-      if (seat.node === node) {
-        seat.given.delete(id);
-        seat.entities.delete(id);
+      if (state.node === node) {
+        state.given.delete(id);
+        state.entities.delete(id);
       }
-      throw fault;
+      throw error;
     });
     this.#onEvent({ type: 'registered', node: host, id });
     return registered;
@@ -216,11 +216,11 @@ export class ScenarioNetwork {
 
   /** Unregisters the entity, also for later restarts. */
   async unregister(node: ScenarioNode, given: IdInput): Promise<void> {
-    const seat = node as Seat;
+    const state = node as NodeState;
     const id = contactIdOf(given);
-    seat.given.delete(id);
-    seat.entities.delete(id);
-    await seat.node?.unregister(id);
+    state.given.delete(id);
+    state.entities.delete(id);
+    await state.node?.unregister(id);
   }
 
   /** Called by the runner: `elapsedMs` restarts from zero. */
@@ -230,58 +230,58 @@ export class ScenarioNetwork {
 
   /** For the runner: the key of a node that is up. */
   keyOf(node: ScenarioNode): Key {
-    return (node as Seat).key as Key;
+    return (node as NodeState).key as Key;
   }
 
   async close(): Promise<void> {
     // All nodes close together, so withdrawals would reach no holder.
-    await Promise.all(this.#seats.map((seat) => this.#end(seat, { withdraw: false })));
+    await Promise.all(this.#states.map((state) => this.#end(state, { withdraw: false })));
   }
 
   async #start(
-    seat: Seat,
+    state: NodeState,
     { snapshot = false, newId = false }: Return,
     seeds?: readonly ScenarioNode[],
   ): Promise<ScenarioNode> {
-    const { index, name, starts } = seat;
+    const { index, name, starts } = state;
     const { k, alpha, identities, options } = this.#scenario;
-    const isNew = seat.starts === 0 || newId;
-    if (isNew && identities) seat.identity = new Identity(this.chance.ids.bytes(32));
-    if (isNew) seat.id = seat.identity?.id ?? contactIdOfBytes(this.chance.ids.bytes(20));
+    const isNew = state.starts === 0 || newId;
+    if (isNew && identities) state.identity = new Identity(this.chance.ids.bytes(32));
+    if (isNew) state.id = state.identity?.id ?? contactIdOfBytes(this.chance.ids.bytes(20));
     const transport = memory({ network: this.network, host: name, port: PORT });
     const own = options({ index, name, starts, transport });
-    seat.starts++;
+    state.starts++;
     this.#counts.started++;
     const controller = new AbortController();
-    const first = seeds === undefined ? this.#seedsOf(seat, snapshot) : contactsOf(seeds);
+    const first = seeds === undefined ? this.#seedsOf(state, snapshot) : contactsOf(seeds);
     const done = Disgover.start(
       {
         ...{ transport, k, concurrency: alpha, runtime: this.runtime, seeds: first },
-        ...(seat.identity === undefined ? { id: seat.id } : { identity: seat.identity }),
+        ...(state.identity === undefined ? { id: state.id } : { identity: state.identity }),
         ...own,
       },
       { signal: controller.signal },
     );
     const starting = { controller, done };
-    seat.starting = starting;
+    state.starting = starting;
     try {
-      seat.node = await done;
-    } catch (fault) {
-      if (!controller.signal.aborted) throw fault;
-      return seat;
+      state.node = await done;
+    } catch (error) {
+      if (!controller.signal.aborted) throw error;
+      return state;
     } finally {
-      if (seat.starting === starting) seat.starting = undefined;
+      if (state.starting === starting) state.starting = undefined;
     }
-    seat.id = seat.node.id;
-    seat.key = keyOf(bytesOfContactId(seat.node.id));
-    seat.isUp = true;
-    seat.upAt = this.#up.push(seat) - 1;
-    this.#onEvent({ type: 'started', node: seat });
-    return seat;
+    state.id = state.node.id;
+    state.key = keyOf(bytesOfContactId(state.node.id));
+    state.isUp = true;
+    state.upAt = this.#up.push(state) - 1;
+    this.#onEvent({ type: 'started', node: state });
+    return state;
   }
 
-  #seedsOf(seat: Seat, fromSnapshot: boolean): readonly Contact[] {
-    if (fromSnapshot && seat.snapshot.length > 0) return seat.snapshot;
+  #seedsOf(state: NodeState, fromSnapshot: boolean): readonly Contact[] {
+    if (fromSnapshot && state.snapshot.length > 0) return state.snapshot;
     const seeds = new Set<ScenarioNode>();
     const { seeds: wanted } = this.#scenario.join;
     const count = Math.min(wanted, this.#up.length);
@@ -290,36 +290,36 @@ export class ScenarioNetwork {
   }
 
   #isThere(node: ScenarioNode): boolean {
-    return node.isUp || (node as Seat).starting !== undefined;
+    return node.isUp || (node as NodeState).starting !== undefined;
   }
 
-  #remember(seat: Seat): void {
-    if (seat.node === undefined) return;
-    const { nodes } = seat.node.snapshot();
-    if (nodes.length > 0) seat.snapshot = drawn([...nodes], SNAPSHOT_SEEDS, this.chance.join);
+  #remember(state: NodeState): void {
+    if (state.node === undefined) return;
+    const { nodes } = state.node.snapshot();
+    if (nodes.length > 0) state.snapshot = drawn([...nodes], SNAPSHOT_SEEDS, this.chance.join);
   }
 
-  async #stop(seat: Seat, type: 'crashed' | 'left'): Promise<void> {
-    const ended = this.#end(seat);
-    seat.ending = ended;
-    this.#onEvent({ type, node: seat });
+  async #stop(state: NodeState, type: 'crashed' | 'left'): Promise<void> {
+    const ended = this.#end(state);
+    state.ending = ended;
+    this.#onEvent({ type, node: state });
     await ended;
   }
 
   /** Releases the node, and keeps only the state that a restart needs. */
-  async #end(seat: Seat, options: CloseOptions = {}): Promise<void> {
-    const { node, starting } = seat;
+  async #end(state: NodeState, options: CloseOptions = {}): Promise<void> {
+    const { node, starting } = state;
     starting?.controller.abort(new Error('the node went while it started'));
-    seat.starting = undefined;
-    seat.node = undefined;
-    if (seat.isUp) {
-      const last = this.#up.pop() as Seat;
-      if (last !== seat) {
-        this.#up[seat.upAt] = last;
-        last.upAt = seat.upAt;
+    state.starting = undefined;
+    state.node = undefined;
+    if (state.isUp) {
+      const last = this.#up.pop() as NodeState;
+      if (last !== state) {
+        this.#up[state.upAt] = last;
+        last.upAt = state.upAt;
       }
     }
-    seat.isUp = false;
+    state.isUp = false;
     await starting?.done.catch(() => {});
     await node?.close(options);
   }
@@ -330,6 +330,6 @@ function contactsOf(nodes: readonly ScenarioNode[]): readonly Contact[] {
   return nodes.flatMap(({ node }) => node?.contact ?? []);
 }
 
-function ignoreFaultsOfNetworks(fault: unknown): void {
-  if (!(fault instanceof DisgoverError)) throw fault;
+function ignoreNetworkErrors(error: unknown): void {
+  if (!(error instanceof DisgoverError)) throw error;
 }

@@ -69,8 +69,8 @@ export class Workload {
     try {
       await nodes.register(host, { id, ...(data !== undefined && { data }) });
       this.announces.add(cost());
-    } catch (fault) {
-      this.#failed(codeOf(fault));
+    } catch (error) {
+      this.#failed(codeOf(error));
       if (!host.entities.has(id)) return;
     }
     this.#entities.push({ id, host, holders: this.#holdersOf(id) });
@@ -115,9 +115,9 @@ export class Workload {
         this.finds.add(isHolder ? { requests: 0, bytes: 0, ms: 0 } : cost());
         this.hops.push(isHolder ? 0 : trace.hops);
       } else if (trace.found === undefined) this.misses.add(cost());
-    } catch (fault) {
+    } catch (error) {
       outcome = asker.starts === starts && asker.isUp ? 'failed' : 'interrupted';
-      if (outcome === 'failed') this.#count(codeOf(fault));
+      if (outcome === 'failed') this.#count(codeOf(error));
     }
     this.outcomes[outcome]++;
     onEvent({ type: 'lookup', node: asker, id, outcome });
@@ -143,7 +143,7 @@ function outcomeOf({ found }: LookupTrace, entity: Entity | undefined): LookupOu
   return entity !== undefined && host === entity.host.name ? 'right' : 'wrong';
 }
 
-function codeOf(fault: unknown): string {
-  const { code } = Object(fault) as { readonly code?: unknown };
-  return typeof code === 'string' ? code : String(fault);
+function codeOf(error: unknown): string {
+  const { code } = Object(error) as { readonly code?: unknown };
+  return typeof code === 'string' ? code : String(error);
 }

@@ -1,6 +1,6 @@
 import { check } from '../suite.js';
+import type { End, Facts, Fixture } from './fixture.js';
 import { checkFrames, frameOf } from './frame-facts.js';
-import type { End, Facts, Scene } from './scene.js';
 
 type Side = 'near' | 'far';
 
@@ -8,8 +8,11 @@ const opposite = { near: 'far', far: 'near' } as const;
 const expected = Array.from({ length: 50 }, (_, at) => frameOf(1 + at * 11, at));
 
 /** Returns a paused link to which the other end has sent the `expected` frames. */
-async function withWaiting(scene: Scene, side: Side): Promise<{ readonly paused: End; readonly other: End }> {
-  const { [side]: paused, [opposite[side]]: other } = await scene.pair();
+async function withWaiting(
+  fixture: Fixture,
+  side: Side,
+): Promise<{ readonly paused: End; readonly other: End }> {
+  const { [side]: paused, [opposite[side]]: other } = await fixture.pair();
   for (let count = 0; count < 2; count++) paused.link.pause();
   for (const frame of expected) other.link.send(frame);
   return { paused, other };
@@ -20,78 +23,78 @@ function checkNothing({ frames, closes }: End): void {
   check(closes.length === 0, 'onClose was called before the frames that wait');
 }
 
-const resumes = (side: Side) => async (scene: Scene) => {
-  const { paused, other } = await withWaiting(scene, side);
-  await scene.roundTrip();
+const resumes = (side: Side) => async (fixture: Fixture) => {
+  const { paused, other } = await withWaiting(fixture, side);
+  await fixture.roundTrip();
   checkNothing(paused);
   for (let count = 0; count < 2; count++) paused.link.resume();
   other.link.send(frameOf(7));
-  await scene.until('what waited', () => paused.frames.length > expected.length);
+  await fixture.until('what waited', () => paused.frames.length > expected.length);
   checkFrames(paused.frames, [...expected, frameOf(7)]);
 };
 
-const pausesWithin = (side: Side) => async (scene: Scene) => {
-  const { [side]: link, [opposite[side]]: other } = await scene.link();
-  const paused = scene.open(link, () => link.pause());
+const pausesWithin = (side: Side) => async (fixture: Fixture) => {
+  const { [side]: link, [opposite[side]]: other } = await fixture.link();
+  const paused = fixture.open(link, () => link.pause());
   for (const frame of expected) other.send(frame);
-  await scene.roundTrip();
+  await fixture.roundTrip();
   check(paused.frames.length === 1, `${paused.frames.length} frames were handed over instead of 1`);
   link.resume();
-  await scene.until('what waited', () => paused.frames.length === expected.length);
+  await fixture.until('what waited', () => paused.frames.length === expected.length);
   checkFrames(paused.frames, expected);
 };
 
-const pausesBeforeOpen = (side: Side) => async (scene: Scene) => {
-  const { [side]: link, [opposite[side]]: other } = await scene.link();
+const pausesBeforeOpen = (side: Side) => async (fixture: Fixture) => {
+  const { [side]: link, [opposite[side]]: other } = await fixture.link();
   link.pause();
   for (const frame of expected) other.send(frame);
-  const paused = scene.open(link);
-  await scene.roundTrip();
+  const paused = fixture.open(link);
+  await fixture.roundTrip();
   checkNothing(paused);
   link.resume();
-  await scene.until('what waited', () => paused.frames.length === expected.length);
+  await fixture.until('what waited', () => paused.frames.length === expected.length);
   checkFrames(paused.frames, expected);
 };
 
-const endsAfterPause = (side: Side) => async (scene: Scene) => {
-  const { paused, other } = await withWaiting(scene, side);
+const endsAfterPause = (side: Side) => async (fixture: Fixture) => {
+  const { paused, other } = await withWaiting(fixture, side);
   other.link.close();
-  await scene.until('onClose at the closing end', () => other.closes.length > 0);
-  await scene.roundTrip();
+  await fixture.until('onClose at the closing end', () => other.closes.length > 0);
+  await fixture.roundTrip();
   checkNothing(paused);
   paused.link.resume();
-  await scene.until('onClose', () => paused.closes.length > 0);
+  await fixture.until('onClose', () => paused.closes.length > 0);
   checkFrames(paused.frames, expected);
 };
 
 /** `isLost`: the other end has closed the link before. */
-const closes = (side: Side, isLost: boolean) => async (scene: Scene) => {
-  const { paused, other } = await withWaiting(scene, side);
+const closes = (side: Side, isLost: boolean) => async (fixture: Fixture) => {
+  const { paused, other } = await withWaiting(fixture, side);
   if (isLost) other.link.close();
-  await scene.roundTrip();
+  await fixture.roundTrip();
   paused.link.close({ code: 'IDLE' });
-  await scene.until('onClose at both ends', () => paused.closes.length > 0 && other.closes.length > 0);
+  await fixture.until('onClose at both ends', () => paused.closes.length > 0 && other.closes.length > 0);
   paused.link.resume();
-  await scene.roundTrip();
+  await fixture.roundTrip();
   check(paused.frames.length === 0, `${paused.frames.length} frames were handed over after close`);
   check(paused.closes[0]?.code === 'IDLE', `the link ended with ${paused.closes[0]?.code}`);
 };
 
-const sends = (side: Side) => async (scene: Scene) => {
-  const { [side]: paused, [opposite[side]]: other } = await scene.pair();
+const sends = (side: Side) => async (fixture: Fixture) => {
+  const { [side]: paused, [opposite[side]]: other } = await fixture.pair();
   paused.link.pause();
   paused.link.send(frameOf(9));
-  await scene.until('a frame', () => other.frames.length === 1);
+  await fixture.until('a frame', () => other.frames.length === 1);
   checkFrames(other.frames, [frameOf(9)]);
 };
 
-const closesBeforeOpen = (side: Side) => async (scene: Scene) => {
-  const { [side]: link, [opposite[side]]: other } = await scene.link();
+const closesBeforeOpen = (side: Side) => async (fixture: Fixture) => {
+  const { [side]: link, [opposite[side]]: other } = await fixture.link();
   link.close({ code: 'IDLE' });
-  const there = scene.open(other);
-  await scene.until('onClose at the other end', () => there.closes.length > 0);
-  const here = scene.open(link);
-  await scene.until('onClose', () => here.closes.length > 0);
+  const there = fixture.open(other);
+  await fixture.until('onClose at the other end', () => there.closes.length > 0);
+  const here = fixture.open(link);
+  await fixture.until('onClose', () => here.closes.length > 0);
   check(here.closes[0]?.code === 'IDLE', `the link ended with ${here.closes[0]?.code}`);
 };
 

@@ -1,6 +1,6 @@
 import { DisgoverError } from '../../base/errors.js';
 import { check } from '../suite.js';
-import { type End, type Facts, NotDeclared, type Scene } from './scene.js';
+import { type End, type Facts, type Fixture, NotDeclared } from './fixture.js';
 
 function checkCode(error: unknown, ...codes: string[]): void {
   check(error instanceof DisgoverError, `rejected with ${String(error)} instead of a DisgoverError`);
@@ -8,47 +8,48 @@ function checkCode(error: unknown, ...codes: string[]): void {
 }
 
 /** An address whose listener is gone. */
-async function nobody(scene: Scene) {
-  const { transport, info } = await scene.listen();
+async function nobody(fixture: Fixture) {
+  const { transport, info } = await fixture.listen();
   await transport.close();
   return info;
 }
 
-const closeEnds = (side: 'near' | 'far') => async (scene: Scene) => {
+const closeEnds = (side: 'near' | 'far') => async (fixture: Fixture) => {
   const far: End[] = [];
-  const listening = await scene.listen((link) => far.push(scene.open(link)));
-  const dialler = await scene.create('dialler');
+  const listening = await fixture.listen((link) => far.push(fixture.open(link)));
+  const dialler = await fixture.create('dialler');
   const near: End[] = [];
-  for (let count = 0; count < 3; count++) near.push(scene.open(await scene.dial(dialler, listening.info)));
-  await scene.until('3 links', () => far.length === 3);
+  for (let count = 0; count < 3; count++)
+    near.push(fixture.open(await fixture.dial(dialler, listening.info)));
+  await fixture.until('3 links', () => far.length === 3);
   const closing = side === 'near' ? dialler : listening.transport;
-  await scene.within('close() to resolve', closing.close());
-  await scene.until('onClose of all', () => [...near, ...far].every(({ closes }) => closes.length > 0));
+  await fixture.within('close() to resolve', closing.close());
+  await fixture.until('onClose of all', () => [...near, ...far].every(({ closes }) => closes.length > 0));
 };
 
 export const transportFacts: Facts = {
-  "listen gives an address of the transport's own type, or none": async (scene) => {
-    const transport = await scene.create('listener');
+  "listen gives an address of the transport's own type, or none": async (fixture) => {
+    const transport = await fixture.create('listener');
     const info = await transport.listen(() => undefined);
     if (info === undefined) throw new NotDeclared('listen() gave no address');
     check(info.type === transport.name, `the address is of type ${info.type}`);
   },
 
-  'listen rejects with ERR_BAD_OPTION when it is called again, and what listens goes on': async (scene) => {
-    const transport = await scene.create('listener');
+  'listen rejects with ERR_BAD_OPTION when it is called again, and what listens goes on': async (fixture) => {
+    const transport = await fixture.create('listener');
     const info = await transport.listen(() => undefined);
     checkCode(
-      await scene.rejection(
+      await fixture.rejection(
         'a second listen',
         transport.listen(() => undefined),
       ),
       'ERR_BAD_OPTION',
     );
-    if (info !== undefined) await scene.dial(await scene.create('dialler'), info);
+    if (info !== undefined) await fixture.dial(await fixture.create('dialler'), info);
   },
 
-  'dial reaches the listener, and each end names the other': async (scene) => {
-    const { near, far } = await scene.link();
+  'dial reaches the listener, and each end names the other': async (fixture) => {
+    const { near, far } = await fixture.link();
     check(near.remote !== '' && far.remote !== '', 'remote is empty');
     for (const link of [near, far]) {
       check(
@@ -58,31 +59,31 @@ export const transportFacts: Facts = {
     }
   },
 
-  'twenty links at once carry each their own frames': async (scene) => {
-    const { info } = await scene.listen((link) => {
-      const far: End = scene.open(link, () => link.send(far.frames[0] as Uint8Array));
+  'twenty links at once carry each their own frames': async (fixture) => {
+    const { info } = await fixture.listen((link) => {
+      const far: End = fixture.open(link, () => link.send(far.frames[0] as Uint8Array));
     });
-    const transport = await scene.create('dialler');
-    const links = await Promise.all(Array.from({ length: 20 }, () => scene.dial(transport, info)));
-    const ends = links.map((link) => scene.open(link));
+    const transport = await fixture.create('dialler');
+    const links = await Promise.all(Array.from({ length: 20 }, () => fixture.dial(transport, info)));
+    const ends = links.map((link) => fixture.open(link));
     for (const [at, link] of links.entries()) link.send(Uint8Array.of(at));
-    await scene.until('20 answers', () => ends.every(({ frames }) => frames.length === 1));
+    await fixture.until('20 answers', () => ends.every(({ frames }) => frames.length === 1));
     check(
       ends.every(({ frames }, at) => frames[0]?.[0] === at),
       'a frame came over another link',
     );
   },
 
-  'dial to nobody rejects with ERR_DIAL_FAILED': async (scene) => {
-    const info = await nobody(scene);
+  'dial to nobody rejects with ERR_DIAL_FAILED': async (fixture) => {
+    const info = await nobody(fixture);
     checkCode(
-      await scene.rejection('dial', scene.dial(await scene.create('dialler'), info)),
+      await fixture.rejection('dial', fixture.dial(await fixture.create('dialler'), info)),
       'ERR_DIAL_FAILED',
     );
   },
 
-  'dial of what cannot be an address rejects with a DisgoverError': async (scene) => {
-    const transport = await scene.create('dialler');
+  'dial of what cannot be an address rejects with a DisgoverError': async (fixture) => {
+    const transport = await fixture.create('dialler');
     const type = transport.name;
     for (const info of [
       { type },
@@ -90,30 +91,30 @@ export const transportFacts: Facts = {
       { type, host: '127.0.0.1', port: 65_536 },
       { type, host: 5 as unknown as string, port: '80' as unknown as number },
     ]) {
-      checkCode(await scene.rejection(`dial of ${JSON.stringify(info)}`, scene.dial(transport, info)));
+      checkCode(await fixture.rejection(`dial of ${JSON.stringify(info)}`, fixture.dial(transport, info)));
     }
   },
 
-  'an aborted dial rejects with the reason of its signal, and leaves nothing': async (scene) => {
+  'an aborted dial rejects with the reason of its signal, and leaves nothing': async (fixture) => {
     const ends: End[] = [];
-    const { info } = await scene.listen((link) => ends.push(scene.open(link)));
-    const transport = await scene.create('dialler');
+    const { info } = await fixture.listen((link) => ends.push(fixture.open(link)));
+    const transport = await fixture.create('dialler');
     const before = new AbortController();
     before.abort(new Error('before'));
     const during = new AbortController();
-    const dialling = scene.dial(transport, info, during.signal);
+    const dialling = fixture.dial(transport, info, during.signal);
     during.abort(new Error('during'));
-    const reason = await scene.rejection('an aborted dial', dialling);
+    const reason = await fixture.rejection('an aborted dial', dialling);
     check(reason === during.signal.reason, "the reason is not the signal's");
-    const early = await scene.rejection('dial', scene.dial(transport, info, before.signal));
+    const early = await fixture.rejection('dial', fixture.dial(transport, info, before.signal));
     check(early === before.signal.reason, "the reason is not the signal's when it was aborted before");
-    scene.open(await scene.dial(transport, info));
+    fixture.open(await fixture.dial(transport, info));
     const isOpen = ({ closes }: End) => closes.length === 0;
-    await scene.until('one link and no more', () => ends.filter(isOpen).length === 1);
+    await fixture.until('one link and no more', () => ends.filter(isOpen).length === 1);
   },
 
-  'a dial leaves no listener on its signal': async (scene) => {
-    const { info } = await scene.listen();
+  'a dial leaves no listener on its signal': async (fixture) => {
+    const { info } = await fixture.listen();
     const { signal } = new AbortController();
     let listeners = 0;
     const { addEventListener, removeEventListener } = signal;
@@ -125,49 +126,49 @@ export const transportFacts: Facts = {
       listeners--;
       removeEventListener.apply(signal, listener);
     };
-    const transport = await scene.create('dialler');
-    await scene.dial(transport, info, signal);
+    const transport = await fixture.create('dialler');
+    await fixture.dial(transport, info, signal);
     check(listeners <= 0, 'a listener is left on the signal of a dial that succeeded');
-    await scene.rejection('dial', scene.dial(transport, await nobody(scene), signal));
+    await fixture.rejection('dial', fixture.dial(transport, await nobody(fixture), signal));
     check(listeners <= 0, 'a listener is left on the signal of a dial that failed');
   },
 
   'close of the listening transport ends every link': closeEnds('far'),
   'close of the dialling transport ends every link': closeEnds('near'),
 
-  'after close no dial succeeds, neither from it nor to it': async (scene) => {
-    const { transport, info } = await scene.listen();
+  'after close no dial succeeds, neither from it nor to it': async (fixture) => {
+    const { transport, info } = await fixture.listen();
     await transport.close();
     await transport.close();
-    checkCode(await scene.rejection('dial after close', scene.dial(transport, info)));
+    checkCode(await fixture.rejection('dial after close', fixture.dial(transport, info)));
     checkCode(
-      await scene.rejection('dial', scene.dial(await scene.create('dialler'), info)),
+      await fixture.rejection('dial', fixture.dial(await fixture.create('dialler'), info)),
       'ERR_DIAL_FAILED',
     );
   },
 
-  'close before anything was done resolves': async (scene) => {
-    const transport = await scene.create('listener');
-    await scene.within('close() to resolve', transport.close());
+  'close before anything was done resolves': async (fixture) => {
+    const transport = await fixture.create('listener');
+    await fixture.within('close() to resolve', transport.close());
   },
 
-  'close while it starts to listen leaves no listener': async (scene) => {
-    const transport = await scene.create('listener');
+  'close while it starts to listen leaves no listener': async (fixture) => {
+    const transport = await fixture.create('listener');
     const listening = transport.listen(() => undefined).catch(() => undefined);
-    await scene.within('close() to resolve', transport.close());
-    const info = await scene.within('listen() to settle', listening);
-    if (info) await scene.rejection('dial', scene.dial(await scene.create('dialler'), info));
+    await fixture.within('close() to resolve', transport.close());
+    const info = await fixture.within('listen() to settle', listening);
+    if (info) await fixture.rejection('dial', fixture.dial(await fixture.create('dialler'), info));
   },
 
-  'close while it dials ends the dial': async (scene) => {
-    const { info } = await scene.listen();
-    const transport = await scene.create('dialler');
-    const dialling = scene.dial(transport, info).catch(() => undefined);
-    await scene.within('close() to resolve', transport.close());
+  'close while it dials ends the dial': async (fixture) => {
+    const { info } = await fixture.listen();
+    const transport = await fixture.create('dialler');
+    const dialling = fixture.dial(transport, info).catch(() => undefined);
+    await fixture.within('close() to resolve', transport.close());
     const link = await dialling;
     if (link) {
-      const end = scene.open(link);
-      await scene.until('onClose of a link that came too late', () => end.closes.length > 0);
+      const end = fixture.open(link);
+      await fixture.until('onClose of a link that came too late', () => end.closes.length > 0);
     }
   },
 };

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Decision, LogEntry } from '../../../src/control/log/entry.js';
-import { type ControlState, Fold, isNeeded } from '../../../src/control/log/state.js';
+import { type ControlState, isNeeded, StateMachine } from '../../../src/control/log/state.js';
 import { idOf } from '../../support/ids.js';
 
 const member = fc.integer({ min: 1, max: 30 });
@@ -50,7 +50,7 @@ const log = fc.array(decision, { maxLength: 30 }).map(logOf);
 
 describe('the fold of a log', () => {
   it('has the members that have joined and neither left nor been removed, and the last leader and epoch', () => {
-    const state = Fold.of(
+    const state = StateMachine.of(
       logOf([
         { type: 'lead', node: idOf('a') },
         { type: 'join', node: idOf('x'), roles: ['host'] },
@@ -74,7 +74,7 @@ describe('the fold of a log', () => {
   });
 
   it('has the nodes that are denied and were not let in since', () => {
-    const state = Fold.of(
+    const state = StateMachine.of(
       logOf([
         { type: 'deny', node: idOf('x') },
         { type: 'deny', node: idOf('y') },
@@ -87,9 +87,9 @@ describe('the fold of a log', () => {
   it('is the same whether it is made at once or in two parts', () => {
     fc.assert(
       fc.property(log, fc.nat(30), (entries, cut) => {
-        const state = Fold.of(entries.slice(0, cut));
+        const state = StateMachine.of(entries.slice(0, cut));
         for (const entry of entries.slice(cut)) state.add(entry);
-        expect(shown(state)).to.deep.equal(shown(Fold.of(entries)));
+        expect(shown(state)).to.deep.equal(shown(StateMachine.of(entries)));
       }),
     );
   });
@@ -99,12 +99,12 @@ describe('the fold of a log', () => {
       fc.property(log, fc.nat(30), fc.nat(30), (entries, length, keep) => {
         const known = entries.slice(0, Math.max(1, length));
         const later = entries.slice(known.length);
-        const state = Fold.of(known);
+        const state = StateMachine.of(known);
         const gone = known.filter((entry) => entry.number <= state.last - keep && !isNeeded(entry, state));
         for (let steps = 0; steps <= gone.length; steps++) {
           const rest = known.filter((entry) => !gone.slice(0, steps).includes(entry));
-          expect(shown(Fold.of(rest))).to.deep.equal(shown(state));
-          expect(shown(Fold.of([...rest, ...later]))).to.deep.equal(shown(Fold.of(entries)));
+          expect(shown(StateMachine.of(rest))).to.deep.equal(shown(state));
+          expect(shown(StateMachine.of([...rest, ...later]))).to.deep.equal(shown(StateMachine.of(entries)));
         }
       }),
     );
@@ -113,7 +113,7 @@ describe('the fold of a log', () => {
   it('needs no more entries than members, and those of the cluster, the leader and the last change', () => {
     fc.assert(
       fc.property(log, (entries) => {
-        const state = Fold.of(entries);
+        const state = StateMachine.of(entries);
         const needed = entries.filter((entry) => isNeeded(entry, state));
         expect(needed.length).to.be.at.most(state.members.size + state.denied.size + state.arranged.size + 3);
       }),

@@ -5,7 +5,7 @@ import { Orders, orderContacts } from '../../../src/cluster/control/orders.js';
 import { checkRows, rowsAfter } from '../../../src/control/decided-rows.js';
 import { encodeEntry, type LogEntry } from '../../../src/control/log/entry.js';
 import { keys } from '../../../src/control/log/replica.js';
-import { Fold } from '../../../src/control/log/state.js';
+import { StateMachine } from '../../../src/control/log/state.js';
 import { nextOrders } from '../../../src/control/orders/next-orders.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
@@ -22,7 +22,7 @@ describe('orders', () => {
     [10_000, { size: 1, most: 32, shards: 1_024 }],
   ] as const)
     it(`of ${members} members with ${JSON.stringify(sizes)} reach a member whole`, () => {
-      const state = Fold.of([{ ...stamp(1), type: 'found', cluster: '0123456789ab' }]);
+      const state = StateMachine.of([{ ...stamp(1), type: 'found', cluster: '0123456789ab' }]);
       for (let i = 0; i < members; i++)
         state.add({ ...stamp(1_000_000 + i), type: 'join', node: idOf(`${i}`), roles: [] });
       const entry = { ...stamp(state.last + 1), ...nextOrders(state, () => true, sizes) } as LogEntry;

@@ -10,21 +10,21 @@ import type { Gate } from './gate.js';
 /** The limit on held claims. Anti-entropy delivers dropped ones again. */
 const MAX_EARLY_CLAIMS = 1_000;
 /** The time until unadmitted members are removed. A new control plane admits the members one by one. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
-export interface OutsidersParts {
+export interface AdmissionFilterParts {
   readonly alarms: Alarms;
   readonly gate: Gate;
   readonly members: () => Members;
 }
 
-export class Outsiders {
-  readonly #parts: OutsidersParts;
+export class AdmissionFilter {
+  readonly #parts: AdmissionFilterParts;
   // Claims about nodes whose admission may arrive a moment later. Bounded by MAX_EARLY_CLAIMS.
   readonly #early = new Map<ContactId, { readonly claim: Claim; readonly from: ContactId }>();
   #alarm: Alarm | undefined;
 
-  constructor(parts: OutsidersParts) {
+  constructor(parts: AdmissionFilterParts) {
     this.#parts = parts;
   }
 
@@ -48,7 +48,7 @@ export class Outsiders {
       this.#early.delete(id);
       members().heard(claim, from);
     }
-    this.#alarm ??= alarms.after(PATIENCE_MS, () => {
+    this.#alarm ??= alarms.after(TIMEOUT_MS, () => {
       this.#alarm = undefined;
       for (const { id } of [...members().livingContacts()]) if (!gate.isAdmitted(id)) this.#end(id);
     });

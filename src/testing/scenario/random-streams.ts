@@ -2,7 +2,7 @@
 
 import { SeededRandom } from '../seeded-random.js';
 
-export class Chance {
+export class RandomStreams {
   readonly ids: SeededRandom;
   readonly join: SeededRandom;
   readonly churn: SeededRandom;

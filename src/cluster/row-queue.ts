@@ -2,7 +2,7 @@
 
 import type { ContactId } from '../base/id/contact-id.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
-import type { Parcel } from './codec.js';
+import type { MessageBuilder } from './codec.js';
 import type { Directory } from './directory/directory.js';
 import { type Gossip, isSpread } from './members/retransmit.js';
 
@@ -15,7 +15,7 @@ interface News extends Gossip {
 /** The limit on origins with news. The oldest is dropped, and anti-entropy delivers its rows later. */
 const MAX_NEWS = 1_024;
 
-export interface RowNewsParts {
+export interface RowQueueParts {
   readonly directory: Directory;
   /** The id of this node. */
   readonly own: ContactId;
@@ -23,11 +23,11 @@ export interface RowNewsParts {
   members(): number;
 }
 
-export class RowNews {
-  readonly #parts: RowNewsParts;
+export class RowQueue {
+  readonly #parts: RowQueueParts;
   readonly #news = new LatestMap<ContactId, News>(MAX_NEWS);
 
-  constructor(parts: RowNewsParts) {
+  constructor(parts: RowQueueParts) {
     this.#parts = parts;
   }
 
@@ -62,15 +62,15 @@ export class RowNews {
   }
 
   /** Adds news to a message. Rows that do not fit are replaced by their last number, and the peer asks. */
-  put(parcel: Parcel, peer: ContactId): void {
+  put(message: MessageBuilder, peer: ContactId): void {
     const { directory, members } = this.#parts;
     const living = members();
 
     for (const [origin, news] of [...this.#news]) {
       if (origin === peer || news.knownBy.has(peer)) continue;
-      const batch = directory.batch(origin, news.after, parcel.room);
-      const isWhole = batch?.upTo === news.upTo && parcel.add({ type: 'batch', batch });
-      if (!isWhole && !parcel.add({ type: 'has', position: { origin, number: news.upTo } })) return;
+      const batch = directory.batch(origin, news.after, message.room);
+      const isWhole = batch?.upTo === news.upTo && message.add({ type: 'batch', batch });
+      if (!isWhole && !message.add({ type: 'has', position: { origin, number: news.upTo } })) return;
       news.sends++;
       news.knownBy.add(peer);
       if (isSpread(news, living)) this.#news.delete(origin);

@@ -20,9 +20,9 @@ const GOODBYE_REMEMBERED_MS = 300_000;
 /** Announcements are untrusted, so privileged ports are never dialled. */
 const FIRST_PORT = 1_024;
 /** Excludes link-local, multicast and cloud metadata addresses. */
-const places: ReadonlySet<Scope> = new Set(['private', 'public', 'reserved']);
+const dialableScopes: ReadonlySet<Scope> = new Set(['private', 'public', 'reserved']);
 
-export class Heard {
+export class HeardNodes {
   // Bounded by MAX_HEARD; entries leave when they expire.
   readonly #entries = new Map<string, Entry>();
 
@@ -73,5 +73,5 @@ function mayBeDialled({ host, port }: TransportInfo, isLocal: boolean): boolean 
   const bytes = typeof host === 'string' ? parseIp(host) : undefined;
   if (bytes === undefined || typeof port !== 'number' || port < FIRST_PORT || port > 65_535) return false;
   const { scope } = rangeOf(bytes);
-  return scope === 'loopback' ? isLocal : places.has(scope);
+  return scope === 'loopback' ? isLocal : dialableScopes.has(scope);
 }

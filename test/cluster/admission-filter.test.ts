@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import sinon from 'sinon';
 import { idOf } from '../../src/base/id/contact-id.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
+import { AdmissionFilter } from '../../src/cluster/control/admission-filter.js';
 import type { Gate } from '../../src/cluster/control/gate.js';
-import { Outsiders } from '../../src/cluster/control/outsiders.js';
 import type { Members } from '../../src/cluster/members/members.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 
@@ -16,7 +16,7 @@ describe('a removed member', () => {
     it(`is claimed to be ${claim} by a member whose leader is ${leader ?? 'unknown'}`, () => {
       const end = sinon.spy();
       const members = { end, list: new Map(leader && [[idOf('leader'), { state: leader }]]) };
-      new Outsiders({
+      new AdmissionFilter({
         alarms: new Alarms(new VirtualRuntime()),
         gate: { leader: idOf('leader') } as Gate,
         members: () => members as unknown as Members,

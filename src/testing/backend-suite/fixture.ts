@@ -9,7 +9,7 @@ const WAIT_MS = 8_000;
 
 export type CreateBackend = (store: string) => ControlBackend | Promise<ControlBackend>;
 
-export type Facts = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+export type Facts = Readonly<Record<string, (fixture: Fixture) => Promise<void>>>;
 
 /** Compares the values as JSON, and shows both in the message. */
 export function checkSame(found: unknown, expected: unknown, what: string): void {
@@ -37,7 +37,7 @@ export class Watched {
   }
 }
 
-export class Scene extends BaseFixture {
+export class Fixture extends BaseFixture {
   readonly #create: CreateBackend;
   readonly #store: string;
   readonly #backends: ControlBackend[] = [];

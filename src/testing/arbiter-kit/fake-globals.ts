@@ -1,13 +1,13 @@
 // Replaces `Date` and `Math.random` while an arbiter runs, to expose their use and to make runs repeatable.
 
-export interface Ambience {
+export interface FakeGlobals {
   /** The value of `Date.now()`. */
   readonly now: number;
   readonly random: () => number;
 }
 
 /** `run` must be synchronous: `Date` and `Math.random` are restored when it returns. */
-export function within<Result>({ now, random }: Ambience, run: () => Result): Result {
+export function within<Result>({ now, random }: FakeGlobals, run: () => Result): Result {
   const SystemDate = globalThis.Date;
   const systemRandom = Math.random;
   const StoppedDate: DateConstructor = new Proxy(SystemDate, {

@@ -14,7 +14,7 @@ const WAIT_MS = 1_500;
 
 export type CreateTransport = () => Transport | Promise<Transport>;
 
-export type Facts = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+export type Facts = Readonly<Record<string, (fixture: Fixture) => Promise<void>>>;
 
 /** Thrown when a test needs a feature that the transport does not offer. */
 export class NotDeclared extends Error {}
@@ -59,7 +59,7 @@ export interface Listening {
   readonly links: Link[];
 }
 
-export class Scene extends BaseFixture {
+export class Fixture extends BaseFixture {
   readonly #create: { readonly dialler: CreateTransport; readonly listener: CreateTransport };
 
   readonly #transports: Transport[] = [];

@@ -2,16 +2,16 @@
 
 const SECOND_MS = 1_000;
 
-export class SecondCounts {
-  readonly #most: number;
-  readonly #mostSenders: number;
+export class WindowLimiter {
+  readonly #max: number;
+  readonly #maxSenders: number;
   // Bounded by #maxSenders, and cleared each second.
   readonly #counts = new Map<string, number>();
   #since = 0;
 
-  constructor(most: number, mostSenders: number) {
-    this.#most = most;
-    this.#mostSenders = mostSenders;
+  constructor(max: number, maxSenders: number) {
+    this.#max = max;
+    this.#maxSenders = maxSenders;
   }
 
   /** Counts one event. Returns false if the sender is over its limit. */
@@ -21,7 +21,7 @@ export class SecondCounts {
       this.#since = now;
     }
     const count = this.#counts.get(sender) ?? 0;
-    if (count >= this.#most || (count === 0 && this.#counts.size >= this.#mostSenders)) return false;
+    if (count >= this.#max || (count === 0 && this.#counts.size >= this.#maxSenders)) return false;
     this.#counts.set(sender, count + 1);
     return true;
   }

@@ -4,7 +4,7 @@ import type { Seed, SeedUpdate } from '../base/contracts/bootstrap-source.js';
 import type { DisgoverError } from '../base/errors.js';
 import { limits } from '../base/limits.js';
 
-export class SeedNews {
+export class SeedChanges {
   #last: string | undefined;
 
   /** Returns `undefined` if at most the order changed. `ifEmpty` is the hint for an empty list. */
