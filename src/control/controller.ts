@@ -399,7 +399,7 @@ class StoredController implements Controller {
     const { permissions } = this.#options;
     const role = permissions && forbiddenRole(permissions, request);
     if (role === undefined) return void this.#forbidden.delete(request.node);
-    const cause = `${request.node} takes the role ${quote(role)}, which the permissions do not let it: start it without the role, or permit it at the controllers`;
+    const cause = `${request.node} takes the role ${quote(role)}, which the permissions forbid: start it without the role, or permit it at the controllers`;
     if (this.#forbidden.get(request.node) !== cause)
       this.#reportError(new DisgoverError('NOT_ADMITTED', cause));
     this.#forbidden.set(request.node, cause);

@@ -39,7 +39,7 @@ export class Verdicts {
     const { log } = this.#parts;
     const id = parseContactId(node);
     if (memberOf(log.decided, id) === undefined && !log.decided.approved.has(id))
-      throw new DisgoverError('MEMBER_NOT_FOUND', `${node} is no member`);
+      throw new DisgoverError('MEMBER_NOT_FOUND', `${node} is not a member`);
     await this.deny(node);
   }
 

@@ -80,7 +80,7 @@ function foreignAnswer(status: number, text: string): Error {
       'CONTROL_UNAVAILABLE',
       'it needs TLS: write https://, or etcds:// in a store URL',
     );
-  return new Error(`this is no etcd: it answers HTTP ${status}, ${quote(text)}`);
+  return new Error(`this is not etcd: it answers HTTP ${status}, ${quote(text)}`);
 }
 
 /** Explains an error of Node's HTTP client. */

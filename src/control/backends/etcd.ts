@@ -27,7 +27,7 @@ export function etcd(options: EtcdOptions): ControlBackend {
   checkOptionNames('etcd', options, OPTIONS);
   const { endpoints, prefix = 'disgover', runtime = new SystemRuntime() } = options;
   if (!Array.isArray(endpoints) || endpoints.length === 0)
-    throw new DisgoverError('BAD_OPTION', 'etcd: endpoints must be an array of one URL at least');
+    throw new DisgoverError('BAD_OPTION', 'etcd: endpoints must be an array of at least one URL');
   if (typeof prefix !== 'string' || !/^[\w.-]+(?:\/[\w.-]+)*$/.test(prefix))
     throw new DisgoverError(
       'BAD_OPTION',

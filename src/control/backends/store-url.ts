@@ -17,7 +17,7 @@ const parameters: ReadonlyMap<string, keyof EtcdOptions & `${string}File`> = new
   ['password-file', 'passwordFile'],
 ]);
 
-/** Undefined if this is no URL of etcd. @throws DisgoverError `ERR_BAD_URL`. */
+/** Returns `undefined` if this is not an etcd URL. @throws DisgoverError `ERR_BAD_URL`. */
 export function etcdOptionsOf(url: string): EtcdOptions | undefined {
   const { tls, user, password, hosts, prefix, query } = ETCD_URL.exec(url)?.groups ?? {};
   if (hosts === undefined) return undefined;

@@ -37,7 +37,7 @@ export class HeardNodes {
     const isGoodbye = lifetime === 0 || addresses.length === 0;
     const forMs = isGoodbye ? GOODBYE_REMEMBERED_MS : 1_000 * Math.min(lifetime, MAX_LIFETIME_S);
     const seed = isGoodbye ? undefined : { id, transport: addresses };
-    this.#entries.delete(id); // so that the last heard stands last
+    this.#entries.delete(id); // moves the entry to the end
     this.#entries.set(id, { seed, time, expiresAt: now + forMs });
     return JSON.stringify(seed) !== JSON.stringify(before?.seed);
   }

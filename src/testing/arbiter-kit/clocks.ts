@@ -13,7 +13,7 @@ const VERSIONS = [0, 1, 2, 9, 10, 11, 99, 100, 2 ** 31, 2 ** 32 + 1, 2 ** 53 - 1
 
 export const newer: Law = {
   name: 'newer',
-  rule: 'Of two versions the later one stands.',
+  rule: 'Of two versions the later one wins.',
   consequence: 'An update is lost: nodes go on finding the version before it.',
   size: 2,
   counterexample(arbiter, [a = '', b = '']) {

@@ -122,7 +122,7 @@ function noteOf(
     return 'Outside the set, the outcome depends on the order or repetition of contacts.';
   if (first?.returned === second?.returned) return `${where}, the outcome depends on what else was heard.`;
   return first?.returned === b
-    ? `${where}, the one that arrives last stands.`
+    ? `${where}, the one that arrives last wins.`
     : `${where}, the one that arrived first stays.`;
 }
 

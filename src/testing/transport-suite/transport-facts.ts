@@ -8,7 +8,7 @@ function checkCode(error: unknown, ...codes: string[]): void {
 }
 
 /** An address whose listener is gone. */
-async function nobody(fixture: Fixture) {
+async function closedAddress(fixture: Fixture) {
   const { transport, info } = await fixture.listen();
   await transport.close();
   return info;
@@ -74,8 +74,8 @@ export const transportFacts: Facts = {
     );
   },
 
-  'dial to nobody rejects with ERR_DIAL_FAILED': async (fixture) => {
-    const info = await nobody(fixture);
+  'dial to an address without a listener rejects with ERR_DIAL_FAILED': async (fixture) => {
+    const info = await closedAddress(fixture);
     checkCode(
       await fixture.rejection('dial', fixture.dial(await fixture.create('dialler'), info)),
       'ERR_DIAL_FAILED',
@@ -129,7 +129,7 @@ export const transportFacts: Facts = {
     const transport = await fixture.create('dialler');
     await fixture.dial(transport, info, signal);
     check(listeners <= 0, 'a listener is left on the signal of a dial that succeeded');
-    await fixture.rejection('dial', fixture.dial(transport, await nobody(fixture), signal));
+    await fixture.rejection('dial', fixture.dial(transport, await closedAddress(fixture), signal));
     check(listeners <= 0, 'a listener is left on the signal of a dial that failed');
   },
 

@@ -78,7 +78,7 @@ describe('checkArbiter', () => {
     const { ok, clocks, notes, text } = checkArbiter(counters.last as ArbiterFunction);
     expect({ ok, clocks }).to.deep.equal({ ok: true, clocks: ['vectorClock'] });
     expect(notes.map(({ law }) => law)).to.deep.equal(['commutative', 'commutative']);
-    expect(text).to.include('Of two contacts with the same vectorClock, the one that arrives last stands.');
+    expect(text).to.include('Of two contacts with the same vectorClock, the one that arrives last wins.');
     expect(text).to.include('Where a contact has no vectorClock, the one that arrived first stays.');
     expect(checkArbiter(counters.first as ArbiterFunction).text).to.include(
       'Of two contacts with the same vectorClock, the one that arrived first stays.',
