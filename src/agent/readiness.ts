@@ -1,7 +1,7 @@
 // Whether the agent knows the cluster's list. Empty answers would make load balancers drop all servers.
 
 import type { Cluster } from '../cluster/index.js';
-import { twinText } from '../cluster/twins/twins.js';
+import { whyOutside } from '../cluster/twins/twins.js';
 import { DisgoverError, type Runtime } from '../index.js';
 
 /** After this time without another member, the agent treats its own list as complete. */
@@ -16,11 +16,6 @@ export interface ReadinessParts {
   readonly mayBeAlone: boolean;
 }
 
-/** The reason to wait, while another process holds this agent's id. */
-export function whySecond({ twin }: Pick<Cluster, 'twin'>): string | undefined {
-  return twin?.isFirst === false ? twinText(twin) : undefined;
-}
-
 /** Returns a function that says why the agent does not know the list, if it does not. */
 export function readiness({
   cluster,
@@ -30,7 +25,7 @@ export function readiness({
 }: ReadinessParts): () => DisgoverError | undefined {
   const aloneAt = runtime.now() + (mayBeAlone ? 0 : ALONE_MS);
   return () => {
-    const ofTwin = whySecond(cluster);
+    const ofTwin = whyOutside(cluster);
     if (ofTwin !== undefined) return new DisgoverError('NOT_READY', ofTwin);
     const { state } = cluster.control;
     if (state === 'guest')

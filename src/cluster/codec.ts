@@ -13,8 +13,8 @@ import { copyOf } from '../base/wire/slab.js';
 import type { Batch } from './directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from './directory/tombstones.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
-import { hasEnded, type MemberState } from './member-states.js';
 import { type Claim, claimBytes, stateNumbers } from './members/claim.js';
+import { hasEnded, type MemberState } from './members/state.js';
 import {
   readBatch,
   readStates,

@@ -7,8 +7,8 @@ import { limits } from '../base/limits.js';
 import type { Alarm, Alarms } from '../base/runtime/alarms.js';
 import { itemBytes, type Position } from './codec.js';
 import type { Directory } from './directory/directory.js';
-import { hasEnded } from './member-states.js';
 import type { KnownMembers } from './members/member-list.js';
+import { hasEnded } from './members/state.js';
 
 /** The limit on messages in flight to one member. */
 const MAX_IN_FLIGHT = 16;

@@ -30,6 +30,7 @@ import { ServiceList } from './service-list.js';
 import { Services } from './services.js';
 import { startOf } from './twins/process.js';
 import type { Twin } from './twins/twins.js';
+import { whyOutside } from './twins/twins.js';
 import { WantedRoles } from './wanted-roles.js';
 
 export type ClusterOptions = JoinOptions<Cluster>;
@@ -108,7 +109,7 @@ export class Cluster {
       isSeed: (peer) => node.bootstrap.explain().seeds.some(({ id }) => id === peer),
       describe: (fields) => this.#describe(fields),
       isAnswered: () => answeredSeeds().length > 0,
-      whyOutside: () => this.#exchange.twins.whyOutside,
+      whyOutside: () => whyOutside(this.#exchange.twins),
       forgetDecisions: () => directory.forget(CONTROL),
       retry: () => node.bootstrap.retry(),
       meet: () => this.#exchange.antiEntropy.withAny(node.snapshot().nodes, undefined),

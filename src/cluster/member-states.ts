@@ -1,6 +1,6 @@
 // The states of members, and which ended members a table summarises. The CLI and the web page share this.
 
-export type MemberState = 'alive' | 'suspect' | 'dead' | 'left';
+import { hasEnded, type MemberState } from './members/state.js';
 
 export const memberStates: readonly MemberState[] = ['alive', 'suspect', 'dead', 'left'];
 
@@ -12,15 +12,6 @@ interface Stated {
 /** An ended member has a row for this time, if it is among the latest `MAX_ENDED_ROWS`. */
 const RECENT_MS = 600_000;
 const MAX_ENDED_ROWS = 5;
-
-export const hasEnded = ({ state }: Stated): boolean => state === 'dead' || state === 'left';
-
-/** Whether the member is known, and is alive or suspect. */
-export function isLiving<Item extends Stated>(
-  member?: Item,
-): member is Item & { state: 'alive' | 'suspect' } {
-  return member !== undefined && !hasEnded(member);
-}
 
 export interface SummedUp<Item> {
   /** In the given order. */

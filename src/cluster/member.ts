@@ -2,8 +2,10 @@
 
 import type { Contact } from '../base/contracts/contact.js';
 import type { ContactId } from '../base/id/contact-id.js';
-import type { MemberState } from './member-states.js';
+import { addressesOf } from '../base/wire/addresses.js';
+import { EncodedContact } from '../base/wire/contact-codec.js';
 import { type Claim, LONG_AGO } from './members/claim.js';
+import type { MemberState } from './members/state.js';
 
 export interface Member {
   readonly id: ContactId;
@@ -39,6 +41,13 @@ export function memberOf({
     ...(missing.length > 0 && { waitsFor: missing }),
     ...(endedAt > LONG_AGO && { endedAt: endedAt * 1_000 }),
   };
+}
+
+/** The first address at which a node can be dialled, for messages. */
+export function addressOf({ id, transport }: Contact): string {
+  const [{ type, host, port } = {}] = addressesOf(EncodedContact.from({ id, transport } as Contact));
+  if (typeof host !== 'string' || typeof port !== 'number') return 'no address';
+  return `${type}://${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
 function textsIn(value: unknown): readonly string[] {

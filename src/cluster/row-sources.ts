@@ -4,8 +4,8 @@ import type { Runtime } from '../base/contracts/runtime.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { picked } from '../base/runtime/random.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
-import { isLiving } from './member-states.js';
 import type { KnownMembers } from './members/member-list.js';
+import { isLiving } from './members/state.js';
 
 /** Members that are asked before the leader is. */
 const OTHERS = 3;

@@ -8,8 +8,8 @@ import { LatestMap } from '../base/runtime/latest-map.js';
 import { placeOf } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Directory } from './directory/directory.js';
-import { hasEnded, isLiving } from './member-states.js';
 import type { Member, MemberList } from './members/member-list.js';
+import { hasEnded, isLiving } from './members/state.js';
 
 /** Longest time for which the rows of a returning member wait for a comparison. */
 const CATCH_UP_MS = 3_000;

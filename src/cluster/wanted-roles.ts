@@ -2,8 +2,8 @@
 // roles are in its contact, so that all members see what it waits for.
 
 import type { ContactId } from '../base/id/contact-id.js';
-import { hasEnded } from './member-states.js';
 import type { Member } from './members/member-list.js';
+import { hasEnded } from './members/state.js';
 
 export interface WantedRolesParts {
   readonly own: ContactId;

@@ -8,7 +8,7 @@ import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
 import { certify, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
 import type { LogPosition } from '../cluster/control/decisions.js';
-import { isLiving } from '../cluster/member-states.js';
+import { isLiving } from '../cluster/members/state.js';
 import type { ControlBackend } from './backends/backend.js';
 import { checkRows, rowsAfter } from './decided-rows.js';
 import { Departures } from './departures.js';

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai';
 import { Guard } from '../../src/agent/http/guards/guard.js';
-import { whySecond } from '../../src/agent/readiness.js';
 import { limits } from '../../src/base/limits.js';
 import type { ClusterChange } from '../../src/cluster/index.js';
+import { whyOutside } from '../../src/cluster/twins/twins.js';
 import type { DisgoverOptions } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { identityOf, Machine, World } from '../histories/machine.js';
@@ -156,7 +156,7 @@ describe('a second process with the key of a member', () => {
         limits: limits.http,
         runtime: world.runtime,
         state: () => 'ready',
-        whySecond: () => whySecond(second.cluster),
+        whyOutside: () => whyOutside(second.cluster),
       });
       const refusalOf = (method: string) =>
         guard.refusalOf({

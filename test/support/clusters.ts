@@ -1,7 +1,7 @@
 // Whole clusters on a simulated network, in virtual time.
 
 import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
-import type { MemberState } from '../../src/cluster/member-states.js';
+import type { MemberState } from '../../src/cluster/members/state.js';
 import { idOf } from './ids.js';
 import { SimulatedNodes } from './simulated-nodes.js';
 

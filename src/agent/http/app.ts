@@ -2,8 +2,8 @@
 
 import { Hono } from 'hono';
 import { DisgoverError, quote } from '../../base/errors.js';
+import { whyOutside } from '../../cluster/twins/twins.js';
 import { pageRoutes } from '../page/routes.js';
-import { whySecond } from '../readiness.js';
 import { failure } from './answer.js';
 import { consulReads } from './interop/consul/reads.js';
 import { consulWrites } from './interop/consul/writes.js';
@@ -65,7 +65,7 @@ export function makeApp(parts: HttpParts): Hono {
     });
   });
   app.onError((error) => {
-    const cause = error instanceof DisgoverError && error.fault === 'NO_NODES' && whySecond(parts.cluster);
+    const cause = error instanceof DisgoverError && error.fault === 'NO_NODES' && whyOutside(parts.cluster);
     return failure(cause ? new DisgoverError('NOT_READY', cause) : error, parts);
   });
   return app;

@@ -6,9 +6,9 @@ import { endpoint, isLoopback } from '../../base/address/host.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
+import { whyOutside } from '../../cluster/twins/twins.js';
 import { listenError } from '../../io/sockets/listen-error.js';
 import type { AgentParts } from '../parts.js';
-import { whySecond } from '../readiness.js';
 import { failureText, headersOf, statusOf } from './answer.js';
 import { makeApp } from './app.js';
 import { makeFront } from './front.js';
@@ -97,7 +97,7 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
       limits,
       runtime,
       state: () => parts.state,
-      whySecond: () => whySecond(parts.cluster),
+      whyOutside: () => whyOutside(parts.cluster),
     });
   }
 }

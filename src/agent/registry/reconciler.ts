@@ -7,11 +7,12 @@ import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import { isFailing } from '../../cluster/directory/row-state.js';
+import { addressOf } from '../../cluster/member.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
 import { versionAfter } from './contact-versions.js';
 import { healthOf, type RecordEvent, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
-import { addressOf, HOST_MS, type Rivals } from './rivals.js';
+import { HOST_MS, type Rivals } from './rivals.js';
 
 /** The time in which a new row normally reaches all members. */
 const GOSSIP_MS = 1_000;

@@ -5,6 +5,7 @@ import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
 import type { Row } from '../../cluster/directory/batch.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import { type Health, isFailing, unhealthy } from '../../cluster/directory/row-state.js';
+import { addressOf } from '../../cluster/member.js';
 import { startOf } from '../../cluster/twins/process.js';
 import {
   bytesOfContactId,
@@ -29,7 +30,7 @@ import { Reconciler } from './reconciler.js';
 import { healthOf, type RecordEvent, type RegistrationRecord } from './record.js';
 import { Records } from './records.js';
 import { restore } from './restore.js';
-import { addressOf, HOST_MS, isLiving, Rivals } from './rivals.js';
+import { HOST_MS, isLiving, Rivals } from './rivals.js';
 import { StoredTombstones } from './stored-tombstones.js';
 import { deleteByTakeOver } from './take-over.js';
 

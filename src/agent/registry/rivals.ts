@@ -1,6 +1,5 @@
 // Queries the cluster's list for rivals: the other registrations of an id, which a write ends or loses to.
 
-import { endpoint } from '../../base/address/host.js';
 import { quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { sleep } from '../../base/runtime/sleep.js';
@@ -9,8 +8,8 @@ import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Listing } from '../../cluster/directory/merged-contacts.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
-import { memberOf } from '../../cluster/member.js';
-import { hasEnded } from '../../cluster/member-states.js';
+import { addressOf, memberOf } from '../../cluster/member.js';
+import { hasEnded } from '../../cluster/members/state.js';
 import { runOf } from '../../cluster/runs.js';
 import { type Contact, type ContactId, DisgoverError } from '../../index.js';
 import type { Handle } from './handle.js';
@@ -158,9 +157,4 @@ export class Rivals {
     const { transport: _, ...elsewhere } = contact.contact;
     return this.areParts(contact, EncodedContact.from(elsewhere));
   }
-}
-
-export function addressOf({ transport }: Contact): string {
-  const [{ type, host, port } = {}] = [transport ?? []].flat();
-  return host && port ? `${type}://${endpoint(host, port)}` : 'no address';
 }

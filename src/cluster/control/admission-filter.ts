@@ -2,9 +2,9 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
-import { hasEnded, isLiving } from '../member-states.js';
 import type { Claim } from '../members/claim.js';
 import type { Members } from '../members/members.js';
+import { hasEnded, isLiving } from '../members/state.js';
 import type { Gate } from './gate.js';
 
 /** The limit on held claims. Anti-entropy delivers dropped ones again. */

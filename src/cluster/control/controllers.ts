@@ -2,8 +2,8 @@
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isLiving } from '../member-states.js';
 import type { Member } from '../members/member-list.js';
+import { isLiving } from '../members/state.js';
 import type { AuthorityHost } from './authority.js';
 import type { Decisions } from './decisions.js';
 

@@ -3,9 +3,9 @@
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { MemberState } from '../member-states.js';
-import { hasEnded } from '../member-states.js';
 import { hashOf, mixed } from './neighbours.js';
+import type { MemberState } from './state.js';
+import { hasEnded } from './state.js';
 
 export interface Claim {
   readonly contact: EncodedContact;

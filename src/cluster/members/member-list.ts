@@ -6,9 +6,9 @@ import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { shuffled } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
-import { hasEnded, isLiving } from '../member-states.js';
 import { type Claim, fingerprintOf, joined, LONG_AGO } from './claim.js';
 import { hashOf, mixed } from './neighbours.js';
+import { hasEnded, isLiving } from './state.js';
 
 /** How long ended members are remembered, so that an old claim cannot revive them. */
 const REMEMBERED_SECONDS = 86_400;

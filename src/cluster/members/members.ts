@@ -8,7 +8,6 @@ import { Alarms } from '../../base/runtime/alarms.js';
 import { picked, randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { hasEnded, isLiving } from '../member-states.js';
 import { BroadcastQueue } from './broadcast-queue.js';
 import { type Claim, claimBytes, joined, LONG_AGO } from './claim.js';
 import { LocalHealth } from './local-health.js';
@@ -17,6 +16,7 @@ import { areNeighbours, hashOf, NEIGHBOURS } from './neighbours.js';
 import type { MemberNetwork } from './network.js';
 import { ProbeOrder } from './probe-order.js';
 import { Prober } from './prober.js';
+import { hasEnded, isLiving } from './state.js';
 import { Suspicions } from './suspicions.js';
 
 /** Time between two pings of dead members. They let separated halves of a cluster find each other again. */

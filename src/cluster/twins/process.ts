@@ -21,9 +21,3 @@ export function mayBeTwins(a: EncodedContact, b: EncodedContact): boolean {
   if (startOf(a) === 0 || startOf(b) === 0) return false;
   return isDialable(a) || isDialable(b) ? !haveSameAddresses(a, b) : startOf(a) !== startOf(b);
 }
-
-export function whereIs(contact: EncodedContact): string {
-  const [{ type, host, port } = {}] = addressesOf(contact);
-  if (typeof host !== 'string' || typeof port !== 'number') return 'no address';
-  return `${type}://${host.includes(':') ? `[${host}]` : host}:${port}`;
-}

@@ -14,11 +14,12 @@ import { picked } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { placeOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isLiving } from '../member-states.js';
+import { addressOf } from '../member.js';
 import type { Claim } from '../members/claim.js';
 import type { Members } from '../members/members.js';
+import { isLiving } from '../members/state.js';
 import { runOf } from '../runs.js';
-import { isDialable, mayBeTwins, startOf, whereIs } from './process.js';
+import { isDialable, mayBeTwins, startOf } from './process.js';
 
 /** The timeout for a process that may have crashed. */
 export const ANSWER_MS = 500;
@@ -86,11 +87,6 @@ export class Twins {
 
   get isSecond(): boolean {
     return this.#standing === 'second';
-  }
-
-  /** Present while this process waits as the second. */
-  get whyOutside(): string | undefined {
-    return this.isSecond ? twinText(this.twin as Twin) : undefined;
   }
 
   get twin(): Twin | undefined {
@@ -265,7 +261,7 @@ export class Twins {
 
   #takeOver(why: string): void {
     const { members, host, countAbove, onTakeOver } = this.#parts;
-    const first = whereIs(this.#other?.contact as EncodedContact);
+    const first = addressOf(this.#other?.contact.contact as Contact);
     const text = `this process takes over the id ${this.#own.id}: the one at ${first} ${why}`;
     host.warn(new DisgoverError('KEY_USED_TWICE', text));
     const run = Math.max(runOf(members.predecessor) ?? 0, runOf(members.me) ?? 0);
@@ -277,10 +273,15 @@ export class Twins {
   }
 }
 
+/** Returns the reason while this process waits for its twin to end. */
+export function whyOutside({ twin }: { readonly twin: Twin | undefined }): string | undefined {
+  return twin?.isFirst === false ? twinText(twin) : undefined;
+}
+
 /** Names the id and both addresses, and says which process has the place. */
 export function twinText({ id, isFirst, transport, otherTransport }: Twin): string {
   const [own, other] = [transport, otherTransport].map((transport) =>
-    whereIs(EncodedContact.from({ id, transport } as Contact)),
+    addressOf({ id, transport } as Contact),
   );
   const outcome = isFirst
     ? 'This one keeps its place; give the other one a key of its own'

@@ -2,7 +2,7 @@
 
 import { DisgoverError, shown, typeName } from '../../base/errors.js';
 import { type ContactId, parseContactId } from '../../base/id/contact-id.js';
-import { isCount } from '../../cluster/control/decisions.js';
+
 import { controlLimits } from '../limits.js';
 
 /** The common fields of all entries. */
@@ -122,6 +122,8 @@ export function checkDraft(draft: Draft): void {
       refuse('orders must map names to null, or to members, shards, herald and term, all from 1 up');
   }
 }
+
+const isCount = (value: number) => Number.isSafeInteger(value) && value > 0;
 
 function isOrder(order: Arranged | null): boolean {
   if (order === null) return true;

@@ -2,7 +2,7 @@
 
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { Member } from '../../cluster/member.js';
-import { isLiving } from '../../cluster/member-states.js';
+import { isLiving } from '../../cluster/members/state.js';
 import type { ControlLog } from '../log/control-log.js';
 import { lacksHerald, nextOrders } from './next-orders.js';
 import type { OrderSizes } from './order-sizes.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { MemberState } from '../../../src/cluster/member-states.js';
 import { type Claim, claimBytes, joined } from '../../../src/cluster/members/claim.js';
+import type { MemberState } from '../../../src/cluster/members/state.js';
 import { claimOn, memberContact } from '../../support/members.js';
 
 const contacts = ['a', 'b', 'c'].map((rack) => memberContact('one', { tags: { rack } }));

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { MemberState } from '../../../src/cluster/member-states.js';
 import type { Claim } from '../../../src/cluster/members/claim.js';
 import { type Member, MemberList } from '../../../src/cluster/members/member-list.js';
+import type { MemberState } from '../../../src/cluster/members/state.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { idOf } from '../../support/ids.js';
 import { claimOn } from '../../support/members.js';

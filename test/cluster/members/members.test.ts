@@ -2,9 +2,9 @@
 
 import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
-import type { MemberState } from '../../../src/cluster/member-states.js';
 import { Members } from '../../../src/cluster/members/members.js';
 import type { MemberNetwork } from '../../../src/cluster/members/network.js';
+import type { MemberState } from '../../../src/cluster/members/state.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { idOf } from '../../support/ids.js';
 import { claimOn, memberContact } from '../../support/members.js';

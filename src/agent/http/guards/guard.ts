@@ -24,7 +24,7 @@ export interface GuardOptions extends Omit<HttpOptions, 'limits' | 'port'> {
   /** The state of the agent. */
   readonly state: () => AgentState;
   /** Gives the reason while another process holds this agent's id. No member would accept a write. */
-  readonly whySecond?: () => string | undefined;
+  readonly whyOutside?: () => string | undefined;
 }
 
 /** The callers of accepted requests. */
@@ -112,8 +112,8 @@ export class Guard {
     const state = this.#options.state();
     if (state === 'closing') return new Refusal('SHUTTING_DOWN', 'the agent is shutting down');
     if (state === 'starting') return new Refusal('BUSY', 'the agent is starting');
-    const whySecond = this.#options.whySecond?.();
-    return whySecond === undefined ? undefined : new Refusal('NOT_READY', whySecond);
+    const whyOutside = this.#options.whyOutside?.();
+    return whyOutside === undefined ? undefined : new Refusal('NOT_READY', whyOutside);
   }
 
   #callerOf({ headers }: IncomingMessage): Caller | Refusal {

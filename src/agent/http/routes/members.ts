@@ -1,7 +1,8 @@
 // Routes of the members: their list, and forgetting those that have ended.
 
 import type { Cluster, Member } from '../../../cluster/index.js';
-import { hasEnded, memberStates } from '../../../cluster/member-states.js';
+import { memberStates } from '../../../cluster/member-states.js';
+import { hasEnded } from '../../../cluster/members/state.js';
 import { json } from '../answer.js';
 import { nodeParameter, nodesCalled, notFound } from '../named-nodes.js';
 import { choices } from '../query.js';

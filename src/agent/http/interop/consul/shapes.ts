@@ -2,7 +2,7 @@
 
 import { type Health, isFailing } from '../../../../cluster/directory/row-state.js';
 import type { Cluster, Member } from '../../../../cluster/index.js';
-import { isLiving } from '../../../../cluster/member-states.js';
+import { isLiving } from '../../../../cluster/members/state.js';
 import type { AgentParts } from '../../../parts.js';
 import { type ServiceInstance, serviceInstanceOf, serviceInstances } from '../service-instances.js';
 

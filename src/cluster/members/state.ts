@@ -1,0 +1,18 @@
+// The states of a member. This file imports nothing, so that the CLI and the web page can use it.
+
+export type MemberState = 'alive' | 'suspect' | 'dead' | 'left';
+
+interface HasState {
+  readonly state: string;
+}
+
+export function hasEnded({ state }: HasState): boolean {
+  return state === 'dead' || state === 'left';
+}
+
+/** Whether the member is known, and is alive or suspect. */
+export function isLiving<Item extends HasState>(
+  member?: Item,
+): member is Item & { state: 'alive' | 'suspect' } {
+  return member !== undefined && !hasEnded(member);
+}
