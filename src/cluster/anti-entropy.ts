@@ -155,10 +155,7 @@ export class AntiEntropy {
     if (rows !== undefined) rows[way] += news;
   }
 
-  /**
-   * Compares with one member among the nodes and the peers. Resolves to false if none of them is a member.
-   * @throws the signal's reason.
-   */
+  /** Compares with any member among the nodes and peers. Resolves to false if there is none. */
   async withAny(nodes: readonly Contact[], signal: AbortSignal | undefined): Promise<boolean> {
     const known = new Map([...this.#parts.host.peers(), ...nodes].map((contact) => [contact.id, contact]));
     const left = [...known.values()];

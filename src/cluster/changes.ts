@@ -17,9 +17,7 @@ export type ClusterNews =
   | { readonly type: 'registered'; readonly contact: Contact }
   /** An entity was withdrawn, or its host has ended. `contact` is its last contact. */
   | { readonly type: 'ended'; readonly contact: Contact }
-  /**
-   * Only with the option `health`: an entry's health has changed. No `health` means it passes or has ended.
-   */
+  /** Only with the option `health`. Without `health`, the entry passes again or has ended. */
   | { readonly type: 'health'; readonly contact: Contact; readonly health?: Health }
   /** An order is new, or its members, shards or herald have changed. */
   | { readonly type: 'order'; readonly order: Order }

@@ -109,9 +109,7 @@ export class ClusterList {
     });
   }
 
-  /**
-   * Starts the change numbers above those of earlier processes. Returns the number before the first change.
-   */
+  /** Starts the change numbers above those of earlier processes, and returns the starting number. */
   start(): number {
     this.#feed.continueAfter(Math.floor(wallClock(this.#parts.host().runtime)) * 1_000);
     return this.#feed.last;
@@ -171,9 +169,7 @@ export class ClusterList {
     return latest;
   }
 
-  /**
-   * Checks a DHT replica against the list. `isCurrent`: the list should hold all registrations of members.
-   */
+  /** Checks a DHT replica against the list. `isCurrent`: the list should be complete. */
   vet(copy: EncodedContact, isCurrent: boolean): Staleness | undefined {
     const { directory, runs } = this;
     if (directory.find(copy.id)?.equals(copy) || this.#parts.known().get(copy.id)) return undefined;

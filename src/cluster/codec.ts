@@ -41,9 +41,7 @@ export type Item =
   | { readonly type: 'digest'; readonly digest: Uint8Array }
   /** Hashes of groups of members. The receiver answers with its claims in the groups that differ. */
   | { readonly type: 'groups'; readonly hashes: Uint32Array }
-  /**
-   * The sender's position in each origin from `after` to the last one listed. `isLast`: no origins follow.
-   */
+  /** The sender's positions in the origins after `after`. `isLast`: no more origins follow. */
   | {
       readonly type: 'positions';
       readonly after: string;

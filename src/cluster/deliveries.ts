@@ -126,9 +126,7 @@ export class Deliveries {
     await Promise.all(inFlight);
   }
 
-  /**
-   * Resolves to whether to send more. A timeout does not stop it: a busy member answers late but in order.
-   */
+  /** Resolves to whether to send more. A timeout does not stop it: a busy member is only late. */
   async #send(peer: ContactId, bytes: Uint8Array): Promise<boolean> {
     const { members, host } = this.#parts;
     const member = members.list.get(peer);

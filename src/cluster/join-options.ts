@@ -18,9 +18,7 @@ export interface JoinOptions<Cluster> {
   readonly needs?: readonly string[];
   /** Further information for the other members. */
   readonly tags?: Readonly<Record<string, string>>;
-  /**
-   * If false, this member detects no failures and, once joined, gossips only in `gossipOnce`. Default true.
-   */
+  /** If false, it detects no failures and, once joined, gossips only in `gossipOnce`. Default true. */
   readonly automatic?: boolean;
   /**
    * Time between two probes of other members. Milliseconds, 100 to 60000, default 1000. A shorter time finds

@@ -16,9 +16,7 @@ export interface Member {
   readonly tags: Readonly<Record<string, string>>;
   /** Roles in its `requires` and `needs` that no other member has now. Absent if there are none. */
   readonly waitsFor?: readonly string[];
-  /**
-   * When the member died or left, to the second. Milliseconds since the Unix epoch; absent while it lives.
-   */
+  /** When the member died or left, if it has. Milliseconds since the Unix epoch, to the second. */
   readonly endedAt?: number;
 }
 

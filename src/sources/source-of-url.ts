@@ -28,10 +28,7 @@ export function isSourceUrl(text: string): boolean {
   return sourceSchemes.includes(schemeOf(text));
 }
 
-/**
- * Returns the source for a URL such as `dnssrv://_disgover._tcp.example.net`, and an address unchanged.
- * @throws DisgoverError `ERR_BAD_SOURCE`.
- */
+/** Returns the source for a source URL, and an address unchanged. @throws DisgoverError `ERR_BAD_SOURCE`. */
 export function seedOfUrl(text: string): Seed | BootstrapSource {
   return isSourceUrl(text) ? (sources[schemeOf(text)]?.(addressText(text)) ?? text) : text;
 }

@@ -3,9 +3,7 @@
 
 const parts = new DataView(new ArrayBuffer(8));
 
-/**
- * The natural logarithm, to about 2 ulp. Returns −∞ for 0, and NaN unless the value is positive and normal.
- */
+/** The natural logarithm, to about 2 ulp. −∞ for 0; NaN unless the value is positive and normal. */
 export function ln(value: number): number {
   if (value === 0) return Number.NEGATIVE_INFINITY;
   if (!(value >= 2 ** -1022 && value < Number.POSITIVE_INFINITY)) return Number.NaN;

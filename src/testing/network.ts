@@ -86,10 +86,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     return this.#host(host);
   }
 
-  /**
-   * Drops frames between the groups and makes their dials hang, until `heal`. The returned function ends only
-   * this partition.
-   */
+  /** Drops frames and dials between the groups, until `heal` or a call of the returned function. */
   partition(...groups: readonly Iterable<string>[]): () => void {
     const sets = groups.map((group) => new Set(group));
     const ends = sets.flatMap((from) =>
@@ -110,10 +107,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     this.#cuts.clear();
   }
 
-  /**
-   * Until `thaw`, the host accepts links and frames, but its own frames and dials are lost. Its timers run
-   * on.
-   */
+  /** Until `thaw`, all that the host sends or dials is lost. It still receives, and its timers run. */
   freeze(host: string): void {
     this.#host(host).isFrozen = true;
   }
@@ -122,9 +116,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     this.#host(host).isFrozen = false;
   }
 
-  /**
-   * Ends the host's links with `LINK_LOST` and drops its listeners. Its dials fail both ways until `restart`.
-   */
+  /** Ends the host's links with `LINK_LOST` and drops its listeners. Dials fail until `restart`. */
   crash(host: string): void {
     const gone = this.#host(host);
     gone.isFrozen = false;
@@ -141,9 +133,7 @@ export class SimulatedNetwork implements MemoryNetwork {
     this.#host(host).isCrashed = false;
   }
 
-  /**
-   * Called by the memory transport. The dial is accepted after one trip, and resolves after the trip back.
-   */
+  /** Called by the memory transport. A dial is accepted after one trip and resolves after two. */
   connect(from: Address, to: Address, attach: Attach, onRefused: () => void): () => void {
     const [source, target] = [this.#place(from), this.#place(to)];
     source.at.dials++;

@@ -58,9 +58,7 @@ export class VirtualRuntime implements Runtime {
     return this.#now + this.#clockShiftMs;
   }
 
-  /**
-   * Steps the wall clock, as NTP or a user would. A negative value steps it back. Timers are not affected.
-   */
+  /** Steps the wall clock forward or back, as NTP or a user would. Timers are not affected. */
   shiftClock(ms: number): void {
     this.#clockShiftMs += ms;
   }

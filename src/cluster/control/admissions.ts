@@ -226,10 +226,7 @@ export class Admissions {
     if (Object.entries(fields).some(([name, value]) => contact[name] !== value)) describe(fields);
   }
 
-  /**
-   * Asks for admission if a control plane may exist, and resolves to whether one decides about this node.
-   * @throws DisgoverError `ERR_NOT_ADMITTED`.
-   */
+  /** Asks for admission, and resolves to whether it is needed. @throws `ERR_NOT_ADMITTED` if refused. */
   async #hasToAsk(): Promise<boolean> {
     const { joinRequester } = this.#running as Running;
     return (this.#parts.isAnswered() || this.#isControlled()) && joinRequester.begin();

@@ -63,9 +63,7 @@ export interface Authority {
   decide(request: JoinRequest, certificate?: unknown): Promise<Standing | undefined>;
   /** Proves to members that this node is a controller. Undefined while it cannot reach its store. */
   certificate?(): string | undefined;
-  /**
-   * Resolves to whether the log includes a member's position; if not, begins a later epoch. Never rejects.
-   */
+  /** Resolves to whether the log includes a position; if not, begins a later epoch. Never rejects. */
   covers?(position: LogPosition): Promise<boolean>;
   /** Whether this control plane may take over the members of another cluster, which have lost theirs. */
   maySucceed?(position: LogPosition): boolean;

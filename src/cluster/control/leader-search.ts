@@ -47,9 +47,7 @@ export class LeaderSearch {
     this.#parts = parts;
   }
 
-  /**
-   * Call it when controllers or decisions change. `isNew`: a controller has started, maybe on another log.
-   */
+  /** Call it when controllers or decisions change. `isNew`: a controller has just started. */
   review(isNew = false): void {
     const { alarms, host, decisions, unconfirmed, controllers } = this.#parts;
     if (this.#isEnded) return;

@@ -265,9 +265,7 @@ export class Members {
     return member.contact === before.contact && isLiving(member) && isLiving(before);
   }
 
-  /**
-   * Whether to skip gossip of a claim. A new member would otherwise spread the whole list it has received.
-   */
+  /** Whether to skip gossip of a claim. A new member must not spread the whole list it receives. */
   #isOld({ incarnation }: Claim): boolean {
     const { runtime } = this.#parts;
     return runtime.now() < this.#newUntil && incarnation < wallClock(runtime) - NEW_MS;

@@ -44,9 +44,7 @@ export class EtcdCommits {
     this.#prefix = prefix;
   }
 
-  /**
-   * Resolves to the revision, or `undefined` if `compare` fails. @throws EtcdRefusal if a lease has ended.
-   */
+  /** Resolves to the revision, or `undefined` if `compare` fails. @throws EtcdRefusal for a lost lease. */
   async commit(compare: readonly object[], operations: readonly object[]): Promise<Revision | undefined> {
     for (;;) {
       const mark = await this.#take();

@@ -54,10 +54,7 @@ export function arrange(
   }));
 }
 
-/**
- * The number of orders. Each order may lack one member before an order is dissolved, so that restarts, as in
- * a deployment, cause no moves.
- */
+/** The number of orders. Each may lack one member before one is dissolved, so restarts move nothing. */
 function ordersFor(members: number, current: number, { size, most }: OrderSizes): number {
   const grown = Math.floor(members / size);
   const shrunk = Math.floor(members / Math.max(1, size - 1));
@@ -95,10 +92,7 @@ function resized(orders: readonly Order[], count: number, lost: ReadonlySet<numb
   return result;
 }
 
-/**
- * Distributes the items over the groups. Sizes differ by at most one. A group that is too large gives away
- * its last items.
- */
+/** Spreads the items evenly over the groups. A group that is too large gives away its last items. */
 function spread(groups: readonly (readonly number[])[], items: readonly number[]): number[][] {
   const least = Math.floor(items.length / groups.length);
   const larger = items.length % groups.length;

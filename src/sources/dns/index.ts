@@ -28,10 +28,7 @@ export interface DnsSrvOptions extends DnsOptions {
 }
 
 export interface DnsNamesOptions extends DnsOptions {
-  /**
-   * A fully qualified name with one address per node, such as `disgover.default.svc.cluster.local`. Search
-   * domains are not tried.
-   */
+  /** A fully qualified name with one address per node. Search domains are not tried. */
   readonly name: string;
   /** The port on which every node listens. */
   readonly port: number;

@@ -52,10 +52,7 @@ export function get(url: URL, options: HttpOptions, context: HttpContext): Promi
   });
 }
 
-/**
- * @throws DisgoverError `ERR_SOURCE_BAD_ANSWER` if the body is too long, `ERR_SOURCE_UNREACHABLE` if it
- *   stalls or breaks off; the abort reason.
- */
+/** @throws DisgoverError `ERR_SOURCE_BAD_ANSWER`, `ERR_SOURCE_UNREACHABLE`; the abort reason. */
 export async function readText(
   url: URL,
   response: IncomingMessage,

@@ -39,10 +39,7 @@ export class ApiClient {
     return parseJson(url, await readText(url, await this.#open(url), MAX_LIST_BYTES, this.#context));
   }
 
-  /**
-   * Yields the events of a watch until it ends, breaks or is silent for `silenceMs`.
-   * @throws the errors of `get` if the watch cannot start.
-   */
+  /** Yields the events of a watch until it ends, breaks or falls silent. @throws as `get`. */
   async *watch(path: string, silenceMs: number): AsyncGenerator<WatchEvent> {
     const { runtime, signal } = this.#context;
     const url = this.#url(path);

@@ -12,9 +12,7 @@ export interface KubernetesOptions {
   readonly port?: string | number;
   /** Whether to list unready endpoints after the ready ones. Default: only if none is ready. */
   readonly notReady?: boolean;
-  /**
-   * A kubeconfig for `@kubernetes/client-node`, or '' for its default. Default: the pod's service account.
-   */
+  /** The path of a kubeconfig, or '' for the usual one. Default: the pod's service account. */
   readonly kubeconfig?: string;
   /** A context of the kubeconfig. Default: its current one. */
   readonly context?: string;

@@ -91,9 +91,7 @@ export class Beacon {
     this.#timer = this.#node.runtime.setTimer(ms, () => this.#announce());
   }
 
-  /**
-   * Polls the interfaces, since there is no event for them. Announces at once if they or the contact changed.
-   */
+  /** Polls the interfaces, which have no event. Announces at once if they or the contact changed. */
   #watchInterfaces(): void {
     this.#interfacesTimer = this.#node.runtime.setTimer(INTERFACES_MS, async () => {
       const hasChanged = await this.#sockets?.refresh();

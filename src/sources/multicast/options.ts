@@ -15,9 +15,7 @@ export interface MulticastOptions {
   readonly port: number;
   /** The interface to use, by name or address. Default: all that are up, except loopback. */
   readonly interface?: string;
-  /**
-   * The time between announcements, ±20 %. A node expires after 3.5 intervals. Milliseconds, default 30000.
-   */
+  /** Milliseconds between announcements, ±20 %. A node expires after 3.5 of them. Default 30000. */
   readonly intervalMs?: number;
 }
 

@@ -67,9 +67,7 @@ export class Subject {
     this.samples = this.isGuessed && read.length > 0 ? read : [...checked, ...read];
   }
 
-  /**
-   * Returns two samples extended by the missing fields that the arbiter reads, or none if none is missing.
-   */
+  /** Returns two samples with the missing fields that the arbiter reads; none if nothing is missing. */
   #withFieldsRead(samples: readonly Fields[]): readonly Fields[] {
     const [a = {}, b = a] = samples;
     const id = this.#id;

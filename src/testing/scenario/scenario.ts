@@ -48,9 +48,7 @@ export interface Scenario {
 }
 
 export interface ScenarioJoin {
-  /**
-   * Spreads the starts evenly over this many milliseconds. Default: each node waits for the previous join.
-   */
+  /** Spreads the starts evenly over this many milliseconds. Default: one join after the other. */
   readonly overMs?: number;
   /** The number of random running nodes that a new node gets as seeds. Integer from 1 to 20, default 1. */
   readonly seeds?: number;

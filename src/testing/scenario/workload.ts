@@ -14,9 +14,7 @@ import type { ScenarioNode } from './scenario-node.js';
 interface Entity {
   readonly id: string;
   readonly host: ScenarioNode;
-  /**
-   * The k closest nodes at registration, each with its start count: a restarted node has lost its replicas.
-   */
+  /** The k closest nodes at registration, with their start counts: a restart loses the replicas. */
   readonly holders: ReadonlyMap<ScenarioNode, number>;
 }
 
