@@ -3,7 +3,7 @@ import { startBeacon } from '../../src/agent/beacon.js';
 import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
 
 describe('startBeacon', () => {
-  it('asks a seed that has come back, as often as it is told to', async () => {
+  it('asks a seed that has come back, at the configured interval', async () => {
     const nodes = new SimulatedNodes(1);
     await nodes.run(async () => {
       await nodes.start('near');

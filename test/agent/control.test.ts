@@ -84,7 +84,7 @@ describe('agents with a control plane', () => {
     expect((await client.control()).members).to.equal(1);
   });
 
-  it('say that nobody is let in at the moment, and go on, while no controller is there', async () => {
+  it('report that no node is admitted, and keep serving, while no controller runs', async () => {
     const { leader } = await startLeader();
     const other = await start(leader);
     const client = clientOf(other);
@@ -110,7 +110,7 @@ describe('agents with a control plane', () => {
     await expectCode(client.log(), 'ERR_CONTROL_UNAVAILABLE');
   });
 
-  it('say who decides, where they do not', async () => {
+  it('name the leader if they are not controllers', async () => {
     const { leader } = await startLeader();
     const client = clientOf(await start(leader));
     await until(async () => (await client.control()).leader === leader.node.id);

@@ -11,7 +11,7 @@ describe('packaging/disgover.service', () => {
     await analyze('--version').catch(() => this.skip());
   });
 
-  it('is a unit without faults', async () => {
+  it('is a valid unit', async () => {
     // Keys that systemd does not know are warnings, and no failure.
     expect(await analyze('verify', unit)).to.deep.equal({ stdout: '', stderr: '' });
   });

@@ -25,7 +25,7 @@ describe('exitCodeOf', () => {
 });
 
 describe('exitCodeOfSeeds', () => {
-  it('is that of the reason which all seeds had, where they are there and let nobody in', () => {
+  it('is that of the common reason if all seeds refuse the node', () => {
     expect(exitCodeOfSeeds(['BAD_SECRET', 'NOT_ADMITTED'])).to.equal(77);
     expect(exitCodeOfSeeds(['TLS_FAILED'])).to.equal(76);
   });
@@ -38,7 +38,7 @@ describe('exitCodeOfSeeds', () => {
 });
 
 describe('failureOf', () => {
-  it('says what a fault of disgover says', () => {
+  it('repeats the message of a DisgoverError', () => {
     const message = 'LOOKUP_TIMEOUT: 10000 ms, 12 asked, 9 answered';
     const fault = new DisgoverError('LOOKUP_TIMEOUT', '10000 ms, 12 asked, 9 answered');
     expect(failureOf(fault)).to.deep.equal({ exitCode: 75, report: { code: 'ERR_LOOKUP_TIMEOUT', message } });
@@ -77,7 +77,7 @@ describe('failureOf', () => {
     );
   });
 
-  it('tells the limit when descriptors ran out, however deep that is', () => {
+  it('names the limit of open files, even from a nested cause', () => {
     const system = Object.assign(new Error('connect EMFILE'), { code: 'EMFILE' });
     const dial = new DisgoverError('DIAL_FAILED', 'EMFILE', { cause: system });
     const { exitCode, report } = failureOf(new DisgoverError('NO_NODES', 'x', { cause: dial }));

@@ -21,7 +21,7 @@ describe('inFlags', () => {
     ['LINK_LOST: said by the peer', 'LINK_LOST: said by the peer'],
   ];
   for (const [message, told] of cases) {
-    it(`tells ${JSON.stringify(message)} as ${JSON.stringify(told)}`, () => {
+    it(`rewrites ${JSON.stringify(message)} as ${JSON.stringify(told)}`, () => {
       expect(inFlags(message)).to.equal(told);
     });
   }

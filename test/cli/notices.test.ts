@@ -34,7 +34,7 @@ describe('Notices', () => {
     ]);
   });
 
-  it('tells faults that lose contacts, and those of the agent itself', () => {
+  it('reports errors that lose contacts, and those of the agent itself', () => {
     const { lines, told } = notices();
     told.logger.warn({ code: 'ARBITER_THREW', detail: '"Error: no"' }, 'arbiter fault');
     told.logger.warn({ id: 'AAAA' }, 'a key is used twice');
@@ -53,7 +53,7 @@ describe('Notices', () => {
     expect(lines).to.deep.equal([]);
   });
 
-  it('says when the node joins, and when it loses all others; then seeds are told of anew', () => {
+  it('says when the node joins, and when it loses all others; then seeds are reported again', () => {
     const { lines, seedFails, events } = notices();
     seedFails('DIAL_FAILED', 'DIAL_FAILED: x');
     events.emit('state', { state: 'joined' });

@@ -68,7 +68,7 @@ describe('the view of disgover top', () => {
       });
     }
 
-  it('shows first who may be gone, and where each contact is', () => {
+  it('shows suspect members first, and the host of each contact', () => {
     const lines = view(clusterOf(3, 2), { title: '' }, { columns: 80, rows: 24 }, plain);
     expect(lines).to.deep.equal([
       'disgover top  ',

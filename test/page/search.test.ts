@@ -31,7 +31,7 @@ describe('the search of the page', () => {
     expect(found('print')).to.deep.equal(['printer', 'old printer', 'blueprint']);
   });
 
-  it('wants all words, wherever they stand', () => {
+  it('needs all words, in any position', () => {
     expect(found('PRINT old')).to.deep.equal(['old printer']);
     expect(found('id of therm')).to.deep.equal(['thermostat-3']);
   });

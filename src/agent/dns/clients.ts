@@ -1,5 +1,5 @@
-// Limits the clients of the DNS server. The sender of a datagram can be forged, so without a limit the server
-// could be used to flood others.
+// The rate limiter of the DNS server. The sender of a datagram can be forged, so an unlimited server could be
+// used to flood other hosts.
 
 import { type Cidr, holds, masked } from '../../base/address/cidr.js';
 import { canonicalIp, parseIp } from '../../base/address/ip.js';
@@ -9,7 +9,7 @@ import type { Runtime } from '../../index.js';
 import { TokenBuckets } from '../../net/session/token-buckets.js';
 
 const ALLOWANCE = { atOnce: limits.dns.queriesPerSecond, perSecond: limits.dns.queriesPerSecond };
-/** Bits of the networks that share a limit, by the bytes of an address. */
+/** Prefix length of the networks that share a limit, by the length of the address in bytes. */
 const NETWORK_BITS: Readonly<Record<number, number>> = { 4: 24, 16: 56 };
 const LOOPBACK = /^(?:(?:::ffff:)?127\.|::1$)/;
 

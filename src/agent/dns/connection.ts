@@ -17,7 +17,7 @@ export async function serveConnection(socket: Socket, responder: Responder, runt
   restartTimer();
   try {
     for await (const message of messagesOf(socket)) {
-      // Further queries are read and dropped: a reset would take the last answers with it.
+      // Further queries are read and dropped, because a TCP reset would discard the last answers.
       if (left === 0) continue;
       const reply = await responder.respond(message, 'tcp');
       if (reply === undefined) break;

@@ -1,4 +1,4 @@
-// Looks names up in the network that the cluster does not list. DNS has no tokens, so these lookups are rationed.
+// Looks up names that the cluster does not list. DNS has no tokens, so these lookups are rate-limited.
 
 import { DisgoverError } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -11,7 +11,7 @@ import type { AgentParts } from '../parts.js';
 const REUSE_MS = 1_000;
 /** Clients ask again after 2 to 5 seconds. */
 const TIMEOUT_MS = 2_000;
-/** After a quiet time, the lookups of so many seconds may come at once. */
+/** The burst of the rate limiter, in seconds of its rate. */
 const BURST_SECONDS = 3;
 
 interface Lookup {
@@ -20,7 +20,7 @@ interface Lookup {
   staleAt: number;
 }
 
-// One error for all: its stack trace would cost more than the answer.
+// The error is shared, because a stack trace would cost more than the answer.
 const limited = new DisgoverError('RATE_LIMITED', 'too many lookups');
 
 export class Lookups {
@@ -31,7 +31,7 @@ export class Lookups {
   /** All lookups share one bucket. */
   readonly #ration: TokenBuckets;
   readonly #recent = new LatestMap<string, Lookup>(limits.dns.names);
-  /** Names that were found at their last lookup. They are outside the ration, so that unknown names cannot crowd them out. */
+  /** Names found at their last lookup. They skip the rate limit, so unknown names cannot starve them. */
   readonly #found = new LatestMap<string, Lookup>(limits.dns.names);
 
   constructor(parts: Pick<AgentParts, 'cluster' | 'registry' | 'runtime'>, perSecond: number) {
@@ -54,7 +54,7 @@ export class Lookups {
     const result = registry
       .find(id, { timeoutMs: TIMEOUT_MS })
       .then((contact) => {
-        // The list has the entity by now. It will also tell of its end, which a kept result would hide.
+        // The entity is listed by now. A cached result would hide its later withdrawal.
         if (cluster.get(id) !== undefined) this.#recent.delete(name);
         if (contact === undefined || cluster.get(id) !== undefined) this.#found.delete(name);
         else this.#found.set(name, lookup);

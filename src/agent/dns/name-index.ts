@@ -14,7 +14,7 @@ export interface MemberContact extends Contact {
 }
 
 interface Branch {
-  /** By id; that of a member begins with a blank. */
+  /** By id. The key of a member begins with a blank. */
   contacts: Map<string, Contact> | undefined;
   /** The contacts, until they change. */
   list: readonly Contact[] | undefined;
@@ -112,7 +112,7 @@ export class NameIndex {
     if (name !== undefined) names.push(`${name}.entity`);
     if (typeof service === 'string')
       names.push(`${service}.service`, ...tagsOf(contact).map((tag) => `${tag}.${service}.tag`));
-    // Only ASCII has no case in DNS: the Kelvin sign is no `k`.
+    // DNS ignores the case of ASCII letters only: the Kelvin sign must not match `k`.
     return names.map((one) => one.replace(/[A-Z]+/g, (capitals) => capitals.toLowerCase()));
   }
 }

@@ -1,4 +1,4 @@
-// What a name in a zone of the DNS server stands for: a service, a member, an address or an entity.
+// Resolves a name in a zone of the DNS server to a service, a member, an address or an entity.
 
 import { printIp } from '../../base/address/ip.js';
 import { idOf } from '../../index.js';
@@ -13,7 +13,7 @@ export type Found = readonly Endpoint[] | undefined;
 /** `_web._tcp` and `_web._TAG` (RFC 2782). */
 const UNDERSCORED = /^_(.+)\._([^.]+)(\.service)?$/;
 const ADDRESS = /^([\da-f]{8}|[\da-f]{32})\.addr$/;
-/** Names that only have names below them. */
+/** Empty non-terminals: these names exist only because of the names below them. */
 const INNER = /^(?:|service|node|addr|_[^.]+(?:\.service)?)$/;
 
 /** Both methods reject if a lookup is not allowed or fails. Without `mayLookUp`, they return no promise. */
@@ -31,7 +31,7 @@ export class Names {
     const entity = (name: string) => {
       const named = index.get(`${name}.entity`);
       if (named.length === 0) return undefined;
-      // Of names that differ only in case, that in lower case counts, also while it fails.
+      // Of names that differ only in case, the lower-case one wins, even while it fails.
       const id = idOf(name);
       return named.find((one) => one.id === id) ?? (lookups.isFailing(id) ? undefined : named[0]);
     };
@@ -56,11 +56,11 @@ export class Names {
     else if (name.endsWith('.node')) keys = [name];
     else if (!INNER.test(name)) return addressIn(name) ?? this.#named(name, source);
     for (const key of keys) if (index.get(key).length > 0) return endpointsOf(index.get(key));
-    // The list alone decides, so that these names do not depend on the ration of lookups.
+    // Only the list is used, so that these names do not depend on the rate limit of lookups.
     return this.#named(relative, this.#listed, INNER.test(name) || keys.some((key) => index.has(key)));
   }
 
-  /** In an entity zone. */
+  /** Resolves a name in an entity zone. */
   whole(name: string, relative: string, mayLookUp: boolean): Found | Promise<Found> {
     const source = mayLookUp ? this.#all : this.#listed;
     return addressIn(relative) ?? this.#named(name, source, relative === '' || relative === 'addr');

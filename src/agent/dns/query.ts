@@ -30,7 +30,7 @@ export const types = {
 export const HEADER_BYTES = 12;
 /** The size of a message that every client takes over UDP. */
 export const MIN_UDP_BYTES = 512;
-/** Stands for a character that no name has: a dot inside a label, or one that is not printable ASCII. */
+/** Replaces a character that no name has: a dot inside a label, or one that is not printable ASCII. */
 export const ODD = '\0';
 
 const MAX_NAME_BYTES = 255;

@@ -16,13 +16,13 @@ const MAX_STRING_BYTES = 255;
 export const isDnsName = (name: string) =>
   name.length <= 253 && /^[!--/-~]{1,63}(?:\.[!--/-~]{1,63})*$/.test(name);
 
-/** A record without its name. It is encoded when it is first sent, since most answers have only some of many. */
+/** A record without its name. It is encoded on first use, since most answers send only a few records. */
 export class DnsRecord {
   /** The address of the record's target. */
   readonly glue: DnsRecord | undefined;
   /** Where the target begins in `bytes`. */
   readonly targetAt: number;
-  /** Of a CNAME. */
+  /** Present for a CNAME. */
   readonly target: string | undefined;
   readonly #fields: object;
   #bytes: string | undefined;
@@ -34,7 +34,9 @@ export class DnsRecord {
     this.target = type === 'CNAME' ? (data as string) : undefined;
   }
 
-  /** One character for each byte. A string is one small object, where a buffer is three scattered in memory. */
+  /**
+   * One character for each byte. A string is one small object, where a buffer is three scattered in memory.
+   */
   get bytes(): string {
     this.#bytes ??= packet.encode({ answers: [this.#fields as Answer] }).toString('latin1', HEADER_BYTES + 1);
     return this.#bytes;
@@ -83,7 +85,7 @@ export class ZoneRecords {
     return [...new Set(names)].filter(isDnsName).map((name) => new DnsRecord('PTR', this.#ttl, name));
   }
 
-  /** The records of one type for the endpoints of a name. A name can have one CNAME: these come with a random one first. */
+  /** The records of one type. A name may have only one CNAME, so a random one comes first. */
   of(endpoints: readonly Endpoint[], type: number, random: () => number): DnsRecord[] {
     if (type === types.SRV || type === types.TXT) return this.#cached(endpoints, type);
     if (type !== types.A && type !== types.AAAA && type !== types.CNAME) return [];
@@ -125,7 +127,7 @@ export class ZoneRecords {
     return [...records.values()];
   }
 
-  /** `data` as JSON. A longer one is left out, because a part of it would be no JSON. */
+  /** `data` as JSON. Data that is too long is left out, because a part of it would not parse. */
   #texts(endpoints: readonly Endpoint[]): DnsRecord[] {
     const texts = new Set(this.#hasTxt ? endpoints.map(({ contact }) => JSON.stringify(contact.data)) : []);
     return [...texts].flatMap((text = '') => {

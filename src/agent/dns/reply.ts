@@ -1,5 +1,5 @@
-// Puts the answer to a query together from encoded records. `dns-packet` does not compress names, so the names
-// of the records are written here, as pointers.
+// Builds the answer to a query from encoded records. `dns-packet` does not compress names, so they are
+// written here, as pointers.
 
 import { limits } from '../../base/limits.js';
 import { HEADER_BYTES, type Query, type Rcode, rcodes, types } from './query.js';
@@ -32,8 +32,8 @@ const scratch = Buffer.alloc(MAX_TCP_BYTES);
 const view = new DataView(scratch.buffer);
 
 /**
- * The records come in random order, and then the addresses of their targets as far as they fit. If the records
- * themselves do not fit, UDP gets a few and the flag TC, and TCP as many as fit.
+ * The records come in random order, and then the addresses of their targets as far as they fit. If the
+ * records themselves do not fit, UDP gets a few and the flag TC, and TCP as many as fit.
  */
 export function writeReply(query: Query, answer: Answer, maxBytes: number, random: () => number): Buffer {
   const { bytes, end, name, udpBytes } = query;

@@ -34,7 +34,7 @@ export class Responder {
     this.#zones = new Zones({ index: this.#index, lookups, settings, server, random: this.#random });
   }
 
-  /** `undefined`: the message is no query. The promise does not reject. */
+  /** `undefined` if the message is not a query. The promise does not reject. */
   respond(message: Buffer, channel: Channel): Buffer | Promise<Buffer> | undefined {
     const query = readQuery(message);
     if (query === undefined) return undefined;
@@ -48,7 +48,7 @@ export class Responder {
     if (error !== undefined) return { rcode: error };
     const zone = this.#zones.of(name);
     if (zone === undefined) return { rcode: 'REFUSED' };
-    // Resolvers would keep NXDOMAIN. After SERVFAIL they ask another server.
+    // Resolvers would cache NXDOMAIN. After SERVFAIL they ask another server.
     if (this.#whyNotReady() !== undefined) return SERVFAIL;
     this.#index.update();
     const answer = this.#zones.answer(zone, name, type);

@@ -101,7 +101,7 @@ export class Zones {
     return first as Answer;
   }
 
-  /** Adds the records of a CNAME's target if it is in a zone of this server. The C library does not ask for them. */
+  /** Adds the records of a CNAME's target in our zones, because the C library does not ask for them. */
   async #follow(aliases: readonly DnsRecord[], type: number): Promise<Answer> {
     const target = aliases.at(-1)?.target as string;
     const zone = this.of(target);

@@ -72,7 +72,7 @@ function namedIn(list: readonly Contact[], name: string): readonly Contact[] {
   const instances = (name: string) =>
     list.filter(({ service }) => service === name).sort((a, b) => (a.id < b.id ? -1 : 1));
   const entity = () => list.find((contact) => contact.id === id);
-  // This source returns no promise, so the result is none.
+  // This source is synchronous, so the result is too.
   const found = contactsNamed({ instances, entity }, name) as readonly Contact[];
   if (found.length > 0) return found;
   const services = list.flatMap(({ service }) => (typeof service === 'string' ? service : []));

@@ -66,7 +66,7 @@ describe('Broadcast', () => {
     expect(watchers.map(({ ids }) => ids)).to.deep.equal([[1, 2], [1, 2], [2]]);
   });
 
-  it('waits after a round as long as nine of them take, and tells then what has changed meanwhile', async () => {
+  it('pauses nine times as long as a round took, then sends the new changes', async () => {
     const { runtime, broadcast, watchers, register } = watched({});
     const [watcher] = watchers as [Reader];
     broadcast.add(watcher, 0);
@@ -86,7 +86,7 @@ describe('Broadcast', () => {
     expect(watcher.ids).to.deep.equal([1, 2, 3]);
   });
 
-  it('tells what has changed while a long list was written after it', async () => {
+  it('sends the changes made during a long list after that list', async () => {
     const { runtime, broadcast, watchers, register } = watched({});
     const [watcher] = watchers as [Reader];
     const now = runtime.now.bind(runtime);

@@ -163,7 +163,7 @@ describe('parseTokens', () => {
 });
 
 describe('HTTP server', () => {
-  it('does not listen for other hosts without tokens, unless it is told to', async () => {
+  it('does not listen for other hosts without tokens, unless insecure is set', async () => {
     await expectCode(start({ http: { host: '0.0.0.0' } }), 'ERR_INSECURE_BIND');
   });
 
@@ -226,7 +226,7 @@ describe('HTTP server', () => {
   });
 });
 
-describe('a fault within a route', () => {
+describe('an internal error in a route', () => {
   let agent: Agent;
   before(async () => {
     agent = await start();
@@ -241,7 +241,7 @@ describe('a fault within a route', () => {
     return { status: response.status, body: (await response.json()) as object };
   };
 
-  it('is told by a number alone, with which the log has all of it', async () => {
+  it('is answered with a request id, and logged in full', async () => {
     const logged: object[] = [];
     const secret = new Error('/etc/disgover/secret');
     const { status, body } = await answer(

@@ -16,7 +16,7 @@ describe('/v1/watch', () => {
   });
   afterEach(() => agent.close());
 
-  it('tells all that is here, and then each change, with the number as id', async () => {
+  it('sends the whole list, and then each change, with the number as id', async () => {
     await register(agent, 'one');
     const events = await Events.open(url);
     const { headers } = events.response;
@@ -36,7 +36,7 @@ describe('/v1/watch', () => {
     events.close();
   });
 
-  it('tells a list that is longer than what a client takes at once', async () => {
+  it('sends a list that is longer than what a client takes at once', async () => {
     const text = 'x'.repeat(2_900);
     const names = Array.from({ length: 60 }, (_, i) => `printer-${i}`);
     await Promise.all(names.map((name) => ask(agent, 'POST /v1/contacts', { name, data: text })));
@@ -68,7 +68,7 @@ describe('/v1/watch', () => {
     expect({ status, code: body.code }).to.deep.equal({ status: 410, code: 'ERR_REVISION_GONE' });
   });
 
-  it('tells only what is wanted', async () => {
+  it('sends only the selected changes', async () => {
     const events = await Events.open(`${url}?service=scanning&types=registered`);
     await register(agent, 'printer');
     await register(agent, 'scanner', 'scanning');

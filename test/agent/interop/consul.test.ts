@@ -64,7 +64,7 @@ describe('the part of Consul that is served', () => {
       );
     }));
 
-  it('tells a watching client of each change of the service, and of no other', () =>
+  it('notifies a watching client of each change of the service, and of no other', () =>
     withAgents(1, {}, async ([agent]) => {
       const { services } = agent.cluster;
       const watch = clientOf(agent).watch({

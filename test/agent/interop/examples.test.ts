@@ -31,7 +31,7 @@ describe('the examples for an agent', () => {
     });
   });
 
-  it('offer a service by Python, and follow who else does', async function () {
+  it('offer a service by Python, and follow its other instances', async function () {
     if (!has('python3')) this.skip(); // Debian: python3
     await withAgents(1, {}, async ([agent]) => {
       const { services } = agent.cluster;

@@ -16,7 +16,7 @@ async function figure(agent: Agent, name: string): Promise<number | undefined> {
 }
 
 describe('/metrics', () => {
-  it('has nothing that promtool finds fault with', function () {
+  it('passes promtool', function () {
     if (!hasPrometheus) this.skip(); // Debian: prometheus
     return withAgents(1, {}, async ([agent]) => {
       await ask(agent, 'GET /v1/health');

@@ -34,7 +34,7 @@ describe('/registry', () => {
       for (const one of all) expect(one).to.deep.equal(all[0]);
     }));
 
-  it('says with whom it has gossiped, and what has changed', () =>
+  it('names the peer of the gossip, and the changes', () =>
     withAgents(2, { automatic: false }, async ([first, second]) => {
       if (second === undefined) return;
       expect(await update(first)).to.deep.equal({
@@ -59,12 +59,12 @@ describe('/registry', () => {
       expect(await list(second)).to.have.all.keys('a:1', 'b:1');
     }));
 
-  it('gossips with nobody where there is no other agent', () =>
+  it('names no peer if there is no other agent', () =>
     withAgents(1, {}, async ([agent]) => {
       expect(await update(agent)).to.deep.equal({ with: null, sent: 0, received: 0, changed: {} });
     }));
 
-  it('tells all agents of an instance by itself', () =>
+  it('spreads an instance to all agents without a request', () =>
     withAgents(5, {}, async (agents) => {
       await register(agents[0], 'a:1', 7);
       const isThere = ({ cluster }: Agent) => cluster.services.waitFor(['web'], { timeoutMs: 2_000 });

@@ -198,7 +198,7 @@ describe('the page of an agent', function () {
     }
   });
 
-  it('does not listen while nobody looks, and catches up', async () => {
+  it('disconnects while it is hidden, and catches up', async () => {
     const isWatched = async () =>
       /^disgover_watchers [1-9]/m.test(await (await fetch(`${first.http}/metrics`)).text());
     const look = (isHidden: boolean) =>
@@ -223,7 +223,7 @@ describe('the page of an agent', function () {
     await first.node.unregister(contact);
   });
 
-  it('says why the agent tells it nothing', async () => {
+  it('says why the agent sends no changes', async () => {
     const busy = await start({ http: { limits: { watchers: 1 } } });
     try {
       const shown = await open(busy.http);

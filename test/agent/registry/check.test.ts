@@ -91,7 +91,7 @@ describe('probe', () => {
       expect(await probe({ tcp: `${here}:${port}` }, runtime, 2_000)).to.equal(undefined);
     }));
 
-  it('fails where nobody listens', async () => {
+  it('fails at a closed port', async () => {
     let free = 0;
     await withServer(createTcpServer(), async (port) => {
       free = port;

@@ -270,7 +270,7 @@ describe('the record of a registration', () => {
     expect(next).to.deep.equal({ record: { ...before, contact: later }, store: 'first' });
   });
 
-  it('tells other members its stamp, its health and whether it is a standby', () => {
+  it('publishes its stamp, its health and whether it is a standby', () => {
     expect(rowStateOf(recordOf(put({ ttl: 30 })))).to.deep.equal({ stamp: 7 });
     expect(rowStateOf(recordOf(put({ isStandby: true })))).to.include({ stamp: 7, isStandby: true });
     expect(rowStateOf(recordOf(put({ check: tcp }, refused)))).to.include({ stamp: 7, health: refused });

@@ -56,7 +56,7 @@ function targetGroup({ id, service, endpoint, details }: ServiceInstance): objec
 
 const labelOf = (name: string) => `__meta_disgover_${name.replace(/[^a-zA-Z0-9_]/g, '_')}`;
 
-/** Without instances, `http` is left out: Traefik rejects an empty list of services and would keep the old one. */
+/** `http` is omitted without instances: Traefik rejects an empty list and would keep the old one. */
 async function traefikConfiguration(instances: AsyncIterable<ServiceInstance>): Promise<object> {
   const servers = new Map<string, { readonly url: string }[]>();
   for await (const { service, endpoint } of instances) {

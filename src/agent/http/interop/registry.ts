@@ -69,8 +69,8 @@ export const registryRoutes: readonly Route[] = [
 
 async function register(call: Call, { instances }: AgentParts): Promise<Response> {
   const given = readInstance(bytesOf(call.incoming), call.header('content-type'));
-  const standing = await instances.register(given, (service) => call.checkMayRegister({ service }));
-  return json({ stored: isEqual(standing, given), ...standing });
+  const current = await instances.register(given, (service) => call.checkMayRegister({ service }));
+  return json({ stored: isEqual(current, given), ...current });
 }
 
 async function update(_call: Call, parts: AgentParts): Promise<Response> {

@@ -29,8 +29,8 @@ export interface InstanceQuery {
 type Parts = Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>;
 
 /**
- * The endpoints of all services, or of one name, for tools that connect to them. Endpoints without a port are left
- * out, because these tools would take port 80. @throws DisgoverError `ERR_NOT_READY`.
+ * The endpoints of all services, or of one name, for tools that connect to them. Endpoints without a port are
+ * left out, because these tools would take port 80. @throws DisgoverError `ERR_NOT_READY`.
  */
 export async function* exportedInstances(
   parts: Parts,
@@ -40,7 +40,7 @@ export async function* exportedInstances(
   const list = listOf(cluster);
   for await (const name of inTurns(namesOf(parts, service), runtime)) {
     const contacts = (await contactsNamed(list, name)).filter((contact) => meetsShown(contact, where));
-    // These tools know no paths.
+    // These tools ignore paths, so endpoints that differ only in their path count once.
     const targets = new Set<string>();
     for await (const endpoint of inTurns(eachEndpoint(contacts), runtime)) {
       const target = targetOf(endpoint);
@@ -52,8 +52,8 @@ export async function* exportedInstances(
 }
 
 /**
- * The instances with a valid address, sorted by service and id, for Consul's catalog. They may share an address or
- * lack a port. An entry of the list of servers appears once, even if several agents have it.
+ * The instances with a valid address, sorted by service and id, for Consul's catalog. They may share an
+ * address or lack a port. An entry of the list of servers appears once, even if several agents have it.
  * @throws DisgoverError `ERR_NOT_READY`.
  */
 export async function* serviceInstances(
