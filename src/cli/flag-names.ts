@@ -1,7 +1,11 @@
 // Replaces the names of the library's options in messages by the flags of the command line.
 
-import { flagOf } from '../agent/config/keys.js';
 import { renameOptions } from '../agent/config/option-names.js';
+
+/** `tls.ca_file` → `--tls-ca`. The table of keys has the flags too, but would slow down `--help`. */
+function flagOf(key: string): string {
+  return key === 'origins' ? '--origin' : `--${key.replace(/^(tls\..*)_file$/, '$1').replace(/[._]/g, '-')}`;
+}
 
 export function inFlags(message: string): string {
   return renameOptions(message, flagOf)
