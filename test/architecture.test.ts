@@ -88,8 +88,17 @@ const nodeOnlySources = [
 
 const base = ['src/base/contracts/', 'src/base/platform/', 'src/base/errors.ts', 'src/base/limits.ts'];
 
+/** From the bottom up. */
+const layers =
+  'base io net dht node index plugin sources cluster client control resolve testing agent cli'.split(' ');
+const layerOf = (path: string) => layers.indexOf(/^src\/([\w-]+)/.exec(path)?.[1] ?? '');
+
 /** Each rule has a sample arrow that must offend it, so that a rule which no longer catches anything fails. */
 const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolean]> = {
+  'each file of src is in a layer, and imports nothing of a higher one': [
+    'src/net/rpc/client.ts → src/dht/peers.ts',
+    ({ from, to }) => isIn(from, 'src/') && layerOf(to) > layerOf(from),
+  ],
   'only the agent and the command line choose transports and arbiters': [
     'src/node/disgover.ts → transports/tcp/index.ts',
     ({ from, to }) =>
@@ -109,10 +118,6 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         (isIn(from, 'transports/sockets/') && isIn(to, 'src/io/sockets/'));
       return ownFolder !== undefined && isOurs(to) && !isIn(to, 'src/plugin.ts', ownFolder) && !isSocket;
     },
-  ],
-  'nothing inside knows the agent or the command line': [
-    'src/node/disgover.ts → src/cli/output.ts',
-    reserved(['src/agent/', 'src/cli/'], 'src/agent/', 'src/cli/'),
   ],
   'a node without a cluster loads nothing of it': [
     'src/node/engine.ts → src/cluster/exchange.ts',
@@ -382,11 +387,11 @@ describe('the import graph', () => {
     });
   }
 
-  it('has no cycle at run time', () => {
+  it('has no cycle, not even of types', () => {
     const arrow = (from: string, to: string): Arrow => ({ from, to, isType: false });
     const sample = [arrow('a', 'b'), arrow('b', 'c'), arrow('c', 'b'), arrow('c', 'd')];
     expect(shown(cyclic(sample))).to.deep.equal(['b → c', 'c → b']);
-    expect(shown(cyclic(arrows.filter(({ to, isType }) => isOurs(to) && !isType)))).to.deep.equal([]);
+    expect(shown(cyclic(arrows.filter(({ to }) => isOurs(to))))).to.deep.equal([]);
   });
 
   it('is read from every form of import, and from no comment', () => {
@@ -412,5 +417,16 @@ describe('the import graph', () => {
     expect(found.join(', ')).to.equal(
       './a.js, ./b.js, ./c.js, ./d.js type, ./e.js type, ./f.js, ./g.js, ./h.js type, ./type.js, ./k.js, ./i.js',
     );
+  });
+});
+
+describe('ARCHITECTURE.md', () => {
+  it('names only files that exist', () => {
+    const paths = [...files, 'test', 'tools'].flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true }).map((name) => `/${folder}/${name}`),
+    );
+    const named = readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8').match(/[\w/.-]+\.ts\b/g) ?? [];
+    expect(named).not.to.deep.equal([]);
+    expect(named.filter((name) => !paths.some((path) => path.endsWith(`/${name}`)))).to.deep.equal([]);
   });
 });
