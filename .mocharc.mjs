@@ -8,9 +8,11 @@ export default {
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',
   ],
-  file: ['test/support/seed.ts'],
+  require: ['test/support/seed.ts', 'test/support/leaks.ts'],
+  // leaks.ts reports what is left open, so nothing is hidden by this.
+  exit: true,
   reporter: './tools/reporter.mjs',
   // Only ends what hangs: under coverage, on a busy machine, a network of nodes takes its time.
-  timeout: 20_000,
+  timeout: 180_000,
   'forbid-only': Boolean(process.env.CI),
 };

@@ -1,6 +1,6 @@
 // The log of the control plane, while leaders and the servers that keep it fail.
 
-import { hasEtcd } from '../test/support/etcd-servers.js';
+import { pathOf } from '../test/support/needs.js';
 import { founding, type Starts } from './control/founding.js';
 import { type ControlRun, history, leaders, majority, type Size } from './control/scenarios.js';
 import { choices, file, type Given, integer, seed } from './lib/parameters.js';
@@ -27,7 +27,7 @@ export const flags = {
 };
 
 export async function run(parameters: Given<typeof flags>): Promise<void> {
-  if (!hasEtcd && parameters.runs.some((name) => name !== 'sqlite' && name !== 'founding'))
+  if (!pathOf('etcd') && parameters.runs.some((name) => name !== 'sqlite' && name !== 'founding'))
     throw new UsageError(
       'etcd is not installed (Debian has it as etcd-server); --runs founding,sqlite needs none',
     );

@@ -31,8 +31,7 @@ describe('the ban on clocks, timers and randomness', () => {
   let project: string;
 
   // One run over a project of offences: the linter's stdin mode reports no rule and fails on clean input, too.
-  before(async function () {
-    this.timeout(30_000);
+  before(async () => {
     project = await mkdtemp(join(tmpdir(), 'disgover-lint-'));
     for (const name of ['biome.jsonc', 'tools/lint', '.gitignore']) {
       await cp(join(root, name), join(project, name), { recursive: true });

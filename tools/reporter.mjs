@@ -1,34 +1,33 @@
-// mocha's own report; besides, the counts as JSON where DISGOVER_TEST_COUNTS says, and an end to a run that leaks.
-// Each failure is added to the file that DISGOVER_TEST_FAILURES names.
-import { appendFileSync, writeFileSync } from 'node:fs';
+// Prints each failure when it happens, and otherwise only the progress. tools/test.mjs prints the summary.
+// The results go to the file that DISGOVER_TEST_RESULTS names, as JSON.
+import { writeFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import mocha from 'mocha';
 
-const leakGraceMs = 5000;
-const causeChars = 1000;
+const { Base } = mocha.reporters;
+const events = mocha.Runner.constants;
+const PROGRESS_MS = 15_000;
 
-export default class Reporter extends mocha.reporters.Spec {
+export default class Reporter extends Base {
   constructor(runner, options) {
     super(runner, options);
-    runner.on(mocha.Runner.constants.EVENT_TEST_FAIL, (test, error) => {
-      const path = process.env.DISGOVER_TEST_FAILURES;
-      const cause = String(error.stack ?? error).slice(0, causeChars);
-      if (path) appendFileSync(path, `FAILED: ${test.fullTitle()}\n${cause}\n`);
+    const failed = [];
+    const skipped = [];
+    const progress = setInterval(() => {
+      console.log(`${process.env.DISGOVER_TEST_LANE ?? 'tests'}: ${this.stats.passes} passed so far`);
+    }, PROGRESS_MS).unref();
+
+    runner.on(events.EVENT_TEST_FAIL, (test, error) => {
+      Base.list([test]);
+      const file = test.file === undefined ? '' : `${relative('.', test.file)}: `;
+      failed.push(`${file}${test.fullTitle()}\n${String(error.stack ?? error).slice(0, 1000)}`);
     });
-    runner.once(mocha.Runner.constants.EVENT_RUN_END, () => {
-      const { passes, failures, pending } = this.stats;
-      const path = process.env.DISGOVER_TEST_COUNTS;
-      if (path) writeFileSync(path, JSON.stringify({ passed: passes, failed: failures, skipped: pending }));
-      // Without a forced exit a leaked handle would hang the run; unreferenced, this fires only where one does.
-      setTimeout(() => {
-        console.error(
-          `The run is over, but these keep the process alive: ${process.getActiveResourcesInfo()}`,
-        );
-        // mocha sets the code of its own count when the process exits; the last listener has the last word.
-        process.once('exit', () => {
-          process.exitCode = 1;
-        });
-        process.exit();
-      }, leakGraceMs).unref();
+    runner.on(events.EVENT_TEST_PENDING, (test) => skipped.push(test.fullTitle()));
+    runner.once(events.EVENT_RUN_END, () => {
+      clearInterval(progress);
+      const path = process.env.DISGOVER_TEST_RESULTS;
+      if (path) writeFileSync(path, JSON.stringify({ passed: this.stats.passes, failed, skipped }));
+      else console.log(`${this.stats.passes} passed, ${failed.length} failed, ${skipped.length} skipped`);
     });
   }
 }

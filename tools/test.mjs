@@ -1,64 +1,83 @@
-// `npm test`: all tests but those of the package, in two processes beside each other. The last line counts the tests of both.
-// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files, in one process. Other options are mocha's, too.
+// `npm test`: all tests but those of the package, in several processes. It ends with a summary.
+// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files. Other options are mocha's, too.
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, getPriority, setPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const mocha = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 const options = process.argv.slice(2);
+const cores = Math.min(availableParallelism(), 4);
 
-/** Both take about as long, where each has a processor; the first often waits for other processes, which need one, too. */
-const first = ['integration', 'hostile'];
-const halves = [
-  first.map((folder) => `test/${folder}/**/*.test.ts`),
-  ['test/**/*.test.ts', ...[...first, 'package'].map((folder) => `--ignore=test/${folder}/**`)],
+/** Tests of sockets and processes, the longest first. They mostly wait, so several share a core. */
+const realTime = [
+  ...['integration', 'agent', 'control/backends', 'control/log', 'compliance', 'cli', 'client'],
+  ...['hostile', 'transports', 'sources', 'resolve', 'io'],
 ];
-const hasFiles = options.some((option) => option.endsWith('.ts'));
+const files = readdirSync(join(root, 'test'), { recursive: true })
+  .map((name) => `test/${name.replaceAll('\\', '/')}`)
+  .filter((file) => file.endsWith('.test.ts') && !file.startsWith('test/package/'))
+  .sort();
+const waiting = realTime.flatMap((folder) => files.filter((file) => file.startsWith(`test/${folder}/`)));
+const computing = files.filter((file) => !waiting.includes(file));
 
 const folder = mkdtempSync(join(tmpdir(), 'disgover-test-'));
 const children = [];
-
-/** Runs mocha and resolves to the counts of its tests. `output`: a file, or undefined for our own. */
-const run = (files, output) => {
-  const countsFile = join(folder, `${children.length}.json`);
-  const stream = output === undefined ? 'inherit' : openSync(output, 'a');
-  const child = spawn(process.execPath, [mocha, ...files, ...options], {
-    cwd: root,
-    env: { ...process.env, DISGOVER_TEST_COUNTS: countsFile },
-    stdio: ['ignore', stream, stream],
-  });
-  children.push(child);
-  return new Promise((resolve) => {
-    child.once('exit', (code) => {
-      // Another reporter than ours leaves none.
-      const counts = existsSync(countsFile) ? JSON.parse(readFileSync(countsFile, 'utf8')) : {};
-      const { passed = 0, failed = 0, skipped = 0 } = counts;
-      // A run that broke off, leaked or hung has failed, even where each test that it reached has passed.
-      resolve({ passed, failed: failed || Number(code !== 0), skipped });
-    });
-  });
-};
-
-const kept = join(folder, 'output');
-const printKept = () => existsSync(kept) && process.stdout.write(readFileSync(kept));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.once(signal, () => {
-    for (const child of children) child.kill(signal);
-    printKept();
+    // mocha passes only this signal on to its processes.
+    for (const child of children) child.kill('SIGINT');
     process.exit(1);
   });
 }
 
-const runs = hasFiles ? [run([])] : [run(halves[0]), run(halves[1], kept)];
-const total = { passed: 0, failed: 0, skipped: 0 };
-for (const counts of await Promise.all(runs)) for (const name in total) total[name] += counts[name];
-printKept();
-const { passed, failed, skipped } = total;
-if (process.env.DISGOVER_TEST_COUNTS) writeFileSync(process.env.DISGOVER_TEST_COUNTS, JSON.stringify(total));
-if (passed + failed + skipped > 0)
-  console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
-process.exitCode = Number(failed > 0);
+/** Runs mocha, and resolves to its results. A higher `niceness` leaves the processors to the other lane. */
+async function run(lane, args, niceness) {
+  const path = join(folder, `${lane}.json`);
+  const child = spawn(process.execPath, [mocha, ...args, ...options], {
+    cwd: root,
+    env: { ...process.env, DISGOVER_TEST_LANE: lane, DISGOVER_TEST_RESULTS: path },
+    stdio: ['ignore', 'inherit', 'inherit'],
+  });
+  children.push(child);
+  if (niceness) setPriority(child.pid, Math.min(19, getPriority() + niceness));
+  const [code] = await once(child, 'exit');
+  // Another reporter writes no results.
+  const results = existsSync(path)
+    ? JSON.parse(readFileSync(path, 'utf8'))
+    : { passed: 0, failed: [], skipped: [] };
+  if (code !== 0 && results.failed.length === 0)
+    results.failed.push(`${lane}: mocha ended with code ${code}`);
+  return results;
+}
+
+const hasFiles = options.some((option) => option.endsWith('.ts'));
+// Node needs 90 ms to read these certificates, in each of a thousand processes. Only the package test needs them.
+if (!hasFiles) delete process.env.NODE_EXTRA_CA_CERTS;
+
+const lanes = await Promise.all(
+  hasFiles
+    ? [run('tests', [])]
+    : [
+        run('real time', ['--parallel', `--jobs=${cores + 1}`, ...waiting]),
+        run('virtual time', ['--parallel', `--jobs=${Math.max(2, cores)}`, ...computing], 4),
+      ],
+);
+const passed = lanes.reduce((sum, lane) => sum + lane.passed, 0);
+const failed = lanes.flatMap((lane) => lane.failed);
+const skipped = lanes.flatMap((lane) => lane.skipped);
+
+// One line for a skipped suite: test/support/needs.ts puts the reason into its title.
+for (const title of new Set(skipped.map((title) => title.replace(/ \[skipped: (.*?)\].*/, ': $1'))))
+  console.log(`skipped: ${title}`);
+for (const failure of failed) console.log(`FAILED: ${failure.split('\n')[0]}`);
+console.log(
+  `${passed} passed, ${failed.length} failed${skipped.length > 0 ? `, ${skipped.length} skipped` : ''}`,
+);
+if (process.env.DISGOVER_TEST_SUMMARY)
+  writeFileSync(process.env.DISGOVER_TEST_SUMMARY, JSON.stringify({ passed, failed, skipped }));
+process.exitCode = Number(failed.length > 0);

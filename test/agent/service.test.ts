@@ -2,14 +2,13 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import { suiteNeeds } from '../support/needs.js';
 
 const unit = fileURLToPath(new URL('../../packaging/disgover.service', import.meta.url));
 const analyze = (...args: string[]) => promisify(execFile)('systemd-analyze', args);
 
 describe('packaging/disgover.service', () => {
-  before(async function () {
-    await analyze('--version').catch(() => this.skip());
-  });
+  suiteNeeds('systemd-analyze');
 
   it('is a valid unit', async () => {
     // Keys that systemd does not know are warnings, and no failure.

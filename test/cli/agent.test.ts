@@ -1,10 +1,9 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { configure } from '../../src/agent/config/configure.js';
 import { failureOf } from '../../src/cli/failure.js';
@@ -12,6 +11,7 @@ import { Output } from '../../src/cli/output.js';
 import { makeProgram } from '../../src/cli/program.js';
 import { AgentClient } from '../../src/client/index.js';
 import { built, Command, endAll, main, run } from '../support/command.js';
+import { needs } from '../support/needs.js';
 
 const here = ['--listen', 'tcp://127.0.0.1:0', '--http', '127.0.0.1:0', '--expect', '1'];
 
@@ -58,9 +58,8 @@ const refused: [args: string[], code: number, message: RegExp][] = [
   ],
 ];
 
-describe('the flags of an agent', function () {
+describe('the flags of an agent', () => {
   // The first one loads the agent.
-  this.timeout(30_000);
   for (const [args, code, message] of refused) {
     it(`are refused: ${args.join(' ')}`, async () => {
       const context = { output: new Output({ isJson: false }), interruption: new AbortController().signal };
@@ -102,8 +101,7 @@ describe('a configuration file that is none', () => {
   }
 });
 
-describe('disgover agent', function () {
-  this.timeout(30_000);
+describe('disgover agent', () => {
   let folder: string;
   before(async () => {
     await built();
@@ -216,7 +214,7 @@ describe('disgover agent', function () {
   });
 
   it('ends when its terminal closes', async function () {
-    await promisify(execFile)('script', ['--version']).catch(() => this.skip());
+    needs(this, 'script');
     const command = [process.execPath, main, 'agent', ...here].join(' ');
     // `script` is the terminal of the agent. What the agent inherits from it closes when the agent has ended.
     const terminal = spawn('script', ['--quiet', '--command', command, '/dev/null'], {

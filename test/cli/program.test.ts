@@ -137,7 +137,7 @@ const refused: [args: string[], code: number, message: string | RegExp][] = [
   [
     ['node', '--register', '{name: a}'],
     65,
-    /line:column 1:2: unexpected "name: a\}" \(keys and texts stand in double/,
+    /line:column 1:2: unexpected "name: a\}" \(keys and strings need double/,
   ],
   [['node', '--register', 'billing'], 65, `BAD_JSON: --register: write '{"name": "billing"}', got "billing"`],
   [['node', '--register', '[]'], 65, 'BAD_CONTACT: --register: expected object, got array'],

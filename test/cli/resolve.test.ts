@@ -34,8 +34,7 @@ async function run(...words: readonly string[]) {
   return { lines, exitCode, message: report?.message };
 }
 
-describe('names on the command line', function () {
-  this.timeout(20_000);
+describe('names on the command line', () => {
   const transport = () => tcp({ host: '127.0.0.1', port: 0 });
   const seedOf = ({ contact }: Disgover) => `tcp://127.0.0.1:${[contact.transport].flat()[0]?.port}`;
   let agent: Agent;

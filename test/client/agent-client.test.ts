@@ -28,9 +28,7 @@ const hasNot = (change: ClusterChange) =>
   (change.type === 'ended' && change.contact.id === id) ||
   (change.type === 'all' && change.contacts.every((contact) => contact.id !== id));
 
-describe('AgentClient', function () {
-  this.timeout(20_000);
-
+describe('AgentClient', () => {
   let port: number;
   let agent: Agent;
   let client: AgentClient;

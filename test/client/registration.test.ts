@@ -9,9 +9,7 @@ const name = 'cart';
 /** The TTL check makes the client renew three times a second. */
 const often = { check: { ttl: 1 } };
 
-describe('a registration of AgentClient', function () {
-  this.timeout(20_000);
-
+describe('a registration of AgentClient', () => {
   let agents: readonly [Agent, Agent];
   let first: AgentClient;
   let second: AgentClient;

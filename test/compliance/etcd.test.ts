@@ -1,14 +1,14 @@
 import { etcd } from '../../src/control/backends/etcd.js';
 import { backendSuite } from '../../src/testing/backend-suite.js';
-import { EtcdServers, hasEtcd } from '../support/etcd-servers.js';
+import { EtcdServers } from '../support/etcd-servers.js';
+import { needs } from '../support/needs.js';
 
-describe('three etcd servers', function () {
-  this.timeout(30_000);
+describe('three etcd servers', () => {
   let servers: EtcdServers;
 
   before(async function () {
     // Debian has it as etcd-server.
-    if (!hasEtcd) this.skip();
+    needs(this, 'etcd');
     servers = await EtcdServers.start();
   });
   after(() => servers?.close());

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { sqlite } from '../../src/control/backends/sqlite.js';
 import { backendSuite } from '../../src/testing/backend-suite.js';
 
-describe('the file of the control plane', function () {
-  this.timeout(15_000);
+describe('the file of the control plane', () => {
   const folder = mkdtempSync(join(tmpdir(), 'disgover-sqlite-'));
   after(() => rmSync(folder, { recursive: true }));
 

@@ -3,10 +3,10 @@ import { seed as first } from '../support/seed.js';
 import { arbiters, historyOf, shrink, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
-/** About a minute. `npm run bench -- histories` runs thousands. */
-const HISTORIES = 6 * arbiters.length;
-/** With a control plane. Each takes about a second. */
-const CONTROL_HISTORIES = 12;
+/** Each history takes a second or two. CI runs more seeds, and `npm run bench -- histories` runs thousands. */
+const ROUNDS = process.env.CI ? 6 : 2;
+const HISTORIES = ROUNDS * arbiters.length;
+const CONTROL_HISTORIES = ROUNDS * 2;
 
 describe('agents and programs under faults', function () {
   this.timeout(600_000);
@@ -22,8 +22,7 @@ describe('agents and programs under faults', function () {
 });
 
 describe('a history with a control plane', () => {
-  it('is right without steps, and tells the control state of each member', async function () {
-    this.timeout(60_000);
+  it('is right without steps, and tells the control state of each member', async () => {
     const lines: string[] = [];
     const history = historyOf(1, 0, true);
     expect(await run(history, (line) => lines.push(line))).to.equal(undefined);

@@ -15,8 +15,7 @@ import { Victim } from '../support/victim.js';
 
 const x = idOf('x');
 
-describe('what the ancestor got wrong', function () {
-  this.timeout(30_000);
+describe('what the ancestor got wrong', () => {
   let victim: Victim;
   const listeners: RawListener[] = [];
 

@@ -18,8 +18,7 @@ import { Victim } from '../support/victim.js';
 
 const largestClock = Number.MAX_SAFE_INTEGER;
 
-describe('attacks', function () {
-  this.timeout(30_000);
+describe('attacks', () => {
   let victim: Victim;
   let open: (() => unknown)[];
 

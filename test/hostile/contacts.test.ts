@@ -9,8 +9,7 @@ import { Victim } from '../support/victim.js';
 
 const x = idOf('x');
 
-describe('hostile contacts from afar', function () {
-  this.timeout(30_000);
+describe('hostile contacts from afar', () => {
   let victim: Victim;
   const listeners: RawListener[] = [];
 

@@ -335,9 +335,7 @@ async function listenAsNode(arena: Arena): Promise<TransportInfo> {
   return transport;
 }
 
-describe('a node fed with mutated frames', function () {
-  this.timeout(30_000);
-
+describe('a node fed with mutated frames', () => {
   const seeds = [seed, seed + 1];
 
   for (const seed of seeds) {

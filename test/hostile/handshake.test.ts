@@ -668,9 +668,7 @@ function pass(from: Link, to: Link, onFrame: (frame: Uint8Array) => void = () =>
   });
 }
 
-describe('10,000 handshakes that were recorded', function () {
-  this.timeout(60_000);
-
+describe('10,000 handshakes that were recorded', () => {
   it('let nobody in, whether the nonces are still remembered or not', async () => {
     const world = new SessionNetwork();
     const options = { secret, requiresIdentity: true };

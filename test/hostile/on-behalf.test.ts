@@ -101,9 +101,7 @@ const sizeOf = (node: Disgover, collection: string) =>
   node.snapshot().collections.find(({ name }) => name === collection)?.size as number;
 const errandsOf = (node: Disgover) => sizeOf(node, 'errands');
 
-describe('a node that asks for more finds on its behalf than it may', function () {
-  this.timeout(30_000);
-
+describe('a node that asks for more finds on its behalf than it may', () => {
   it('gets so much of it for one session, and is told so for the rest', () => {
     const scene = new Scene();
     return scene.run(async (bridge) => {
@@ -140,9 +138,7 @@ describe('a node that asks for more finds on its behalf than it may', function (
   });
 });
 
-describe('a node that has its relay announce more than it may', function () {
-  this.timeout(30_000);
-
+describe('a node that has its relay announce more than it may', () => {
   it('has it told no faster than a relay tells, and no more than it remembers', () => {
     const scene = new Scene();
     return scene.run(async (bridge) => {
@@ -192,8 +188,7 @@ class FalseBridge {
   }
 }
 
-describe('nodes that say that they can look further', function () {
-  this.timeout(30_000);
+describe('nodes that say that they can look further', () => {
   const id = idOf('entity');
   const other = { contact: encodedOf('another'), ttlSeconds: 60 };
   const FINDS = 20;

@@ -171,9 +171,7 @@ const lies: Record<
   'what it is, or was last': (_, { old }) => old.at(-1) as Contact,
 };
 
-describe('liars in a signed group', function () {
-  this.timeout(120_000);
-
+describe('liars in a signed group', () => {
   it(`change nothing with ${ATTACKS} forged, altered and replayed contacts, at any holder`, async () => {
     const world = new World(11, {}, { latencyMs: 2 });
     await world.run(async () => {
@@ -310,9 +308,7 @@ describe('liars in a signed group', function () {
   });
 });
 
-describe('a signed group', function () {
-  this.timeout(60_000);
-
+describe('a signed group', () => {
   const arbiters: Record<string, () => Required<Arbiter>> = {
     vectorClock: () => signed(),
     lastWriteWins: () => signed({ inner: lastWriteWins() }),

@@ -376,8 +376,7 @@ const badReplies: readonly BadReply[] = [
   },
 ];
 
-describe('hostile bytes', function () {
-  this.timeout(30_000);
+describe('hostile bytes', () => {
   let victim: Victim;
 
   beforeEach(async () => {

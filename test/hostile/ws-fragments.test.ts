@@ -6,8 +6,7 @@ const CONNECTIONS = 20;
 const FRAGMENTS = 60_000;
 const MiB = 1_048_576;
 
-describe('a node that 20 peers send 60,000 fragments of one byte each', function () {
-  this.timeout(30_000);
+describe('a node that 20 peers send 60,000 fragments of one byte each', () => {
   let victim: WsVictim;
 
   before(async () => {

@@ -19,8 +19,7 @@ function listening(onSocket: (socket: Socket) => void): Promise<Server> {
 
 const at = (port: number) => `tcp://127.0.0.1:${port}`;
 
-describe('processes that are to find each other', function () {
-  this.timeout(60_000);
+describe('processes that are to find each other', () => {
   let folder: string;
   let file: string;
   let seeds: string;
@@ -144,8 +143,7 @@ describe('processes that are to find each other', function () {
 });
 
 describe('a node among five seeds, of which one is dead and one is silent', () => {
-  it('has joined when its start resolves, over loopback', async function () {
-    this.timeout(30_000);
+  it('has joined when its start resolves, over loopback', async () => {
     const sockets = new Set<Socket>();
     const silent = await listening((socket) => sockets.add(socket.on('error', () => {})));
     const [dead = 0] = await freePorts(1);

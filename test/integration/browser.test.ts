@@ -11,8 +11,9 @@ import type { Browser, Page } from 'playwright-core';
 import { type Contact, Disgover, type DisgoverOptions, idOf } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { ws } from '../../transports/ws/index.js';
-import { hasChromium, launchChromium } from '../support/chromium.js';
+import { launchChromium } from '../support/chromium.js';
 import { serveFiles } from '../support/file-server.js';
+import { needs } from '../support/needs.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const execute = promisify(execFile);
@@ -38,9 +39,7 @@ const knows = (node: Disgover, count: number) =>
     check();
   });
 
-describe('a page in a browser', function () {
-  this.timeout(30_000);
-
+describe('a page in a browser', () => {
   let folder: string;
   let pages: Awaited<ReturnType<typeof serveFiles>>;
   let browser: Browser;
@@ -70,7 +69,7 @@ describe('a page in a browser', function () {
   };
 
   before(async function () {
-    if (!hasChromium()) return this.skip();
+    needs(this, 'chromium');
     folder = await mkdtemp(join(tmpdir(), 'disgover-browser-'));
     await mkdir(screenshots, { recursive: true });
     const vite = join(root, 'node_modules/vite/bin/vite.js');

@@ -1,19 +1,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { expect } from 'chai';
 import { AgentClient } from '../../src/client/index.js';
 import { built, Command, endAll, main, run } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
+import { needs } from '../support/needs.js';
 
 interface Item {
   readonly id: string;
 }
 
-const terminal = '/usr/bin/script';
+const terminal = 'script';
 
-describe('disgover beside an agent', function () {
-  this.timeout(60_000);
+describe('disgover beside an agent', () => {
   before(built);
   afterEach(endAll);
 
@@ -141,7 +140,7 @@ describe('disgover beside an agent', function () {
   });
 
   it('shows members and services in a terminal until q', async function () {
-    if (!existsSync(terminal)) this.skip();
+    needs(this, 'script');
     const command = `'${process.execPath}' '${main}' top`;
     const top = spawn(terminal, ['-qec', command, '/dev/null'], {
       env: { ...process.env, DISGOVER_AGENT: url, TERM: 'xterm' },

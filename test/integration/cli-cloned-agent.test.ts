@@ -8,8 +8,7 @@ import { built, run } from '../support/command.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { until } from '../support/until.js';
 
-describe('disgover doctor at a cloned agent', function () {
-  this.timeout(60_000);
+describe('disgover doctor at a cloned agent', () => {
   before(built);
 
   it('names both processes and the steps to a new identity, which leave the original as it is', () =>

@@ -17,8 +17,7 @@ async function listWith(command: Command, isWanted: (items: readonly Item[]) => 
   while (!isWanted(JSON.parse(await command.line())));
 }
 
-describe('disgover in a cluster', function () {
-  this.timeout(60_000);
+describe('disgover in a cluster', () => {
   before(built);
   afterEach(endAll);
 

@@ -1,14 +1,14 @@
 import { type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { built, run } from '../support/command.js';
+import { type Need, needs } from '../support/needs.js';
 
-const terminal = '/usr/bin/script';
-const isInstalled = (shell: string) => ['/bin/', '/usr/bin/'].some((folder) => existsSync(folder + shell));
+const terminal = 'script';
 
 /** What is typed before the tabulator, and the command line that it leads to. */
 const cases: [typed: string, completed: string][] = [
@@ -61,9 +61,7 @@ class Shell {
   }
 }
 
-describe('disgover completions', function () {
-  this.timeout(60_000);
-
+describe('disgover completions', () => {
   let folder: string;
   before(async () => {
     await built();
@@ -80,7 +78,7 @@ describe('disgover completions', function () {
   } as const;
   for (const [name, [command, load]] of Object.entries(shells)) {
     it(`complete commands, flags and values in ${name}`, async function () {
-      if (!isInstalled(name) || !existsSync(terminal)) this.skip();
+      needs(this, name as Need, 'script');
       const shell = new Shell(command, folder);
       try {
         await shell.type(`${load}; disgover() { printf 'said%s%s\\n' '|' "$*"; }; disgover ready`);
@@ -93,7 +91,7 @@ describe('disgover completions', function () {
   }
 
   it('complete commands, flags and values in fish', async function () {
-    if (!isInstalled('fish')) this.skip();
+    needs(this, 'fish');
     const questions = cases.map(([typed]) => `complete -C 'disgover ${typed}'; echo`);
     const program = ['source ./completions.fish', ...questions].join('\n');
     const { stdout } = await promisify(execFile)('fish', ['--no-config', '-c', program], { cwd: folder });

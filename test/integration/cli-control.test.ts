@@ -4,7 +4,8 @@ import { expect } from 'chai';
 import type { Control, Decision, Member } from '../../src/client/index.js';
 import { built, Command, endAll, run } from '../support/command.js';
 import { withDataFolder } from '../support/data-folder.js';
-import { EtcdServers, hasEtcdctl } from '../support/etcd-servers.js';
+import { EtcdServers } from '../support/etcd-servers.js';
+import { needs } from '../support/needs.js';
 import { until } from '../support/until.js';
 
 class Agent extends Command {
@@ -49,8 +50,7 @@ class Agent extends Command {
   }
 }
 
-describe('disgover with a control plane', function () {
-  this.timeout(60_000);
+describe('disgover with a control plane', () => {
   before(built);
   afterEach(endAll);
 
@@ -122,7 +122,7 @@ describe('disgover with a control plane', function () {
   });
 
   it('moves from a file to etcd with users, and prints no password', async function () {
-    if (!hasEtcdctl) this.skip();
+    needs(this, 'etcd', 'etcdctl');
     const servers = await EtcdServers.one();
     try {
       await servers.addUsers();

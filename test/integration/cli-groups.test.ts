@@ -11,8 +11,7 @@ const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}
 const printer = JSON.stringify({ name: 'printer', data: { room: 7 } });
 const secretOf = (byte: number) => Buffer.alloc(32, byte).toString('base64');
 
-describe('disgover, in a group that does not let everybody in', function () {
-  this.timeout(30_000);
+describe('disgover, in a group that does not let everybody in', () => {
   let folder: string;
   const inFolder = (name: string) => join(folder, name);
 

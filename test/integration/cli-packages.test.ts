@@ -20,8 +20,7 @@ async function packagesLoadedBy(...args: readonly string[]): Promise<string[]> {
   }
 }
 
-describe('disgover loads', function () {
-  this.timeout(30_000);
+describe('disgover loads', () => {
   before(built);
 
   for (const args of [['--version'], ['--help']]) {

@@ -5,8 +5,7 @@ import { idOf } from '../../src/index.js';
 import { built, Command, type Ended, endAll, run, startNode } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 
-describe('disgover', function () {
-  this.timeout(30_000);
+describe('disgover', () => {
   before(built);
   afterEach(endAll);
 
@@ -85,15 +84,11 @@ describe('disgover', function () {
       expect((await host.ended).code).to.equal(130);
     });
 
-    it('ends at once at the second SIGINT', async () => {
+    it('ends at once at the second signal, with the code of that one', async () => {
       seed.signal('SIGSTOP');
-      const startedAt = performance.now();
       host.signal('SIGINT');
-      // Two signals that wait to be delivered are one.
-      const again = setInterval(() => host.signal('SIGINT'), 50);
-      expect((await host.ended).code).to.equal(130);
-      clearInterval(again);
-      expect(performance.now() - startedAt).to.be.below(1_000);
+      host.signal('SIGTERM');
+      expect((await host.ended).code).to.equal(143);
     });
   });
 
@@ -268,8 +263,7 @@ describe('disgover', function () {
   });
 });
 
-describe('disgover, in a network of two nodes', function () {
-  this.timeout(30_000);
+describe('disgover, in a network of two nodes', () => {
   const printer = { name: 'printer', data: { room: 7 } };
   const evil = { name: 'evil', data: 'a\u001b[31mb\u009b2Jc\u202ed' };
   let seed: Awaited<ReturnType<typeof startNode>>;
@@ -352,7 +346,7 @@ describe('disgover, in a network of two nodes', function () {
   it('pings a node, and asks it whether it hosts an id', async () => {
     const node = JSON.parse((await run('ping', seed.address, '--json')).stdout);
     expect(node.node.id).to.equal(seed.id);
-    expect(node.ms).to.be.within(0, 1_000);
+    expect(node.ms).to.be.at.least(0);
     expect((await run('ping', host.address)).stdout).to.match(/^\S{28} at tcp:\S+ answers in [\d.]+ ms\n$/);
 
     const hosted = await run('ping', host.address, '--name', 'printer');

@@ -30,9 +30,7 @@ async function settled(before: readonly string[]): Promise<string[]> {
   return resources();
 }
 
-describe('closing a node on TCP', function () {
-  this.timeout(30_000);
-
+describe('closing a node on TCP', () => {
   it('leaves no handle after it has started, joined, registered and found', async () => {
     const before = await ofTheTest();
     const nodes = [await Disgover.start({ transport: tcp() })];
@@ -100,8 +98,7 @@ describe('closing a node on TCP', function () {
     expect(await settled(before)).to.deep.equal(before);
   });
 
-  it('leaves no more than 1 KiB of heap for each of 300 starts and closes', async function () {
-    this.timeout(120_000);
+  it('leaves no more than 1 KiB of heap for each of 300 starts and closes', async () => {
     const program = fileURLToPath(new URL('../support/starts-and-closes.ts', import.meta.url));
     const child = fork(await bundled(program), {
       execArgv: ['--expose-gc'],

@@ -10,9 +10,7 @@ async function agree(members: readonly NodeProcess[], isTrue: (list: List) => bo
     while (!isTrue(await member.list())) await new Promise((resolve) => setTimeout(resolve, POLL_MS));
 }
 
-describe('the cluster of five processes', function () {
-  this.timeout(60_000);
-
+describe('the cluster of five processes', () => {
   const members: NodeProcess[] = [];
   const start = async () => {
     const member = await NodeProcess.start(members.slice(0, 1).map(({ contact }) => contact));

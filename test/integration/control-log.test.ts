@@ -2,21 +2,17 @@
 
 import { expect } from 'chai';
 import { history, leaders, majority } from '../../bench/control/scenarios.js';
-import { hasEtcd } from '../support/etcd-servers.js';
+import { suiteNeeds } from '../support/needs.js';
 
 const size = { clients: 5, seed: 1 };
 
-describe('the log of three controllers', function () {
-  this.timeout(120_000);
-
+describe('the log of three controllers', () => {
   it('in a file has each confirmed entry once and in order, while its leaders are killed', async () => {
     expect((await leaders('sqlite', { ...size, kills: 2 })).faults).to.deep.equal([]);
   });
 
   context('in etcd', () => {
-    before(function () {
-      if (!hasEtcd) this.skip();
-    });
+    suiteNeeds('etcd');
 
     it('has the same while its leaders are killed, and stopped until another leads', async () => {
       expect((await leaders('etcd', { ...size, kills: 2 })).faults).to.deep.equal([]);

@@ -24,8 +24,7 @@ const isAlive = (pid: number) => {
   }
 };
 
-describe('disgover demo', function () {
-  this.timeout(60_000);
+describe('disgover demo', () => {
   before(built);
   afterEach(endAll);
 

@@ -2,8 +2,9 @@ import { Resolver } from 'node:dns/promises';
 import { expect } from 'chai';
 import { withAgents } from '../support/agents.js';
 import { type DnsCluster, MANY, startDnsCluster } from '../support/dns-cluster.js';
-import { type DigReply, dig, digAll, fromManual, needs, startDaemon } from '../support/dns-programs.js';
+import { type DigReply, dig, digAll, fromManual, startDaemon } from '../support/dns-programs.js';
 import { freePort } from '../support/free-port.js';
+import { suiteNeeds } from '../support/needs.js';
 import { until } from '../support/until.js';
 
 const webAddresses = ['A 10.0.1.1', 'A 10.0.1.2'];
@@ -71,9 +72,7 @@ function tableOf(queries: readonly string[], replies: readonly DigReply[]) {
   return Object.fromEntries(queries.map((query, i) => [query, outcomes[i]]));
 }
 
-describe('the DNS server of an agent', function () {
-  this.timeout(60_000);
-
+describe('the DNS server of an agent', () => {
   let cluster: DnsCluster;
 
   before(async () => {
@@ -82,7 +81,7 @@ describe('the DNS server of an agent', function () {
   after(() => cluster.close());
 
   describe('asked by dig', () => {
-    needs('dig', 'bind9-dnsutils');
+    suiteNeeds('dig');
 
     const wanted = { ...answers, ...directAnswers };
     const queries = Object.keys(wanted);
@@ -161,7 +160,7 @@ describe('the DNS server of an agent', function () {
   function inFront(program: string, args: string, settings: (port: number) => string) {
     const front = { host: '127.0.0.1', port: 0 };
     let stop: (() => Promise<void>) | undefined;
-    needs('dig', 'bind9-dnsutils');
+    suiteNeeds('dig');
     before(async () => {
       front.port = await freePort();
       stop = startDaemon(program, args, `${settings(front.port)}\n${fromManual(program, cluster.ipv4.port)}`);
@@ -183,7 +182,7 @@ describe('the DNS server of an agent', function () {
   }
 
   function behindUnbound(...settings: readonly string[]) {
-    needs('unbound', 'unbound');
+    suiteNeeds('unbound');
     // The agent stands in for the root servers, so that no query leaves the loopback.
     return inFront(
       'unbound',
@@ -214,7 +213,7 @@ describe('the DNS server of an agent', function () {
   });
 
   describe('behind dnsmasq, set up as in the manual', () => {
-    needs('dnsmasq', 'dnsmasq-base');
+    suiteNeeds('dnsmasq');
     const settings = [
       'listen-address=127.0.0.1',
       'bind-interfaces',

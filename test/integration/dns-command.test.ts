@@ -1,17 +1,15 @@
-import { spawnSync } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect } from 'chai';
 import { ask } from '../agent/http/running-agent.js';
 import { built, Command, endAll, main } from '../support/command.js';
-import { execute, fromManual, needs } from '../support/dns-programs.js';
+import { execute, fromManual } from '../support/dns-programs.js';
 import { freePort } from '../support/free-port.js';
+import { suiteNeeds } from '../support/needs.js';
 import { until } from '../support/until.js';
 
-describe('disgover agent --dns', function () {
-  this.timeout(60_000);
-
+describe('disgover agent --dns', () => {
   before(built);
   afterEach(endAll);
 
@@ -21,8 +19,7 @@ describe('disgover agent --dns', function () {
   }
 
   describe('in the first example of the manual', () => {
-    needs('dig', 'bind9-dnsutils');
-    needs('curl', 'curl');
+    suiteNeeds('dig', 'curl');
 
     it('gives the answers that are shown there', async () => {
       const { http, dns } = await startAgent('--dns', '127.0.0.1:0');
@@ -69,14 +66,7 @@ describe('disgover agent --dns', function () {
   });
 
   describe('as the name server of a machine', () => {
-    needs('getent', 'libc-bin');
-    needs('curl', 'curl');
-    needs('ip', 'iproute2');
-    before(function () {
-      if (process.env.CI || spawnSync('unshare', ['--net', '--mount', 'true']).status === 0) return;
-      console.log('      no namespaces here: they need root');
-      this.skip();
-    });
+    suiteNeeds('getent', 'curl', 'ip', 'namespaces');
 
     it('answers getent', async () => {
       const script = `ip link set lo up

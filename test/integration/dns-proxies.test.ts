@@ -4,13 +4,12 @@ import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';
 import { ask } from '../agent/http/running-agent.js';
 import { startBeside } from '../support/agents.js';
-import { fromManual, needs, startDaemon } from '../support/dns-programs.js';
+import { fromManual, startDaemon } from '../support/dns-programs.js';
 import { freePort } from '../support/free-port.js';
+import { suiteNeeds } from '../support/needs.js';
 import { until } from '../support/until.js';
 
-describe('a proxy that is set up as in the DNS manual', function () {
-  this.timeout(60_000);
-
+describe('a proxy that is set up as in the DNS manual', () => {
   let asked: Agent;
   let host: Agent;
   let dnsPort: number;
@@ -66,7 +65,7 @@ describe('a proxy that is set up as in the DNS manual', function () {
   }
 
   describe('HAProxy', () => {
-    needs('haproxy', 'haproxy');
+    suiteNeeds('haproxy');
 
     it('follows a deploy to other ports of one host, and fails no call', async () => {
       const configuration = `global
@@ -91,7 +90,7 @@ describe('a proxy that is set up as in the DNS manual', function () {
   });
 
   describe('nginx', () => {
-    needs('nginx', 'nginx-light');
+    suiteNeeds('nginx');
 
     it('follows a deploy to another host, and fails no call', async () => {
       const port = await freePort();

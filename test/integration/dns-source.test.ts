@@ -1,22 +1,18 @@
 import { expect } from 'chai';
 import { dnsNames, dnsSrv } from '../../src/sources/dns/index.js';
+import { needs } from '../support/needs.js';
 import { Reading } from '../support/sources.js';
-import { hasUnbound, Unbound } from '../support/unbound.js';
+import { Unbound } from '../support/unbound.js';
 
 const ZONE = 'disgover.test';
 const SERVICE = `_disgover._tcp.${ZONE}`;
 
-describe('a real DNS server', function () {
-  this.timeout(30_000);
-
+describe('a real DNS server', () => {
   let server: Unbound;
   let reading: Reading;
 
   before(async function () {
-    if (!hasUnbound && !process.env.CI) {
-      console.log('      no unbound here: apt-get install unbound');
-      return this.skip();
-    }
+    needs(this, 'unbound');
     server = await Unbound.start(ZONE);
     for (const i of [1, 2, 3]) await server.set(`n${i}.${ZONE}.`, `n${i}.${ZONE}. 2 IN A 10.0.0.${i}`);
   });

@@ -20,9 +20,7 @@ const program = (document: string, text: string): string => {
 /** Without a file, so that `disgover` is this package. */
 const inline = (code: string) => ['--input-type=module', '--eval', code];
 
-describe('the documents', function () {
-  this.timeout(30_000);
-
+describe('the documents', () => {
   let folder: string;
   let host: ChildProcess | undefined;
 

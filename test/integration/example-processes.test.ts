@@ -7,9 +7,7 @@ import { until } from '../support/until.js';
 
 const isOfOffice = (line: string) => line.startsWith('speaks for');
 
-describe('the examples of several processes', function () {
-  this.timeout(60_000);
-
+describe('the examples of several processes', () => {
   let processes: ExampleProcesses;
   beforeEach(() => {
     processes = new ExampleProcesses();

@@ -37,9 +37,7 @@ const printed: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-describe('the examples', function () {
-  this.timeout(30_000);
-
+describe('the examples', () => {
   it('are these', () => {
     // Examples of several processes are tested elsewhere: those in a folder, and this one.
     const names = readdirSync(new URL('../../examples', import.meta.url)).filter(

@@ -20,9 +20,7 @@ async function forEach(count: number, task: (i: number) => Promise<unknown>): Pr
   await Promise.all(Array.from({ length: AT_ONCE }, worker));
 }
 
-describe(`${NODES} nodes over TCP`, function () {
-  this.timeout(60_000);
-
+describe(`${NODES} nodes over TCP`, () => {
   const random = new SeededRandom(seed);
   const integer = (below: number) => Math.floor(random.fraction() * below);
   const nodes: Disgover[] = [];

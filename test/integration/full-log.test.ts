@@ -6,8 +6,7 @@ import { AgentClient } from '../../src/client/index.js';
 import { built, main } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 
-describe('an agent whose log is on a full disk', function () {
-  this.timeout(120_000);
+describe('an agent whose log is on a full disk', () => {
   before(built);
 
   for (const flags of [[], ['--log-level', 'info']]) {

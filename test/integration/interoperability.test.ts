@@ -162,8 +162,7 @@ const groups: readonly Group[] = [
 ];
 
 for (const { name, options, proofs, memberId } of groups)
-  describe(`a peer written from the protocol alone, in a group ${name}`, function () {
-    this.timeout(30_000);
+  describe(`a peer written from the protocol alone, in a group ${name}`, () => {
     const nodes: Disgover[] = [];
     let member: Member;
 

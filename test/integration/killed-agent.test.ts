@@ -11,5 +11,5 @@ describe('an agent that is killed', () => {
     const { acknowledged, lost, damaged } = await killWhileWriting(5, Math.random);
     expect({ lost, damaged }).to.deep.equal({ lost: [], damaged: 0 });
     expect(acknowledged).to.be.above(0);
-  }).timeout(60_000);
+  });
 });

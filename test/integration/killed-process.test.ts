@@ -7,9 +7,7 @@ const ENTITIES_EACH = 4;
 
 const entityOf = (host: number, i: number) => idOf(`entity ${i} of ${host}`);
 
-describe('five processes', function () {
-  this.timeout(30_000);
-
+describe('five processes', () => {
   const nodes: NodeProcess[] = [];
   const dead = new Set<number>();
 

@@ -1,9 +1,11 @@
 // Long, and only where a kube-apiserver has been built: DISGOVER_KUBE_APISERVER=/path/to/kube-apiserver.
+
 import { expect } from 'chai';
 import type { Seed } from '../../src/base/contracts/bootstrap-source.js';
 import { kubernetes } from '../../src/sources/kubernetes/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { hasKubeApiserver, KubeApiserver, tokens } from '../support/kube-apiserver.js';
+import { needs, skip } from '../support/needs.js';
 import { Reading } from '../support/sources.js';
 
 const DISCOVERY = '/apis/discovery.k8s.io/v1beta1/namespaces/default/endpointslices';
@@ -25,17 +27,13 @@ const are =
   (seeds: readonly Seed[]) =>
     seeds.toSorted().join() === hosts.map((host) => `tcp://10.0.0.${host}:6742`).join();
 
-describe('a real kube-apiserver', function () {
-  this.timeout(120_000);
-
+describe('a real kube-apiserver', () => {
   let server: KubeApiserver;
   let readings: Reading[] = [];
 
   before(async function () {
-    if (!hasKubeApiserver) {
-      console.log('      no kube-apiserver here: DISGOVER_KUBE_APISERVER names one, and etcd is needed');
-      return this.skip();
-    }
+    if (!hasKubeApiserver) skip(this, 'DISGOVER_KUBE_APISERVER names no kube-apiserver');
+    needs(this, 'etcd');
     server = await KubeApiserver.start();
   });
   after(() => server?.stop());
@@ -85,7 +83,7 @@ describe('a real kube-apiserver', function () {
     const took = async (change: () => Promise<unknown>, ...hosts: number[]) => {
       const from = performance.now();
       await change();
-      await reading.until(are(...hosts), 1_000);
+      await reading.until(are(...hosts));
       return Math.round(performance.now() - from);
     };
     const added = await took(() => server.call('POST', DISCOVERY, slice('b', '10.0.0.2')), 1, 2);
@@ -99,13 +97,13 @@ describe('a real kube-apiserver', function () {
     server.drop();
     const dropped = await took(() => put('b', '10.0.0.3'), 3);
     await put('b', '10.0.0.4');
-    await reading.until(are(4), 1_000);
+    await reading.until(are(4));
     server.drop();
     await put('b', '10.0.0.5');
     await put('b', '10.0.0.6');
     const from = performance.now();
     await server.compact();
-    await reading.until(are(6), 2_000);
+    await reading.until(are(6));
     console.log(
       `      dropped: after ${dropped} ms; compacted: after ${Math.round(performance.now() - from)} ms`,
     );

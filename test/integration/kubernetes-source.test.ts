@@ -1,27 +1,22 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { kubernetes } from '../../src/sources/kubernetes/index.js';
 import { ApiServer } from '../support/api-server.js';
+import { needs } from '../support/needs.js';
 import { Reading } from '../support/sources.js';
 
-const hasKubectl = spawnSync('kubectl', ['version', '--client']).status === 0;
 const { NODE_V8_COVERAGE: _, ...env } = process.env;
 
-describe('the API server of these tests', function () {
-  this.timeout(30_000);
-
+describe('the API server of these tests', () => {
   let folder: string;
   let server: ApiServer;
   let kubectl: ChildProcess | undefined;
 
   before(async function () {
-    if (!hasKubectl && !process.env.CI) {
-      console.log('      no kubectl here: apt-get install kubernetes-client');
-      return this.skip();
-    }
+    needs(this, 'kubectl');
     folder = await mkdtemp(join(tmpdir(), 'disgover-kubectl-'));
     server = await ApiServer.start();
   });
@@ -64,9 +59,9 @@ describe('the API server of these tests', function () {
     while (server.watchers < 2) await new Promise((resolve) => setTimeout(resolve, 10));
     server.put('disgover-abc', { endpoints: ['10.0.0.1', '!10.0.0.2'] });
     server.put('disgover-def', { endpoints: ['10.0.0.3'] });
-    await Promise.all([prints(3), reading.until((seeds) => seeds.length === 2, 1_000)]);
+    await Promise.all([prints(3), reading.until((seeds) => seeds.length === 2)]);
     server.delete('disgover-abc');
-    await Promise.all([prints(4), reading.until((seeds) => seeds[0] === 'tcp://10.0.0.3:6742', 1_000)]);
+    await Promise.all([prints(4), reading.until((seeds) => seeds[0] === 'tcp://10.0.0.3:6742')]);
     await reading.stop();
     expect(printed).to.contain('"10.0.0.2"');
   });

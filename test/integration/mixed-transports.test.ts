@@ -19,9 +19,7 @@ const BOTH: Kind = ['tcp', 'ws'];
 const FINDS = 200;
 const transports = { tcp, ws };
 
-describe('nodes of TCP, of WebSocket and of both', function () {
-  this.timeout(60_000);
-
+describe('nodes of TCP, of WebSocket and of both', () => {
   const random = new SeededRandom(seed);
   const integer = (below: number) => Math.floor(random.fraction() * below);
 

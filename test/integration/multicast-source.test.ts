@@ -1,20 +1,16 @@
 import { expect } from 'chai';
 import { MulticastProcess } from '../support/multicast-process.js';
-import { hasNamespaces, Namespaces } from '../support/namespaces.js';
+import { Namespaces } from '../support/namespaces.js';
+import { needs } from '../support/needs.js';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'] as const;
 
-describe('hosts on one wire', function () {
-  this.timeout(60_000);
-
+describe('hosts on one wire', () => {
   let hosts: Namespaces;
   let nodes: MulticastProcess[] = [];
 
   before(function () {
-    if (!hasNamespaces()) {
-      console.log('      no network namespaces here: root and iproute2 are needed');
-      return this.skip();
-    }
+    needs(this, 'ip', 'namespaces');
     hosts = new Namespaces(NAMES.length);
   });
   after(() => hosts?.remove());

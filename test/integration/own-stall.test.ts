@@ -7,9 +7,7 @@ import { NodeProcess } from '../support/node-process.js';
 /** A turn of the event loop. */
 const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-describe('a process that stands still while requests are in flight', function () {
-  this.timeout(60_000);
-
+describe('a process that stands still while requests are in flight', () => {
   for (const count of [1, 3])
     it(`reads the answers before it gives up on their senders (${count} finds)`, async () => {
       const others = [await NodeProcess.start()];

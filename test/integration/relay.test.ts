@@ -10,9 +10,7 @@ const id = idOf('entity');
 const viaIn = (contact: Contact | undefined) =>
   ((contact?.transport ?? []) as readonly TransportInfo[]).map(({ via }) => via);
 
-describe('an entity at a node over TCP that does not listen', function () {
-  this.timeout(30_000);
-
+describe('an entity at a node over TCP that does not listen', () => {
   const open: Disgover[] = [];
   const start = async (listen: boolean, seed?: Disgover): Promise<Disgover> => {
     const seeds = seed === undefined ? [] : [seed.contact];

@@ -30,9 +30,7 @@ const stoppedClock = {
   randomBytes: (count: number) => new Uint8Array(count),
 };
 
-describe('the resolver', function () {
-  this.timeout(30_000);
-
+describe('the resolver', () => {
   let agent: DisgoverAgent;
   let client: AgentClient;
   let names: Resolver;

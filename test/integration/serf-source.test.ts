@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import type { Seed } from '../../src/base/contracts/bootstrap-source.js';
 import { serf } from '../../src/sources/serf/index.js';
 import { expectCode } from '../support/expect-code.js';
-import { hasSerf, SerfAgent } from '../support/serf-agents.js';
+import { suiteNeeds } from '../support/needs.js';
+import { SerfAgent } from '../support/serf-agents.js';
 import { Reading } from '../support/sources.js';
 
 const are =
@@ -10,18 +11,11 @@ const are =
   (seeds: readonly Seed[]) =>
     seeds.toSorted().join() === ports.map((port) => `tcp://127.0.0.1:${port}`).join();
 
-describe('real Serf agents', function () {
-  this.timeout(120_000);
-
+describe('real Serf agents', () => {
   let agents: SerfAgent[] = [];
   let readings: Reading[] = [];
 
-  before(function () {
-    if (!hasSerf && !process.env.CI) {
-      console.log('      no serf here: apt-get install serf');
-      return this.skip();
-    }
-  });
+  suiteNeeds('serf');
   afterEach(async () => {
     await Promise.all(readings.map((reading) => reading.stop()));
     await Promise.all(agents.map((agent) => agent.kill()));

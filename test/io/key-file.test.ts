@@ -1,4 +1,4 @@
-import { execFileSync, fork, spawnSync } from 'node:child_process';
+import { execFileSync, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,9 +11,9 @@ import { Identity } from '../../src/base/identity/identity.js';
 import { loadIdentity, loadSecrets, openIdentity, saveIdentity } from '../../src/io/key-file.js';
 import { bundled } from '../support/bundled.js';
 import { expectCode } from '../support/expect-code.js';
+import { suiteNeeds } from '../support/needs.js';
 import { savedForms } from '../support/saved-forms.js';
 
-const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
 const seed = new Uint8Array(32).map((_, i) => i);
 const identity = new Identity(seed);
 /** As `openssl pkey -text` agrees: the seed 00 01 … 1f. */
@@ -187,8 +187,7 @@ describe('key files', () => {
       expect(await readdir(folder)).to.deep.equal(['node.key']);
     });
 
-    it('ends with one key in several processes at once', async function () {
-      this.timeout(60_000);
+    it('ends with one key in several processes at once', async () => {
       const program = join(folder, 'open.mjs');
       const source = fileURLToPath(new URL('../../src/io/key-file.ts', import.meta.url));
       const module = pathToFileURL(await bundled(source)).href;
@@ -211,9 +210,7 @@ describe('key files', () => {
   });
 
   describe('and openssl', () => {
-    before(function () {
-      if (!hasOpenssl) this.skip();
-    });
+    suiteNeeds('openssl');
 
     it('agree on a key that openssl has made', async () => {
       execFileSync('openssl', ['genpkey', '-algorithm', 'ed25519', '-out', path]);

@@ -154,9 +154,7 @@ const holds = <Inputs>(property: fc.IProperty<Inputs>) => fc.assert(property, { 
 for (const [name, { arbiter: m }] of Object.entries(shipped)) {
   const n = (a: Contact) => m(undefined, a);
 
-  describe(`laws of ${name}`, function () {
-    this.timeout(30_000);
-
+  describe(`laws of ${name}`, () => {
     it('is closed: the result is a contact of the same id that survives encoding', () => {
       holds(
         fc.property(contact, contact, (a, b) => {

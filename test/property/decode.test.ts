@@ -173,8 +173,7 @@ describe(`decode, fuzzed with seed ${seed}`, () => {
     },
   ];
 
-  it(`answers to ${frames} mutated frames`, function () {
-    this.timeout(120_000);
+  it(`answers to ${frames} mutated frames`, () => {
     const seen = new Map<string, number>();
     for (let i = 0; i < frames; i++) {
       let frame: Buffer = Buffer.from(one(random(4) === 0 ? bad : golden));

@@ -77,9 +77,7 @@ async function make(
   }
 }
 
-describe('Disgover, whatever is called when', function () {
-  this.timeout(20_000);
-
+describe('Disgover, whatever is called when', () => {
   it('settles every call once, with a code or the reason of its signal, and leaves nothing after close', async () => {
     await fc.assert(
       fc.asyncProperty(

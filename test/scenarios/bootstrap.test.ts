@@ -71,9 +71,7 @@ function world(seed: number, scenario: (world: World) => Promise<void>): Promise
 const faultAt = (node: Disgover, host: string) =>
   node.bootstrap.explain().seeds.find(({ transport }) => transport[0]?.host === host)?.fault?.code;
 
-describe('a group', function () {
-  this.timeout(60_000);
-
+describe('a group', () => {
   it('is one when everybody is new and starts at once', () =>
     world(1, async (nodes) => {
       await nodes.startCrowd('n', 30, 0, ['n0', 'n1', 'n2']);

@@ -8,7 +8,7 @@ const GUESTS = 6;
 const LONG_MS = 4_000_000;
 
 /** These keep what has expired until they are full: they are bounded by a count. */
-const KEEPS_EXPIRED = /seen-nonces|quarantine|held-contacts|residents|ended-registrations/;
+const KEEPS_EXPIRED = /seen-nonces|quarantine|held-contacts|address-owners|ended-registrations/;
 
 it('a node keeps no more of 12 guests that are gone than of 6', () =>
   withCensus(async (count) => {

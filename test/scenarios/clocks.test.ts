@@ -20,9 +20,7 @@ const orders = {
   },
 };
 
-describe('an id registered with clocks 1 and 2 at two nodes', function () {
-  this.timeout(20_000);
-
+describe('an id registered with clocks 1 and 2 at two nodes', () => {
   // Of 5 nodes each is a holder; of 30 some are not.
   for (const count of [2, 5, 30]) {
     for (const [when, inOrder] of Object.entries(orders)) {

@@ -30,9 +30,7 @@ async function grown(nodes: SimulatedNodes): Promise<void> {
 
 const isClosed = (fault: unknown) => fault instanceof DisgoverError && fault.code === 'ERR_CLOSED';
 
-describe('closing a node', function () {
-  this.timeout(30_000);
-
+describe('closing a node', () => {
   const make = (seed: number) => new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 8 } });
 
   it('leaves nothing at any millisecond of its start and its first walks', async () => {

@@ -63,9 +63,7 @@ class Judge {
   }
 }
 
-describe(`${EACH * (NODES - 1)} honest nodes behind one public address`, function () {
-  this.timeout(60_000);
-
+describe(`${EACH * (NODES - 1)} honest nodes behind one public address`, () => {
   it('never ask more of another than their share', async () => {
     const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 5, max: 50 } });
     const judges = Array.from({ length: NODES }, () => new Judge(nodes));

@@ -17,9 +17,7 @@ function elsewhere(inner: Transport, host: string): Transport {
   };
 }
 
-describe('a node whose visitors say that they are where dials hang', function () {
-  this.timeout(60_000);
-
+describe('a node whose visitors say that they are where dials hang', () => {
   it('finds as quickly as before', async () => {
     const nodes = new SimulatedNodes(1);
     const { runtime, network } = nodes;

@@ -4,9 +4,7 @@ import { SimulatedNodes } from '../support/simulated-nodes.js';
 const NODES = 40;
 const MINUTE = 60_000;
 
-describe('a node that stood still for half a minute', function () {
-  this.timeout(60_000);
-
+describe('a node that stood still for half a minute', () => {
   it('knows as many as before once those that it could not reach may be asked again', async () => {
     const nodes = new SimulatedNodes(7, {}, { latencyMs: { min: 5, max: 50 } });
     await nodes.run(async () => {

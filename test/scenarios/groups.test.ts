@@ -114,9 +114,7 @@ class TwoGroups {
   }
 }
 
-describe('two groups that meet at one seed address', function () {
-  this.timeout(60_000);
-
+describe('two groups that meet at one seed address', () => {
   const pairs: readonly [string, readonly [Side, Side], readonly string[]][] = [
     [
       'of different names',
@@ -257,9 +255,7 @@ class Rotation {
   }
 }
 
-describe('a group of five that changes its secret', function () {
-  this.timeout(60_000);
-
+describe('a group of five that changes its secret', () => {
   const changes: readonly [string, SecretRing, readonly SecretRing[]][] = [
     ['from one to another', A, [[A, B], [B, A], B]],
     ['from none to one', [], [[null, A], [A, null], A]],

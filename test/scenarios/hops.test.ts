@@ -6,9 +6,7 @@ const ENTITIES = 100;
 const LOOKUPS = 500;
 
 // The gate of 1,000 nodes takes minutes: `npm run bench -- hops --nodes 1000`.
-describe('lookups among 200 nodes that joined one after the other', function () {
-  this.timeout(60_000);
-
+describe('lookups among 200 nodes that joined one after the other', () => {
   const hops: number[] = [];
   let requests = 0;
   let found = 0;

@@ -9,9 +9,7 @@ const sessionsOf = (node: Disgover) =>
   node.snapshot().collections.find(({ name }) => name === 'sessions')?.size as number;
 
 // Exact under its seed: what a join costs is gated here, and what it costs among 10,000 by `npm run bench -- hops`.
-describe('a node that joins 60 others', function () {
-  this.timeout(60_000);
-
+describe('a node that joins 60 others', () => {
   /** Links that are opened, by the newcomer and by others, and frames that are sent. */
   const join = { dials: 0, frames: 0 };
   const fill = { dials: 0, frames: 0 };

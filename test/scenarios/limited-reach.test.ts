@@ -124,8 +124,7 @@ const answerOf = async (finder: Disgover, entity: string): Promise<unknown> => {
   return found && (await finder.ping(found).catch(({ code }) => code))?.data;
 };
 
-describe('a browser tab among 60 nodes that it cannot dial, and 3 that speak to both', function () {
-  this.timeout(120_000);
+describe('a browser tab among 60 nodes that it cannot dial, and 3 that speak to both', () => {
   const FINDS = 30;
 
   it('finds what they have registered, and they what it has, 30 times of 30 each', () =>
@@ -153,8 +152,7 @@ describe('a browser tab among 60 nodes that it cannot dial, and 3 that speak to 
     }));
 });
 
-describe('a node of limited reach', function () {
-  this.timeout(60_000);
+describe('a node of limited reach', () => {
   const few = { k: 4 };
 
   it('is found though it can be dialled, by those that cannot dial it, and finds what is theirs', async () => {

@@ -30,9 +30,7 @@ async function run(nodes: SimulatedNodes, scenario: () => Promise<void>): Promis
   }
 }
 
-describe('the current contact at a host that has met contacts of others', function () {
-  this.timeout(20_000);
-
+describe('the current contact at a host that has met contacts of others', () => {
   it('is the whole set, hour after hour, and not its own part in between', async () => {
     const nodes = new SimulatedNodes(1, gSet({ path: 'workers' }));
     await run(nodes, async () => {

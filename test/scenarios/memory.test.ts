@@ -12,9 +12,7 @@ function bytesUsed(): number {
 }
 
 // 100,000: `npm run bench -- memory`. What other tests leave to be collected blurs the figure of so few.
-describe('a node that hosts 20,000 entities', function () {
-  this.timeout(20_000);
-
+describe('a node that hosts 20,000 entities', () => {
   it('needs less than 1 KiB for each, and one routing table', async () => {
     const nodes = new SimulatedNodes(1);
     await nodes.run(async () => {

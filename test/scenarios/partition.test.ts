@@ -35,9 +35,7 @@ async function deluded(
 const isAt = (host: string) => (contact: Contact | undefined) =>
   (contact?.transport as { host?: string } | undefined)?.host === host;
 
-describe('a network of 60 nodes', function () {
-  this.timeout(30_000);
-
+describe('a network of 60 nodes', () => {
   const make = (seed: number) => new SimulatedNodes(seed, {}, { latencyMs: { min: 5, max: 50 } });
 
   context('when it was split in halves and is whole again', () => {

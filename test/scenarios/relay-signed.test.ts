@@ -76,9 +76,7 @@ const passages = (nodes: SimulatedNodes): number =>
     .flatMap((node) => node.snapshot().collections.filter(({ name }) => name === 'relayed'))
     .reduce((sum, { size }) => sum + size, 0);
 
-describe('an entity at a node that nobody can dial, signed by another key than the node’s', function () {
-  this.timeout(30_000);
-
+describe('an entity at a node that nobody can dial, signed by another key than the node’s', () => {
   it('is there for as long as its host is', () =>
     withBrowser(async (nodes, browser) => {
       await browser.register({ id, data: 'here' });

@@ -39,9 +39,7 @@ async function pingedFromAll(nodes: SimulatedNodes, entity = id): Promise<Record
 const forAll = (nodes: SimulatedNodes, outcome: unknown) =>
   Object.fromEntries([...nodes.byName.keys()].map((name) => [name, outcome]));
 
-describe('an entity at a node that nobody can dial', function () {
-  this.timeout(30_000);
-
+describe('an entity at a node that nobody can dial', () => {
   for (const count of [1, 4, 39]) {
     it(`is found and pinged from each of ${count + 1} nodes`, () =>
       withBrowser(count, async (nodes, browser) => {
@@ -136,9 +134,7 @@ describe('an entity at a node that nobody can dial', function () {
     }));
 });
 
-describe('a relay', function () {
-  this.timeout(30_000);
-
+describe('a relay', () => {
   const SOON = limits.relayKeepAliveMs;
 
   for (const [how, fields] of Object.entries({
@@ -217,9 +213,7 @@ describe('a relay', function () {
     }));
 });
 
-describe('a node that nobody can dial', function () {
-  this.timeout(30_000);
-
+describe('a node that nobody can dial', () => {
   /** Frames that the network carries in ten minutes in which nobody does anything. */
   async function idleFrames(prepare: (browser: Disgover) => Promise<unknown>): Promise<number> {
     let frames = 0;

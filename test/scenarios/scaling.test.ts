@@ -6,9 +6,7 @@ const ids = Array.from({ length: 12 }, (_, i) => idOf(`entity-${i}`));
 /** The data of each entity in the end. */
 const truth = ids.map((_, i) => [undefined, 'moved', 'first'][i % 3]);
 
-describe('a network that grows to three times its size, while entities move and end', function () {
-  this.timeout(60_000);
-
+describe('a network that grows to three times its size, while entities move and end', () => {
   for (const how of ['close', 'crash'])
     it(`gives the truth after the new nodes ${how}`, async () => {
       const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 2, max: 30 } });

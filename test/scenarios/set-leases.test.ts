@@ -30,9 +30,7 @@ async function foundBy(nodes: SimulatedNodes, finders: readonly Disgover[]): Pro
   return [...answers].join(' | ');
 }
 
-describe('a set with leases', function () {
-  this.timeout(20_000);
-
+describe('a set with leases', () => {
   for (const count of [5, 25])
     context(`of three hosts among ${count} nodes`, () => {
       async function withWorkers(scenario: (nodes: SimulatedNodes) => Promise<void>): Promise<void> {

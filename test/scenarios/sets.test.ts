@@ -27,9 +27,7 @@ const arbiters: Record<string, NodeOptions> = {
   "merged by a user's arbiter that drops the address": union,
 };
 
-describe('a set that three hosts register', function () {
-  this.timeout(20_000);
-
+describe('a set that three hosts register', () => {
   for (const [how, options] of Object.entries(arbiters)) {
     for (const count of [4, 30]) {
       for (const when of ['one after the other', 'at once']) {

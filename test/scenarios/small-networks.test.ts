@@ -95,9 +95,7 @@ function plansAtOnce(count: number): Record<string, Plan> {
   };
 }
 
-describe('a network of few nodes', function () {
-  this.timeout(120_000);
-
+describe('a network of few nodes', () => {
   for (const count of [1, 2, 3, 4, 5, 6]) {
     context(`of ${count}`, () => {
       it('finds every entity and every node from every node, whatever the order of joining', async () => {

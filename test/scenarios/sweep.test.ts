@@ -29,9 +29,7 @@ function copiesWanted(all: readonly Disgover[], host: Disgover): number {
 
 const heldBy = (all: readonly Disgover[]) => all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
 
-describe('a sweep among 40 nodes', function () {
-  this.timeout(60_000);
-
+describe('a sweep among 40 nodes', () => {
   const counts = new Map<string, number>();
   const metrics = { increment: (name: string) => void counts.set(name, (counts.get(name) ?? 0) + 1) };
   let wanted = 0;
@@ -79,9 +77,7 @@ describe('a sweep among 40 nodes', function () {
   it('tells all of them when it has ended', () => expect(heldAtTheEnd).to.equal(0));
 });
 
-describe('a node that sweeps', function () {
-  this.timeout(60_000);
-
+describe('a node that sweeps', () => {
   for (const ms of [0, 40, 60, 100, 160]) {
     it(`settles every call when it is closed after ${ms} ms, and leaves nothing`, async () => {
       const nodes = new SimulatedNodes(4, { k: 4 }, { latencyMs: { min: 5, max: 50 } });

@@ -15,9 +15,7 @@ function closestTo(name: string, hosts: readonly string[]): string[] {
 const answeredIn = ({ steps }: LookupTrace) =>
   steps.filter(({ type }) => type === 'answered').map(({ id }) => id);
 
-describe('the lookup of an id that nobody knows', function () {
-  this.timeout(20_000);
-
+describe('the lookup of an id that nobody knows', () => {
   for (const count of [2, 21, 60]) {
     context(`among ${count} nodes`, () => {
       it('finds nothing, once the k closest have said so, with at most 64 requests', async () => {

@@ -6,9 +6,9 @@ type Collection = Map<unknown, unknown> | Set<unknown>;
 type CollectionClass = new (...args: never[]) => Collection;
 
 /** A line of the engine. Packages bound what they keep, and the simulation is no part of a node. */
-const ENGINE = /(?<!node_modules.*)\/((?:src|transports)\/(?!simulation\/)[^:)]+:\d+)/;
+const ENGINE = /(?<!node_modules.*)\/((?:src|transports)\/(?!testing\/)[^:)]+:\d+)/;
 /** These make maps for others: the line that fills such a map counts. */
-const MAP_CLASSES = /src\/runtime\/(lazy|latest)-map\.ts/;
+const MAP_CLASSES = /src\/base\/runtime\/(lazy|latest)-map\.ts/;
 
 /** Runs the scenario, which may call `count` to learn how many entries each line has left that are still in use. */
 export async function withCensus(

@@ -1,6 +1,6 @@
 // Real programs that ask the agent's DNS server, with the configurations of the manual.
 
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,20 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readInRoot } from './programs.js';
 
-// Debian keeps servers where only root looks.
-const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
-
-export const execute = (program: string, args: readonly string[]) =>
-  promisify(execFile)(program, args, { env });
-
-/** Skips the tests of a suite if the program is missing. In CI they fail instead. */
-export function needs(program: string, debianPackage: string): void {
-  before(function () {
-    if (process.env.CI || spawnSync('sh', ['-c', `command -v ${program}`], { env }).status === 0) return;
-    console.log(`      no ${program} here: apt-get install ${debianPackage}`);
-    this.skip();
-  });
-}
+export const execute = (program: string, args: readonly string[]) => promisify(execFile)(program, args);
 
 /** The first code block below a heading of docs/DNS.md, with `port` in place of the agent's port. */
 export function fromManual(heading: string, port: number): string {
@@ -77,7 +64,7 @@ export function startDaemon(program: string, args: string, configuration: string
   const folder = mkdtempSync(join(tmpdir(), `disgover-${program}-`));
   writeFileSync(join(folder, 'conf'), configuration.replaceAll('FOLDER', folder));
   const words = args.split(' ').map((word) => word.replace('FOLDER', folder));
-  const child = spawn(program, words, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] });
   let log = '';
   child.stderr.on('data', (text) => {
     log += text;

@@ -1,6 +1,6 @@
 // A cluster of real etcd servers on loopback, which can be killed, stopped and started again.
 
-import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,9 +10,6 @@ import { freePort } from './free-port.js';
 import { PeerRelay } from './peer-relay.js';
 
 const { NODE_V8_COVERAGE: _, ...env } = process.env;
-
-export const hasEtcd = spawnSync('etcd', ['--version'], { env }).status === 0;
-export const hasEtcdctl = hasEtcd && spawnSync('etcdctl', ['version'], { env }).status === 0;
 
 interface Server {
   readonly name: string;

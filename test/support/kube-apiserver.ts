@@ -1,6 +1,6 @@
 // A real kube-apiserver and its etcd, on loopback, behind a relay whose connections can be cut. The binary is built from Debian's source package of Kubernetes.
 
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { freePort } from './free-port.js';
 
 const { NODE_V8_COVERAGE: _, DISGOVER_KUBE_APISERVER: binary = '', ...env } = process.env;
 
-export const hasKubeApiserver = binary !== '' && spawnSync('etcd', ['--version']).status === 0;
+export const hasKubeApiserver = binary !== '';
 
 /** A user with all permissions, and one with none. */
 export const tokens = { admin: 'token-of-admin', nobody: 'token-of-nobody' };

@@ -4,18 +4,6 @@ import { execFileSync } from 'node:child_process';
 
 const run = (...args: string[]) => execFileSync('ip', args, { stdio: ['ignore', 'pipe', 'pipe'] });
 
-/** Whether this machine can have them. */
-export function hasNamespaces(): boolean {
-  const name = `dgprobe${process.pid}`;
-  try {
-    run('netns', 'add', name);
-    run('netns', 'del', name);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 export class Namespaces {
   readonly names: readonly string[];
   readonly #bridge = `dgb${process.pid}`;

@@ -1,6 +1,6 @@
 // A real Prometheus on loopback, and its tool.
 
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,8 +8,6 @@ import { join } from 'node:path';
 import { freePort } from './free-port.js';
 
 const { NODE_V8_COVERAGE: _, ...env } = process.env;
-
-export const hasPrometheus = spawnSync('prometheus', ['--version'], { env }).status === 0;
 
 export interface Target {
   readonly discoveredLabels: Readonly<Record<string, string>>;

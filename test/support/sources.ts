@@ -49,7 +49,7 @@ export class Reading {
   }
 
   /** The seeds of the next update that has not been taken. Rejects with what the source threw, or after `withinMs`. */
-  async next(withinMs = 5_000): Promise<readonly Seed[]> {
+  async next(withinMs = 15_000): Promise<readonly Seed[]> {
     const untilMs = performance.now() + withinMs;
     for (;;) {
       const seeds = this.#updates.shift();
@@ -69,7 +69,7 @@ export class Reading {
   }
 
   /** Passes over updates until one is as `wanted`. Resolves to the milliseconds that took. */
-  async until(wanted: (seeds: readonly Seed[]) => boolean, withinMs = 5_000): Promise<number> {
+  async until(wanted: (seeds: readonly Seed[]) => boolean, withinMs = 15_000): Promise<number> {
     const from = performance.now();
     let seeds: readonly Seed[] = [];
     for (;;) {

@@ -1,18 +1,15 @@
 // A real DNS server, unbound, in the foreground on loopback, whose local records can be changed while it runs.
 
-import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freePort } from './free-port.js';
+import { pathOf } from './needs.js';
 
 const { NODE_V8_COVERAGE: _, ...env } = process.env;
-// Debian keeps it where only root looks.
-const withSbin = { ...env, PATH: `${env.PATH}:/usr/sbin:/sbin` };
-
-export const hasUnbound = spawnSync('unbound', ['-V'], { env: withSbin }).status === 0;
 
 export class Unbound {
   readonly port: number;
@@ -45,8 +42,8 @@ export class Unbound {
     ];
     const file = join(folder, 'unbound.conf');
     await writeFile(file, `${lines.join('\n')}\n`);
-    const child = spawn('unbound', ['-d', '-c', file], {
-      env: withSbin,
+    const child = spawn(pathOf('unbound') as string, ['-d', '-c', file], {
+      env,
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     let log = '';
@@ -74,6 +71,6 @@ export class Unbound {
 
   async #control(...args: string[]): Promise<void> {
     const file = join(this.#folder, 'unbound.conf');
-    await promisify(execFile)('unbound-control', ['-c', file, ...args], { env: withSbin });
+    await promisify(execFile)(pathOf('unbound-control') as string, ['-c', file, ...args], { env });
   }
 }

@@ -29,9 +29,7 @@ const answering = (scenario: (ask: ReturnType<typeof responderOf>) => Promise<vo
   });
 };
 
-describe('a DNS message', function () {
-  this.timeout(30_000);
-
+describe('a DNS message', () => {
   const messages: [what: string, message: Buffer, rcode: string | undefined][] = [
     ['of 11 bytes', VALID.subarray(0, 11), undefined],
     ['that is an answer', changed(2, 0x80), undefined],

@@ -204,9 +204,7 @@ describe('DNS: an entity', () => {
   );
 });
 
-describe('DNS: a service', function () {
-  this.timeout(30_000);
-
+describe('DNS: a service', () => {
   it(
     'has its healthy instances under all of its names',
     served(
@@ -409,9 +407,7 @@ describe('DNS: members, addresses and the zone', () => {
   );
 });
 
-describe('DNS: a name that the cluster does not list', function () {
-  this.timeout(30_000);
-
+describe('DNS: a name that the cluster does not list', () => {
   it(
     'is looked up in the network, once a second',
     served(async ({ world, ask, dig, startPlain }) => {

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,10 +7,9 @@ import { expect } from 'chai';
 import type { Agent } from '../../../src/agent/index.js';
 import { idOf } from '../../../src/index.js';
 import { freePort } from '../../support/free-port.js';
+import { needs } from '../../support/needs.js';
 import { Events } from './events.js';
 import { ask, start } from './running-agent.js';
-
-const hasNginx = spawnSync('nginx', ['-v']).status === 0;
 
 /** As nginx is by default, but that all of its files are in this folder. */
 const configuration = (folder: string, port: number, agent: string) => `
@@ -29,7 +28,7 @@ describe('the HTTP interface behind nginx', () => {
   let proxy: { readonly http: string };
 
   before(async function () {
-    if (!hasNginx) return this.skip();
+    needs(this, 'nginx');
     agent = await start();
     folder = mkdtempSync(join(tmpdir(), 'disgover-nginx-'));
     const port = await freePort();
@@ -39,7 +38,7 @@ describe('the HTTP interface behind nginx', () => {
     while (!(await fetch(proxy.http).catch(() => undefined))) await sleep(10);
   });
   after(async () => {
-    if (!hasNginx) return;
+    if (nginx === undefined) return;
     nginx.kill();
     await agent.close();
     rmSync(folder, { recursive: true, force: true });

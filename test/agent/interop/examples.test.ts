@@ -1,19 +1,19 @@
-import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import type { Agent } from '../../../src/agent/index.js';
 import { withAgents } from '../../support/agents.js';
+import { needs } from '../../support/needs.js';
 import { root } from '../../support/programs.js';
 
 const { NODE_V8_COVERAGE: _, ...variables } = process.env;
-const has = (program: string) => spawnSync(program, ['--version']).status === 0;
 const settings = ({ http }: Agent) => ({ cwd: root, env: { ...variables, DISGOVER_AGENT: http } });
 
 describe('the examples for an agent', () => {
   it('list servers by curl', async function () {
-    if (!has('curl')) this.skip(); // Debian: curl
+    needs(this, 'curl');
     await withAgents(1, {}, async ([agent]) => {
       const run = promisify(execFile);
       await run('sh', ['examples/agent/servers.sh', 'web', '10.0.0.7:80'], settings(agent));
@@ -32,7 +32,7 @@ describe('the examples for an agent', () => {
   });
 
   it('offer a service by Python, and follow its other instances', async function () {
-    if (!has('python3')) this.skip(); // Debian: python3
+    needs(this, 'python3');
     await withAgents(1, {}, async ([agent]) => {
       const { services } = agent.cluster;
       const instance = spawn('python3', ['examples/agent/instance.py', 'printing', 'http://a'], {

@@ -25,8 +25,7 @@ describe('the list of servers, where three of five agents are killed', () => {
   before(built);
   afterEach(endAll);
 
-  it('loses what these had registered, and goes on at the others', async function () {
-    this.timeout(60_000);
+  it('loses what these had registered, and goes on at the others', async () => {
     const first = await start([]);
     const others = await Promise.all(Array.from({ length: 4 }, () => start([first.listen])));
     const agents = [first, ...others] as const;

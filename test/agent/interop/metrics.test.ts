@@ -4,7 +4,7 @@ import type { Agent } from '../../../src/agent/index.js';
 import { idOf } from '../../../src/index.js';
 import { withAgents } from '../../support/agents.js';
 import { withDataFolder } from '../../support/data-folder.js';
-import { hasPrometheus } from '../../support/prometheus.js';
+import { needs } from '../../support/needs.js';
 import { ask } from '../http/running-agent.js';
 
 const scrape = async (agent: Agent) => (await fetch(`${agent.http}/metrics`)).text();
@@ -17,7 +17,7 @@ async function figure(agent: Agent, name: string): Promise<number | undefined> {
 
 describe('/metrics', () => {
   it('passes promtool', function () {
-    if (!hasPrometheus) this.skip(); // Debian: prometheus
+    needs(this, 'prometheus');
     return withAgents(1, {}, async ([agent]) => {
       await ask(agent, 'GET /v1/health');
       const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], {

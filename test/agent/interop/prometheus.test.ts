@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { withAgents } from '../../support/agents.js';
-import { hasPrometheus, type Target, withPrometheus } from '../../support/prometheus.js';
+import { needs } from '../../support/needs.js';
+import { type Target, withPrometheus } from '../../support/prometheus.js';
 
 /** Waits until Prometheus has asked each target for its metrics. */
 async function scraped(count: number, targets: () => Promise<readonly Target[]>): Promise<readonly Target[]> {
@@ -14,8 +15,7 @@ async function scraped(count: number, targets: () => Promise<readonly Target[]>)
 
 describe('Prometheus', () => {
   it('finds instances by http_sd and by eureka_sd, and scrapes them', async function () {
-    if (!hasPrometheus) this.skip(); // Debian: prometheus
-    this.timeout(60_000); // it looks every 5 s for news of its sources
+    needs(this, 'prometheus');
     await withAgents(1, {}, ({ 0: agent }) => {
       const { services } = agent.cluster;
       const configs = `

@@ -5,8 +5,9 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { Agent } from '../../../src/agent/index.js';
 import { idOf } from '../../../src/index.js';
-import { hasChromium, launchChromium } from '../../support/chromium.js';
+import { launchChromium } from '../../support/chromium.js';
 import { freePort } from '../../support/free-port.js';
+import { needs } from '../../support/needs.js';
 import { until } from '../../support/until.js';
 import { start } from '../http/running-agent.js';
 
@@ -14,9 +15,7 @@ const built = fileURLToPath(new URL('../../../dist/page/assets/', import.meta.ur
 const markup = '<img src=x onerror="document.title=\'run\'">';
 const token = 'a-token-of-this-test';
 
-describe('the page of an agent', function () {
-  this.timeout(60_000);
-
+describe('the page of an agent', () => {
   let browser: Browser;
   let page: Page;
   let first: Agent;
@@ -37,7 +36,7 @@ describe('the page of an agent', function () {
   const row = (text: string) => page.getByRole('row', { name: text });
 
   before(async function () {
-    if (!hasChromium()) return this.skip();
+    needs(this, 'chromium');
     first = await start({ tags: { name: 'north' } });
     second = await start({ tags: { name: 'south' }, roles: ['dns'], node: { seeds: [first.node.contact] } });
     await second.node.register({ id: idOf('printer'), service: 'printing', data: { room: 7 } });

@@ -109,8 +109,7 @@ describe('tombstones of rows', () => {
     expect([set.of(db.id), changed]).to.deep.equal([[], []]);
   });
 
-  it('lose the same oldest ones beyond the limit at each member, and do not take them back', function () {
-    this.timeout(60_000);
+  it('lose the same oldest ones beyond the limit at each member, and do not take them back', () => {
     const all = many(limits.rowTombstones + 15);
     const oldest = all.slice(0, 30);
     const { set, changed } = setOf(all);

@@ -7,8 +7,9 @@ import type { ControlBackend } from '../../../src/control/backends/backend.js';
 import { backendOfUrl } from '../../../src/control/backends/backend-of-url.js';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import type { EtcdOptions } from '../../../src/control/backends/etcd-options.js';
-import { EtcdServers, hasEtcdctl } from '../../support/etcd-servers.js';
+import { EtcdServers } from '../../support/etcd-servers.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { needs } from '../../support/needs.js';
 import { until } from '../../support/until.js';
 import { put, Reader } from './reader.js';
 
@@ -17,9 +18,7 @@ const caFile = tls('ca.crt');
 const pair = (name: string) => ({ certFile: tls(`${name}.crt`), keyFile: tls(`${name}.key`) });
 const user = { user: 'disgover', password: 'secret' };
 
-describe('access to etcd', function () {
-  this.timeout(30_000);
-
+describe('access to etcd', () => {
   it('refuses credentials that are incomplete or unreadable', () => {
     const open = (options: object) => () => etcd({ endpoints: ['https://10.0.0.1:2379'], ...options });
     for (const options of [
@@ -40,7 +39,7 @@ describe('access to etcd', function () {
   });
 
   it('names a gateway that is switched off', async function () {
-    if (!hasEtcdctl) this.skip();
+    needs(this, 'etcd', 'etcdctl');
     const servers = await EtcdServers.one('--enable-grpc-gateway=false');
     const store = etcd({ endpoints: servers.endpoints });
     const { message } = await expectCode(store.read(''), 'ERR_CONTROL_UNAVAILABLE').finally(() =>
@@ -51,7 +50,7 @@ describe('access to etcd', function () {
   });
 
   it('names a gateway that its own server does not trust', async function () {
-    if (!hasEtcdctl) this.skip();
+    needs(this, 'etcd', 'etcdctl');
     const servers = await EtcdServers.one(
       ...['--cert-file', tls('server.crt'), '--key-file', tls('server.key')],
       ...['--client-cert-auth', '--trusted-ca-file', tls('other-ca.crt')],
@@ -79,7 +78,7 @@ describe('access to etcd', function () {
     };
 
     before(async function () {
-      if (!hasEtcdctl) this.skip();
+      needs(this, 'etcd', 'etcdctl');
       servers = await EtcdServers.one(
         ...['--cert-file', tls('server.crt'), '--key-file', tls('server.key')],
         ...['--client-cert-auth', '--trusted-ca-file', caFile, '--auth-token-ttl=1'],

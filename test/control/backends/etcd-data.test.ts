@@ -6,13 +6,13 @@ import { expect } from 'chai';
 import type { ControlBackend } from '../../../src/control/backends/backend.js';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import type { EtcdOptions } from '../../../src/control/backends/etcd-options.js';
-import { EtcdServers, hasEtcdctl } from '../../support/etcd-servers.js';
+import { EtcdServers } from '../../support/etcd-servers.js';
+import { needs } from '../../support/needs.js';
 import { put, Reader } from './reader.js';
 
 const KEYS = 1_200;
 
-describe('the data in etcd', function () {
-  this.timeout(30_000);
+describe('the data in etcd', () => {
   let servers: EtcdServers;
   let direct: ControlBackend;
   const ends: (() => unknown)[] = [];
@@ -57,7 +57,7 @@ describe('the data in etcd', function () {
   }
 
   before(async function () {
-    if (!hasEtcdctl) this.skip();
+    needs(this, 'etcd', 'etcdctl');
     servers = await EtcdServers.one();
     direct = etcd({ endpoints: servers.endpoints });
     for (let from = 0; from < KEYS; from += 100)

@@ -1,21 +1,21 @@
 import { expect } from 'chai';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import { ControlLog } from '../../../src/control/log/control-log.js';
-import { EtcdServers, hasEtcdctl } from '../../support/etcd-servers.js';
+import { EtcdServers } from '../../support/etcd-servers.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
+import { needs } from '../../support/needs.js';
 import { until } from '../../support/until.js';
 import { put } from './reader.js';
 
-describe('a full etcd', function () {
-  this.timeout(60_000);
+describe('a full etcd', () => {
   const ends: (() => Promise<void>)[] = [];
   after(async () => {
     for (const end of ends.reverse()) await end();
   });
 
   it('makes its leader degraded, also after a restart, until the steps of the manual make room', async function () {
-    if (!hasEtcdctl) this.skip();
+    needs(this, 'etcd', 'etcdctl');
     const servers = await EtcdServers.one('--quota-backend-bytes=1000000');
     ends.push(() => servers.close());
     const connect = (prefix = 'disgover') => {

@@ -1,13 +1,12 @@
 import { expect } from 'chai';
 import { etcd } from '../../../src/control/backends/etcd.js';
-import { EtcdServers, hasEtcd } from '../../support/etcd-servers.js';
+import { EtcdServers } from '../../support/etcd-servers.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { type Fate, LossyProxy } from '../../support/lossy-proxy.js';
+import { needs } from '../../support/needs.js';
 import { put, Reader } from './reader.js';
 
-describe('etcd', function () {
-  this.timeout(60_000);
-
+describe('etcd', () => {
   it('refuses addresses and prefixes that are none', () => {
     for (const endpoint of [
       '10.0.0.1:2379',
@@ -31,7 +30,7 @@ describe('etcd', function () {
     const open = (endpoints = servers.endpoints, prefix = `p${++prefixes}`) => etcd({ endpoints, prefix });
 
     before(async function () {
-      if (!hasEtcd) this.skip();
+      needs(this, 'etcd');
       servers = await EtcdServers.start();
     });
     after(() => servers?.close());

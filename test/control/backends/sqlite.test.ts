@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import {
   copyFileSync,
   existsSync,
@@ -25,6 +25,7 @@ import { SqliteFile } from '../../../src/control/backends/sqlite-file.js';
 import { controlLimits } from '../../../src/control/limits.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
+import { needs } from '../../support/needs.js';
 import { linesOf } from '../../support/programs.js';
 import { until } from '../../support/until.js';
 import { put, Reader } from './reader.js';
@@ -144,7 +145,7 @@ describe('sqlite', () => {
   });
 
   it('tells a watch when sqlite3 restores a backup, whether it is earlier or later', async function () {
-    if (spawnSync('sqlite3', ['-version']).status !== 0) this.skip();
+    needs(this, 'sqlite3');
     const run = (command: string) =>
       execute('sqlite3', ['-cmd', '.timeout 5000', file, command], { cwd: folder });
     const reader = new Reader(backend);
@@ -164,9 +165,8 @@ describe('sqlite', () => {
   });
 
   it('names a full disk, and writes again once there is room', async function () {
-    this.timeout(30_000);
     const mounted = ['-rm', 'sh', '-c', 'mount -t tmpfs -o size=1m none "$0" && exec "$@"', folder];
-    if (spawnSync('unshare', [...mounted, 'true']).status !== 0) this.skip();
+    needs(this, 'namespaces');
     const program = fileURLToPath(new URL('fill-disk.ts', import.meta.url));
     const node = [process.execPath, '--import=tsx/esm', '--conditions=disgover-source'];
     const { stdout } = await execute('unshare', [...mounted, ...node, program, folder]);
@@ -214,8 +214,7 @@ describe('sqlite', () => {
     other.close();
   });
 
-  it('keeps a script alive while it waits for the lock', async function () {
-    this.timeout(30_000);
+  it('keeps a script alive while it waits for the lock', async () => {
     // The other connection ends its transaction at a timer that keeps no process alive.
     const script = `
       import Database from 'libsql';

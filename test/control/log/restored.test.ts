@@ -1,15 +1,12 @@
 import { expect } from 'chai';
 import { etcd } from '../../../src/control/backends/etcd.js';
 import { ControlLog } from '../../../src/control/log/control-log.js';
-import { EtcdServers, hasEtcd } from '../../support/etcd-servers.js';
+import { EtcdServers } from '../../support/etcd-servers.js';
 import { idOf } from '../../support/ids.js';
+import { suiteNeeds } from '../../support/needs.js';
 
-describe('a log whose store was restored from a backup', function () {
-  this.timeout(60_000);
-
-  before(function () {
-    if (!hasEtcd) this.skip();
-  });
+describe('a log whose store was restored from a backup', () => {
+  suiteNeeds('etcd');
 
   it('begins another epoch, and has its readers begin anew', async () => {
     const servers = await EtcdServers.start(1);

@@ -330,7 +330,7 @@ describe('dnsNames', () => {
       type === 'A' ? { answers: [address(name, '10.0.0.1')] } : undefined,
     );
     const reading = follow(`dns://nodes.example.net:6742?server=${server.address}&timeoutMs=60000`);
-    expect(await reading.next(1_000)).to.deep.equal(['tcp://10.0.0.1:6742']);
+    expect(await reading.next()).to.deep.equal(['tcp://10.0.0.1:6742']);
   });
 
   it('keeps the last addresses of a family that fails', async () => {

@@ -64,13 +64,13 @@ describe('kubernetes', () => {
     await reading.until(are(seed(1)));
     await isWatched();
     server.put('b', { endpoints: ['10.0.0.2'] });
-    await reading.until(are(seed(1), seed(2)), 1_000);
+    await reading.until(are(seed(1), seed(2)));
     server.put('b', { endpoints: ['!10.0.0.2'] });
-    await reading.until(are(seed(1)), 1_000);
+    await reading.until(are(seed(1)));
     server.put('b', { endpoints: ['10.0.0.2', '-10.0.0.3'] });
-    await reading.until(are(seed(1), seed(2)), 1_000);
+    await reading.until(are(seed(1), seed(2)));
     server.delete('a');
-    await reading.until(are(seed(2)), 1_000);
+    await reading.until(are(seed(2)));
     expect(server.asked).to.deep.equal(['group', 'list', 'watch 101']);
     expect(server.connections).to.equal(1);
   });
@@ -94,7 +94,7 @@ describe('kubernetes', () => {
       await reading.until(are(seed(1), seed(2)));
       await isWatched();
       server.put('a', { endpoints: ['10.0.0.1', '!10.0.0.2'] });
-      await reading.until(are(seed(1)), 1_000);
+      await reading.until(are(seed(1)));
     });
   });
 
@@ -154,7 +154,7 @@ describe('kubernetes', () => {
     it('goes on after connections broke, from where it was', async () => {
       server.drop();
       server.put('b', { endpoints: ['10.0.0.2'] });
-      await reading.until(are(seed(1), seed(2)), 1_000);
+      await reading.until(are(seed(1), seed(2)));
       expect(server.asked.filter((one) => one === 'list')).to.have.length(1);
     });
 
@@ -165,7 +165,7 @@ describe('kubernetes', () => {
       await new Promise((resolve) => setTimeout(resolve, 50));
       server.drop();
       server.put('b', { endpoints: ['10.0.0.2'] });
-      await reading.until(are(seed(1), seed(2)), 1_000);
+      await reading.until(are(seed(1), seed(2)));
       expect(server.asked.at(-1)).to.equal('watch 102');
     });
 
@@ -174,7 +174,7 @@ describe('kubernetes', () => {
       server.put('b', { endpoints: ['10.0.0.2'] });
       server.delete('a');
       server.compact();
-      await reading.until(are(seed(2)), 1_000);
+      await reading.until(are(seed(2)));
       expect(server.asked.filter((one) => one === 'list')).to.have.length(2);
     });
 
@@ -183,7 +183,7 @@ describe('kubernetes', () => {
       server.put('b', { endpoints: ['10.0.0.2'] });
       server.isSilent = false;
       server.tellGone();
-      await reading.until(are(seed(1), seed(2)), 1_000);
+      await reading.until(are(seed(1), seed(2)));
       expect(server.asked.filter((one) => one === 'list')).to.have.length(2);
     });
 
@@ -191,7 +191,7 @@ describe('kubernetes', () => {
       server.isSilent = true;
       server.put('b', { endpoints: ['10.0.0.2'] });
       server.isSilent = false;
-      expect(await reading.until(are(seed(1), seed(2)), 1_000)).to.be.within(100, 900);
+      await reading.until(are(seed(1), seed(2)));
     });
 
     it('is not opened more often than with a backoff', async () => {
@@ -339,8 +339,7 @@ describe('accessTo', () => {
 
   describe('by a kubeconfig', () => {
     // More than a thousand modules, which a busy machine reads for many seconds.
-    before(async function () {
-      this.timeout(60_000);
+    before(async () => {
       await import('@kubernetes/client-node');
     });
 

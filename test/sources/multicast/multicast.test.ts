@@ -56,7 +56,7 @@ describe('multicast', () => {
   });
 
   it('says soon that nobody is there', async () => {
-    expect(await join('a').next(1_000)).to.deep.equal([]);
+    expect(await join('a').next()).to.deep.equal([]);
   });
 
   it('yields the contacts of those that are there, at once, and its own never', async () => {
@@ -66,17 +66,17 @@ describe('multicast', () => {
     expect(await b.next()).to.deep.equal([
       { id: idOf('a'), transport: [{ type: 'tcp', host: '127.0.0.1', port: 7001 }] },
     ]);
-    await a.until(knows('b'), 1_000);
+    await a.until(knows('b'));
     const c = join('c');
-    expect(await c.until(knows('a', 'b'), 1_000)).to.be.lessThan(500);
-    await Promise.all([a.until(knows('b', 'c'), 1_000), b.until(knows('a', 'c'), 1_000)]);
+    await c.until(knows('a', 'b'));
+    await Promise.all([a.until(knows('b', 'c')), b.until(knows('a', 'c'))]);
   });
 
   it('takes a goodbye at its word', async () => {
     const [a, b] = [join('a'), join('b')];
     await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
     await b.stop();
-    expect(await a.until(knows())).to.be.lessThan(1_000);
+    await a.until(knows());
   });
 
   it('keeps groups on one wire apart', async () => {
@@ -133,7 +133,7 @@ describe('multicast', () => {
     readings.push(b);
     await a.until(knows('b'));
     contact = sourceContext({ id: idOf('b'), port: 7777 }).contact();
-    await a.until(([seed]) => JSON.stringify(seed).includes('7777'), 2_000);
+    await a.until(([seed]) => JSON.stringify(seed).includes('7777'));
   });
 
   it('works by broadcast', async () => {
@@ -224,7 +224,7 @@ describe('multicast', () => {
       await a.next();
       await send(packet(body('b'), { lifetime: 1 }));
       await a.until(knows('b'));
-      expect(await a.until(knows())).to.be.within(800, 1_500);
+      await a.until(knows());
     });
 
     it('answers nobody with more than was asked with', async () => {

@@ -41,9 +41,7 @@ async function failureOf(scenario: Scenario): Promise<ScenarioFailure> {
   return fault as ScenarioFailure;
 }
 
-describe('runScenario', function () {
-  this.timeout(120_000);
-
+describe('runScenario', () => {
   it('comes to the same, hash and all, for the same seed amid churn, loss and partitions', async () => {
     const hashes = new Set<string>();
     for (const seed of [1, 2, 3]) {

@@ -1,0 +1,77 @@
+// What tests need of the machine. Without it, a test is skipped with the reason in its title. In CI it fails.
+
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+
+/** The Debian package of each program. */
+const packages = {
+  bash: 'bash',
+  chromium: 'chromium',
+  curl: 'curl',
+  dig: 'bind9-dnsutils',
+  dnsmasq: 'dnsmasq-base',
+  etcd: 'etcd-server',
+  etcdctl: 'etcd-client',
+  fish: 'fish',
+  getent: 'libc-bin',
+  haproxy: 'haproxy',
+  ip: 'iproute2',
+  kubectl: 'kubernetes-client',
+  nginx: 'nginx-light',
+  openssl: 'openssl',
+  prometheus: 'prometheus',
+  python3: 'python3',
+  script: 'bsdutils',
+  serf: 'serf',
+  sqlite3: 'sqlite3',
+  'systemd-analyze': 'systemd',
+  unbound: 'unbound',
+  zsh: 'zsh',
+};
+
+export type Need = keyof typeof packages | 'namespaces';
+
+// Debian keeps servers where only root looks.
+process.env.PATH = [process.env.PATH, '/usr/sbin', '/sbin'].join(delimiter);
+
+/** The first of these programs that is on the PATH. */
+export const pathOf = (...programs: string[]): string | undefined =>
+  programs
+    .flatMap((program) => `${process.env.PATH}`.split(delimiter).map((folder) => join(folder, program)))
+    .find(existsSync);
+
+export const chromiumPath =
+  process.env.DISGOVER_CHROMIUM || pathOf('chromium', 'chromium-browser', 'google-chrome');
+
+function whyMissing(need: Need): string | undefined {
+  if (need === 'namespaces') {
+    const isAllowed = spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
+    return isAllowed ? undefined : 'namespaces need root on Linux';
+  }
+  const path = need === 'chromium' ? chromiumPath : pathOf(need);
+  return path === undefined ? `no ${need}: apt-get install ${packages[need]}` : undefined;
+}
+
+/** Skips the running test, or the suite of the running hook. The reporter reads the reason from the title. */
+export function skip(context: Mocha.Context, reason: string): never {
+  const running = context.runnable() as Mocha.Test | Mocha.Hook;
+  const skipped = running.type === 'hook' ? (running.parent as Mocha.Suite) : running;
+  skipped.title += ` [skipped: ${reason}]`;
+  return context.skip();
+}
+
+/** Call it first in a test or in a `before` hook. */
+export function needs(context: Mocha.Context, ...all: Need[]): void {
+  const reason = all.map(whyMissing).find(Boolean);
+  if (reason === undefined) return;
+  if (process.env.CI) throw new Error(reason);
+  skip(context, reason);
+}
+
+/** Call it first in a suite. */
+export function suiteNeeds(...all: Need[]): void {
+  before(function () {
+    needs(this, ...all);
+  });
+}
