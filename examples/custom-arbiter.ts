@@ -1,5 +1,5 @@
-// An arbiter of one's own: what two nodes register under one id is merged into one set of workers.
-// (`disgover/arbiters/g-set` is this with bounds and defaults.)
+// A custom arbiter. It merges the contacts that several nodes register under one id into one set of workers.
+// `disgover/arbiters/g-set` does the same, with limits and defaults.
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Contact, Disgover, idOf } from 'disgover';
@@ -7,20 +7,21 @@ import { vectorClock } from 'disgover/arbiters/vector-clock';
 import { tcp } from 'disgover/transports/tcp';
 
 interface Pool {
-  /** Worker → how many jobs it takes. */
+  /** The number of jobs that each worker takes. */
   readonly workers: Readonly<Record<string, number>>;
 }
 
 const latest = vectorClock();
 
 /**
- * Nodes hear of contacts in any order and more than once: neither may matter. What is merged has no `transport`, since no
- * single host has all of it. Both contacts are copies, which may be changed and returned.
+ * Nodes receive contacts in any order and more than once, and the result must not depend on that. The merged
+ * contact has no `transport`, because it has no single host. Both arguments are copies, so the arbiter may
+ * change and return them.
  */
 function mergeWorkers(incumbent: Contact<Pool> | undefined, candidate: Contact<Pool>): Contact<Pool> {
   if (!incumbent) return candidate;
   const [known, arrived] = [incumbent.data?.workers, candidate.data?.workers];
-  // Nodes are contacts, too, and have no workers.
+  // The contacts of nodes also pass through the arbiter. They have no workers.
   if (!known && !arrived) return latest.arbiter(incumbent, candidate) as Contact<Pool>;
   if (!known || !arrived) return known ? incumbent : candidate;
   if (isDeepStrictEqual(incumbent, candidate)) return incumbent;
@@ -29,7 +30,7 @@ function mergeWorkers(incumbent: Contact<Pool> | undefined, candidate: Contact<P
   return { id: candidate.id, data: { workers } };
 }
 
-// The name tells nodes that decide in another way from these: they warn of each other.
+// A node warns when it meets a peer with another arbiter name.
 const options = { ...latest, arbiter: mergeWorkers, arbiterName: 'workers', group: 'workers' };
 const first = await Disgover.start({ transport: tcp(), ...options });
 const join = () => Disgover.start({ transport: tcp(), seeds: [first.contact], ...options });
@@ -41,7 +42,7 @@ await Promise.all([
   right.register({ id, data: { workers: { grace: 8, linus: 1 } } }),
 ]);
 
-// `agree`: several holders are asked, and their answers merged.
+// `agree` asks several holders and merges their answers.
 const pool = await client.find<Pool>(id, { agree: 3 });
 const found = Object.entries(pool?.data?.workers ?? {}).sort();
 console.log('workers:', found.map(([name, jobs]) => `${name} takes ${jobs}`).join(', '));

@@ -1,4 +1,4 @@
-// A transport of your own, here for connections that carry text only: each frame is a line of base64.
+// A custom transport for connections that carry only text. Each frame is one line of base64.
 import { once } from 'node:events';
 import { type AddressInfo, createConnection, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';

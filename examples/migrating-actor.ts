@@ -1,11 +1,11 @@
-// An actor moves from one node to another. Its contact goes along under a newer clock, and the newer clock wins everywhere:
-// at its holders, and at the node that the actor has left.
+// An actor moves from one node to another. The new host registers its contact with a newer clock. That
+// version wins at the holders and at the old host.
 
 import { Disgover, idOf } from 'disgover';
 import { advance, vectorClock } from 'disgover/arbiters/vector-clock';
 import { tcp } from 'disgover/transports/tcp';
 
-interface Whereabouts {
+interface Placement {
   readonly city: string;
 }
 
@@ -15,35 +15,35 @@ const start = (...seeds: Disgover[]) =>
 
 const berlin = await start();
 const paris = await start(berlin);
-const everybody = [berlin, paris, await start(berlin), await start(paris), await start(berlin, paris)];
+const all = [berlin, paris, await start(berlin), await start(paris), await start(berlin, paris)];
 
 const cart = await berlin.register({ id: idOf('cart-42'), data: { city: 'berlin' } });
 
-/** Asks every node anew. */
+/** Looks up the actor from every node, bypassing the caches. */
 async function seenBy(nodes: readonly Disgover[]): Promise<string> {
-  const contacts = await Promise.all(nodes.map((node) => node.find<Whereabouts>(cart.id, { fresh: true })));
+  const contacts = await Promise.all(nodes.map((node) => node.find<Placement>(cart.id, { fresh: true })));
   return contacts.map((contact) => contact?.data?.city ?? 'nowhere').join(' ');
 }
 
-console.log('registered:', await seenBy(everybody));
+console.log('registered:', await seenBy(all));
 
-// First the new home, then the old one lets go, by id: at no moment is the actor nowhere.
+// Register at the new host before the old host unregisters, so that the actor can always be found.
 const moved = await paris.register({ ...advance(cart), data: { city: 'paris' } });
 await berlin.unregister(cart.id);
-const afterwards = await seenBy(everybody);
+const afterwards = await seenBy(all);
 console.log('moved:     ', afterwards);
 
 // A host that missed the move cannot undo it: `register` resolves to the newer contact.
-const standing = await berlin.register(cart);
-console.log('old again: ', await seenBy(everybody));
+const winner = await berlin.register(cart);
+console.log('old again: ', await seenBy(all));
 await berlin.unregister(cart.id);
 
-// What has ended is nowhere, and its old contact does not come back.
+// After the withdrawal no node finds the actor, and its old contact does not come back.
 await paris.unregister(moved);
-const atLast = await seenBy(everybody);
+const atLast = await seenBy(all);
 console.log('ended:     ', atLast);
 
-await Promise.all(everybody.map((node) => node.close()));
-if (afterwards !== 'paris paris paris paris paris') throw new Error('the move was not seen by everybody');
-if (standing.vectorClock !== 1) throw new Error('an older contact won');
+await Promise.all(all.map((node) => node.close()));
+if (afterwards !== 'paris paris paris paris paris') throw new Error('some nodes missed the move');
+if (winner.vectorClock !== 1) throw new Error('an older contact won');
 if (!/^nowhere( nowhere){4}$/.test(atLast)) throw new Error('the actor has come back');

@@ -1,4 +1,5 @@
-// Names to endpoints, as DNS does it, without a name server: any node publishes a name, any node resolves it.
+// Resolves names to endpoints without a name server. Any node can publish a name, and any node can resolve
+// it.
 
 import { Disgover, type DisgoverError, idOf } from 'disgover';
 import { advance } from 'disgover/arbiters/vector-clock';
@@ -22,16 +23,16 @@ const names = resolver(client);
 for (const name of ['www.example', 'mail.example', 'ftp.example'])
   console.log(name, '→', await resolve(names, name));
 
-// The next version of a contact has a newer clock, by which it replaces the one before.
+// `advance` increments the clock, so the new version replaces the old one.
 await web.register({ ...advance(www), data: { url: 'http://10.0.0.9' } });
 const renewed = await resolve(names, 'www.example');
 console.log('www.example', '→', renewed, '(renewed)');
 
-// No such name and no network are different answers.
+// An unknown name and an unreachable network give different results.
 const lonely = await Disgover.start({ transport: tcp() });
 const failure = await resolve(resolver(lonely), 'www.example').catch((error: DisgoverError) => error.code);
 console.log('without a network →', failure);
 
 await Promise.all([first, web, mail, client, lonely].map((node) => node.close()));
 if (renewed !== '10.0.0.9:80') throw new Error('the old endpoint was found');
-if (failure !== 'ERR_NO_NODES') throw new Error('a node without a network claims to know');
+if (failure !== 'ERR_NO_NODES') throw new Error('expected ERR_NO_NODES without a network');

@@ -1,5 +1,5 @@
-// The receptionist of an actor system: actors register where they run, under their own id and under the service that they
-// offer. Any node finds the actors of a service; those of a host that has ended are gone.
+// The receptionist of an actor system. Each actor is registered at its host, under its own id and under its
+// service. Any node can find the actors of a service. When a host stops, its actors leave the list.
 
 import { type ContactId, Disgover, idOf } from 'disgover';
 import { gSet } from 'disgover/arbiters/g-set';
@@ -7,7 +7,7 @@ import { tcp } from 'disgover/transports/tcp';
 
 interface Actor {
   readonly greeting: string;
-  /** Where its host takes messages for it. */
+  /** The address at which its host accepts messages for it. */
   readonly mailbox: string;
 }
 
@@ -21,7 +21,7 @@ class Receptionist {
   }
 
   async register(service: string, actor: Actor): Promise<void> {
-    const { id } = await this.#node.register({ data: actor }); // no id: a new one is made
+    const { id } = await this.#node.register({ data: actor }); // gets a random id
     const actors = [...(this.#actors.get(service) ?? []), id];
     this.#actors.set(service, actors);
     await this.#node.register({ id: idOf(service), data: { actors } }, { ttlMs: 30_000 });

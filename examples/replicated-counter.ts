@@ -1,6 +1,7 @@
-// Counters that outlive their processes. Start some members, all but the first with the address that it prints:
-// `npx tsx examples/replicated-counter.ts [SEED]`. Any of them counts: `curl --request POST http://127.0.0.1:PORT/apples`.
-// A count never goes back. Where an answer was lost and the client asks again, it may count twice.
+// Counters that outlive their processes: `npx tsx examples/replicated-counter.ts [SEED]`.
+// Start one member, then more with its address as the seed. Any member accepts a request to count:
+// `curl --request POST http://127.0.0.1:PORT/apples`.
+// A count never decreases. If a response is lost and the client retries, the request may count twice.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -12,7 +13,9 @@ import { tcp } from 'disgover/transports/tcp';
 
 const counts = new Map<string, number>();
 
-/** The herald of the replica group that answers for the name counts, and tells the others of the group. */
+/**
+ * The herald (leader) of the name's replica group increments the count and sends it to the other replicas.
+ */
 async function add(name: string): Promise<number> {
   const { order } = cluster.orderOf({ name }) ?? {};
   const { office } = cluster;
@@ -65,7 +68,8 @@ const seeds = process.argv.slice(2);
 const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), seeds });
 const cluster = await joinCluster(node, {
   tags: { url },
-  // The first member assigns the members to groups while it runs. With etcd in place of SQLite, there can be several controllers.
+  // The first member is the controller, which assigns members to groups. With etcd instead of SQLite, there
+  // can be several controllers.
   ...(seeds.length === 0 && { control: controller(sqlite(':memory:'), { orders: { size: 2 } }) }),
 });
 const [address] = [node.contact.transport].flat();

@@ -1,4 +1,5 @@
-// Names that nobody can take over: each contact is signed by the key that registered it, and every node checks that it is.
+// Names that other nodes cannot take over. The registering node signs each contact, and every node verifies
+// the signature.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +11,7 @@ import { tcp } from 'disgover/transports/tcp';
 
 const folder = await mkdtemp(join(tmpdir(), 'signed-contacts-'));
 
-/** A node with a key of its own, which is made at its first start and kept. `signed()` is called for each node. */
+/** Starts a node. Its key is created at the first start and kept. Each node needs its own `signed()`. */
 async function start(name: string, ...seeds: Contact[]): Promise<Disgover> {
   const identity = await openIdentity(join(folder, `${name}.key`));
   return Disgover.start({
@@ -29,21 +30,21 @@ const [bank, client] = [await start('bank', first.contact), await start('client'
 const id = idOf('payments');
 const show = async (what: string): Promise<void> => {
   const found = await client.find<{ url: string }>(id, { fresh: true });
-  console.log(`${what}:`.padEnd(18), found?.data?.url ?? 'nobody has it');
+  console.log(`${what}:`.padEnd(18), found?.data?.url ?? 'not found');
 };
 
 await bank.register({ id, data: { url: 'https://10.0.0.7' } });
 await show('registered');
 
-// Another member of the group, with a key of its own, would like to have the name.
+// Another member of the group tries to take over the name with its own key.
 const thief = await start('thief', first.contact);
-thief.on('registrationRefused', () => {}); // tells it that the name is taken
+thief.on('registrationRefused', () => {}); // reports that the name is taken
 await thief.register({ id, data: { url: 'https://10.6.6.6' } });
 await show('claimed');
 await thief.unregister(id);
 await show('withdrawn by it');
 
-// Its owner changes it, ends it, and starts again: with the same key, later also from another process.
+// The owner can change, withdraw and register the name again. Any process with the same key can do so.
 await bank.register({ id, data: { url: 'https://10.0.0.8' } });
 await show('changed');
 await bank.unregister(id);

@@ -1,5 +1,5 @@
-// Bundles the command `disgover` into a few files: `bundle-command.mjs DIRECTORY`, the folder `cli` of a build. Node needs about a
-// millisecond for each file that it loads, and a command that asks the network would load hundreds.
+// Bundles the command `disgover` into a few files: `bundle-command.mjs DIRECTORY`, the folder `cli` of a
+// build. Node needs about a millisecond to load a file, and an unbundled command would load hundreds.
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -8,8 +8,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const [directory] = process.argv.slice(2);
 
 /**
- * An arbiter from a file of the user's imports these through the package, and must get the instances that the command has: by the one an
- * error is known, by the other the name of an arbiter.
+ * A user's arbiter imports these modules through the package, and must share their instances with the
+ * command. They identify errors and hold the names of arbiters.
  */
 const shared = ['src/base/errors.ts', 'src/base/arbiter/described.ts'];
 

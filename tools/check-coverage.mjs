@@ -1,4 +1,4 @@
-// Holds each folder to its share of covered lines, from the summary that c8 left in coverage/.
+// Checks the line coverage of each folder against its minimum. It reads c8's summary in coverage/.
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,7 @@ const strict = new Set([
   'src/dht/contacts',
 ]);
 
-/** What a file of types compiles to has nothing to run, so nothing that could be covered. Twins for browsers have, and are bundled. */
+/** Files with only types have no code to cover. Browser versions have code, and run only in the bundle. */
 const isTypesOnly = (file) =>
   !file.endsWith('.browser.ts') &&
   readFileSync(join(root, 'dist', file.replace(/ts$/, 'js')), 'utf8')

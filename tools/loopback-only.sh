@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # tools/loopback-only.sh COMMAND...
-# Runs a command on a network that has loopback and a way out that leads nowhere. Fails when the command fails, and when a packet
-# has tried to leave; then it prints where to. Needs root, iproute2 and nftables.
+# Runs a command in a network namespace with loopback and a default route that leads nowhere. Fails if the
+# command fails or if a packet tries to leave, and prints the destinations of such packets. Needs root,
+# iproute2 and nftables.
 set -euo pipefail
 
 if [[ ${DISGOVER_LOOPBACK_ONLY:-} != inside ]]; then
@@ -10,7 +11,7 @@ fi
 unset DISGOVER_LOOPBACK_ONLY
 
 ip link set lo up
-# The other end of the pair has no listener: packets are routed as on a machine with a network, and end here.
+# Nothing listens at the other end of the veth pair. Packets are routed as usual, and dropped there.
 ip link add out type veth peer name nowhere
 ip address add 198.18.0.1/15 dev out
 ip address add 2001:2::1/48 dev out nodad

@@ -1,8 +1,8 @@
-// Makes a fresh clone ready: installs from the lock file and builds `dist`, each only when what it is made from changed.
-// Runs before anything is installed, hence on Node's own modules alone. npm runs it as `prepare`: after `npm install` and `npm ci`
-// in a clone, before it packs, and where another project installs from a git URL.
+// Prepares a clone: installs from the lock file and builds `dist`. Each step runs only if its inputs changed.
+// It runs before anything is installed, so it imports only Node's own modules. npm runs it as `prepare`:
+// after `npm install` and `npm ci` in a clone, before packing, and when a project installs from a git URL.
 //   --build   builds even when nothing changed
-//   --bench   installs what bench/ compares with, too
+//   --bench   also installs the dependencies of bench/
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -22,7 +22,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const inRoot = (...names) => join(root, ...names);
 
-/** Files under a path, in an order that does not depend on the disk. */
+/** Lists the files under a path, sorted. */
 const filesOf = (path) => {
   if (!existsSync(path)) return [];
   if (statSync(path).isFile()) return [path];
@@ -32,7 +32,7 @@ const filesOf = (path) => {
     .sort();
 };
 
-/** Digest of names and contents: unlike file times it survives a checkout, and sees that a file is gone. */
+/** Hashes names and contents. Unlike file times, the hash survives a checkout and detects deleted files. */
 const digestOf = (...paths) => {
   const hash = createHash('sha256');
   for (const file of paths.flatMap(filesOf))
@@ -45,7 +45,7 @@ const digestOf = (...paths) => {
 
 const run = (title, command, args, options) => {
   console.error(`disgover: ${title}`);
-  // What npm and the compiler have to say is shown only when it is a complaint.
+  // The output of npm and the compiler is shown only on failure.
   const { status, error, stdout, stderr } = spawnSync(command, args, {
     cwd: root,
     encoding: 'utf8',
@@ -69,8 +69,8 @@ const isInstalled = (directory) => {
 
 const install = (title, directory) => {
   if (isInstalled(directory)) return;
-  // Development dependencies are wanted even where NODE_ENV says "production". No package needs its install script, and
-  // our own `prepare` is this file.
+  // Install development dependencies even if NODE_ENV is "production". Skip scripts: no dependency needs one,
+  // and `prepare` would run this file again.
   const options = ['--include=dev', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
   run(title, 'npm', ['ci', ...options], { cwd: directory, shell: process.platform === 'win32' });
 };
@@ -92,7 +92,8 @@ const digest = digestOf(
 );
 
 if (!isMadeFrom(stampOf(dist), digest)) {
-  // Beside its place, then moved: nobody sees half a build, and nothing is left of a source that is gone.
+  // Build in another folder and rename it. `dist` is then never half built, and keeps no output of deleted
+  // sources.
   const fresh = inRoot(`.dist-${process.pid}`);
   process.on('exit', () => rmSync(fresh, { recursive: true, force: true }));
   const compiler = inRoot('node_modules', 'typescript', 'bin', 'tsc');
@@ -101,7 +102,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   // `npx disgover` in a clone needs it.
   chmodSync(join(fresh, 'cli', 'main.js'), 0o755);
 
-  // What browsers load takes longest, and most changes leave it as it is.
+  // The browser builds are the slowest, and most changes do not affect them.
   const forNode = ['agent', 'cli', 'control', 'testing'].map((name) => inRoot('src', name));
   const shared = sources.flatMap((name) => filesOf(inRoot(name)));
   const forBrowsers = shared.filter((file) => !forNode.some((folder) => file.startsWith(join(folder, '/'))));

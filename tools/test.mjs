@@ -1,5 +1,6 @@
 // `npm test`: all tests but those of the package, in several processes. It ends with a summary.
-// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files. Other options are mocha's, too.
+// `npm test -- test/dht/lookup/*.test.ts --grep something` runs only these files.
+// Other options are passed to mocha.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -56,7 +57,8 @@ async function run(lane, args, niceness) {
 }
 
 const hasFiles = options.some((option) => option.endsWith('.ts'));
-// Node needs 90 ms to read these certificates, in each of a thousand processes. Only the package test needs them.
+// Node needs 90 ms to read these certificates, in each of a thousand processes. Only the package test needs
+// them.
 if (!hasFiles) delete process.env.NODE_EXTRA_CA_CERTS;
 
 const lanes = await Promise.all(

@@ -1,4 +1,5 @@
-// Prints the trace hash of a small scenario with churn and loss: the same on every Node, and every machine.
+// Prints the trace hash of a small scenario with churn and loss. It does not depend on the machine or on the
+// version of Node.
 
 import { runScenario } from '../dist/src/testing/index.js';
 

@@ -1,4 +1,4 @@
-// Writes what is made of the table of keys of the agent's configuration: disgover.example.toml, and the table in docs/CONFIGURATION.md.
+// Generates disgover.example.toml and the table in docs/CONFIGURATION.md from the agent's configuration keys.
 //   node --import tsx --conditions disgover-source tools/write-configuration.ts
 import { readFileSync, writeFileSync } from 'node:fs';
 import { exampleOfConfiguration, tableOfKeys } from '../src/agent/config/example.js';

@@ -1,4 +1,5 @@
-// An actor that other hosts can reach: `npx tsx examples/actors/lamp.ts [SEED]`. Start several; each takes the address of any other.
+// An actor that other hosts can reach: `npx tsx examples/actors/lamp.ts [SEED]`.
+// To start more lamps, pass the address of a running one as the seed.
 
 import { createActor, createMachine } from 'xstate';
 import { openReceptionist } from './receptionist.js';

@@ -1,4 +1,4 @@
-// Lets XState actors of several hosts find each other by the service that they offer, and send each other events.
+// Lets XState actors on several hosts find each other by service name and exchange events.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -27,7 +27,7 @@ export async function openReceptionist(seeds: readonly string[]) {
   return {
     address: `tcp://${address?.host}:${address?.port}`,
 
-    /** The actor gets events for the service until it stops. */
+    /** Registers the actor as an instance of the service until the actor stops. */
     async register(name: string, actor: AnyActorRef): Promise<void> {
       const path = `/${actor.sessionId}`;
       actors.set(path, actor);
@@ -40,7 +40,7 @@ export async function openReceptionist(seeds: readonly string[]) {
     /** Sends an event to all actors of the service, and returns how many got it. */
     async tell(name: string, event: EventObject): Promise<number> {
       const instances = services.find(service<{ mailbox: string }>(name));
-      const told = instances.map(async (instance) => {
+      const deliveries = instances.map(async (instance) => {
         const body = JSON.stringify(event);
         const sent = await fetch(instance.data?.mailbox ?? '', { method: 'POST', body }).catch(
           () => undefined,
@@ -48,7 +48,7 @@ export async function openReceptionist(seeds: readonly string[]) {
         if (sent?.ok !== true) node.unreachable(instance);
         return sent?.ok === true;
       });
-      return (await Promise.all(told)).filter((isTold) => isTold).length;
+      return (await Promise.all(deliveries)).filter(Boolean).length;
     },
 
     async close(): Promise<void> {

@@ -1,4 +1,5 @@
-// Turns all lamps on and off: `npx tsx examples/actors/switch.ts SEED [TIMES]`. Kill a lamp, and start new ones.
+// Turns all lamps on and off: `npx tsx examples/actors/switch.ts SEED [TIMES]`.
+// While it runs, kill a lamp or start new ones.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openReceptionist } from './receptionist.js';

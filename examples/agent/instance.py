@@ -1,4 +1,4 @@
-"""Offers a service for as long as this program runs, and prints who else offers it at each change:
+"""Registers an instance of a service while this program runs, and prints all instances at each change:
     python3 examples/agent/instance.py printing http://10.0.0.7:8080
 """
 
@@ -16,7 +16,7 @@ AGENT = os.environ.get("DISGOVER_AGENT", "http://127.0.0.1:8642")
 
 
 def ask(method, path, body=None):
-    """Returns the JSON of the answer, and its headers. Raises OSError: of urllib.error.HTTPError the body says why."""
+    """Returns the response's JSON and headers. Raises OSError; the body of an HTTPError gives the reason."""
     data = None if body is None else json.dumps(body).encode()
     request = Request(AGENT + path, data, {"Content-Type": "application/json"}, method=method)
     with urlopen(request, timeout=60) as answer:
@@ -24,7 +24,7 @@ def ask(method, path, body=None):
 
 
 def keep(path, instance, ended):
-    """Registers again and again, also at an agent that was started anew. Where this program is killed, the lease ends."""
+    """Renews the lease, also at a restarted agent. If this program is killed, the lease expires."""
     while not ended.wait(10):
         with suppress(OSError):
             ask("PUT", path, instance)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Puts a server into the list of servers, and prints the whole list:
+# Registers a server, and prints the list of all servers:
 #   sh examples/agent/servers.sh web 10.0.0.7:80
 agent=${DISGOVER_AGENT:-http://127.0.0.1:8642}
 name=${1:?the name of a service} address=${2:?HOST:PORT of the server}

@@ -1,4 +1,4 @@
-// A tab as a node: it joins through a seed, finds, registers, and shows what happens on the way.
+// A browser tab as a node. It joins through a seed, finds and registers entities, and shows each lookup.
 
 import { Disgover, type DisgoverError, idOf, type LookupStep, type LookupTrace } from 'disgover';
 import { ws } from 'disgover/transports/ws';
@@ -14,7 +14,7 @@ const make = (tag: string, text: string, className = '') =>
 const short = (id: string) => (id.length > 10 ? `${id.slice(0, 8)}…` : id);
 const count = (n: number, what: string) => `${n} ${what}${n === 1 ? '' : 's'}`;
 
-function tell(what: string): void {
+function logEvent(what: string): void {
   const item = make('li', what);
   item.prepend(make('time', new Date().toLocaleTimeString('en-GB')));
   byId('events').prepend(item);
@@ -36,21 +36,21 @@ async function join(): Promise<void> {
   showNode('joining');
   const joined = await Disgover.start({ transport: ws(), seeds: [field('seed').value.trim()] });
   node = joined;
-  for (const { id } of joined.snapshot().nodes) tell(`met ${short(id)}`);
-  joined.on('nodeAdded', ({ contact }) => tell(`met ${short(contact.id)}`));
-  joined.on('nodeRemoved', ({ contact }) => tell(`lost ${short(contact.id)}`));
-  joined.on('refused', ({ remote, code }) => tell(`refused ${remote}: ${code}`));
+  for (const { id } of joined.snapshot().nodes) logEvent(`met ${short(id)}`);
+  joined.on('nodeAdded', ({ contact }) => logEvent(`met ${short(contact.id)}`));
+  joined.on('nodeRemoved', ({ contact }) => logEvent(`lost ${short(contact.id)}`));
+  joined.on('refused', ({ remote, code }) => logEvent(`refused ${remote}: ${code}`));
   for (const name of ['nodeAdded', 'nodeRemoved', 'state'] as const)
     joined.on(name, () => showNode(joined.state));
   joined.on('state', ({ state }) => {
-    tell(state);
+    logEvent(state);
     if (state === 'isolated') explainIsolation(joined);
   });
   showNode(joined.state);
   if (joined.state === 'isolated') await explainIsolation(joined);
 }
 
-/** Why nobody is reached, as far as a page is told: a browser does not say why a WebSocket was refused, but in its console. */
+/** Shows why no node is reachable. Browsers report the reason for a refused WebSocket only in the console. */
 async function explainIsolation(isolated: Disgover): Promise<void> {
   const reason = await isolated.trace(isolated.id).catch(({ cause, message }: DisgoverError) => {
     return cause instanceof Error ? cause.message : message;
@@ -67,7 +67,7 @@ function answerOf({ found, code, named = 0, onBehalf }: LookupStep): HTMLElement
   return make('td', onBehalf ? 'has not found it' : `named ${count(named, 'node')}`);
 }
 
-/** One row for each request, set in by how many nodes were asked before anybody named this one. */
+/** One row for each request, indented by its hop. */
 function rowOf(step: LookupStep): HTMLElement {
   const row = make('tr', '');
   const asked = make('td', `${'   '.repeat(step.hop - 1)}└─ ${short(step.id)}`);
@@ -84,7 +84,7 @@ function headingOf(text: string): HTMLElement {
   return row;
 }
 
-/** Why a lookup has ended, in words. */
+/** Describes how a lookup ended. */
 function endOf({ found, end, hops }: LookupTrace): string {
   if (found !== undefined) return `Found in ${count(hops, 'hop')}`;
   if (end === 'closest') return 'Not found: the nodes that should know it do not';
@@ -93,7 +93,7 @@ function endOf({ found, end, hops }: LookupTrace): string {
 
 function showTrace(trace: LookupTrace): void {
   const { id, found, ms, steps } = trace;
-  // The same node may be asked twice: what it knows, and then to look for the id among nodes that a tab cannot dial.
+  // A node may be asked twice: first for its own contacts, then to look up the id for this tab.
   const further = steps.filter(({ onBehalf }) => onBehalf);
   const direct = steps.filter(({ onBehalf }) => !onBehalf);
   const asked = count(new Set(steps.map(({ id }) => id)).size, 'node');
@@ -144,7 +144,7 @@ for (const [id, act] of Object.entries({ join, find, register })) {
   });
 }
 
-// A tab that is gone says no goodbye: without this, its entities are found until they expire.
+// Withdraw the entities when the tab closes. Otherwise other nodes find them until they expire.
 addEventListener('pagehide', () => node?.close());
 
 const seed = new URLSearchParams(location.search).get('seed');

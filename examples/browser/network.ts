@@ -1,4 +1,5 @@
-// A network for the pages, and the pages: three nodes that speak TCP alone, two that speak WebSocket too, and an entity to find.
+// Serves the pages and starts a network for them: three TCP nodes, two nodes with TCP and WebSocket, and one
+// entity.
 
 import { fileURLToPath } from 'node:url';
 import { Disgover, idOf, type Seed } from 'disgover';
@@ -6,7 +7,7 @@ import { tcp } from 'disgover/transports/tcp';
 import { ws } from 'disgover/transports/ws';
 import { createServer } from 'vite';
 
-/** Where the page lies, below the address that the pages are served at. */
+/** The path of the page on the web server. */
 const path = '/examples/browser/';
 let seed = '';
 
@@ -26,7 +27,7 @@ const pages = await createServer({
 });
 await pages.listen();
 
-/** The pages that may join: those that are served here. */
+/** Only pages from this web server may join. */
 const local = pages.resolvedUrls?.local[0] ?? '';
 const { protocol, port } = new URL(local);
 const origins = ['localhost', '127.0.0.1'].map((host) => `${protocol}//${host}:${port}`);

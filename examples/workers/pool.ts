@@ -1,4 +1,5 @@
-// Gives tasks to the workers that live: `npx tsx examples/workers/pool.ts SEED [TASKS]`. Kill a worker: its task goes to another one.
+// Sends tasks to the live workers: `npx tsx examples/workers/pool.ts SEED [TASKS]`.
+// If you kill a worker, its task goes to another one.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Disgover } from 'disgover';
@@ -11,7 +12,7 @@ const node = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }), seeds
 const cluster = await joinCluster(node);
 await cluster.services.waitFor(['worker'], { timeoutMs: 10_000 });
 
-// The resolver takes the workers in turn, and repeats a GET that fails at the next one.
+// The resolver picks the workers round-robin, and retries a failed GET at the next one.
 const names = resolver(cluster);
 for (let task = 1; task <= Number(tasks); task++) {
   const response = await names.fetch(`http://worker/task-${task}`);

@@ -1,4 +1,5 @@
-// A worker that takes tasks over HTTP: `npx tsx examples/workers/worker.ts [SEED]`. Start several; each takes the address of any other.
+// A worker that accepts tasks over HTTP: `npx tsx examples/workers/worker.ts [SEED]`.
+// To start more workers, pass the address of a running one as the seed.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -20,6 +21,6 @@ const [address] = [worker.transport].flat();
 console.log(`worker ${process.pid} at tcp://${address?.host}:${address?.port}`);
 
 process.once('SIGTERM', async () => {
-  await node.close(); // tells the others that it leaves
+  await node.close(); // notifies the other members
   server.close();
 });

@@ -29,7 +29,7 @@ const printed: Readonly<Record<string, readonly string[]>> = {
     'claimed:           https://10.0.0.7',
     'withdrawn by it:   https://10.0.0.7',
     'changed:           https://10.0.0.8',
-    'ended:             nobody has it',
+    'ended:             not found',
     'registered again:  https://10.0.0.9',
   ],
   'two-nodes.ts': [
