@@ -1,4 +1,4 @@
-// HTTP requests to an agent: its URL, the token, and the errors that its answers stand for.
+// HTTP requests to an agent: its URL, the token, and the mapping of its responses to errors.
 
 import { checkNotEmpty, DisgoverError, type FaultCode, quote, typeName } from '../base/errors.js';
 import { AgentError } from './agent-error.js';

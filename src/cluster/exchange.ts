@@ -336,7 +336,7 @@ export class Exchange implements Extension {
     return isLeaving ? this.leave() : this.stop();
   }
 
-  /** Tells the members with an open session, which tell the others. */
+  /** Notifies the members with an open session. They gossip it to the others. */
   async leave(): Promise<void> {
     if (hasStates(this.members.me) && this.twins.isPlaced && !this.#isQuiet) await this.#sendLastRows();
     this.members.leave();

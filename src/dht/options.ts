@@ -83,8 +83,8 @@ export interface DisgoverOptions {
 
   /**
    * The group's shared secret: 32 random bytes, or their base64. Peers that cannot prove it are refused. To
-   * rotate it, pass a list of up to 4: the node proves the first and accepts any. `null` in the list stands
-   * for no secret. Default: none.
+   * rotate it, pass a list of up to 4: the node proves the first and accepts any. `null` in the list means no
+   * secret. Default: none.
    */
   readonly secret?: SecretRing;
 

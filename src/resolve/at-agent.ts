@@ -1,4 +1,4 @@
-// Asks an agent what a name stands for, for the resolver and for `disgover resolve`.
+// Resolves a name at an agent, for the resolver and for `disgover resolve`.
 
 import type { Contact } from '../base/contracts/contact.js';
 import { DisgoverError } from '../base/errors.js';
@@ -20,7 +20,7 @@ export async function checkReady(client: AgentClient, call: Call): Promise<void>
 }
 
 /**
- * As `contactsNamed`; `fresh` and `last` are those of `Source.lookUp`. Only an agent that is ready can tell that a
+ * As `contactsNamed`; `fresh` and `last` are those of `Source.lookUp`. Only a ready agent can confirm that a
  * name or an endpoint of `last` is gone. @throws as `checkReady` and the client.
  */
 export async function namedAtAgent(

@@ -1,4 +1,4 @@
-// Stands between undici and the handler of a request. It holds back errors that come before the answer.
+// Wraps the undici handler of a request. It holds back errors that come before the answer.
 
 export type Handler = Record<string, ((...values: unknown[]) => unknown) | undefined>;
 

@@ -95,5 +95,5 @@ export function mismatch(option: string, why: string, cause?: unknown): Disgover
 }
 
 function nameOf({ subject, subjectAltName }: X509Certificate): string {
-  return `certificate of ${quote(subject?.replaceAll('\n', ', ') || subjectAltName || 'nobody')}`;
+  return `certificate of ${quote(subject?.replaceAll('\n', ', ') || subjectAltName || 'no name')}`;
 }

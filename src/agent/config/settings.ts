@@ -14,7 +14,7 @@ import { parseToml } from './toml.js';
 import { linesOfToml } from './toml-lines.js';
 import { isForbidden, unknownKey } from './unknown-key.js';
 
-/** `true` stands for a flag without a value. Texts for tables are `KEY=VALUE`. */
+/** `true` means a flag without a value. Texts for tables are `KEY=VALUE`. */
 export type Flags = { readonly [Name in KeyName]?: string | readonly string[] | true };
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -1,4 +1,4 @@
-// `disgover demo`: starts five agents, runs a walk-through, and leaves them running for the user.
+// `disgover demo`: starts five agents, runs a guided tour, and leaves them running for the user.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import { type Cast, names, runStory } from '../demo/story.js';
 import { NegativeAnswer } from '../failure.js';
 import { aborted, bounded, throwIfInterrupted } from '../interruption.js';
 
-/** A generous limit for slow machines. The walk-through takes some seconds. */
+/** A generous limit for slow machines. The tour takes some seconds. */
 const STORY_MS = 60_000;
 
 export function define(command: Command, { output, interruption }: Context): void {
@@ -19,12 +19,12 @@ export function define(command: Command, { output, interruption }: Context): voi
     .description(
       'Starts five agents and shows what they do. Afterwards you can try them from a browser and another terminal.',
     )
-    .option('--once', 'end after the walk-through, with exit code 0 if every step succeeded')
+    .option('--once', 'end after the tour, with exit code 0 if every step succeeded')
     .action(async ({ once = false }: { readonly once?: boolean }) => {
       const folder = await mkdtemp(join(tmpdir(), 'disgover-demo-'));
       const agents = names.map((name) => [name, new DemoProcess(name, folder)]);
       const cast: Cast = Object.fromEntries(agents);
-      const stage = new Stage(output, bounded(interruption, STORY_MS, 'the walk-through has not ended'));
+      const stage = new Stage(output, bounded(interruption, STORY_MS, 'the tour has not ended'));
       try {
         stage.say(output.colors.bold('disgover: five agents, and no server between them'));
         await runStory(cast, stage);

@@ -28,7 +28,7 @@ const NOTES = `
 or an id, the id is random. Other properties belong to the arbiter.
 
 When the node is ready, it prints its address and the id of each entity. Notices
-on stderr tell why seeds fail, when the node joins, and which nodes it refuses.
+on stderr report why seeds fail, when the node joins, and which nodes it refuses.
 Ctrl-C, SIGTERM and SIGHUP withdraw its registrations and end it.
 `;
 

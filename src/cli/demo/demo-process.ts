@@ -86,7 +86,7 @@ export class DemoProcess {
     return answer;
   }
 
-  /** Ends the process like a crash, so that the agent cannot tell the others. */
+  /** Ends the process like a crash, so that the agent cannot notify the others. */
   async kill(): Promise<void> {
     this.#child?.kill('SIGKILL');
     await this.#ended();

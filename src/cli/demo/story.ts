@@ -1,4 +1,4 @@
-// The walk-through of the demo: five agents that find the entities of the others.
+// The guided tour of the demo: five agents that find the entities of the others.
 
 import type { Contact } from '../../index.js';
 import type { DemoProcess } from './demo-process.js';
@@ -91,7 +91,7 @@ async function move({ quito }: Cast, stage: Stage, scene: Scene): Promise<void> 
 async function crash({ lima, cairo, delhi }: Cast, stage: Stage, scene: Scene): Promise<void> {
   stage.chapter(
     'A process crashes',
-    'lima ends without a word. The others find out by themselves: there is no server to tell them.',
+    'lima crashes. The others detect that by themselves, without a central server.',
     'Its entities are gone with it, until another agent hosts them.',
   );
   await scene.crashes(lima);

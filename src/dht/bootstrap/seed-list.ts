@@ -54,7 +54,7 @@ export class SeedList {
   }
 
   /**
-   * The number of other nodes that the seeds stand for. One node may have both an A and an AAAA record, so
+   * The number of other nodes that the seeds represent. One node may have both an A and an AAAA record, so
    * only the larger IP family counts. If this node has found itself in one family, one address of the other
    * family is assumed to be its own too.
    */

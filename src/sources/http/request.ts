@@ -107,7 +107,7 @@ function tlsAdvice(code: string, message: string): string {
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nobody listens there: check host and port',
+  ECONNREFUSED: 'nothing listens there: check host and port',
   ECONNRESET: 'it ended the connection without an answer: check the port, and whether it wants https://',
   ENOTFOUND: 'there is no such name',
   EAI_AGAIN: 'the name cannot be looked up: check the resolver of this machine',

@@ -201,5 +201,5 @@ export class SerfRpc {
 }
 
 function reasonOf({ code = 'unknown' }: Partial<NodeJS.ErrnoException>): string {
-  return code === 'ECONNREFUSED' ? 'nobody listens there: serf agent -rpc-addr' : code;
+  return code === 'ECONNREFUSED' ? 'nothing listens there: serf agent -rpc-addr' : code;
 }

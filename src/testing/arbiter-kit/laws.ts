@@ -166,7 +166,7 @@ const associative = lawOfOrder(
   {
     name: 'associative',
     rule: 'It does not matter which two of three contacts meet first.',
-    consequence: `A node that hears of these one by one, and a node that is told of the last two together, ${FOR_GOOD}.`,
+    consequence: `A node that receives these one by one, and a node that receives the last two together, ${FOR_GOOD}.`,
     size: 3,
   },
   (decide, a, b, c) => [

@@ -22,7 +22,7 @@ export interface Finding {
 
 export interface Found {
   readonly findings: readonly Finding[];
-  /** The fields that tell versions apart. */
+  /** The fields that distinguish versions. */
   readonly clocks: readonly string[];
   /** An example of the guessed contacts, if no samples were given. */
   readonly guessed?: Fields;

@@ -59,9 +59,9 @@ export const watchFacts: Facts = {
       watched.changes.every(({ isWhole }) => !isWhole),
       'it began anew',
     );
-    const told = watched.changes.flatMap(({ puts }) => puts);
+    const reported = watched.changes.flatMap(({ puts }) => puts);
     const found = (await backend.read('')).entries;
-    checkSame([...told].reverse(), found, 'entries');
+    checkSame([...reported].reverse(), found, 'entries');
   },
 
   'a watch misses nothing while several back ends write': async (fixture) => {

@@ -17,9 +17,9 @@ export class ScenarioFailure extends Error {
     { isFormed, elapsedMs }: ScenarioNetwork,
     cause: unknown,
   ) {
-    const told = cause instanceof Error ? cause.message : String(cause);
+    const reason = cause instanceof Error ? cause.message : String(cause);
     const when = isFormed ? `after ${elapsedMs} ms` : `${elapsedMs} ms into its formation`;
-    super(`${name}, seed ${seed}, ${when}: ${told}\nreplay: ${replay}`, { cause });
+    super(`${name}, seed ${seed}, ${when}: ${reason}\nreplay: ${replay}`, { cause });
     this.seed = seed;
     this.atMs = elapsedMs;
     this.replay = replay;

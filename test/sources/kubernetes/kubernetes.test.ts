@@ -242,7 +242,7 @@ describe('kubernetes', () => {
         new Reading(kubernetes('k8s://a/b?server=http://127.0.0.1:1')).next(),
         'ERR_SOURCE_UNREACHABLE',
       );
-      expect((await fault).message).to.contain('nobody listens');
+      expect((await fault).message).to.contain('nothing listens');
     });
 
     it('is ERR_TLS_FAILED when its certificate is not trusted', async () => {
