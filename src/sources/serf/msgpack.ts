@@ -35,10 +35,20 @@ function head(length: number, short: number, shorterThan: number, long: number):
   return length < shorterThan ? Buffer.of(short | length) : Buffer.of(long, length >> 8, length & 0xff);
 }
 
+/** The package throws at the key `__proto__`. One member with that tag must not hide all the others. */
+const keyDecoder = {
+  canBeCached: () => true,
+  decode(bytes: Uint8Array, at: number, length: number): string {
+    const key = Buffer.from(bytes.subarray(at, at + length)).toString();
+    return key === '__proto__' ? '' : key;
+  },
+};
+
 /** Yields the values of a byte stream. Strings stay bytes, because Serf sends IP addresses as strings. */
 export function decodeStream(chunks: AsyncIterable<Uint8Array>): AsyncIterable<unknown> {
   const decoder = new Decoder({
     rawStrings: true,
+    keyDecoder,
     maxStrLength: MAX_STRING_BYTES,
     maxBinLength: MAX_STRING_BYTES,
     maxExtLength: MAX_STRING_BYTES,

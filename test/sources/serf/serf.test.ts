@@ -199,4 +199,9 @@ describe('MessagePack for Serf', () => {
       { numRuns: 30, seed: 1 },
     );
   });
+
+  it('reads the other tags of a member that has the tag __proto__', async () => {
+    const [tags] = await decode(encode({ ['__proto__']: { zone: 'north' }, port: 7 }));
+    expect(tags).to.include({ port: 7 }).and.not.to.have.property('zone');
+  });
 });
