@@ -13,6 +13,7 @@ import type { HttpParts } from '../src/agent/http/parts.js';
 import { startAgent } from '../src/agent/index.js';
 import { faultCodes } from '../src/base/errors.js';
 import { AgentClient } from '../src/client/index.js';
+import { limits } from '../src/plugin.js';
 
 const fixture = (name: string) => new URL(`./fixtures/released-${name}`, import.meta.url);
 const readJson = (name: string) => JSON.parse(readFileSync(fixture(name), 'utf8'));
@@ -83,6 +84,10 @@ describe('what commit 0232e7f has', () => {
   it("is a key of the agent's configuration, or a method of its client", () => {
     expect(keyNames).to.include.members(keys);
     expect(Object.getOwnPropertyNames(AgentClient.prototype)).to.include.members(clientMethods);
+  });
+
+  it('is a key of the limits', () => {
+    expect(limits).to.include.keys(readJson('0232e7f/interface.json').limits);
   });
 
   it('is a route of the agent', async () => {

@@ -120,6 +120,8 @@ export const limits = Object.freeze({
   /** The largest page of a contact list, and the default page. */
   pageContacts: 1_000,
   pageContactsDefault: 100,
+  /** @deprecated The agent no longer has this limit. */
+  consulServices: 10_000,
   /** How long a request may wait for a change. */
   waitMs: 600_000,
   /** The keep-alive interval of a change stream. Most proxies close a silent stream after 60 s. */
