@@ -51,7 +51,8 @@ export function reportOf(found: Found, seed: number, isStrict: boolean, suggeste
   const broken = brokenOf(found);
   const notes = findings.filter(({ among }) => among !== 'any');
   const isOk = broken.length === 0 && (notes.length === 0 || !isStrict);
-  const verdict = broken.length === 0 ? 'The arbiter keeps all laws' : 'The arbiter breaks a law';
+  const fault = broken.length === 0 ? 'has notes, which count in a strict check' : 'breaks a law';
+  const verdict = `The arbiter ${isOk ? 'keeps all laws' : fault}`;
   const left = findings.length === 0 ? '' : ' All contacts below have the same id, which is left out.';
   return {
     ok: isOk,

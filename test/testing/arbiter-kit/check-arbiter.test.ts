@@ -92,7 +92,10 @@ describe('checkArbiter', () => {
   });
 
   it('counts notes as failures where it is strict', () => {
-    expect(checkArbiter(counters.last as ArbiterFunction, { strict: true }).ok).to.equal(false);
+    expect(checkArbiter(counters.last as ArbiterFunction, { strict: true }))
+      .to.include({ ok: false })
+      .and.to.have.property('text')
+      .that.matches(/^The arbiter has notes/);
   });
 
   it('shows the smallest contacts, the calls, and what it means', () => {
