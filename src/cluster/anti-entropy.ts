@@ -180,6 +180,11 @@ export class AntiEntropy {
       this.#deliveries.want(peer, other.origin);
   }
 
+  /** Asks the peer for the rows of an origin that are missing here. */
+  request(peer: ContactId, origin: ContactId): void {
+    this.#deliveries.request(peer, origin);
+  }
+
   /** Asks a member that keeps the states of rows for those of an agent, if possible the agent itself. */
   wantStates(origin: ContactId): void {
     const { members, host } = this.#parts;

@@ -106,6 +106,7 @@ export class Exchange implements Extension {
       alarms: this.#alarms,
       gate: parts.gate,
       members: () => this.members,
+      requestRows: (peer, node) => this.antiEntropy.request(peer, node),
     });
     const hear = (peer: ContactId, bytes: Uint8Array) => void this.#learn(peer, readItems(bytes));
     const isMember = (id: ContactId) => this.#isLiving(id);

@@ -20,6 +20,7 @@ describe('a removed member', () => {
         alarms: new Alarms(new VirtualRuntime()),
         gate: { leader: idOf('leader') } as Gate,
         members: () => members as unknown as Members,
+        requestRows: () => {},
       }).onDecided([idOf('removed')]);
       expect(end.args).to.deep.equal([[idOf('removed'), claim]]);
     });

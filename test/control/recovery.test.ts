@@ -307,6 +307,27 @@ describe('a restored backup', () => {
     );
 
   it(
+    'does not keep a returning member from the registrations of a member that came after it',
+    recovering(async (world) => {
+      const store = new StoreInMemory();
+      const first = await world.begin('a');
+      await world.join('b', ['a'], { store });
+      await world.expectOne('ab');
+      const backup = world.store.backup();
+      for (const name of 'uvwxyz') await first.deny(world.idOf(name));
+      await world.runtime.sleep(1_000);
+      await world.stop('ab');
+      world.store.restore(backup);
+      await world.lead('a');
+      await (await world.join('e', ['a'])).services.register('web', { data: { port: 80 } });
+      await world.expectOne('ae');
+      await world.join('b', ['a'], { store });
+      await world.until(['b'], (cluster) => count(cluster, 'alive') === 3);
+      await world.until(['b'], ({ services }) => services.find('web').length === 1, 500);
+    }),
+  );
+
+  it(
     'is not suspected when a member is killed right after its start',
     recovering(async (world) => {
       const store = new StoreInMemory();

@@ -16,6 +16,8 @@ export interface AdmissionFilterParts {
   readonly alarms: Alarms;
   readonly gate: Gate;
   readonly members: () => Members;
+  /** Asks a peer for the rows of a node. Rows that came while its claim was held were dropped. */
+  readonly requestRows: (peer: ContactId, node: ContactId) => void;
 }
 
 export class AdmissionFilter {
@@ -41,12 +43,13 @@ export class AdmissionFilter {
 
   /** Call it after each decision. `ended` lists the nodes that have lost their membership. */
   onDecided(ended: readonly ContactId[]): void {
-    const { alarms, gate, members } = this.#parts;
+    const { alarms, gate, members, requestRows } = this.#parts;
     for (const id of ended) this.#end(id);
     for (const [id, { claim, from }] of this.#early) {
       if (!gate.isAdmitted(id)) continue;
       this.#early.delete(id);
       members().heard(claim, from);
+      requestRows(from, id);
     }
     this.#alarm ??= alarms.after(TIMEOUT_MS, () => {
       this.#alarm = undefined;

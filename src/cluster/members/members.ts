@@ -277,7 +277,9 @@ export class Members {
     if (state === 'alive' && !wasLiving) {
       if (this.#isNeighbour(id)) this.#order.add(id);
       // Members that were separated together come back together, so compare the whole lists.
-      if (before?.state === 'dead') this.#parts.network.compareWith(contact);
+      // The same contact after `left` is the same process: it was removed, and its rows were dropped.
+      if (before?.state === 'dead' || before?.contact.equals(contact))
+        this.#parts.network.compareWith(contact);
     }
     if (state === 'suspect' && before?.state !== 'suspect' && this.#isNeighbour(id)) {
       const neighbours = Math.min(NEIGHBOURS, this.#list.living - 2);
