@@ -49,6 +49,11 @@ export class NameIndex {
     return this.#branches.has(name);
   }
 
+  /** Whether a name below this one has contacts. */
+  hasBelow(name: string): boolean {
+    return (this.#branches.get(name)?.names ?? 0) > this.get(name).length;
+  }
+
   isMember(contact: Contact): contact is MemberContact {
     return this.#members.has(contact);
   }

@@ -35,7 +35,13 @@ export class Names {
       const id = idOf(name);
       return named.find((one) => one.id === id) ?? (lookups.isFailing(id) ? undefined : named[0]);
     };
-    this.#listed = { instances: (name) => index.get(`${name}.service`), entity };
+    const instances = (name: string) => {
+      const listed = index.get(`${name}.service`);
+      // As in the resolver, the entity `mail` comes before the service `Mail`.
+      const hasEntity = index.get(`${name}.entity`).some(({ id }) => id === idOf(name));
+      return hasEntity && !listed.some(({ service }) => service === name) ? [] : listed;
+    };
+    this.#listed = { instances, entity };
     this.#all = { ...this.#listed, entity: (name) => entity(name) ?? lookups.find(name) };
   }
 
@@ -68,7 +74,11 @@ export class Names {
 
   /** The name of a service or an entity. `isInner`: it exists even without endpoints. */
   #named(name: string, source: NameSource, isInner = false): Found | Promise<Found> {
-    const exists = () => isInner || this.#index.has(`${name}.entity`) || this.#index.has(`${name}.service`);
+    const exists = () =>
+      isInner ||
+      this.#index.has(`${name}.service`) ||
+      this.#index.hasBelow(`${name}.entity`) ||
+      this.#listed.entity(name) !== undefined;
     const found = (endpoints: readonly Endpoint[]) =>
       endpoints.length > 0 || exists() ? endpoints : undefined;
     const endpoints = resolveName(source, name);

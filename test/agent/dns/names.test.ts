@@ -140,7 +140,22 @@ describe('DNS: an entity', () => {
       expect(await dig('Billing.disgover')).to.equal('A 10.0.0.2');
       await host.ask('PUT', '/v1/names/billing/maintenance', {});
       await world.runtime.sleep(1_000);
+      expect(await dig('billing.disgover')).to.equal('NXDOMAIN');
+      await put('eu.billing', {});
       expect(await dig('billing.disgover')).to.equal('NODATA');
+    }),
+  );
+
+  it(
+    'comes before a service that has its name only in another case',
+    served(async ({ put, dig }) => {
+      await put('a', { service: 'Mail', data: { host: '10.0.0.1' } });
+      expect(await dig('mail.disgover')).to.equal('A 10.0.0.1');
+      await put('mail', { data: { host: '10.0.0.2' } });
+      expect(await dig('mail.disgover')).to.equal('A 10.0.0.2');
+      expect(await dig('mail.service.disgover')).to.equal('A 10.0.0.1');
+      await put('b', { service: 'mail', data: { host: '10.0.0.3' } });
+      expect(await dig('mail.disgover')).to.equal('A 10.0.0.1, A 10.0.0.3');
     }),
   );
 
