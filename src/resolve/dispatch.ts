@@ -52,8 +52,7 @@ export async function dispatchByName(call: Call): Promise<void> {
   try {
     signal?.throwIfAborted();
     let endpoint = await abortable(attempts.next(), signal);
-    if (endpoint === undefined && call.isStrict)
-      throw noEndpoint(url.hostname, ' (a URL turns its host into lower case)');
+    if (endpoint === undefined && call.isStrict) throw noEndpoint(url.hostname);
     if (endpoint === undefined) return void call.dispatch(request, handler);
     for (let sends = 0; ; ) {
       const sending = send(call, endpoint, body);

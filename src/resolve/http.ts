@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { DisgoverError, quote, typeName } from '../base/errors.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
-import { Attempts } from './attempts.js';
+import { Attempts, noEndpoint } from './attempts.js';
 import { type Dispatch, dispatchByName, ENDPOINT, type HttpRequest, type Origin } from './dispatch.js';
 import type { Pools } from './pools.js';
 import { type Handler, isOfUndici8 } from './watcher.js';
@@ -33,6 +33,8 @@ type ParsedOrigin = Origin & { readonly isAddress: boolean };
 
 /** Parsing its origin for each request would slow `fetch` down by 1 %. */
 const origins = new LatestMap<string, ParsedOrigin>(1_000);
+
+const CAPITAL_IN_HOST = /^\w+:\/\/[^/?#]*[A-Z]/;
 
 const hasNoDot = (host: string) => !host.includes('.');
 
@@ -64,6 +66,8 @@ export async function fetchByName(
     if (typeof input === 'string' && !URL.canParse(input))
       throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(input)}`);
     const { cause } = Object(error);
+    if (cause?.code === 'ERR_NO_ENDPOINT' && typeof input === 'string' && CAPITAL_IN_HOST.test(input))
+      throw noEndpoint(new URL(input).hostname, ' (a URL turns its host into lower case)');
     throw error instanceof TypeError && cause instanceof DisgoverError ? cause : error;
   }
 }

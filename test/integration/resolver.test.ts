@@ -212,7 +212,8 @@ describe('the resolver', () => {
     });
 
     it('says that a name has no endpoint, or why the last one has failed', async () => {
-      await expectCode(get('http://web/'), 'ERR_NO_ENDPOINT');
+      expect((await expectCode(get('http://web/A'), 'ERR_NO_ENDPOINT')).message).not.to.include('lower case');
+      expect((await expectCode(get('http://Web/'), 'ERR_NO_ENDPOINT')).message).to.include('lower case');
       await expectCode(names.connect('web'), 'ERR_NO_ENDPOINT');
       await register('web', { port: await freePort() });
       expect(await failureOf(get('http://web/'))).to.equal('ECONNREFUSED');
