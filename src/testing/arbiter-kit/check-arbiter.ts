@@ -2,7 +2,7 @@
 
 import type { ArbiterFunction, SharedArbiter } from '../../base/contracts/arbiter.js';
 import type { ContactInput } from '../../base/contracts/contact.js';
-import { DisgoverError } from '../../base/errors.js';
+import { DisgoverError, shown } from '../../base/errors.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { badOption, checkBoolean, checkFields, checkInteger } from '../check.js';
 import type { Fields } from './fields.js';
@@ -65,7 +65,9 @@ export function checkArbiter(
   const subject = new Subject(arbiter, samples);
   const hasSet = (sample: Fields) => typeof writeOnce === 'string' && setAt(sample, writeOnce) !== undefined;
   if (writeOnce !== undefined && !subject.samples.some(hasSet))
-    throw badOption('writeOnce must be the dotted path of an object in the samples, such as data.workers');
+    throw badOption(
+      `writeOnce (--write-once) must be the dotted path of an object in the samples, not of an array, got ${shown(writeOnce)}`,
+    );
   const settings = { seed, runs, writeOnce, isLate: () => runtime.now() >= endsAt };
   const found = search(subject, settings);
   return reportOf(found, seed, strict, suggestWriteOnce(subject, found, settings));

@@ -199,6 +199,12 @@ describe('checkArbiter', () => {
     for (const [arbiter, options] of refused)
       expectThrowsCode(() => checkArbiter(arbiter as ArbiterFunction, options), 'ERR_BAD_OPTION');
   });
+
+  it('says that writeOnce takes no array', () => {
+    const options = { samples: [{ data: { workers: ['ada'] } }], writeOnce: 'data.workers' };
+    const { message } = expectThrowsCode(() => checkArbiter(vectorClock(), options), 'ERR_BAD_OPTION');
+    expect(message).to.include('not of an array');
+  });
 });
 
 describe('assertArbiter', () => {
