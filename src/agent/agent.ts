@@ -23,7 +23,7 @@ import { formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
 import { addNodeMetrics } from './metrics/node-metrics.js';
 import type { AgentParts, AgentState } from './parts.js';
-import { readiness } from './readiness.js';
+import { readiness, whyNotAdmitted } from './readiness.js';
 import { Instances } from './registry/instances.js';
 import type { Probe } from './registry/probe.js';
 import { probe } from './registry/probe.js';
@@ -165,7 +165,8 @@ export async function startAgentOn(
       },
       (rows) => {
         hasCompared = rows.hasCompared;
-        registry = new Registry({ node: host, rows, store, runtime, log, probe });
+        const whyOutside = (): string | undefined => whyNotAdmitted(cluster);
+        registry = new Registry({ node: host, rows, store, runtime, log, probe, whyOutside });
         return registry;
       },
       formerMembers,

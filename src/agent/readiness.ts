@@ -6,6 +6,10 @@ import { DisgoverError, type Runtime } from '../index.js';
 
 /** After this time without another member, the agent treats its own list as complete. */
 const ALONE_MS = 30_000;
+const NOT_ADMITTED: Partial<Record<Cluster['control']['state'], string>> = {
+  guest: 'this agent waits for the control plane to admit it',
+  refused: 'the control plane has refused this agent',
+};
 
 export interface ReadinessParts {
   readonly cluster: Cluster;
@@ -14,6 +18,11 @@ export interface ReadinessParts {
   readonly hasCompared: () => boolean;
   /** Whether the agent has no reason to expect other members. */
   readonly mayBeAlone: boolean;
+}
+
+/** Why the other members keep the agent out, if they do. Its list is then out of date. */
+export function whyNotAdmitted(cluster: Cluster): string | undefined {
+  return whyOutside(cluster) ?? NOT_ADMITTED[cluster.control.state];
 }
 
 /** Returns a function that says why the agent does not know the list, if it does not. */
@@ -25,13 +34,8 @@ export function readiness({
 }: ReadinessParts): () => DisgoverError | undefined {
   const aloneAt = runtime.now() + (mayBeAlone ? 0 : ALONE_MS);
   return () => {
-    const ofTwin = whyOutside(cluster);
-    if (ofTwin !== undefined) return new DisgoverError('NOT_READY', ofTwin);
-    const { state } = cluster.control;
-    if (state === 'guest')
-      return new DisgoverError('NOT_READY', 'this agent waits for the control plane to admit it');
-    if (state === 'refused')
-      return new DisgoverError('NOT_READY', 'the control plane has refused this agent');
+    const cause = whyNotAdmitted(cluster);
+    if (cause !== undefined) return new DisgoverError('NOT_READY', cause);
     const leftMs = aloneAt - runtime.now();
     if (hasCompared() || leftMs <= 0) return undefined;
     const detail = `this agent has reached no other member yet, and goes on alone in ${Math.ceil(leftMs / 1_000)} s`;

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';
 import { AgentClient } from '../../src/client/index.js';
+import { idOf } from '../../src/index.js';
 import { startBeside } from '../support/agents.js';
 import { expectCode } from '../support/expect-code.js';
 import { freePort } from '../support/free-port.js';
@@ -62,6 +63,24 @@ describe('agents with a control plane', () => {
     );
     await client.approve(id);
     await until(async () => (await clientOf(other).control()).state === 'normal');
+  });
+
+  it('end no registration of another host while they are removed', async () => {
+    const { leader, client } = await startLeader();
+    const other = await start(leader);
+    const { registry, cluster } = other;
+    const [theirs, own] = [idOf('theirs'), idOf('own')];
+    await leader.registry.put({ id: theirs, data: 1 });
+    await until(() => registry.get(theirs) !== undefined && cluster.control.state === 'normal');
+    await client.remove(other.node.id);
+    await until(() => cluster.control.state === 'refused');
+    await expectCode(registry.delete(theirs), 'ERR_NOT_READY');
+    await expectCode(registry.put({ id: theirs, data: 2 }), 'ERR_NOT_READY');
+    for (const data of [1, 2]) await registry.put({ id: own, data });
+    expect(await registry.delete(own)).to.equal(true);
+    await client.approve(other.node.id);
+    await until(() => cluster.control.state === 'normal' && registry.get(theirs)?.data === 1);
+    expect(await registry.delete(theirs)).to.equal(true);
   });
 
   it('take no empty name for all members, and keep forgetting and epochs for admins', async () => {

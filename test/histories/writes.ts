@@ -16,13 +16,15 @@ export const SERVER = '127.0.0.9:80';
 
 /** `isSure`: the write was acknowledged. `mayCount`: it was not refused. */
 async function send(scene: Scene, machine: Machine, ...request: Parameters<Machine['ask']>) {
+  const wasOutside = ['guest', 'refused'].includes(machine.cluster.control.state);
   const answer = await machine.ask(...request);
   const { status, json } = answer;
   const [method, url, ...rest] = request;
   scene.note(machine, `${method} ${url} ${JSON.stringify(rest)} → ${status} ${json?.code ?? ''}`);
   const expected = [200, 201, 204, 404, 409, 412, ...(machine.disk.fault === undefined ? [] : [503])];
   const isCutOff = method === 'DELETE' && ['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT'].includes(json?.code);
-  assert(expected.includes(status) || isCutOff, `the answer is ${json?.message}`);
+  const isKeptOut = wasOutside && json?.code === 'ERR_NOT_READY';
+  assert(expected.includes(status) || isCutOff || isKeptOut, `the answer is ${json?.message}`);
   return { ...answer, isSure: status < 300, mayCount: status < 300 || json.code === 'ERR_OUTCOME_UNKNOWN' };
 }
 

@@ -85,6 +85,8 @@ export interface RegistryParts {
   readonly runtime: Runtime;
   readonly log: Logger;
   readonly probe: Probe;
+  /** Why the agent is not admitted, if it is not. Only writes of clients call it. */
+  readonly whyOutside: () => string | undefined;
 }
 
 /** The first result of a new TCP or HTTP check. */
@@ -175,7 +177,7 @@ export class Registry implements RowListener {
   /**
    * Registers or changes an entity. If another member hosts it, it moves to this agent. Resolves when the
    * record is stored and published. @throws as `node.register` and `Records.apply`; DisgoverError
-   * `ERR_BAD_TTL`, `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`.
+   * `ERR_BAD_TTL`, `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`, `ERR_NOT_READY`.
    */
   async put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
     const { ttl, check, from } = options;
@@ -236,7 +238,10 @@ export class Registry implements RowListener {
     });
   }
 
-  /** Deletes at any agent. False if there is none. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  /**
+   * Deletes at any agent. False if there is none.
+   * @throws DisgoverError `ERR_HOSTED_ELSEWHERE`, `ERR_NOT_READY`.
+   */
   async delete(id: ContactId, options: WriteOptions = {}): Promise<boolean> {
     if (options.handle !== undefined) return this.release(id, options);
     const attempt = () => this.#records.run(id, () => this.#delete(id, options));
@@ -246,7 +251,7 @@ export class Registry implements RowListener {
     // The host's answer may reveal changes and moves that were in flight when the delete began.
     await this.#records.run(id, async () => {
       const late = this.#rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
-      if (late && this.#records.get(id) === undefined) await this.#delete(id, options);
+      if (late && !this.#records.get(id) && !this.#parts.whyOutside()) await this.#delete(id, options);
     });
     return true;
   }
@@ -305,6 +310,7 @@ export class Registry implements RowListener {
     const ended = isStandby ? [] : this.#rivals.of(contact);
     for (const rival of ended) this.#checkWins(contact, rival);
     const tombstones = this.#rivals.tombstonesFor(ended);
+    if (tombstones.length > 0 || (ended.length > 0 && (!before || before.isStandby))) this.#checkAdmitted();
     const next = this.#records.nextStamp(id);
     const same = before?.contact === contact ? before : undefined;
     // A renewal keeps its stamp and is not gossiped. Other puts must outrank tombstones in flight.
@@ -401,10 +407,18 @@ export class Registry implements RowListener {
       if (ended.length + earlier.length === 0) return undefined;
     }
     const tombstones = rivals.tombstonesFor(ended);
-    if (record === undefined && tombstones.length + earlier.length === 0) return undefined;
+    if (tombstones.length + earlier.length > 0) this.#checkAdmitted();
+    else if (record === undefined) return undefined;
     await this.#records.apply(id, { type: 'delete' }, tombstones);
     for (const listing of earlier) await deleteByTakeOver(this.#parts.node, rivals, listing);
     return ended;
+  }
+
+  /** A write on an outdated list would end the registrations of others much later, at the next admission. */
+  #checkAdmitted(): void {
+    const cause = this.#parts.whyOutside();
+    if (cause !== undefined)
+      throw new DisgoverError('NOT_READY', `${cause}, so it cannot end the registration of another host`);
   }
 
   /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
