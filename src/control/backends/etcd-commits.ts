@@ -58,7 +58,7 @@ export class EtcdCommits {
       let answer = await ask();
       // The first attempt was refused, but a later one may still take effect. Asking again settles it.
       if (isRefusedForNow(answer) && attempts > 1) answer = await ask();
-      const outcome = outcomeOf(answer, count);
+      const outcome = outcomeOf(answer, count, mark.revision);
       if (outcome === undefined && attempts > 1)
         throw new DisgoverError('CONTROL_UNAVAILABLE', 'it is not known whether a change was written');
       if (outcome === undefined) continue;
@@ -116,15 +116,17 @@ function isRefusedForNow({ succeeded, responses }: TxnAnswer): boolean {
   return !succeeded && responses?.[0]?.response_txn === undefined;
 }
 
-/** Undefined if the mark no longer exists. */
-function outcomeOf(answer: TxnAnswer, count: number): Outcome | undefined {
+/** Undefined if the mark no longer exists, or a restored backup has put it back from revision `before`. */
+function outcomeOf(answer: TxnAnswer, count: number, before: string): Outcome | undefined {
   const { revision } = answer.header;
   if (answer.succeeded) return { isWritten: true, revision };
   const refusal = answer.responses?.[0]?.response_txn;
   if (refusal?.succeeded) return { isWritten: false, revision };
   const mark = markIn(refusal ?? answer);
   if (mark === undefined) return undefined;
-  return { isWritten: decode(mark.value) === `${count} written`, revision: mark.mod_revision };
+  const value = decode(mark.value);
+  if (mark.mod_revision !== before && !value.startsWith(`${count} `)) return undefined;
+  return { isWritten: value === `${count} written`, revision: mark.mod_revision };
 }
 
 function markIn({ responses }: Omit<TxnAnswer, 'header'>): KeyValue | undefined {

@@ -126,6 +126,8 @@ describe('the data in etcd', () => {
     await servers.ready();
     await reader.until((changes) => changes.at(-1)?.puts[0]?.value === 'kept');
     expect(reader.changes.at(-1)?.isWhole).to.equal(true);
+    // The restore has also put back the mark of this store's commits.
+    expect(await store.commit(put('first', 'b'))).to.be.a('number');
     for (const value of ['1', '2', '3', '4', 'later']) await store.commit(put(value, 'b'));
     const { value: change } = await away.next();
     expect(change).to.deep.include({ isWhole: true, puts: (await store.read('')).entries });
