@@ -59,7 +59,7 @@ export class Reconciler {
     if (cause === 'put') this.#announcing.add(contact);
     this.#asOwnChange(() =>
       versions.publish(contact, () => {
-        const isEarlier = this.#announcing.delete(contact);
+        const isEarlier = this.#announcing.delete(contact) && !versions.isOvertaken(id);
         const rival = versions.rival(id);
         if (rival !== undefined) void this.#contest(contact, rival, isEarlier);
         contact.forgetParsed();
@@ -80,9 +80,9 @@ export class Reconciler {
       // A put also takes over a name that was registered just before it, whose row was still in flight.
       const isRecent = Math.abs(wallClock(rows.host.runtime) - record.stamp / 1_000) < HOST_MS;
       const isEarlier = winner.state
-        ? isRecent && winner.state.stamp < record.stamp
-        : this.#announcing.has(record.contact);
-      await this.#resolveConflict(record, winner.contact, isEarlier);
+        ? winner.state.stamp < record.stamp
+        : this.#announcing.has(record.contact) && !rows.host.versions.isOvertaken(id);
+      await this.#resolveConflict(record, winner.contact, isRecent && isEarlier);
     });
   }
 

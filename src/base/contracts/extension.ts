@@ -185,6 +185,8 @@ export interface Versions {
   own(id: ContactId): PackedContact | undefined;
   /** The contact or the withdrawal that holders prefer to the registered version. */
   rival(id: ContactId): Contact | undefined;
+  /** Whether the rival came by an announce after the registered version, so that it is the later write. */
+  isOvertaken(id: ContactId): boolean;
   /** Registers exactly this version. `onAnnounced` runs when the holders have answered. */
   publish(contact: PackedContact, onAnnounced?: () => void): void;
   /** Makes the registered version current again on this node after its rival has ended. Sends nothing. */

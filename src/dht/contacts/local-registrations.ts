@@ -22,6 +22,8 @@ export interface Change {
 }
 
 export class LocalRegistrations {
+  /** Own versions that have lost to an announce of another host, and not to an older replica at a holder. */
+  readonly overtaken = new WeakSet<EncodedContact>();
   // The contacts that are republished, in the order of their last change. Bounded by the application.
   #own = new Map<ContactId, EncodedContact>();
   // A separate map, so that the usual registration needs no extra entry (bench: `memory`). Bounded by #own.

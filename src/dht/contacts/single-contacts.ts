@@ -87,11 +87,14 @@ export class SingleContacts implements ContactRules {
     if (buried !== undefined && this.isBuriedBy(buried, contact)) return { before: buried };
     if (!registrations.has(id) && this.#parts.routing.isTooFarToHold(key, reach))
       return this.#announcedToNonHolder(contact);
+    const wasOwn = registrations.current(id) === registrations.own(id);
     const observed = this.#meet(contact, lifetimeMsOf(contact), (current, before) => {
       held.announce(before, contact, current, from.id);
       // If nothing was stored, the cache may have a newer contact, which stays.
       if (held.get(id) !== undefined) cache.delete(id);
     });
+    const own = registrations.own(id);
+    if (own !== undefined && wasOwn && !own.equals(observed.current ?? own)) registrations.overtaken.add(own);
     // Report the previous contact only while one is still held; alone it would mean "withdrawn".
     return this.exact(id) === undefined ? {} : observed;
   }

@@ -38,6 +38,11 @@ export class ExactVersions implements Versions {
     return own && this.#parts.contacts.displacerOf(own)?.contact;
   }
 
+  isOvertaken(id: ContactId): boolean {
+    const own = this.own(id);
+    return own !== undefined && this.#parts.contacts.registrations.overtaken.has(own);
+  }
+
   publish(packed: PackedContact, onDone: () => void = ignore): void {
     const { contacts, builder } = this.#parts;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);

@@ -351,6 +351,31 @@ describe('an entity of a program', () => {
     }),
   );
 
+  for (const kind of ['member', 'outsider'])
+    it(
+      `takes over a put whose announce still waits for a stopped node, as ${kind}`,
+      story(async ({ world, a, sleep }) => {
+        const { network, runtime } = world;
+        const start = (host: string) =>
+          Disgover.start({ transport: memory({ network, host, port: 1 }), runtime, seeds: [a.node.contact] });
+        const node = kind === 'member' ? (await world.add('program')).node : await start('127.1.0.99');
+        await start('127.1.0.98');
+        await sleep(2_000);
+        network.freeze('127.1.0.98');
+        const delays = [500, 1_000, 2_000, 2_500, 3_000, 3_500, 4_000, 5_000];
+        await Promise.all(
+          delays.map(async (ms) => {
+            await put(a, `db-${ms}`, { data: 'agent' });
+            await sleep(ms);
+            await node.register({ name: `db-${ms}`, data: 'program' });
+          }),
+        );
+        await sleep(30_000);
+        for (const ms of delays)
+          expect((await a.ask('GET', `/v1/names/db-${ms}`)).json.data, `${ms} ms`).to.equal('program');
+      }),
+    );
+
   it(
     'counts again when the agent that has displaced it deletes its own',
     story(async ({ world, a, sleep, agreed }) => {
