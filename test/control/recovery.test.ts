@@ -101,6 +101,25 @@ describe('a controller whose membership has ended', () => {
   );
 });
 
+describe('a member that returns with stored decisions', () => {
+  it(
+    'lists at once what the members that were admitted meanwhile have registered',
+    recovering(async (world) => {
+      const store = new StoreInMemory();
+      await world.begin('a');
+      await world.join('b', ['a'], { store });
+      await world.expectOne('ab');
+      await world.stop('b');
+      for (const name of 'cde')
+        await (await world.join(name, ['a'])).services.register('web', { data: { port: 80 } });
+      await world.runtime.sleep(5_000);
+      await world.join('b', ['a'], { store });
+      await world.until(['b'], (cluster) => count(cluster, 'alive') === 5);
+      await world.until(['b'], ({ services }) => services.find('web').length === 3, 500);
+    }),
+  );
+});
+
 describe('an approval', () => {
   it(
     'outlasts the membership and a compaction, until the node is denied',
