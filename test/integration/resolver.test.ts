@@ -241,7 +241,7 @@ describe('the resolver', () => {
       // With this clock, no list expires and no failure is forgotten: only the resolver's reactions count.
       names = resolver(source === 'a cluster' ? agent.cluster : client, { runtime: stoppedClock });
       const start = async () => {
-        const server = createServer(echo('a'));
+        const server = createServer((_, response) => response.end('a'));
         return { server, contact: await register('web', { port: await listen(server) }) };
       };
       const running = [await start(), await start(), await start()];
@@ -253,10 +253,10 @@ describe('the resolver', () => {
         const stop = () => server.close().closeAllConnections();
         // A kill meets a request in flight, unless the resolver does not know this instance yet.
         if (isKilled) server.prependOnceListener('request', stop);
-        expect(await load()).to.deep.equal(Array(12).fill('a web/'));
+        expect(await load()).to.deep.equal(Array(12).fill('a'));
         stop();
         running.push(await start());
-        expect(await load()).to.deep.equal(Array(12).fill('a web/'));
+        expect(await load()).to.deep.equal(Array(12).fill('a'));
       }
     });
 
