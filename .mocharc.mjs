@@ -8,7 +8,7 @@ export default {
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',
   ],
-  require: ['test/support/seed.ts', 'test/support/leaks.ts'],
+  require: ['test/support/seed.ts', 'test/support/state-home.ts', 'test/support/leaks.ts'],
   // leaks.ts reports what is left open, so nothing is hidden by this.
   exit: true,
   reporter: './tools/reporter.mjs',
