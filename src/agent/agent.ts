@@ -165,8 +165,15 @@ export async function startAgentOn(
       },
       (rows) => {
         hasCompared = rows.hasCompared;
-        const whyOutside = (): string | undefined => whyNotAdmitted(cluster);
-        registry = new Registry({ node: host, rows, store, runtime, log, probe, whyOutside });
+        registry = new Registry({
+          node: host,
+          rows,
+          store,
+          runtime,
+          log,
+          probe,
+          whyNotAdmitted: (): string | undefined => whyNotAdmitted(cluster),
+        });
         return registry;
       },
       formerMembers,

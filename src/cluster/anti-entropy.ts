@@ -125,9 +125,9 @@ export class AntiEntropy {
     const { id } = contact;
     const underWay = this.#underWay.get(id);
     if (underWay !== undefined) return underWay;
-    const antiEntropy = this.#compare(contact, isOptional).finally(() => this.#underWay.delete(id));
-    this.#underWay.set(id, antiEntropy);
-    return antiEntropy;
+    const comparison = this.#compare(contact, isOptional).finally(() => this.#underWay.delete(id));
+    this.#underWay.set(id, comparison);
+    return comparison;
   }
 
   /** Like `with`, but also waits until the other member has received its missing rows, and counts them. */

@@ -254,7 +254,7 @@ export class Extensions {
   }
 }
 
-/** The bytes that a message has left for extension parts. A message that may be long has none. */
+/** The bytes that a message has left for extension parts. It is 0 if its own fields may fill the frame. */
 function roomBeside(message: Carrier): number {
   switch (message.type) {
     case 'ping':

@@ -75,7 +75,7 @@ describe('a real kube-apiserver', () => {
     await expectCode((await read('token-of-a-stranger')).next(), 'ERR_SOURCE_DENIED');
   });
 
-  it('is followed within 1 s, and after connections broke, and after compaction', async () => {
+  it('is followed, also after connections broke, and after compaction', async () => {
     expect(await server.call('POST', DISCOVERY, slice('a', '10.0.0.1'))).to.equal(201);
     const reading = await read(tokens.admin);
     await reading.until(are(1));

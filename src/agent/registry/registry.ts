@@ -86,7 +86,7 @@ export interface RegistryParts {
   readonly log: Logger;
   readonly probe: Probe;
   /** Why the agent is not admitted, if it is not. Only writes of clients call it. */
-  readonly whyOutside: () => string | undefined;
+  readonly whyNotAdmitted: () => string | undefined;
 }
 
 /** The first result of a new TCP or HTTP check. */
@@ -251,7 +251,7 @@ export class Registry implements RowListener {
     // The host's answer may reveal changes and moves that were in flight when the delete began.
     await this.#records.run(id, async () => {
       const late = this.#rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
-      if (late && !this.#records.get(id) && !this.#parts.whyOutside()) await this.#delete(id, options);
+      if (late && !this.#records.get(id) && !this.#parts.whyNotAdmitted()) await this.#delete(id, options);
     });
     return true;
   }
@@ -416,7 +416,7 @@ export class Registry implements RowListener {
 
   /** A write on an outdated list would end the registrations of others much later, at the next admission. */
   #checkAdmitted(): void {
-    const cause = this.#parts.whyOutside();
+    const cause = this.#parts.whyNotAdmitted();
     if (cause !== undefined)
       throw new DisgoverError('NOT_READY', `${cause}, so it cannot end the registration of another host`);
   }

@@ -14,8 +14,9 @@ const CONTACT_BYTES = limits.hintContactBytes;
 /** The size of a hint: its contact plus one element in each array. */
 const HINT_BYTES = CONTACT_BYTES + 4 + 4 + 4 + 4 + 1 + 1 + 1;
 const CELL_BYTES = 4;
-/** The minimum mean size of a cell in a full cache, and a cap against attackers who choose their keys. */
+/** A full cache has at least this many hints per cell, on average. */
 const CELL_MEAN = 4;
+/** The most hints in one cell. An attacker could otherwise choose keys that all fall into one cell. */
 const MAX_CELL = 32;
 const FIRST_CAPACITY = 16;
 /** How many cells an eviction compares to find a crowded one. */

@@ -125,7 +125,7 @@ export class DialPolicy {
         // The network of a seed may be dialled. For a host name it is known only now, after resolving.
         if (isSeed && HOMES.has(destination.range.scope)) this.#homes.set(destination.home, true);
         if (!isGiven && !isSeed) this.#checkRange(destination);
-        // Only dials to unknown strangers are rate limited: they may be victims of a forged contact.
+        // Dials to unknown nodes are rate limited, because a forged contact may name a victim's address.
         const isKnown = () => target instanceof EncodedContact && this.#known(target) !== undefined;
         if (!isGiven && this.#isForeign(destination) && !isKnown()) this.#checkRate(destination);
       },

@@ -58,7 +58,7 @@ describe('kubernetes', () => {
     expect(await follow('&selector=app%3Dx', 'default').next()).to.deep.equal([seed(1)]);
   });
 
-  it('follows what comes, goes and changes within 1 s, over one connection and one list', async () => {
+  it('follows what comes, goes and changes, over one connection and one list', async () => {
     server.put('a', { endpoints: ['10.0.0.1'] });
     const reading = follow();
     await reading.until(are(seed(1)));
