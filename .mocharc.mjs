@@ -1,9 +1,8 @@
 export default {
   // `disgover-source` picks the TypeScript twin of what `#…` imports name; a rejection nobody handles ends the run.
-  // Of tsx only the loader of ES modules: with both, what a test imports and what a dynamic import loads would be two instances.
   // Nodes under test warn of faults that the tests cause. Tests still receive these warnings; they are not printed.
   'node-option': [
-    'import=tsx/esm',
+    'import=./tools/typescript.mjs',
     'conditions=disgover-source',
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',

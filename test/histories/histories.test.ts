@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { seed as first } from '../support/seed.js';
+import { sized } from '../support/size.js';
 import { arbiters, historyOf, shrink, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** Each history takes a second or two. CI runs more seeds, and `npm run bench -- histories` runs thousands. */
-const ROUNDS = process.env.CI ? 6 : 2;
+const ROUNDS = sized(1, 6);
 const HISTORIES = ROUNDS * arbiters.length;
 const CONTROL_HISTORIES = ROUNDS * 2;
 

@@ -1,36 +1,19 @@
 // What tests need of the machine. Without it, a test is skipped with the reason in its title. In CI it fails.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
-/** The Debian package of each program. */
-const packages = {
-  bash: 'bash',
-  chromium: 'chromium',
-  curl: 'curl',
-  dig: 'bind9-dnsutils',
-  dnsmasq: 'dnsmasq-base',
-  etcd: 'etcd-server',
-  etcdctl: 'etcd-client',
-  fish: 'fish',
-  getent: 'libc-bin',
-  haproxy: 'haproxy',
-  ip: 'iproute2',
-  kubectl: 'kubernetes-client',
-  nginx: 'nginx-light',
-  openssl: 'openssl',
-  prometheus: 'prometheus',
-  python3: 'python3',
-  script: 'bsdutils',
-  serf: 'serf',
-  sqlite3: 'sqlite3',
-  'systemd-analyze': 'systemd',
-  unbound: 'unbound',
-  zsh: 'zsh',
-};
+/** The package of each program. `.ci/run` installs them all. */
+const packages = JSON.parse(readFileSync(new URL('../programs.json', import.meta.url), 'utf8'));
 
-export type Need = keyof typeof packages | 'namespaces';
+/** `namespaces`, or a program of test/programs.json. Those of conda-forge are written as `conda:NAME`. */
+export type Need = string;
+
+/** conda-forge's programs stay off the PATH, since Debian has some of the same name. */
+export const condaPath = (program: string): string =>
+  join(process.env.DISGOVER_CONDA ?? fileURLToPath(new URL('../../.conda', import.meta.url)), 'bin', program);
 
 // Debian keeps servers where only root looks.
 process.env.PATH = [process.env.PATH, '/usr/sbin', '/sbin'].join(delimiter);
@@ -49,8 +32,13 @@ function whyMissing(need: Need): string | undefined {
     const isAllowed = spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
     return isAllowed ? undefined : 'namespaces need root on Linux';
   }
+  if (need.startsWith('conda:')) {
+    const program = need.slice('conda:'.length);
+    if (existsSync(condaPath(program))) return undefined;
+    return `no ${program} from conda-forge (${packages.conda[program]}): see CONTRIBUTING.md`;
+  }
   const path = need === 'chromium' ? chromiumPath : pathOf(need);
-  return path === undefined ? `no ${need}: apt-get install ${packages[need]}` : undefined;
+  return path === undefined ? `no ${need}: apt-get install ${packages.debian[need]}` : undefined;
 }
 
 /** Skips the running test, or the suite of the running hook. The reporter reads the reason from the title. */
