@@ -1,5 +1,5 @@
-// Lets nodes that join through this one at the same time learn of each other. A node is named only after its
-// address is verified, so each self-lookup waits until the earlier joiners are verified.
+// Lets nodes that join through us at the same time learn of each other. Our replies list only nodes with a
+// verified address, so we delay the reply to a self-lookup until the earlier joiners are verified.
 
 import { equalBytes } from '../base/id/bytes.js';
 import type { Alarms } from '../base/runtime/alarms.js';
@@ -19,7 +19,7 @@ const MAX_WAIT_MS = 200;
 
 export class ConcurrentJoins {
   readonly #parts: ConcurrentJoinsParts;
-  // Joiners whose handshake is not complete, each with a promise for it. Bounded by limits.unprovedSessions.
+  // Joiners in their handshake, each with a promise of its end. Bounded by limits.unprovedSessions.
   readonly #unproved = new LazyMap<Session, { readonly known: Promise<void>; readonly end: () => void }>();
 
   constructor(parts: ConcurrentJoinsParts) {
@@ -43,7 +43,7 @@ export class ConcurrentJoins {
     });
   }
 
-  /** The peer has completed the handshake, or has left. */
+  /** Called when the peer has completed the handshake or has left. Later joiners stop waiting for it. */
   end(session: Session): void {
     this.#unproved.get(session)?.end();
     this.#unproved.delete(session);

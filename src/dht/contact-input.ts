@@ -16,8 +16,8 @@ export function checkObject(contact: unknown): GivenContact {
 }
 
 /**
- * The id of a contact to register, or `undefined`. Rejects other objects (a promise, bytes, a date), which
- * would get a random id and never be found.
+ * The id of a contact to register, or `undefined`. Throws for a promise, bytes, a date and the like, which
+ * would otherwise get a random id and never be found.
  * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_NOT_PLAIN`.
  */
 export function givenId(contact: GivenContact): unknown {
@@ -38,7 +38,7 @@ export function withId(contact: unknown): unknown {
 
 /**
  * Copies plain data, because the application may change its object once the call returns. A copy is far
- * cheaper than encoding (bench: `memory --loop`). Other values return `undefined`: encode them at once.
+ * cheaper than encoding (bench: `memory --loop`). Returns `undefined` for other values; encode those at once.
  */
 export function copyOfPlain(value: unknown): object | undefined {
   if (typeof value !== 'object' || value === null) return undefined;

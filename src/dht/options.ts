@@ -38,7 +38,7 @@ export interface DialOption {
   readonly deny?: readonly string[];
   /** Whether to resolve and dial host names in the contacts of other nodes. Default: false. */
   readonly names?: boolean;
-  /** Ports below 1024 that peers may name. Default: none, so peers cannot aim it at web or mail servers. */
+  /** Ports below 1024 that may be dialled. Default: none, so peers cannot aim us at web or mail servers. */
   readonly ports?: readonly number[];
 }
 
@@ -431,7 +431,7 @@ function checkMethods<Value extends object>(
   return value;
 }
 
-/** `undefined` passes. */
+/** Throws unless the value has the type or is `undefined`. */
 function checkType(name: string, value: unknown, type: 'boolean' | 'function'): void {
   if (value !== undefined && typeof value !== type)
     throw badOption(`${name} must be a ${type}, got ${typeName(value)}`);

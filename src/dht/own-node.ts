@@ -24,7 +24,7 @@ export class OwnNode {
     this.#contact = this.#make(undefined);
   }
 
-  /** Has the node's addresses once it listens. */
+  /** The node's own contact. It has addresses once the node listens. */
   get contact(): EncodedContact {
     return this.#contact;
   }
@@ -49,7 +49,7 @@ export class OwnNode {
     return false;
   }
 
-  /** Whether the addresses are this node's own. Those of transports that it lacks are ignored. */
+  /** Whether the addresses are our own. Addresses of transports that we lack are ignored. */
   isAt(addresses: readonly TransportInfo[]): boolean {
     let hasAny = false;
     for (const address of addresses) {
@@ -62,7 +62,7 @@ export class OwnNode {
 
   /**
    * Completes a contact for registration: adds `transport` if it has none, then applies `arbiterDefaults`.
-   * `known`: the version that it must follow. @throws as the constructor.
+   * `known`: the previous version of the contact. @throws as the constructor.
    */
   fill(given: Contact, transport: Contact['transport'], known: EncodedContact | undefined): EncodedContact {
     const at = given.transport ?? transport;

@@ -44,7 +44,7 @@ export interface PeersParts {
 
 export class Peers {
   readonly #parts: PeersParts;
-  /** Sessions on which this node was a guest. Their peers enter the table again when they answer. */
+  /** Sessions whose peer refused a request because we were a guest. Its next answer adds it to the table. */
   readonly #turnedAway = new WeakSet<Session>();
   readonly #concurrentJoins: ConcurrentJoins;
 
@@ -56,7 +56,7 @@ export class Peers {
     });
   }
 
-  /** A peer that dialled us counts at once. One that we dialled may refuse us, so it must answer first. */
+  /** Offers a peer that dialled us to the table. One that we dialled may refuse us, so must answer first. */
   onSession(session: Session): void {
     if (!session.isDialled) this.#met(session);
     this.#concurrentJoins.end(session);
@@ -98,7 +98,7 @@ export class Peers {
     else routing.failed(target.id, target, askedAt);
   }
 
-  /** A peer with no key and no verified address may forge another node's goodbye, so we check it. */
+  /** Handles a goodbye. A peer with no key and no verified address may forge one, so we ping the node. */
   #left({ peer, hasProvedKey, reachedAt }: Session): void {
     const { routing } = this.#parts;
     const contact = peer as EncodedContact;
@@ -120,7 +120,7 @@ export class Peers {
         routing.called(peer, session.isAddressProved, this.#isBeingAsked(peer));
       return;
     }
-    // The peer's newer contact inherits the trust in the one that the application gave.
+    // If the application gave us a contact of this peer, trust the peer's current contact too.
     if (dialPolicy.isGiven(peer)) dialPolicy.trust(peer);
     routing.addAt(peer, session.reachedAt);
     bridges.met(peer);
@@ -234,7 +234,7 @@ function checkId({ id }: EncodedContact, pong: Pong): Pong {
   throw new DisgoverError('ID_MISMATCH', 'another node answers there');
 }
 
-/** The node's own contact from its PONG. If that has other, unverified addresses, returns `asked`. */
+/** The contact in the PONG, if it is valid and has the id and addresses of `asked`. Otherwise `asked`. */
 function verifiedContact(asked: EncodedContact, { contact }: Pong): EncodedContact {
   const isVerified =
     contact?.id === asked.id && !(contact.parse() instanceof Refusal) && haveSameAddresses(contact, asked);

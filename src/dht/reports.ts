@@ -57,7 +57,6 @@ export class Reports {
     this.#metrics.increment(name, code === undefined ? undefined : { code });
   }
 
-  /** Whether the metrics record timings. */
   get isTimed(): boolean {
     return this.#metrics.timing !== undefined;
   }
@@ -150,7 +149,7 @@ export class Reports {
     if (this.warnings.add(warning) && !this.#hasLogger) warnProcess(warning);
   }
 
-  /** A warning without an event. */
+  /** Reports a warning that has no event of its own. */
   warn(warning: DisgoverError): void {
     this.#warn(warning, { code: warning.fault, detail: detailOf(warning) }, warning.message);
   }

@@ -38,9 +38,9 @@ export interface BootstrapParts {
 
 /** The origin of the seeds that the application passes as an option. */
 const OPTION: SeedOrigin = { name: 'option seeds' };
-/** The prefix of all bytes that a source seals. It keeps a seal from serving as the proof in a HELLO. */
+/** Precedes all bytes that `seal` authenticates, so that no seal is valid as the proof in a HELLO. */
 const SEALED = utf8('disgover seeds\0');
-/** The time that an application gets to request admission before the node warns that it is isolated. */
+/** How long a node that a seed has not admitted waits before it warns that it is isolated. */
 const ADMITTED_MS = 3_000;
 
 export class Bootstrap implements BootstrapView {
@@ -98,7 +98,7 @@ export class Bootstrap implements BootstrapView {
     return { count: this.#join.seeds.all.length, fault: this.#join.lastFault };
   }
 
-  /** `address` is the result of `addressKey`. */
+  /** Whether a seed has this address. `address` is a result of `addressKey`. */
   isSeed(address: string): boolean {
     return this.#join.seeds.has(address);
   }
@@ -149,7 +149,7 @@ export class Bootstrap implements BootstrapView {
     return this.#sources.close();
   }
 
-  /** Warns only before the first join. Later the other nodes may simply have been stopped. */
+  /** Called only before the first join. Later, isolation may just mean that the other nodes have stopped. */
   #warnIfIsolated(state: JoinState): void {
     const { seeds, lastFault } = this.#join;
     const hasFailed = seeds.others.some(({ fault }) => fault !== undefined);

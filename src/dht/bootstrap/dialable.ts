@@ -8,7 +8,7 @@ import type { DialTarget } from '../../net/session/dial-policy.js';
 export const overSockets: ReadonlySet<string> = new Set(['tcp', 'ws']);
 
 /**
- * Returns the target if at least one address is valid. The other addresses may come from remote nodes.
+ * Returns the target if at least one address is valid. Invalid ones may come from a remote node's contact.
  * @throws DisgoverError `ERR_BAD_HOST`, `ERR_BAD_PORT`.
  */
 export function checkDialable<Target extends DialTarget>(target: Target): Target {

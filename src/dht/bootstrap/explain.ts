@@ -103,7 +103,7 @@ function sourceFault({ code, message }: DisgoverError): BootstrapFault {
 
 function faultReport({ code, fault, message, cause }: DisgoverError): BootstrapFault {
   const { code: systemCode = '' } = (cause ?? {}) as { readonly code?: string };
-  // An HTTP status shows that the server is reachable. A peer's refusal already contains its remedy.
+  // No hint is added to an HTTP status (the server is reachable) or a peer's refusal (it has a remedy).
   const isPlain = message.includes('HTTP ') || message.includes(`${SAID_BY_PEER}: `);
   const hint = isPlain ? undefined : (systemHints[systemCode] ?? hints[fault]);
   return { code, message, ...(hint !== undefined && { hint }) };

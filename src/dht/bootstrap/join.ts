@@ -37,7 +37,7 @@ export interface JoinParts {
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
   /** The id of the peer with a session at the seed's address, even if it has refused our request. */
   readonly idAt?: (seed: DialTarget) => ContactId | undefined;
-  /** Whether the list contains a neighbour that is not in the routing table yet. */
+  /** Whether `named` has a node that would be among our k closest and is not in the routing table yet. */
   readonly hasNewNeighbour: (named: readonly EncodedContact[]) => boolean;
   /** How many sources have not reported yet, and whether all sources work. */
   readonly sources: () => { readonly waitedFor: number; readonly areHealthy: boolean };
@@ -48,7 +48,7 @@ export interface JoinParts {
 }
 
 /**
- * A node with several seeds probably starts together with many others, so it waits a random part of START_MS.
+ * A node with several seeds probably starts together with many others, so it waits up to START_MS at random.
  * With the option `expect`, the window grows with the size of the group.
  */
 const START_MS = 300;
@@ -75,7 +75,7 @@ export class Join {
   #hasRunSelfLookup = false;
   #wasJoined = false;
   #changedAt: number;
-  /** No other seed is asked before this time, so that the last one gets a head start. */
+  /** No seed is asked before this time. That gives the seed that was asked last a head start. */
   #headStartUntil = 0;
   #askAlarm: Alarm | undefined;
   #stateAlarm: Alarm | undefined;
@@ -211,7 +211,7 @@ export class Join {
     this.#askDue();
   }
 
-  /** A seed may have restarted with another id. Any id is accepted there once all seeds have failed. */
+  /** What to dial. Once all seeds have failed, a seed that answered with another id is dialled without id. */
   #targetOf({ target, fault }: KnownSeed, fallback: Fallback | undefined): DialTarget {
     const isReplaced = fault?.fault === 'ID_MISMATCH' && fallback === undefined;
     return isReplaced && this.seeds.others.every(({ failures }) => failures > 0)
@@ -219,7 +219,7 @@ export class Join {
       : target;
   }
 
-  /** Runs after the first answer, and again whenever a seed returns neighbours that we do not know. */
+  /** Looks up our own key after the first answer of a seed, and whenever a seed returns new neighbours. */
   async #selfLookup(named: readonly EncodedContact[]): Promise<void> {
     while (this.#pendingSelfLookup !== undefined) await this.#pendingSelfLookup;
     const isFirst = !this.#hasRunSelfLookup;
@@ -248,7 +248,7 @@ export class Join {
     return this.#now + backoffMs(this.#parts.runtime, ++seed.failures);
   }
 
-  /** Also ends the round once its outcome is clear. */
+  /** Updates the join state. Ends the round once the node has joined or has nothing left to wait for. */
   #updateState(): void {
     if (this.#isClosed || !this.#isStarted) return;
     this.#stateAlarm?.cancel();
@@ -267,7 +267,10 @@ export class Join {
     this.#set(this.#stateWithoutNodes());
   }
 
-  /** A round waits for each seed only once. Overlapping retries of silent seeds would keep it open. */
+  /**
+   * Whether the round still waits for the first update of a source, or for the first attempt at a seed.
+   * Retries do not count: those of silent seeds overlap, and would keep the round open for ever.
+   */
   #isUndecided({ until, tried }: ReturnType<typeof newRound>): boolean {
     const untried = this.seeds.others.filter((seed) => !tried.has(seed));
     if (untried.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
@@ -283,7 +286,7 @@ export class Join {
     this.#endRound();
   }
 
-  /** Spreads the seeds that were never asked over the next SPREAD_MS. */
+  /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */
   #spread(): void {
     for (const seed of this.seeds.others)
       if (seed.triedAt === undefined) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);

@@ -62,7 +62,7 @@ export interface BootstrapReport {
 }
 
 export interface BootstrapView {
-  /** The same as `node.state`. */
+  /** The join state, which `node.state` also returns. */
   readonly state: JoinState;
   /** The state of each source and seed, with hints for fixing problems. The result is a JSON value. */
   explain(): BootstrapReport;

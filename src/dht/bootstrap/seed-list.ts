@@ -72,14 +72,14 @@ export class SeedList {
     return [...this.#byKey.values()];
   }
 
-  /** `address` is the result of `addressKey`. */
+  /** Whether a seed has this address. `address` is a result of `addressKey`. */
   has(address: string): boolean {
     return this.#addresses.has(address);
   }
 
   /**
    * Replaces the seeds from one origin. New seeds are due at `nextAt`. Returns whether the list has changed.
-   * A dropped seed that has answered stays while no other seed is listed, in case this node loses all peers.
+   * If no origin lists a seed any more, those that have answered are kept, in case we lose all our peers.
    */
   offer(by: SeedOrigin, targets: readonly DialTarget[], nextAt: number): boolean {
     const before = new Set(this.#byKey.values());
@@ -114,7 +114,7 @@ export class SeedList {
       seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, ...fresh };
       this.#byKey.set(key, seed);
     }
-    // The address has a new id. A fallback must not overwrite a seed from a regular source.
+    // Take over a new id for the address, unless a fallback source would overwrite a regular source's seed.
     const isOutranked = by.fallback !== undefined && seed.namedBy.size > 0 && fallbackOf(seed) === undefined;
     if (target instanceof EncodedContact && idOf(seed.target) !== target.id && !isOutranked)
       seed.target = target;
@@ -123,7 +123,7 @@ export class SeedList {
   }
 }
 
-/** The fallback of a seed that only fallback sources list. */
+/** The `fallback` of the seed's sources. `undefined` if a regular source lists the seed, or none does. */
 export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
   let found: Fallback | undefined;
   for (const { fallback } of namedBy.keys()) {
@@ -133,7 +133,7 @@ export function fallbackOf({ namedBy }: KnownSeed): Fallback | undefined {
   return found;
 }
 
-/** Host names are case-insensitive. */
+/** The key of an address, with the host in lower case, since host names are case-insensitive. */
 function seedKey(address: TransportInfo): string {
   const { type, host } = address;
   const isName = overSockets.has(type) && typeof host === 'string';

@@ -82,7 +82,7 @@ export function parseAddress(written: string, type: string): TransportInfo {
   return parseEndpoint(text, scheme, rest.replace(/\/$/, ''));
 }
 
-/** Rejects credentials, queries and fragments, because they would be lost or sent to other nodes. */
+/** Parses a WebSocket URL. Rejects credentials, queries and fragments: they would be lost or leaked. */
 function parseUrl(text: string, scheme: string, rest: string): TransportInfo {
   if (!scheme.startsWith('ws')) throw badUrl(text, 'ws or wss, where a WebSocket is meant');
   const [, authority = '', path = ''] = /^([^/?#]*)(.*)$/s.exec(rest) ?? [];

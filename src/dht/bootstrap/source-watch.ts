@@ -50,12 +50,11 @@ export class SourceWatch {
     return this.#parts.source.fallback;
   }
 
-  /** Whether an empty list can be trusted. A failing source does not know whether other nodes exist. */
+  /** Whether the source works. Only then does an empty list of seeds mean that there are no other nodes. */
   get isHealthy(): boolean {
     return this.fault === undefined && (this.faults.length === 0 || this.seeds !== 0);
   }
 
-  /** Reads the source until `close` is called. */
   start(): void {
     this.#ended = this.#run();
   }

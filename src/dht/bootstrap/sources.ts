@@ -40,7 +40,7 @@ export class Sources {
   async close(): Promise<void> {
     if (this.all.length === 0) return;
     const ended = Promise.all(this.all.map((watch) => watch.close()));
-    // A timeout only ends the wait.
+    // A timeout is not an error here.
     await withTimeout({ timers: this.#runtime, ms: CLOSE_MS }, (stop) => abortable(ended, stop)).catch(
       () => {},
     );

@@ -1,4 +1,4 @@
-// Calls the user's arbiter safely. A faulty one still yields a valid contact and cannot change stored ones.
+// Calls the user's arbiter safely: even a faulty one yields a valid contact and cannot change stored ones.
 
 import { descriptionOf } from '../../base/arbiter/described.js';
 import type { ArbiterFunction, ArbiterParts } from '../../base/contracts/arbiter.js';
@@ -88,8 +88,8 @@ export class Arbitration {
   }
 
   /**
-   * Whether `other` includes `own`, as a set does, instead of replacing it. The probe empties the lists of
-   * `other`: an arbiter that merges puts the items of `own` back.
+   * Whether `other` is a merge that includes `own`, as a set is, and not a replacement of `own`. To find out,
+   * it empties the lists in a copy of `other`: an arbiter that merges puts the items of `own` back.
    */
   isMerged(own: EncodedContact, other: EncodedContact): boolean {
     const emptied = filterLists(other.draft(), () => false);
@@ -97,8 +97,8 @@ export class Arbitration {
   }
 
   /**
-   * Whether the contact merges the registrations of several hosts, as a set does. It must parse. The probe
-   * splits its lists in two: an arbiter that merges joins the halves.
+   * Whether the contact merges the registrations of several hosts, as a set does. It must parse. As a test,
+   * its lists are split over two contacts: an arbiter that merges joins them again.
    */
   isOfSeveral(contact: EncodedContact): boolean {
     const draft = contact.draft();
@@ -106,13 +106,13 @@ export class Arbitration {
     return even !== undefined && odd !== undefined && !even.equals(odd) && this.#merges(even, odd);
   }
 
-  /** Whether the arbiter makes a third contact of the two. */
+  /** Whether the arbiter merges `a` and `b` into a new contact, instead of choosing one of them. */
   #merges(a: EncodedContact, b: EncodedContact): boolean {
     try {
       const result = readResult(this.#arbiter(a.draft(), b.draft()), b);
       return result instanceof EncodedContact && !result.equals(a) && !result.equals(b);
     } catch {
-      return false; // the arbiter need not understand a probe
+      return false; // the arbiter may throw on these made-up contacts
     }
   }
 
@@ -152,7 +152,7 @@ function filterLists({ data, ...rest }: Contact, keeps: (i: number) => boolean):
   return encoded instanceof Refusal ? undefined : encoded;
 }
 
-/** Reading the result may run the user's code: a getter, or the trap of a Proxy. */
+/** Encodes the arbiter's result. Catches errors, since reading it may run a getter or a Proxy trap. */
 function readResult(result: unknown, candidate: EncodedContact): EncodedContact | Refusal {
   try {
     return encodeResult(result, candidate);

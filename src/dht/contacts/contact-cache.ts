@@ -1,4 +1,4 @@
-// The cache of found contacts. An entry lives as long as its holder keeps it, up to limits.cacheMs.
+// The cache of found contacts. An entry expires with the holder's replica, or after limits.cacheMs at most.
 
 import { LRUCache } from 'lru-cache';
 import type { ContactId } from '../../base/id/contact-id.js';

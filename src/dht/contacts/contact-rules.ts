@@ -31,7 +31,7 @@ export interface HandedOver {
   readonly from: EncodedContact;
   /** The node that announced the contact to that holder. */
   readonly announcer?: ContactId | undefined;
-  /** The number of the last tombstone when the host was asked to confirm the contact. */
+  /** The number of our latest tombstone at the time when we asked the host to confirm the contact. */
   readonly afterMark?: number | undefined;
 }
 
@@ -46,7 +46,7 @@ export interface Observed {
 
 /**
  * The rules for storing the contacts of an id. Most ids have one contact; in a set, each host has a part.
- * `Contacts` validates each contact and its sender first, and documents the methods of the same names.
+ * `Contacts` validates each contact and its sender first, and its methods of these names have the comments.
  */
 export interface ContactRules {
   exact(id: ContactId): Known | undefined;

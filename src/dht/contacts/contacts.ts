@@ -51,7 +51,7 @@ export class Contacts implements ContactStores {
 
   // Queries
 
-  /** The contact of an id that this node hosts: its own, or the current one of a registration. */
+  /** The node's own contact, or the current contact of an id that is registered here. */
   hosted(id: ContactId): EncodedContact | undefined {
     const own = this.#parts.self.contact;
     if (id === own.id) return own;
@@ -75,14 +75,14 @@ export class Contacts implements ContactStores {
     return this.#rulesOf(id).known(id);
   }
 
-  /** The version that a new registration has to follow. */
+  /** The latest known version of the id, even a withdrawn one. A new registration must be newer. */
   latest(id: ContactId): EncodedContact | undefined {
     const known = this.known(id) ?? this.held.tombstones.of(id);
     const listed = this.#parts.extensions?.latest(id);
     return known && listed ? this.#parts.arbitration.decide(listed, known) : (known ?? listed);
   }
 
-  /** Whether a dead host or an extension shows that the copy is stale. Sets are never stale. */
+  /** How stale the copy is, judged by dead hosts and extensions. `undefined` if it is fresh or a set. */
   staleness(copy: EncodedContact): Staleness | undefined {
     const { extensions, arbitration, self } = this.#parts;
     if (this.isOfDeadHost(copy)) return 'ended';
@@ -112,20 +112,20 @@ export class Contacts implements ContactStores {
     return this.#shared.isShared(contact);
   }
 
-  /** The contact that a find returns without a lookup. A set changes often, so it must be in the cache. */
+  /** The contact that a find may return without a lookup. Sets change often, so only a cached set counts. */
   findLocally(id: ContactId): EncodedContact | undefined {
     if (this.#shared.has(id) && this.cache.get(id) === undefined) return undefined;
     const known = this.known(id);
     return known !== undefined && this.isHeldElsewhere(known) ? this.cache.get(id) : known;
   }
 
-  /** Whether this node is neither the host nor one of the k holders. A former holder misses later changes. */
+  /** Whether we are neither the contact's host nor one of its k holders, so that our copy gets no updates. */
   isHeldElsewhere(contact: EncodedContact): boolean {
     const { id, key } = contact;
     return this.hosted(id) === undefined && this.#parts.routing.isTooFarToHold(key, undefined);
   }
 
-  /** The contact that displaces our registration: the newer of the current contact and the tombstone. */
+  /** The rival that beats our registration: another host's contact or a tombstone, whichever is newer. */
   displacerOf(own: EncodedContact): EncodedContact | undefined {
     const current = this.registrations.current(own.id);
     const other = current?.equals(own) ? undefined : current;
@@ -134,12 +134,12 @@ export class Contacts implements ContactStores {
     return buried !== undefined && this.isBuriedBy(buried, other ?? own) ? buried : other;
   }
 
-  /** Whether the tombstone `withdrawn` blocks the contact: it is equal, or the arbiter prefers it. */
+  /** Whether the tombstone blocks `contact`: `withdrawn` equals it, or the arbiter prefers `withdrawn`. */
   isBuriedBy(withdrawn: EncodedContact, contact: EncodedContact): boolean {
     return this.#single.isBuriedBy(withdrawn, contact);
   }
 
-  /** The number of the last tombstone, if the host's own withdrawal blocks one of the announced contacts. */
+  /** The number of our latest tombstone, if an announced contact is blocked by its own host's withdrawal. */
   markFor(announced: readonly EncodedContact[], from: ContactId): number | undefined {
     const { tombstones } = this.held;
     const isLiftable = (contact: EncodedContact) => {
@@ -154,7 +154,7 @@ export class Contacts implements ContactStores {
 
   register(contact: EncodedContact): Observed | Refusal {
     const { admission, extensions } = this.#parts;
-    // The name may belong to another key, and only the cluster list may know that.
+    // Another key may own the id, and the cluster list may be our only record of that.
     const listed =
       admission && !this.registrations.has(contact.id) ? extensions?.find(contact.id) : undefined;
     if (listed !== undefined) this.pinged(listed);
@@ -190,7 +190,7 @@ export class Contacts implements ContactStores {
     return this.#stopped(contact, how) ?? this.#rulesFor(contact).reported(contact, how);
   }
 
-  /** A holder refuses our contact, because it has a tombstone for this one. */
+  /** A holder refuses our announce, because it has a tombstone. `contact` is the withdrawn contact. */
   buried(contact: EncodedContact, from?: EncodedContact): Observed | Refusal {
     return this.#stopped(contact, { from, isWithdrawal: true }) ?? this.#rulesFor(contact).buried(contact);
   }
@@ -225,7 +225,7 @@ export class Contacts implements ContactStores {
     this.held.endHost(hostOf(node, node.id), node.id);
   }
 
-  /** Drops a stale copy, or it could beat the arriving contact. A signed copy stays to prove the owner. */
+  /** Drops our stale copy of the id, which could beat `arriving`. A signed copy stays to prove the owner. */
   #dropStale(arriving: EncodedContact): void {
     const { extensions, admission } = this.#parts;
     if (extensions?.isEmpty !== false || admission !== undefined) return;
@@ -242,14 +242,14 @@ export class Contacts implements ContactStores {
     return this.#shared.isShared(contact) ? this.#shared : this.#single;
   }
 
-  /** The early result for a contact that does not parse or has this node's id. Otherwise `undefined`. */
+  /** A Refusal if the contact does not parse, our own contact if it has our node id, or else `undefined`. */
   #refused(contact: EncodedContact): Observed | Refusal | undefined {
     const parsed = contact.parse();
     if (parsed instanceof Refusal) return parsed;
     return contact.id === this.#parts.self.contact.id ? this.#keepOwnContact(contact) : undefined;
   }
 
-  /** The early result for a remote contact that must not be stored. Otherwise `undefined`. */
+  /** The result to return for a remote contact that must not be stored. `undefined` if it may be stored. */
   #stopped(contact: EncodedContact, how: From): Observed | Refusal | undefined {
     const verdict = this.#judge(contact, how);
     return isVerdict(verdict) ? undefined : verdict;
@@ -282,14 +282,14 @@ export class Contacts implements ContactStores {
     this.#parts.reports.happened('conflict', { incumbent, candidate, standing: incumbent });
   }
 
-  /** Another node repeats a held contact. That does not extend its lifetime. */
+  /** The result when a node other than the host repeats a held contact. The lifetime is not extended. */
   #echoed({ id }: EncodedContact): Observed {
     const current = this.exact(id)?.contact;
     current?.forgetParsed();
     return { ...(current && { current }), isEcho: true };
   }
 
-  /** No other node can change this node's own contact. */
+  /** The result for a contact with our node id: our own contact stays. A different one is a conflict. */
   #keepOwnContact(contact: EncodedContact): Observed {
     const own = this.#parts.self.contact;
     if (own.equals(contact)) return { current: own };

@@ -27,7 +27,7 @@ export class EndedRegistrations {
     this.#numbers.delete(id);
   }
 
-  /** The entries after `number`, in order. `undefined` if some were evicted, unless `number` is 0. */
+  /** The entries after `number`, in order. `undefined` if some were evicted and `number` is not 0. */
   after(number: number): readonly { readonly id: ContactId; readonly number: number }[] | undefined {
     if (number > 0 && number < this.#forgottenUpTo) return undefined;
     return Array.from(this.#numbers, ([id, at]) => ({ id, number: at })).filter((end) => end.number > number);

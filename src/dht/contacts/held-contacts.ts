@@ -21,8 +21,8 @@ interface Held extends Stored, Copy {
   /** See `HeldContacts.#distanceOf`. */
   readonly distance: number;
   /**
-   * The contacts that were merged into this one, by host; at most limits.partsOfContact. Each renews the
-   * merge and is handed over with it, because no host confirms a merge. `undefined` if there is one host.
+   * The contacts that were merged into this one, by host; at most limits.partsOfContact. They are handed over
+   * with the merge, because a host confirms only its own contact. `undefined` for a single host.
    */
   readonly sources: ReadonlyMap<string, Stored> | undefined;
   /** The node that announced the contact first. */
@@ -58,7 +58,7 @@ export class HeldContacts {
   readonly #parts = new Map<ContactId, HeldParts>();
   #partCount = 0;
   #bytes = 0;
-  /** The smallest distance that the last eviction dropped. */
+  /** The distance of the nearest key that the last eviction dropped. */
   #edge = Number.POSITIVE_INFINITY;
 
   /** `isOfSeveral`: whether a contact merges the contacts of several hosts. */
@@ -88,7 +88,7 @@ export class HeldContacts {
     return merged && { contact: merged.contact, ttlMs: merged.until - now };
   }
 
-  /** All live entries. The parts of a set come singly, and each merge is followed by its sources. */
+  /** All live entries. Each part of a set is one entry. A merge is followed by each of its `sources`. */
   *entries(): Iterable<HeldContact> {
     const now = this.#now();
     for (const held of this.#held.values()) if (held.until > now) yield* entriesOf(held, now);
@@ -107,13 +107,13 @@ export class HeldContacts {
     return false;
   }
 
-  /** Whether the replica may be stale: this node has been outside the k closest since it received it. */
+  /** Whether the replica may be stale, because we have been outside the k closest since we received it. */
   hasLapsed(id: ContactId): boolean {
     for (const { lapse } of this.#parts.get(id)?.values() ?? []) if (lapse !== undefined) return true;
     return this.#held.get(id)?.lapse !== undefined;
   }
 
-  /** Marks replicas that are too far as lapsed. Returns up to `limit` that are near again, each only once. */
+  /** Marks replicas whose key is too far as `away`. Returns up to `limit` that have become near again. */
   review(isTooFar: (distance: number) => boolean, limit: number): readonly Known[] {
     const now = this.#now();
     const returned: Known[] = [];
@@ -148,7 +148,7 @@ export class HeldContacts {
     if (before === undefined || current === announced || (isUnchanged && announced.equals(before)))
       return this.#set(current, undefined, announcer, ttlMs);
     const host = hostOf(announced);
-    // A losing contact does not renew the winner, but a source of a merge renews the merge.
+    // A losing contact does not renew the held one, unless the held one is a merge of several hosts.
     if (isUnchanged && !held?.sources?.has(host) && !this.#isOfSeveral(current))
       return current.forgetParsed();
     const sources = new Map(held && (held.sources ?? [[hostOf(contactOf(held)), held]]));
@@ -267,7 +267,6 @@ export class HeldContacts {
     this.tombstones.add(withdrawn, undefined, by);
   }
 
-  /** Frees the memory of expired contacts. */
   dropExpired(): void {
     const now = this.#now();
     // `forEach` allocates nothing; an iterator makes an array for each of up to 50,000 entries.
@@ -295,7 +294,7 @@ export class HeldContacts {
     return !this.#held.has(contact.id) && !this.#parts.has(contact.id);
   }
 
-  /** Keeps the nearest keys, so that a flood of random keys cannot evict them. */
+  /** Evicts the keys furthest from ours, so that a flood of random keys cannot push out the nearest. */
   #evictFurthest(): void {
     const distances = new Int32Array(this.size);
     let count = 0;
@@ -309,7 +308,7 @@ export class HeldContacts {
     this.#edge = edge;
   }
 
-  /** Takes a callback, because an iterator allocates an object for each step. */
+  /** Visits all replicas and parts. It is no iterator, since that would allocate an object for each step. */
   #forEach(look: (id: ContactId, distance: number, copy: Held | HeldPart) => void): void {
     this.#held.forEach((held, id) => {
       look(id, held.distance, held);
@@ -328,7 +327,7 @@ function isIn(held: Held, { bytes }: EncodedContact): boolean {
   return copiesOf(held).some((stored) => equalBytes(stored.bytes, bytes));
 }
 
-/** The merge comes first. It shares an address with one source, and that source must be the one confirmed. */
+/** The held contact, then those merged into it. Of two with one address, a receiver confirms the later. */
 function entriesOf(held: Held, now: number): HeldContact[] {
   const { sources, announcer } = held;
   const isPart = sources !== undefined;

@@ -6,7 +6,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
 /** A replica of a contact or of a part. */
 export interface Copy {
-  /** `away`: this node left the k closest. `returned`: it is back. An announce or confirmation clears it. */
+  /** `away`: we have left the k closest. `returned`: we are back. An announce or confirmation clears it. */
   lapse?: 'away' | 'returned' | undefined;
 }
 
@@ -102,7 +102,7 @@ export class HeldParts {
   }
 }
 
-/** Counts the bytes twice, because the merge repeats them. */
+/** The memory that a part takes. Its bytes count twice, because the cached merge also contains them. */
 function cost(host: string, { contact }: HeldPart): number {
   return 2 * contact.bytes.length + host.length + limits.heldEntryOverheadBytes;
 }

@@ -6,7 +6,7 @@ import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { EndedRegistrations } from './ended-registrations.js';
 
-/** A current contact that differs from our registration: that of an entity that moved, or a merged set. */
+/** A contact that is current in place of our registration: another host's winning contact, or a merge. */
 interface Override {
   readonly contact: EncodedContact;
   /** When it expires. Our own registration is then current again. */
@@ -22,7 +22,7 @@ export interface Change {
 }
 
 export class LocalRegistrations {
-  /** Own versions that have lost to an announce of another host, and not to an older replica at a holder. */
+  /** Our versions that another host's announce has beaten. A loss to an old replica does not count. */
   readonly overtaken = new WeakSet<EncodedContact>();
   // The contacts that are republished, in the order of their last change. Bounded by the application.
   #own = new Map<ContactId, EncodedContact>();
@@ -101,7 +101,7 @@ export class LocalRegistrations {
     return this.#own.get(id);
   }
 
-  /** The remaining lifetime of the current contact. For our own, its full lifetime or `Infinity`. */
+  /** The remaining lifetime of the current contact. Our own has its full lifetime, or `Infinity` if unset. */
   ttlMs(id: ContactId): number {
     const override = this.#overrideOf(id);
     if (override !== undefined) return override.until - this.#now();
@@ -119,7 +119,7 @@ export class LocalRegistrations {
     const before = this.#own.get(own.id);
     const lifetimeSeconds = before?.lifetimeSeconds;
     if (lifetimeSeconds !== undefined) own.lifetimeSeconds ??= lifetimeSeconds;
-    // Listeners saw a displaced registration as moved, so its return is a change.
+    // A displaced registration that becomes current again is a change: listeners took it for moved.
     const countsAgain = current === own && this.#overrides.has(own.id);
     const isChanged = countsAgain || before === undefined || !equalBytes(before.bytes, own.bytes);
     if (isChanged) this.#change(own);

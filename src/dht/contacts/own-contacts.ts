@@ -16,7 +16,7 @@ export class OwnContacts {
     this.#stores = stores;
   }
 
-  /** `known`: the previously known contact. `ttlMs`: its remaining lifetime. */
+  /** Registers `contact`. `known`: the id's previous contact. `ttlMs`: the remaining lifetime of `known`. */
   register(contact: EncodedContact, known: EncodedContact | undefined, ttlMs: number): Observed {
     const { registrations, held, cache } = this.#stores;
     const { id } = contact;
@@ -29,7 +29,7 @@ export class OwnContacts {
     return { current, ...(known && !known.equals(contact) && { before: known }) };
   }
 
-  /** Adds no tombstone if another contact is current: the entity may have moved, or be a set. */
+  /** Ends the registration. Adds a tombstone only if `own` is current, and not displaced or merged. */
   release(own: EncodedContact, withdrawal: EncodedContact): Observed {
     const { registrations, held } = this.#stores;
     const isAlone = registrations.current(own.id)?.equals(own) ?? false;
@@ -44,7 +44,7 @@ export class OwnContacts {
     else if (!this.#confirm(contact, current, ttlMs)) this.#parts.registrar.onClaimRefused(contact.id);
   }
 
-  /** A holder reports its contact, often our previous version. That matters only if it wins or is merged. */
+  /** Handles a holder's contact of the id, often our previous version. We adopt it if it wins or merges. */
   reported(contact: EncodedContact, ttlMs: number, isFormer: boolean): Observed {
     const { arbitration } = this.#parts;
     const before = this.#stores.registrations.current(contact.id);
@@ -71,7 +71,7 @@ export class OwnContacts {
     return this.#parts.arbitration.decide(current, withdrawn) === withdrawn;
   }
 
-  /** Renews the current contact if `contact` equals it or is a part of it. Returns whether it did. */
+  /** Renews `current` if `contact` equals it or merges with our registration. Returns whether it did. */
   #confirm(contact: EncodedContact, current: EncodedContact, ttlMs: number): boolean {
     const { registrations } = this.#stores;
     const own = registrations.own(contact.id) as EncodedContact;
@@ -82,7 +82,7 @@ export class OwnContacts {
     return true;
   }
 
-  /** Another contact has won against our registration, or is merged with it. */
+  /** Stores `current` after `contact` has beaten or merged with ours. Reports a defeat to the registrar. */
   #yieldTo(contact: EncodedContact, current: EncodedContact, ttlMs: number): void {
     const { arbitration, registrar } = this.#parts;
     const { registrations } = this.#stores;

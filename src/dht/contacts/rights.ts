@@ -19,13 +19,13 @@ export interface Sender {
   readonly isAddressTaken?: boolean;
   /** The sender's transports. Default: those of this node. */
   readonly reach?: Reach;
-  /** The announce is newer than the tombstones up to this number. If absent, it may be older than all. */
+  /** The announce is newer than all tombstones up to this number. If absent, it may be older than any. */
   readonly afterMark?: number | undefined;
 }
 
 /**
- * Why the sender may not announce the contact. A node may announce contacts at its own verified address, and
- * contacts without an address. A relayed contact must come from an undialable node or one of its relays.
+ * A Refusal unless the sender may announce the contact. It may if the contact has no address or the sender's
+ * verified one. A relayed contact must come from an undialable node or from one of the contact's relays.
  */
 export function refusalOfAnnounce(contact: EncodedContact, sender: Sender): Refusal | undefined {
   const { from, isAddressProved, isAddressTaken } = sender;
@@ -43,14 +43,14 @@ export function refusalIfForeign(contact: EncodedContact, { from }: Sender): Ref
 }
 
 /**
- * Whether the sender may withdraw the current contact: it announced it, is one of its relays, or has answered
- * at its address (a host that restarted with another id).
+ * Whether the sender may withdraw `current`. The sender must be the contact's announcer or one of its relays,
+ * or must have answered at the contact's address (a host that restarted with another id).
  */
 export function mayWithdraw(current: EncodedContact, announcer: ContactId | undefined, sender: Sender) {
   return announcer === sender.from.id || isHostOrRelay(current, sender);
 }
 
-/** Whether the sender is known to host the contact, or to be one of the relays that it names. */
+/** Whether the sender has answered at the contact's address, or is one of the contact's relays. */
 export function isHostOrRelay(contact: EncodedContact, { from, isAddressProved }: Sender): boolean {
   return (isAddressProved === true && isAt(contact, from)) || isRelayFor(contact, from);
 }

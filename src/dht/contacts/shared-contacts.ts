@@ -1,5 +1,5 @@
 // The rules for sets: ids that several hosts share. Each host's registration is stored as a separate part,
-// and a find returns the merge of the live parts. A part can thus end, which a stored merge cannot undo.
+// and a find returns the merge of the live parts. So a single part can end; a stored merge could not lose it.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -32,7 +32,7 @@ export class SharedContacts implements ContactRules {
     return this.#parts.arbitration.isPart(contact) || this.has(contact.id);
   }
 
-  /** The merge of the registered and held parts. `undefined` on a non-holder, which misses changes. */
+  /** The merge of our own part and the held parts. `undefined` if we are no holder, and so miss changes. */
   exact(id: ContactId): Known | undefined {
     const { registrations } = this.#stores;
     const own = registrations.own(id);
@@ -44,7 +44,7 @@ export class SharedContacts implements ContactRules {
     return { contact: this.#merge(others?.contact, own), ttlMs };
   }
 
-  /** The merge of the held parts. For a cluster member the list overrides its part, which may have ended. */
+  /** The merge of the held parts. A cluster member's part is taken from the more current cluster list. */
   #held(id: ContactId): Known | undefined {
     const { extensions, options } = this.#parts;
     const { held, deadHosts } = this.#stores;
@@ -64,7 +64,7 @@ export class SharedContacts implements ContactRules {
     return contact && { contact, ttlMs: all.ttlMs };
   }
 
-  /** `exact` or else our own part, merged with the cached replies of holders. */
+  /** Merges the cached replies of holders with the parts stored here: all on a holder, else only our own. */
   known(id: ContactId): EncodedContact | undefined {
     const { registrations, cache } = this.#stores;
     const stored = this.exact(id)?.contact ?? registrations.own(id);
@@ -107,18 +107,18 @@ export class SharedContacts implements ContactRules {
     return { current: this.#found(part, ttlMs, this.#stores.cache.get(part.id)) };
   }
 
-  /** A host answers only with its own part, which says nothing about the set. */
+  /** Stores nothing: a host answers a ping only with its own part, which says nothing about the set. */
   pinged(): Observed {
     return {};
   }
 
-  /** Holders report only a withdrawal of our own part. */
+  /** Adds a tombstone for our own part. Holders report no withdrawals of other hosts' parts. */
   buried(part: EncodedContact): Observed {
     this.#stores.held.tombstones.add(part, this.#ownHost(part));
     return {};
   }
 
-  /** Ignores tombstones: a host's announce always overrides its earlier withdrawal. */
+  /** Stores the part even if it has a tombstone: a host's announce overrides its earlier withdrawal. */
   announced(part: EncodedContact, { from, reach }: Sender): Observed {
     const { held, cache } = this.#stores;
     if (this.#parts.routing.isTooFarToHold(part.key, reach)) return {};
@@ -131,7 +131,7 @@ export class SharedContacts implements ContactRules {
     return { current: part };
   }
 
-  /** The host has confirmed the part. If the same part is already held, it keeps its lifetime. */
+  /** Stores a handed-over part that its host has confirmed. A part that is already held is not renewed. */
   handedOver(part: EncodedContact, { ttlMs, announcer, from }: HandedOver): Observed {
     const { self, routing } = this.#parts;
     const { held } = this.#stores;

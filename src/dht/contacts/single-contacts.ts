@@ -99,7 +99,7 @@ export class SingleContacts implements ContactRules {
     return this.exact(id) === undefined ? {} : observed;
   }
 
-  /** A contact from another holder is never newer than one that the host itself announced here. */
+  /** Stores a handed-over contact that its host has confirmed. One that is already held is not renewed. */
   handedOver(contact: EncodedContact, { ttlMs, announcer, afterMark }: HandedOver): Observed {
     const { routing, self } = this.#parts;
     const { registrations, held } = this.#stores;
@@ -140,7 +140,7 @@ export class SingleContacts implements ContactRules {
     return {};
   }
 
-  /** Drops the old copy if a host restarts at a new address with the same version. That copy could win. */
+  /** Drops our copy if its host has restarted and sends that version from a new address: ours could win. */
   #dropRelocated(contact: EncodedContact, host: ContactId): void {
     const { held, cache } = this.#stores;
     const copy = held.announcerOf(contact.id) === host ? held.get(contact.id)?.contact : undefined;
@@ -165,7 +165,7 @@ export class SingleContacts implements ContactRules {
     return this.#parts.admission !== undefined || haveSameAddresses(buried, contact);
   }
 
-  /** Handles an announce for which this node is not a holder. It only updates an already known contact. */
+  /** Handles an announce when we are not among the k closest. It only updates a contact that we know. */
   #announcedToNonHolder(contact: EncodedContact): Observed {
     const { held, cache } = this.#stores;
     const { id } = contact;
@@ -199,7 +199,7 @@ export class SingleContacts implements ContactRules {
   }
 }
 
-/** Caps a lifetime that a peer states at that of an announce. */
+/** Limits a lifetime from a peer to the longest that an announce can have. */
 function boundedTtl(ttlMs: number): number {
   return Math.min(ttlMs, limits.registrationMs);
 }

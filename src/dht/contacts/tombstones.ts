@@ -1,5 +1,5 @@
-// Tombstones keep a late announce from restoring a withdrawn contact. Each has a number, its mark. A host
-// that echoes a mark proves that its announce is newer, without a version or a clock.
+// Tombstones keep a late announce from restoring a withdrawn contact. Each has a sequence number, its mark. A
+// host that sends a mark back proves that its announce is newer than that tombstone, without a clock.
 
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
@@ -34,7 +34,7 @@ export class Tombstones {
     return this.#mark;
   }
 
-  /** The tombstone lasts as long as the contact could have. `host`: the only host or node it applies to. */
+  /** Adds a tombstone for the longest lifetime of a contact. With `host`, it applies only to that host. */
   add(withdrawn: EncodedContact, host?: string, by?: ContactId): void {
     const key = keyFor(withdrawn.id, host);
     withdrawn.forgetParsed();
@@ -48,13 +48,13 @@ export class Tombstones {
     return (this.#at(id) ?? (host === undefined ? undefined : this.#at(keyFor(id, host))))?.contact;
   }
 
-  /** Like `of`, but only if the contact's own host withdrew it. `from`: the node that announces `contact`. */
+  /** The withdrawn contact of the id, if the host of `contact` withdrew it. `from`: the announcing node. */
   ownOf(contact: EncodedContact, from: ContactId): EncodedContact | undefined {
     const tombstone = this.#at(contact.id) ?? this.#at(keyFor(contact.id, from));
     return tombstone && isOwn(tombstone, contact, from) ? tombstone.contact : undefined;
   }
 
-  /** Removes the host's own tombstones up to `mark`, because it has announced `contact` since. */
+  /** Removes the tombstones up to `mark` that the host of `contact` made, since it has announced again. */
   lift(contact: EncodedContact, mark: number, from?: ContactId): void {
     for (const key of [contact.id, keyFor(contact.id, from)]) {
       const tombstone = this.#at(key);
@@ -83,13 +83,13 @@ export class Tombstones {
   }
 }
 
-/** Whether the contact's host made the tombstone. After a restart its id, its address or both may differ. */
+/** Whether the contact's host made the tombstone, even if it has restarted with another id or address. */
 function isOwn({ contact: withdrawn, by }: Tombstone, contact: EncodedContact, from?: ContactId): boolean {
   if (by !== undefined && by === from) return true;
   return haveSameAddresses(withdrawn, contact) || isRelocated(withdrawn, contact);
 }
 
-/** Ids contain no spaces, so keys cannot collide. */
+/** The key of a tombstone. Ids contain no spaces, so keys cannot collide. */
 function keyFor(id: ContactId, host: string | undefined): string {
   return host === undefined ? id : `${id} ${host}`;
 }

@@ -1,5 +1,5 @@
-// Verifies by dial-back that an announcing node is reachable at the addresses in its HELLO. A node that this
-// node has dialled needs no dial-back. A proof lasts one hour.
+// Verifies by dial-back that an announcing node is reachable at the addresses in its HELLO. A peer that we
+// have dialled there needs no dial-back. A proof lasts one hour.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
@@ -52,7 +52,7 @@ export class AddressVerifier {
     this.#parts = parts;
   }
 
-  /** `undefined` if the peer needs a dial-back. */
+  /** What is known about the peer's addresses. `undefined` if the peer needs a dial-back. */
   statusOf(session: Session): AddressStatus | undefined {
     const peer = session.peer as EncodedContact;
     const { routing, self } = this.#parts;

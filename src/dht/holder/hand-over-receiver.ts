@@ -18,7 +18,7 @@ export interface Confirmation {
   readonly confirmed: readonly boolean[];
   /** The host's own contact. */
   readonly host: EncodedContact;
-  /** The number of this node's last tombstone when the host was asked. */
+  /** The number of our latest tombstone at the time when we asked the host. */
   readonly afterMark?: number;
 }
 
@@ -39,7 +39,7 @@ interface Waiting {
   readonly until: number;
 }
 
-/** The replicas that name the same addresses. */
+/** One host, and the replicas with its addresses that wait for its confirmation. */
 interface Host {
   readonly addresses: readonly TransportInfo[];
   readonly waiting: Map<ContactId, Waiting>;
@@ -49,14 +49,14 @@ interface Host {
 /** A busy or unreachable host is retried with exponential backoff, for two and a half minutes in all. */
 const ATTEMPTS = 6;
 const FIRST_PAUSE_MS = 5_000;
-/** Each host occupies a slot for at least this long. That limits the rate of dials that peers can cause. */
+/** Asking a host takes a concurrency slot for at least this long. This limits the dials that peers cause. */
 const MIN_SLOT_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
 
 export class HandOverReceiver {
   readonly #parts: HandOverReceiverParts;
   // Bounded by limits.handedBytes.
   readonly #hosts = new LazyMap<string, Host>();
-  // The queue of hosts to ask. Bounded likewise.
+  // The queue of hosts to ask. Bounded by `#hosts`.
   readonly #due = new Set<Host>();
   #bytes = 0;
   #running = 0;
@@ -73,7 +73,7 @@ export class HandOverReceiver {
     return size;
   }
 
-  /** Ignores replicas beyond the memory limit or without an address. The next republish brings them. */
+  /** Queues replicas for confirmation. Skips those over the memory limit or without an address. */
   take(handedOver: readonly HandedOver[]): void {
     for (const { contact, ttlSeconds } of handedOver) {
       const addresses = addressesOf(contact);
@@ -127,7 +127,7 @@ export class HandOverReceiver {
     this.#run();
   }
 
-  /** Resolves to false if the host has to be asked again later. */
+  /** Stores the replicas that the host confirms. Resolves to false if the host must be asked again later. */
   async #confirm(host: Host): Promise<boolean> {
     const { confirm, hold, now } = this.#parts;
     const bytesOf = ({ contact }: Waiting) => 1 + contact.idBytes.length + CLAIM_HASH_BYTES;

@@ -33,7 +33,7 @@ const GATHER_MS = 2_000;
 const SETTLING_MS = 10_000;
 /** A node that joins repeatedly gets replicas only once in this time. */
 const SERVED_MS = 30_000;
-/** This many nodes closest to a newcomer scan their replicas for it. The closest has nearly all it needs. */
+/** Only this many nodes closest to a newcomer send it replicas. The closest alone has nearly all of them. */
 const SERVING = 3;
 /**
  * This many holders send each part of a set, since one may be dead or lack parts. Sets need the redundancy: a
@@ -53,7 +53,7 @@ export class HandOverSender {
   readonly #parts: HandOverSenderParts;
   // The times of recent joins. Bounded by limits.changesRemembered; further newcomers wait for a republish.
   readonly #joinedAt = new LazyMap<ContactId, number>();
-  // The newcomers that have yet to get their replicas. Bounded likewise.
+  // The newcomers that have yet to get their replicas. Bounded by `#joinedAt`.
   readonly #unserved = new LazyMap<ContactId, EncodedContact>();
   // Bounded by limits.changesRemembered.
   readonly #gone = new LazyMap<ContactId, EncodedContact>();
@@ -99,7 +99,7 @@ export class HandOverSender {
     if (this.#unserved.size + this.#gone.size > 0) this.#runSoon();
   }
 
-  /** Returns `undefined` if no change concerns this node. */
+  /** Takes the recent joins and departures. Returns `undefined` if we need not hand anything over. */
   #takeChanges(): Changes | undefined {
     const { options, self, routing } = this.#parts;
     const now = options.runtime.now();
@@ -155,7 +155,7 @@ export class HandOverSender {
   async #send(lists: Map<EncodedContact, readonly HandedOver[]>): Promise<void> {
     const sendTo = async ([node, list]: [EncodedContact, readonly HandedOver[]]) => {
       const bytesOf = ({ contact }: HandedOver) => HEAD_BYTES + contact.bytes.length;
-      // A request for the node's own id keeps other nodes out of its answer.
+      // The target is the receiver's own id, so that its answer lists no other nodes.
       const query = { target: { id: node.idBytes }, exactWillDo: true };
       try {
         for (const handedOver of batchesOf(limits.partsBytes, list, bytesOf))

@@ -27,7 +27,7 @@ export interface HandOverParts extends HandOverSenderParts, SetCompletionParts {
 
 /** How long a closing node may take to connect to its neighbours. */
 const GOODBYE_MS = 1_500;
-/** The neighbours that learn of a close. More than a small k: dead nodes in tables isolate newcomers. */
+/** How many neighbours learn that we close. Even with a small k it is 20: dead entries isolate newcomers. */
 const GOODBYE_NODES = 20;
 /** A node that closes within this time and holds nothing was only a short-lived client. */
 const VISIT_MS = 30_000;
@@ -80,23 +80,23 @@ export class HandOver {
     return this.#receiver.size;
   }
 
-  /** The node has said that it is joining the network. */
+  /** Called when `node` has said that it is joining the network. */
   joined(node: EncodedContact): void {
     this.#sender.joined(node);
   }
 
-  /** The node has left the routing table. */
+  /** Called when `node` has left the routing table. */
   left(node: EncodedContact): void {
     this.#sender.left(node);
     this.#staleReplicas.reviewSoon();
   }
 
-  /** A node has entered the routing table, or its nodes may have stopped or resumed answering. */
+  /** Called when a node has entered the routing table, or entries may have stopped or resumed answering. */
   onNodesChanged(): void {
     this.#staleReplicas.reviewSoon();
   }
 
-  /** Whether this node is among the k closest but has only a stale replica. If so, it asks the host soon. */
+  /** Whether we are among the k closest but our replica is stale. If so, its host is asked soon. */
   isInDoubt(contact: EncodedContact): boolean {
     const { contacts, routing } = this.#parts;
     if (!contacts.held.hasLapsed(contact.id) || routing.isTooFarToHold(contact.key)) return false;
@@ -104,7 +104,6 @@ export class HandOver {
     return true;
   }
 
-  /** Receives replicas from another holder. */
   take(handedOver: readonly HandedOver[]): void {
     this.#receiver.take(handedOver);
   }
@@ -116,8 +115,8 @@ export class HandOver {
   }
 
   /**
-   * Opens sessions to the neighbours before closing, so that they learn of the close and stop counting this
-   * node as a holder. Returns `undefined` if that is unnecessary. The promise never rejects.
+   * Opens sessions to our neighbours before we close, so that they get our goodbye and stop counting us as a
+   * holder. Returns `undefined` if no session needs opening. The promise never rejects.
    */
   greetNeighbours(): Promise<void> | undefined {
     const { alarms, options, self, routing, contacts, client, pool } = this.#parts;

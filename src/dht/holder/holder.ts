@@ -23,7 +23,7 @@ export interface HolderParts extends AddressVerifierParts {
 
 type How = 'announced' | 'withdrawn';
 
-/** The different contact that was held for the id before, or the reason for a refusal. */
+/** The id's previous contact if it differs from the announced one, or the reason for a refusal. */
 type Outcome = EncodedContact | Refusal | undefined;
 
 /** A running dial-back to a sender. */
@@ -35,7 +35,7 @@ interface DialBack {
   readonly waiting: (readonly [How, EncodedContact, afterMark: number | undefined])[];
 }
 
-/** A request waits at most this long for a dial-back, so that its sender does not take this node for dead. */
+/** A request waits at most this long for a dial-back, so that its sender does not think that we are dead. */
 const ANSWER_MS = 250;
 
 export class Holder {
@@ -111,7 +111,7 @@ export class Holder {
     });
   }
 
-  /** A failed dial-back is only logged: after an error answer, the sender would take this node for broken. */
+  /** The refusal to send. A failed dial-back is only logged, or the sender would think that we are broken. */
   #refused(refusal: Refusal, session: Session): Refusal | undefined {
     if (refusal.code !== 'DIAL_FAILED') return refusal;
     if (this.#verifier.statusOf(session) === 'busy')

@@ -1,4 +1,4 @@
-// A pure function that finds the new holders of a contact after churn, and their senders.
+// A pure function that finds the new holders of a contact after churn, and decides who sends it to them.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -18,9 +18,9 @@ export interface Changes {
 }
 
 /**
- * The new holders to which this node, `own`, has to send the contact. A new holder is among the k closest
- * nodes now and was not before. Only the `servers` former holders closest to it send the contact, instead of
- * all k. The contact's host never sends, since it does not scan its registrations for hand-over.
+ * The new holders to which our node, `own`, must send the contact. A new holder is among the k closest nodes
+ * now and was not before. Of the earlier holders, only the `servers` closest to the new holder send to it.
+ * The contact's host never sends, since it does not scan its registrations for hand-over.
  * `others`: up to k other nodes closest to the contact, closest first.
  */
 export function newHoldersOf(

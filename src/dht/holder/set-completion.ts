@@ -16,7 +16,7 @@ export interface SetCompletionParts {
   readonly finder: Pick<Finder, 'find'>;
 }
 
-/** The answers that the find needs: this node's and three others, since those may be new holders too. */
+/** How many answers the find needs: ours and three others, since some of those may be new holders too. */
 const AGREE = 4;
 
 export class SetCompletion {

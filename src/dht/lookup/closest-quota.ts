@@ -1,5 +1,5 @@
-// Counts off the k closest nodes. A node with several transports takes k nodes per transport. Their networks
-// know little of each other, so close nodes of one transport must not crowd out the others.
+// Selects the k closest nodes. If we have several transports, it selects k for each. Nodes of different
+// transports know little of each other, so close nodes of one transport must not crowd out the others.
 
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { LookupPeer } from './lookup-peer.js';
@@ -7,7 +7,7 @@ import type { LookupPeer } from './lookup-peer.js';
 /** The transports by which this node can dial the contact. Empty if there is none. */
 export type KindsOf = (contact: EncodedContact) => readonly string[];
 
-/** Callers offer the peers closest first. */
+/** Has k places. Callers must pass the peers to `take` closest first. */
 export class ClosestQuota {
   readonly #k: number;
   readonly #kindsOf: KindsOf | undefined;

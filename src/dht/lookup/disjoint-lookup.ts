@@ -1,7 +1,7 @@
 // A lookup over disjoint paths (S/Kademlia: Baumgart, Mies 2007, §4.4). A lying node can spoil only one path.
 //
-// A node that another path has asked counts as an empty reply, so each path needs fewer than k answers. This
-// gives the same success rate with a third to a half of the requests.
+// A node that another path has asked counts as an empty reply, so each path needs fewer than k answers. That
+// succeeds as often as k answers on each path, with a third to a half of the requests.
 
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -108,7 +108,7 @@ export class DisjointLookup implements LookupMachine {
     }
   }
 
-  /** An earlier request that was answered or used the same address. A false address affects only its path. */
+  /** Any path's earlier request to the node, if it was answered or went to the address in `contact`. */
   #usedLike(contact: EncodedContact): LookupPeer | undefined {
     return this.#used
       .get(contact.id)

@@ -14,7 +14,7 @@ import type { HostCheck } from './verify-with-host.js';
 const ECHOES = 3;
 /** A find for a set asks at least this many holders. A new holder may not know all hosts of the set yet. */
 const HOLDERS_OF_SET = 3;
-/** This many closer nodes without the contact dispute it. A single one has usually just joined. */
+/** A contact is in doubt if this many closer nodes lack it. A single such node has usually just joined. */
 const DISPUTING_NODES = 2;
 
 /** The contact in one reply, by how far it can be trusted. At most one field is set. */
@@ -27,7 +27,7 @@ export interface Reply {
   readonly stale?: EncodedContact;
 }
 
-/** `isConclusive`: the miss may be cached. For `ask-host` this applies if every check fails. */
+/** `isConclusive`: the miss may be cached; with `ask-host`, only if no host confirms a contact. */
 export type Verdict =
   | { readonly type: 'found'; readonly contact: EncodedContact }
   | { readonly type: 'absent'; readonly isConclusive: boolean }
@@ -40,7 +40,7 @@ export interface ContactRules {
   isMerged(contact: EncodedContact): boolean;
   /** Whether the contact can be used without asking its host. */
   isFresh(contact: EncodedContact): boolean;
-  /** Whether a complete cluster list lacks the contact. */
+  /** Whether we are a member of a cluster whose complete list lacks the contact. */
   isUnlisted(contact: EncodedContact): boolean;
 }
 
@@ -107,7 +107,7 @@ export class FindTally {
     return ++this.#agreed >= (this.#isSet ? Math.max(agree, HOLDERS_OF_SET) : agree);
   }
 
-  /** `end` is `undefined` if `add` has ended the lookup. */
+  /** The result of the find. `end`: why the lookup ended; `undefined` if `add` has returned true. */
   verdict(end: LookupEnd | undefined): Verdict {
     const current = this.#current;
     if (current !== undefined && this.#rules.isFresh(current)) return this.#verdictOn(current);

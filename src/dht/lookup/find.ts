@@ -23,12 +23,12 @@ import { type LookupOutcome, type LookupStep, stepOf } from './trace.js';
 import { type HostCheck, type VerifyParts, verifyWithHost } from './verify-with-host.js';
 
 /**
- * A find ends after this many of the k closest nodes have answered without the id. The number exceeds 5,
- * because a host repeats an announce within seconds if a quarter of the 20 closest have missed it.
+ * A find ends after this many of the k closest nodes have answered without the id. Up to 5 of 20 holders may
+ * lack a live contact: if more miss an announce, the host repeats it within seconds.
  */
 const DENIALS = 8;
 
-/** How long a find waits for the host if it would keep the contact without an answer. */
+/** How long a find waits for the host's answer, if silence would not make it drop the contact. */
 const HOST_MS = 1_000;
 
 const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
@@ -81,16 +81,16 @@ export class Finder {
     return this.#parts.extensions.isEmpty ? this.#find(id, search) : this.#findListed(id, search);
   }
 
-  /** An extension's contact takes priority over the cache. The arbiter merges it with a search result. */
+  /** Finds with extensions. Their contact beats the cache; the arbiter compares it with a lookup's result. */
   async #findListed(id: ContactId, options: SearchOptions): Promise<EncodedContact | undefined> {
     options.signal?.throwIfAborted();
     const { fresh = false, agree = 1 } = options;
     const { contacts, arbitration, extensions } = this.#parts;
-    // A host knows its own contact best, unless an extension vets copies or other hosts share the id.
+    // Prefer our own hosted contact, unless an extension checks copies or other hosts share the id.
     const isOwn = !extensions.areVetted && contacts.hosted(id) && !contacts.registrations.isPart(id);
     if (isOwn && !fresh) return this.#find(id, options);
     const known = fresh || agree > 1 ? undefined : this.#listed(id);
-    // The host may know that a node outside the list has displaced or extended its contact.
+    // If we host the id, we may know that a node outside the cluster list has displaced or extended it.
     const current = known && contacts.registrations.current(id);
     const rival = current !== contacts.registrations.own(id) ? this.#ifFresh(current) : undefined;
     const found = known === undefined ? await this.#find(id, options) : rival;
@@ -241,8 +241,8 @@ export class Finder {
   }
 
   /**
-   * A former holder is no longer among the k closest, or answers with a TTL of 0 until it has asked the host.
-   * A reply from the host itself always counts. So does a set, which only its holders have in full.
+   * Whether the reply may be stale: its sender has left the k closest, or gives a TTL of 0 because it has yet
+   * to ask the host. False for a reply from the host, and for a set, which only holders have in full.
    */
   #isFromFormerHolder({ peer, isOnBehalf }: QueryStep, contact: EncodedContact, ttlSeconds: number): boolean {
     if (isOnBehalf || (peer.isHolder && ttlSeconds !== 0) || contact.parse() instanceof Refusal) return false;

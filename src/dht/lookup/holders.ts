@@ -9,13 +9,13 @@ export interface Holders {
   readonly isLikely: (contact: EncodedContact) => boolean;
   /** Whether the node has an open session. Connected likely holders are asked first. */
   readonly isConnected: (contact: EncodedContact) => boolean;
-  /** How many of the k closest, including the alpha closest, must answer without the target. Absent: all. */
+  /** How many of the k closest (the alpha closest included) must lack the target for a miss. Default k. */
   readonly denials?: number | undefined;
 }
 
 /**
- * A likely holder is within half the expected distance of the kth closest node. With k = 20, 1 in 300 nodes
- * at that distance is no holder; 1 in 8 if the network is 50 % larger than estimated.
+ * Returns a test for likely holders: nodes within half the expected distance of the kth closest. With k = 20,
+ * 1 in 300 nodes at that distance is no holder; 1 in 8 if the network is 50 % larger than estimated.
  */
 export function likelyHolders(target: Key, k: number, networkSize: number): Holders['isLikely'] {
   const within = k / 2 / networkSize;

@@ -5,7 +5,7 @@ import type { Key } from '../../base/id/key.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
-/** Alternative contacts kept for a node, one per referrer, so that a false one cannot block the rest. */
+/** The most alternative contacts kept for a node. Each referrer adds only one, so a liar cannot add all. */
 const MAX_OTHERS = 3;
 
 /** A contact, and the node that returned it. */
@@ -23,21 +23,21 @@ export type LookupPeerState = 'heard' | 'asked' | 'late' | 'answered' | 'failed'
 export class LookupPeer {
   readonly contact: EncodedContact;
   readonly key: Key;
-  /** The node that returned this one. Absent for a start node. */
+  /** The node whose reply listed this peer. Absent for a start node. */
   readonly toldBy: LookupPeer | undefined;
   /** The hop number: 1 for a start node, otherwise the depth of `toldBy` plus 1. */
   readonly depth: number;
   /** Whether the node is close enough to the target to be a likely holder. */
   readonly isLikely: boolean;
   state: LookupPeerState = 'heard';
-  /** Whether the node may leave out its neighbours if it has the target. */
+  /** Whether the peer may omit its closest nodes from the reply if it has the target. */
   exactWillDo = false;
   /** Whether the node was among the k closest known nodes when it answered. */
   isHolder = true;
   lateAt = 0;
-  /** The transports that can dial the node. Set only if this node has several. */
+  /** Those of our transports that can dial the peer. Set only if we have several. */
   kinds: readonly string[] | undefined;
-  /** The same node at the previously tried address. */
+  /** The entry for this peer at the address that was tried before. */
   #before: LookupPeer | undefined;
   // Other contacts that replies have given for the same node. Bounded by MAX_OTHERS.
   #others: Referral[] | undefined;
@@ -58,7 +58,7 @@ export class LookupPeer {
     if (!equalBytes(contact.bytes, this.contact.bytes)) this.#others.push({ contact, by });
   }
 
-  /** The same node at its next untried address, if any. The result takes over the remaining addresses. */
+  /** A new entry for this peer at its next untried address, if any. It takes over the remaining addresses. */
   elsewhere(): LookupPeer | undefined {
     for (let other = this.#others?.shift(); other !== undefined; other = this.#others?.shift()) {
       if (this.wasTriedAt(other.contact)) continue;
@@ -71,7 +71,7 @@ export class LookupPeer {
     return undefined;
   }
 
-  /** A request at an earlier address that may still be answered. */
+  /** The entry for this peer at an earlier address, if its request is late and may still be answered. */
   get lateBefore(): LookupPeer | undefined {
     const before = this.#before;
     return before?.state === 'late' ? before : before?.lateBefore;

@@ -36,13 +36,13 @@ export interface RunOptions {
   readonly concurrency?: number;
   /** Once the alpha closest have answered, asks all of the k closest at once. Default false. */
   readonly burst?: boolean;
-  /** One holder is enough: asks a likely holder alone, until one lacks the target. Default false. */
+  /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
   readonly oneWillDo?: boolean;
   /** With `oneWillDo`: see `Holders.denials`. Ignored if a node has failed recently. */
   readonly denials?: number;
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
-  /** Finally asks nodes with other transports to search for the target. Default false. */
+  /** Whether to ask nodes with other transports to search for the target after the lookup. Default false. */
   readonly onBehalf?: boolean;
 }
 
@@ -116,13 +116,13 @@ export class LookupRunner {
     return nearest;
   }
 
-  /** False for this node itself and for quarantined contacts. */
+  /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
   isEligible(contact: EncodedContact): boolean {
     const { self, routing } = this.#parts;
     return contact.id !== self.contact.id && !routing.isQuarantined(contact.id, contact);
   }
 
-  /** `run` as an async generator of its steps. `isEnough` acts as `visit`. @throws as `run`. */
+  /** Runs a lookup and yields its steps. It ends when `isEnough` returns true. @throws as `run`. */
   steps(
     query: NodesQuery,
     options: RunOptions = {},
@@ -239,7 +239,6 @@ export class LookupRunner {
     };
   }
 
-  /** The transports of this node that can dial the contact. */
   #kindsOf(contact: EncodedContact): readonly string[] {
     const addresses = addressesOf(contact);
     return (this.#kinds ?? []).filter((name) => addresses.some(({ type }) => type === name));

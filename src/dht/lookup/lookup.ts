@@ -26,10 +26,10 @@ export interface LookupOptions {
   readonly burst?: boolean | undefined;
   /** Set if one holder is enough. */
   readonly holders?: Holders | undefined;
-  /** The key of this node, if it can be a holder itself. */
+  /** Our own key, if we can be a holder ourselves. */
   readonly own?: Key | undefined;
   readonly maxRequests: number;
-  /** The furthest candidates beyond this number are dropped. */
+  /** The most candidates to keep. The furthest are dropped first. */
   readonly maxCandidates: number;
   /** If set, the k closest nodes of each transport must answer. */
   readonly kindsOf?: KindsOf | undefined;
@@ -57,7 +57,7 @@ export class Lookup {
   readonly #failed = new Map<ContactId, EncodedContact[]>();
   // Bounded by alpha (k in a burst) plus the late requests.
   readonly #inFlight = new Set<LookupPeer>();
-  /** Nodes that could not be dialled at all. Up to maxRequests of them do not count against the budget. */
+  /** How many nodes were not even dialled. Up to maxRequests of them do not count against the budget. */
   #freeFailures = 0;
   /** Set once a likely holder has answered. From then on, alpha nodes are asked at once. */
   #hasDenied: boolean;
@@ -119,14 +119,14 @@ export class Lookup {
     if (peer.state !== 'heard') return;
     peer.state = 'asked';
     peer.lateAt = lateAt;
-    // A node from a reply must also return its neighbours, because our table knows few nodes in its region.
+    // Only a start node may omit its neighbours. Around a node from a reply, our table knows too few nodes.
     peer.exactWillDo = peer.isLikely && peer.toldBy === undefined && !this.#hasDenied;
     this.#inFlight.add(peer);
     this.requests++;
   }
 
   /**
-   * Records a reply, even a late one. `contacts` are the eligible nodes among `all` nodes of the reply.
+   * Records a reply, even a late one. `all`: the nodes in the reply. `contacts`: those that may be asked.
    * Returns false if the peer has no request in flight.
    */
   answered(
@@ -146,7 +146,7 @@ export class Lookup {
     return true;
   }
 
-  /** Makes a peer that has answered a candidate again, to ask for its neighbours this time. */
+  /** Makes a peer a candidate again after it has answered without its neighbours, to ask for them. */
   again(peer: LookupPeer): void {
     peer.state = 'heard';
     this.answers--;
@@ -190,7 +190,7 @@ export class Lookup {
     if (this.#peers.remove(peer.key)) this.#peers.add(peer);
   }
 
-  /** The closest unasked node among the k closest. A late node gives up its place, except in a burst. */
+  /** The closest unasked node among the k closest. Late nodes do not count among the k, except in a burst. */
   #candidate(): LookupPeer | undefined {
     const isBurst = this.#isBurst();
     const denials = this.#denials;
@@ -270,8 +270,8 @@ export class Lookup {
   }
 
   /**
-   * Whether the peer is among the k closest, judging by both our list and its own reply (`named`). The peer
-   * may not know yet that a closer node has left. This node counts as one of the closest too.
+   * Whether the peer is among the k closest, both in our list and by the nodes it returned (`named`), which
+   * may include some that have left. Our own node takes one of the k places if it is closer than the peer.
    */
   #isHolder(peer: LookupPeer, named: readonly EncodedContact[]): boolean {
     const { own, k, kindsOf } = this.#options;

@@ -1,5 +1,5 @@
-// Delegates a find to nodes with other transports. A lookup reaches only nodes that this one can dial, and
-// all holders may be outside that set. After the lookup, a few bridges are asked in turn to search for us.
+// Delegates a find to bridges: nodes with a transport that we lack. A lookup reaches only nodes that we can
+// dial, which may exclude all holders. So after the lookup, a few bridges are asked in turn to search for us.
 
 import { asDisgoverError } from '../../base/errors.js';
 import { ClosestList } from '../../base/id/closest-list.js';
@@ -47,7 +47,7 @@ export class OnBehalf {
     return false;
   }
 
-  /** The nodes that know peers outside our reach. If the lookup met no bridge at all, bridges met earlier. */
+  /** The nodes that know peers we cannot dial. If the lookup met no bridge, the bridges we met before. */
   #toAsk(): readonly LookupPeer[] {
     if (this.#beyond.items.length > 0) return this.#beyond.items;
     const met = this.#isBridged ? [] : this.#parts.bridges().slice(0, limits.onBehalfAsked);

@@ -38,7 +38,7 @@ export interface DriverParts {
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
   /** The time after which a request to the peer counts as late. */
   readonly lateMs: (id: ContactId) => number;
-  /** False for this node itself and for quarantined contacts. */
+  /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
 
@@ -126,7 +126,7 @@ class Driver implements Waiter {
     }
   }
 
-  /** Returns whether there may be more to do. */
+  /** Handles one reply or makes one move. Returns whether there may be more to do. */
   #step(): boolean {
     const step = this.#arrived.shift();
     if (step !== undefined) {

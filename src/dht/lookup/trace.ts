@@ -15,7 +15,7 @@ export interface LookupStep {
   readonly id: ContactId;
   /** 1 for a node from our own table, otherwise the hop of `toldBy` plus 1. */
   readonly hop: number;
-  /** The node that returned this one. Absent for a node from our own table. */
+  /** The node whose reply listed the asked node. Absent for a node from our own table. */
   readonly toldBy?: ContactId;
   /** The bit length of the XOR distance from the node to the target, 0 to 256. Only the target has 0. */
   readonly distanceBits: number;
@@ -34,7 +34,6 @@ export interface LookupStep {
 /** `closest`: the k closest nodes have answered without the id. `requests`: the budget was spent. */
 export type LookupOutcome = 'found' | Exclude<LookupEnd, 'no-nodes'>;
 
-/** A whole lookup. */
 export interface LookupTrace {
   readonly id: ContactId;
   readonly found?: Contact;

@@ -20,7 +20,7 @@ export interface HostCheck {
   readonly ifSilent: 'keep' | 'drop';
   /** What to do if the connection is refused. Default: `ifSilent`. */
   readonly ifRefused?: 'keep' | 'drop';
-  /** Whether the holders' replies are enough to lift a tombstone if this node may not dial the host. */
+  /** Set if no closer nodes dispute the contact. Our tombstone is then lifted if we may not dial the host. */
   readonly isUndisputed?: boolean;
 }
 

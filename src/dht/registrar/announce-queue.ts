@@ -26,7 +26,7 @@ export interface AnnounceQueueParts {
   readonly onNoNodes?: () => void;
 }
 
-/** Waits until an id was sent. It is aborted with `ERR_CLOSED`. Its methods must not call into the queue. */
+/** A call that waits until an id is sent, or is aborted with `ERR_CLOSED`. It must not re-enter the queue. */
 export interface Caller extends Waiter {
   onDone(): void;
 }
@@ -41,7 +41,7 @@ interface Sending {
   readonly stop: AbortScope;
 }
 
-/** A sweep waits GATHER_MS for more ids, and again each time that GATHER_GROWTH ids have arrived. */
+/** A sweep waits GATHER_MS for more ids. It waits again if at least GATHER_GROWTH arrived in that time. */
 const GATHER_MS = 50;
 const GATHER_GROWTH = 1_000;
 
@@ -61,7 +61,7 @@ export class AnnounceQueue {
     this.#parts = parts;
   }
 
-  /** Enqueues the id. The caller is done when it was sent, or when the routing table becomes empty. */
+  /** Enqueues the id. Calls `caller.onDone` once the id is sent, or when the routing table becomes empty. */
   join(id: ContactId, caller: Caller): void {
     if (this.#closed.aborted) return caller.onAbort(this.#closed.reason);
     const callers = this.#waiting.get(id);
@@ -138,7 +138,7 @@ export class AnnounceQueue {
     this.#swept = new LazyMap();
   }
 
-  /** Only one sweep runs at a time. Ids that arrive meanwhile wait for the next one. */
+  /** Starts a sweep after a short wait for more ids. Does nothing while another sweep runs. */
   #gather(): void {
     if (this.#swept.size > 0) return;
     const { size } = this.#waiting;
@@ -214,7 +214,7 @@ export class AnnounceQueue {
   }
 }
 
-/** Yields to the event loop between slices, since there may be hundreds of thousands of items. */
+/** Runs `run` for each item. Yields to the event loop regularly, since there may be a million items. */
 async function forEachInSlices<Item>(
   items: Iterable<Item>,
   runtime: Runtime,

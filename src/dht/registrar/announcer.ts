@@ -52,7 +52,7 @@ export class Announcer {
   }
 
   /**
-   * The caller is done when the announce was sent. With an empty routing table it is done at once, and the
+   * Announces the id, then calls `caller.onDone`. With an empty routing table it calls that at once, and the
    * announce waits for the first node. `wasHeld`: holders may still have an earlier registration of the id.
    */
   announce(id: ContactId, caller: Caller, wasHeld = false): void {
@@ -81,7 +81,7 @@ export class Announcer {
     this.republish(id);
   }
 
-  /** The id is no longer registered. */
+  /** Stops announcing an id that is no longer registered. */
   forget(id: ContactId): void {
     this.#unannounced.delete(id);
     this.#queue.forget(id);
@@ -105,7 +105,7 @@ export class Announcer {
     });
   }
 
-  /** A node has entered the routing table. */
+  /** Starts the announces that have waited for a node to enter the routing table. */
   onNodes(): void {
     this.#queue.run();
     if (this.#unannounced.size === 0) return;

@@ -131,7 +131,7 @@ export class ContactBuilder {
     const { runtime, arbiterDefaults, identity } = this.#parts.options;
     const encoded = EncodedContact.encode(Object.create(Object.prototype, properties));
     if (!(encoded instanceof Refusal)) return encoded;
-    // The number may be a clock of NaN. Then the arbiter throws an error with a better message.
+    // The bad number may be a version of NaN. The arbiter's defaults then throw a more helpful error.
     if (encoded.code === 'BAD_NUMBER')
       arbiterDefaults(Object.create(Object.prototype, properties), {
         now: wallClock(runtime),
@@ -151,7 +151,7 @@ function haveSame(
   return fields.every((name) => textOf(a, name) === textOf(b, name));
 }
 
-/** Plain objects are encoded directly; other objects are read through their property descriptors. */
+/** Whether the object can be encoded directly. Other objects are read through their property descriptors. */
 function isPlain(input: object): boolean {
   return Object.getPrototypeOf(input) === Object.prototype;
 }

@@ -2,7 +2,7 @@
 
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 
-/** Due times are small integers, which V8 stores without an allocation (bench: `memory`). */
+/** Due times are counted in ticks of this length: V8 stores small integers in place (bench: `memory`). */
 const TICK_MS = 100;
 
 export class DueList<Item> {

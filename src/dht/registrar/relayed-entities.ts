@@ -1,6 +1,6 @@
 // The registrations of a dial-only node, kept as the application wrote them so that new versions can be
 // built. A contact names its relays, so it needs a new version when they change. A signed contact needs one
-// for each republish, since holders take a second announce of the same version for a replay.
+// for each republish, since holders treat a second announce of one version as a replay.
 
 import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
@@ -55,7 +55,7 @@ export class RelayedEntities {
   }
 
   /**
-   * Whether the contact names former relays, or holders would take its next announce for a replay. False if
+   * Whether the contact names former relays, or holders would treat its next announce as a replay. False if
    * the entity has moved to another host.
    */
   isOutdated(id: ContactId): boolean {
@@ -75,7 +75,7 @@ export class RelayedEntities {
     const { registrations } = contacts;
     const [given, own, current] = [this.#given.get(id), registrations.own(id), registrations.current(id)];
     if (given === undefined || own === undefined || current === undefined) return;
-    // A clock set by the application yields no newer version. The second attempt leaves it to the arbiter.
+    // If the application set the version fields, they yield no newer version. So try again without them.
     const { data } = given.contact;
     for (const fields of [given.contact, { id, ...(data !== undefined && { data }) }]) {
       const renewed = this.#builder.fill(copyOfJson(fields), current);
@@ -104,7 +104,7 @@ export class RelayedEntities {
     }
   }
 
-  /** Whether a holder would take another announce of this version for a replay by a third party. */
+  /** Whether a holder would treat another announce of this version as a replay by a third party. */
   #isEcho(own: EncodedContact): boolean {
     const { admission, self } = this.#parts;
     const { id } = self.contact;

@@ -41,7 +41,7 @@ export class RepublishSchedule {
   readonly #retries: DueList<ContactId>;
   // All of the lists above.
   readonly #all: DueList<ContactId>[];
-  // Ids in backoff, with the halvings of their current period. Bounded by the registrations.
+  // Ids in backoff, each with the index of its current period in `#lists`. Bounded by the registrations.
   readonly #backoffs = new LazyMap<ContactId, number>();
   /** Whether the last batch was full, so that more ids may be due. */
   #isFull = false;
@@ -94,7 +94,7 @@ export class RepublishSchedule {
     for (const list of this.#all) list.delete(id);
   }
 
-  /** A backoff runs until it reaches the normal period, even if a later announce gets enough acks. */
+  /** How often to halve the next period. A backoff runs up to the normal period, even after enough acks. */
   #halvingsAfter(id: ContactId, ackLevel: AckLevel, normal: number): number {
     const before = this.#backoffs.get(id);
     if (before === undefined && ackLevel === 'enough') return normal;

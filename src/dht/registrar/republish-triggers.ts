@@ -21,13 +21,13 @@ interface RepublishTriggersParts {
   readonly relayed: Pick<RelayedEntities, 'ids' | 'isOutdated'>;
 }
 
-/** This node is cut off if this many nodes (or all known ones) fail, and none answers for this long. */
+/** We count as cut off if CUT_OFF_NODES nodes (or all known ones) fail and none answers for CUT_OFF_MS. */
 const CUT_OFF_NODES = 3;
 const CUT_OFF_MS = 10_000;
 
 /**
- * The routing table is a sample of the network: if half of it is new or gone, so are half of the holders.
- * Holders hand their replicas over, but some get lost when k is small or nodes crash.
+ * All contacts are republished once this share of the routing table is new or gone, since as many holders
+ * have probably changed. Hand-over alone loses some replicas when k is small or nodes crash.
  */
 const CHURN_SHARE = 0.5;
 
@@ -85,12 +85,12 @@ export class RepublishTriggers {
     this.#parts.announcer.republishThrottled(id);
   }
 
-  /** Contacts name their relays, so each needs a new version. */
+  /** Republishes all relayed contacts: they list their relays, so each needs a new version. */
   onRelaysChanged(): void {
     for (const id of this.#parts.relayed.ids) this.#parts.announcer.republish(id);
   }
 
-  /** A relay has a new session with this node. It may have ignored signed contacts as replays. */
+  /** Republishes outdated contacts when a relay reconnects. It may have ignored signed ones as replays. */
   onRelayReconnected(): void {
     const { relayed, announcer } = this.#parts;
     for (const id of relayed.ids) if (relayed.isOutdated(id)) announcer.republish(id);

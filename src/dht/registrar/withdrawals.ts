@@ -49,7 +49,7 @@ export class Withdrawals {
     return this.#contacts.size;
   }
 
-  /** The caller is done when the withdrawal was sent, or at once if the routing table is empty. */
+  /** Sends the withdrawal, then calls `caller.onDone`. With an empty routing table it calls that at once. */
   withdraw(contact: EncodedContact, caller: Caller): void {
     this.#contacts.set(contact.id, contact);
     this.#schedule.delete(contact.id);
@@ -95,7 +95,7 @@ export class Withdrawals {
     return true;
   }
 
-  /** A node has entered the routing table. */
+  /** Starts the withdrawals that have waited for a node to enter the routing table. */
   onNodes(): void {
     this.#queue.run();
   }
@@ -116,7 +116,7 @@ export class Withdrawals {
     return withdrawal;
   }
 
-  /** A withdrawal is given up when its backoff ends. The remaining replicas expire. */
+  /** Schedules a repeat if too few holders have acknowledged. After the last repeat, replicas just expire. */
   #onDone(id: ContactId, ackLevel: AckLevel): void {
     if (this.#queue.isWaiting(id)) return;
     const isAcked = ackLevel === 'enough' && !this.#schedule.isBackingOff(id);

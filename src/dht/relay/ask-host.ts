@@ -78,7 +78,7 @@ function askerOf(
       return passed;
     };
   }
-  // Prefer our own entry: the relay may have another address for us than for the host.
+  // Prefer the relay's address in our routing table. The host may reach the relay at a different one.
   const known = routing.get(via);
   if (known === undefined && !self.hasTransport(address.type)) return undefined;
   const relay = known ?? EncodedContact.from({ id: via, transport: address });

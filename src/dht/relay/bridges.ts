@@ -1,5 +1,5 @@
-// Bridges are recently met nodes with a transport that this node lacks. They can look up what it cannot
-// reach. They are kept apart from the routing table, which may have no room for them in a large network.
+// Bridges are recently met nodes with a transport that we lack. They can look up what we cannot reach. They
+// are kept apart from the routing table, which may have no room for them in a large network.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -13,7 +13,7 @@ export class Bridges {
   readonly #own: Reach;
   readonly #met = new LatestMap<ContactId, EncodedContact>(limits.bridges);
 
-  /** `own`: the transports of this node. */
+  /** `own`: our own transports. */
   constructor(own: Reach) {
     this.#own = own;
   }
@@ -27,7 +27,7 @@ export class Bridges {
     return [...this.#met.values()].reverse();
   }
 
-  /** Orders relay candidates: the bridges by distance, then the others. More nodes can reach a bridge. */
+  /** Orders relay candidates: first the bridges, closest to `key` first, since more nodes can dial them. */
   aheadOf(others: readonly EncodedContact[], key: Key): readonly EncodedContact[] {
     const bridges = closestOf(key, this.#met.values(), limits.bridges);
     return [...bridges, ...others.filter(({ id }) => !this.#met.has(id))];

@@ -9,7 +9,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Session } from '../../net/session/session.js';
 import { TokenBuckets } from '../../net/session/token-buckets.js';
 
-/** The rate limit of each host. It goes by id, so a host that reconnects gets no new tokens. */
+/** The rate limit of each host. It is keyed by node id, so a host that reconnects gets no new tokens. */
 const RATE = { atOnce: limits.onwardPerHostPerMinute, perSecond: limits.onwardPerHostPerMinute / 60 };
 
 export interface ForwarderParts {
@@ -69,7 +69,7 @@ export class Forwarder {
     return this.#buckets.size;
   }
 
-  /** Queues an update from the session's host, unless the same update is being sent already. */
+  /** Queues an update from the session's host, unless an identical one is in flight. */
   add(how: Update['how'], contact: EncodedContact, session: Session): void {
     if (this.#isClosed || !this.#parts.isBeyond(session)) return;
     const update = { how, contact, by: (session.peer as EncodedContact).id };

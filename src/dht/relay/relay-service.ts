@@ -99,7 +99,7 @@ export class RelayService {
     if (this.#hosts.add(contact, session)) this.#forwarder.add('announced', contact, session);
   }
 
-  /** The arbiter prefers the current host's contact. The new host takes over only if that host is silent. */
+  /** Routes the id to a new host that has lost in arbitration, but only if the current host is silent. */
   async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
     const answer = await this.#hosts.ping(contact.id);
     if (answer === undefined && session.endedBy === undefined) this.#take(contact, session);

@@ -1,5 +1,5 @@
-// Runs on a node that cannot be dialled. Keeps sessions open to a few relays near its key, which pass PINGs
-// on to it. It is active only while the node has registrations.
+// Runs on a node that cannot be dialled, while it has registrations. Keeps sessions open to a few relays near
+// the node's key, which pass PINGs on to the node.
 
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import type { ContactId } from '../../base/id/contact-id.js';
@@ -31,7 +31,7 @@ interface Relay {
   readonly contact: EncodedContact;
   /** The session over which the relay has received our announces. */
   session: Session;
-  /** When that session replaced an earlier one. */
+  /** When `session` replaced an earlier session with this relay. */
   renewedAt: number;
 }
 
@@ -174,7 +174,7 @@ export class Relays {
     this.#failed.set(id, this.#parts.now() + limits.relayKeepAliveMs);
   }
 
-  /** If no relay is left, the last addresses stay, because those relays may come back. */
+  /** Updates the relay addresses. If no relay is left, the last addresses stay: those relays may return. */
   #updateAddresses(): void {
     const addresses = relayAddresses(this.contacts);
     if (addresses.length > 0 && textOf(addresses) !== textOf(this.#addresses)) {

@@ -1,4 +1,4 @@
-// Remembers which node answered last at each address. A process that restarts with a new id replaces the old.
+// Remembers which node answered last at each address, to detect a process that restarts with a new id.
 
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';

@@ -21,7 +21,7 @@ export interface BucketFillOptions {
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** Without `peer`, the request goes to the table entry that is closest to the target. */
+/** A request for the nodes near `target`. Without `peer`, it goes to the table entry closest to `target`. */
 export interface FillRequest {
   readonly peer: EncodedContact | undefined;
   readonly target: Key;
@@ -39,7 +39,7 @@ interface SubRange {
 
 /** One candidate to ask, and a spare in case the first does not answer. */
 const MAX_CANDIDATES = 2;
-/** A request for a sub-range counts 2. A reply that only covers it counts 1, since its sender may be new. */
+/** A request into a sub-range adds 2 to `searches`. A reply that spans it adds 1: its sender may be new. */
 const FULL_SEARCH = 2;
 /** The request budget: two per missing entry, plus a few. It ends the fill if most nodes are dead. */
 const REQUESTS_PER_ENTRY = 2;
@@ -193,7 +193,7 @@ export class BucketFill {
     return target;
   }
 
-  /** Counts a search for each sub-range that is closer to `from` than `to` is. */
+  /** Counts a search for each sub-range whose XOR distance from `from` is less than that of `to`. */
   #markSearched(from: number, to: number): void {
     for (const range of this.#ranges) if ((range.index ^ from) < (to ^ from)) range.searches++;
   }

@@ -11,7 +11,7 @@ export class BucketRefresh {
   readonly state: RefreshState;
   readonly filler: Filler;
   readonly #parts: BucketRefreshParts;
-  /** When to repeat the self-lookup, because the nodes that it skipped have left the quarantine by then. */
+  /** When to repeat the self-lookup: at the end of the quarantine of the nodes that it skipped. */
   #selfLookupAt: number | undefined;
   #isRefreshing = false;
   #isClosed = false;
@@ -46,7 +46,7 @@ export class BucketRefresh {
     try {
       const isDue = runtime.now() >= (this.#selfLookupAt ?? Number.POSITIVE_INFINITY);
       if (isDue) this.#selfLookupAt = undefined;
-      // A restarted node may be dialled before it has asked a seed. It has no replicas, so it is joining.
+      // After a restart, a peer may dial us before we ask a seed. Without replicas, we count as joining.
       const isJoining = !this.state.hasRunSelfLookup;
       if (isDue || isJoining) await peers.selfLookup([], isJoining);
     } finally {

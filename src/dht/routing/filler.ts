@@ -33,7 +33,7 @@ const LATER_STEP_MS = 30_000;
 /** A timer that is this late shows a busy process. The step is then skipped, and the interval doubles. */
 const LATE_MS = 20;
 const MAX_STEP_MS = 60_000;
-/** Each punctual step multiplies the interval by this. The slow recovery suits processes with many nodes. */
+/** A step on time multiplies the interval by this. Recovery is slow, as many nodes may share a process. */
 const RECOVERY = 0.95;
 
 export class Filler {
@@ -50,12 +50,12 @@ export class Filler {
     this.#parts = parts;
   }
 
-  /** Does nothing if the filler is running already. */
+  /** Starts the filler, unless it is running already. */
   start(): void {
     this.#alarm ??= this.#stepLater();
   }
 
-  /** Called when a node has left the network. */
+  /** Removes a node that has left the network from the candidates. */
   forget(contact: EncodedContact): void {
     for (const fill of this.#fills.values()) fill.forget(contact);
   }
@@ -88,7 +88,7 @@ export class Filler {
     this.#heldBack.clear();
   }
 
-  /** Returns false if there is no node to ask. */
+  /** Sends the next request, for the emptiest bucket first. Returns false if there is no node to ask. */
   #askNext(): boolean {
     const { table, k, due } = this.#parts;
     const emptiestFirst = [...due()].sort((a, b) => table.sizeOf(a) - table.sizeOf(b));

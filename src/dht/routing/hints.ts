@@ -1,8 +1,8 @@
 // A cache of nodes beyond the routing table, within a byte budget. A hint is verified (the node has answered,
 // but its bucket is full) or unverified (it was in a reply). Hints serve only as start nodes of our lookups.
 //
-// The key space is split into cells of 4 to 8 hints. Cell `own ^ i` is the ith closest to a target in cell
-// `own`. All data is in typed arrays, so 28,000 hints take only a dozen objects.
+// The key space is split into cells of 4 to 8 hints. For a target in cell c, the ith closest cell is c XOR i.
+// All data is in typed arrays, so 28,000 hints take only a dozen objects.
 
 import { type Key, keyBytes } from '../../base/id/key.js';
 import { prefixOf } from '../../base/id/prefix.js';
@@ -21,7 +21,7 @@ const MAX_CELL = 32;
 const FIRST_CAPACITY = 16;
 /** How many cells an eviction compares to find a crowded one. */
 const CELLS_COMPARED = 4;
-/** Referrers are hashed into 256 shares. Each share may hold a sixteenth of all hints. */
+/** The nodes that supply hints are hashed into 256 shares. One share may supply a sixteenth of all hints. */
 const SHARES = 256;
 const SHARE_OF_ALL = 16;
 const MIN_SHARE = 64;

@@ -23,7 +23,7 @@ export class NetworkSize {
     this.#parts = parts;
   }
 
-  /** Usually within 25 % of the true size, in a network of more than k nodes. */
+  /** The estimated number of nodes. Usually within 25 % of the truth, in a network of more than k nodes. */
   get size(): number {
     const now = this.#parts.now();
     if (now - this.#madeAt < CACHE_MS) return this.#size;

@@ -47,7 +47,6 @@ export class NodeChecks {
     });
   }
 
-  /** The number of queued checks. */
   get size(): number {
     return this.#entries.size + this.#claims.size;
   }
@@ -78,7 +77,7 @@ export class NodeChecks {
     return this.#claims.settled();
   }
 
-  /** The arbiter prefers a node's old contact to its new one. The new one wins if the old address is dead. */
+  /** Pings a node's old address, which the arbiter prefers. If that fails, `newcomer` replaces the entry. */
   async contest(incumbent: EncodedContact, newcomer: EncodedContact): Promise<void> {
     const { id } = incumbent;
     if (this.#contested.has(id) || this.#contested.size >= limits.verifications) return;

@@ -42,7 +42,6 @@ export class Quarantine {
     this.#failed.set(id, { strikes, until: now + ms, contact });
   }
 
-  /** Forgets the failures of the id. */
   clear(id: ContactId): void {
     this.#failed.delete(id);
   }

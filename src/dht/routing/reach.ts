@@ -15,7 +15,6 @@ interface End {
 /** A cache for sessions with a known peer. The reach is needed for every contact that the peer announces. */
 const reaches = new WeakMap<End, Reach>();
 
-/** The reach of the session's peer. */
 export function reachOf(session: End): Reach {
   const { peer, linkType } = session;
   if (peer === undefined) return new Set([linkType]);
@@ -24,13 +23,13 @@ export function reachOf(session: End): Reach {
   return reach;
 }
 
-/** Whether a node with the reach can dial the contact. */
+/** Whether a node with the transports in `reach` can dial the contact. */
 export function isWithin(reach: Reach, contact: EncodedContact): boolean {
   for (const { type } of addressesOf(contact)) if (reach.has(type)) return true;
   return false;
 }
 
-/** Whether the node has a transport outside `reach`, and so may know nodes beyond it. */
+/** Whether the contact has a transport outside `reach`. Its node may then know nodes beyond `reach`. */
 export function isBridging(reach: Reach, contact: EncodedContact): boolean {
   return addressesOf(contact).some(({ type }) => !reach.has(type));
 }

@@ -30,7 +30,7 @@ export class RefreshState {
     this.#lookedUpAt.set(bucket, now);
   }
 
-  /** Makes all buckets due. */
+  /** Makes all buckets due for a refresh. */
   forgetFilled(): void {
     this.#filled.clear();
   }

@@ -14,7 +14,7 @@ import { isWithin, KindCounts, type Reach } from './reach.js';
 
 export interface TableEntry {
   readonly key: Key;
-  /** The same as `key`, under the name that `k-bucket` requires. */
+  /** `key` again, under the name that `k-bucket` requires. */
   readonly id: Key;
   /** The first 32 bits of the key. */
   readonly prefix: number;
@@ -168,12 +168,12 @@ export class RoutingTable {
     return false;
   }
 
-  /** `undefined` if all entries are within the reach, so that none needs to be tested. */
+  /** The reach to filter entries by. `undefined` if all are within it, so that none needs to be tested. */
   #filterOf(reach: Reach | undefined): Reach | undefined {
     return reach === undefined || this.#kinds.areAllWithin(reach) ? undefined : reach;
   }
 
-  /** Whether any entry is outside the reach. */
+  /** Whether the table has a node that cannot be dialled with the transports in `reach`. */
   isBeyond(reach: Reach): boolean {
     return !this.#kinds.areAllWithin(reach);
   }
@@ -194,7 +194,7 @@ export class RoutingTable {
     return [...this.#buckets.toIterable()].filter((entry) => entry.bucket === bucket);
   }
 
-  /** Unordered. The table must not change during the iteration. */
+  /** All entries, unordered. The table must not change during the iteration. */
   entries(): Iterable<TableEntry> {
     return this.#entries.values();
   }
@@ -204,12 +204,12 @@ export class RoutingTable {
     if (incumbent === candidate) return incumbent;
     const [stored, latest] = [incumbent.contact, candidate.contact];
     if (stored.equals(latest)) return { ...candidate, contact: stored };
-    // At the same address, the node's latest contact wins. Between two addresses, the arbiter chooses.
+    // If the address is unchanged, the node's latest contact wins. Otherwise the arbiter chooses.
     const winner = haveSameAddresses(stored, latest) ? latest : this.#options.arbitrate(stored, latest);
     return winner === stored ? incumbent : { ...candidate, contact: this.#dialable(winner, latest) };
   }
 
-  /** The arbiter may return a merge without a dialable address. The verified contact is used then. */
+  /** Returns `winner`, or the verified contact `proved` if `winner` is a merge without a dialable address. */
   #dialable(winner: EncodedContact, proved: EncodedContact): EncodedContact {
     return this.#options.isDialable(winner) ? winner : proved;
   }

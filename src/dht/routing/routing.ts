@@ -1,4 +1,4 @@
-// The nodes that this one knows: the routing table, the replacement cache, the hints and the quarantine.
+// The nodes that we know: the routing table, the replacement cache, the hints and the quarantine.
 // `node-checks.ts` tests their liveness, and `bucket-refresh.ts` looks for more nodes.
 
 import type { TransportInfo } from '../../base/contracts/transport.js';
@@ -29,14 +29,14 @@ import { checkIntervalMs, nextToCheck, TICK_MS } from './schedule.js';
 const FIRST_ASKED = 3;
 /** An entry is removed after this many consecutive failures. */
 const MAX_FAILURES = 2;
-/** Nodes that dial us are verified until a full bucket has this many replacements. */
+/** For a full bucket, nodes that dial us are verified only until it has this many replacements. */
 const REPLACEMENTS_WANTED = 2;
 /** A bucket with fewer entries verifies a newcomer at once. A fuller one waits for the next tick. */
 const FEW_ENTRIES = 4;
 /** A node that has answered within this time is not checked again. */
 const FRESH_MS = 60_000;
 
-/** For this long after a node fails, holders may be cut off from each other and have different contacts. */
+/** For this long after a node fails, the network may be partitioned, so holders may disagree. */
 const CALM_MS = 300_000;
 
 export class Routing implements CheckedTable {
@@ -181,14 +181,13 @@ export class Routing implements CheckedTable {
         this.#hints.heard(contact, referrer, now);
   }
 
-  /** Records that a node has answered a request. */
   answered(contact: EncodedContact): void {
     if (!this.#isClosed) this.#table.touch(contact, this.#parts.runtime.now());
   }
 
   /**
-   * Records that a node did not answer at the address in `asked`. Its entry counts the failure only if it has
-   * the same address. Requests that were in flight together count once, which `askedAt` shows.
+   * Records that a node did not answer at the address in `asked`. Its table entry counts the failure only if
+   * it has that address. A request sent (`askedAt`) before the entry's last failure does not count again.
    */
   failed(
     id: ContactId,
@@ -271,7 +270,7 @@ export class Routing implements CheckedTable {
     this.remove(id);
   }
 
-  /** With `contact`, only a failure of exactly that contact counts. */
+  /** Whether lookups skip the id. With `contact`, only a failure of exactly that contact counts. */
   isQuarantined(id: ContactId, contact?: EncodedContact): boolean {
     const now = this.#parts.runtime.now();
     return contact === undefined
@@ -279,7 +278,7 @@ export class Routing implements CheckedTable {
       : this.#quarantine.holdsContact(contact, now);
   }
 
-  /** Whether k known nodes are closer to the key than this one. `reach` is that of the announcing node. */
+  /** Whether k known nodes are closer to the key than we are. With `reach`, only nodes within it count. */
   isTooFarToHold(key: Key, reach?: Reach): boolean {
     const { own, k } = this.#parts;
     return this.#table.areCloser(k, key, own, reach);
@@ -290,12 +289,12 @@ export class Routing implements CheckedTable {
     return this.#table.closest(target, count, { reach }).map(({ contact }) => contact);
   }
 
-  /** Whether the table has nodes outside the reach. */
+  /** Whether the table has a node that cannot be dialled with the transports in `reach`. */
   isBeyond(reach: Reach): boolean {
     return this.#table.isBeyond(reach);
   }
 
-  /** The start nodes of a lookup: `closest` plus a few hints. Falls back to entries that have failed. */
+  /** The start nodes of a lookup: the closest healthy entries and a few hints, or else failed entries. */
   start(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     const verified = this.closest(target, count, reach);
     if (verified.length === 0)
@@ -304,7 +303,7 @@ export class Routing implements CheckedTable {
     return hints.length === 0 ? verified : closestOf(target, [...hints, ...verified], count + hints.length);
   }
 
-  /** A hint may be wrong, so it is used only if it is closer than the entries that a lookup asks first. */
+  /** The hints that are closer than the entries that a lookup asks first. Others are not worth the risk. */
   #hintsFor(target: Key, verified: readonly EncodedContact[], reach?: Reach): readonly EncodedContact[] {
     const now = this.#parts.runtime.now();
     const bar = verified[FIRST_ASKED - 1]?.key;

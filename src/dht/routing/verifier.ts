@@ -18,7 +18,7 @@ export interface VerifierParts {
 interface Check {
   readonly key: string;
   readonly contact: EncodedContact;
-  /** The contact names the host that has dialled us. No third party is probed, so no rate limit applies. */
+  /** Whether the address is on the machine that dialled us. If so, the check is not rate-limited. */
   readonly isAtAsker: boolean;
   readonly done: Promise<unknown>;
   readonly end: (outcome?: unknown) => void;
@@ -39,7 +39,6 @@ export class Verifier {
     this.#filledAt = parts.now();
   }
 
-  /** The number of queued checks. */
   get size(): number {
     return this.#queue.size;
   }
@@ -53,7 +52,7 @@ export class Verifier {
 
   /**
    * Queues a check. The promise resolves with its outcome, or when the verifier closes. Returns `undefined`
-   * if the queue is full. `isAtAsker`: the contact names the host that has dialled us.
+   * if the queue is full. `isAtAsker`: the contact's address is on the machine that has dialled us.
    */
   add(contact: EncodedContact, isAtAsker = false): Promise<unknown> | undefined {
     const key = keyOf(contact);

@@ -25,14 +25,14 @@ export interface CallParts extends Pick<RegistrarParts, 'self' | 'contacts' | 'r
   readonly relayed: RelayedEntities;
 }
 
-/** A call that is `done` or `failed` waits for `resume`. */
+/** `done` and `failed`: the wait is over, and the call continues when the queue calls `resume`. */
 type State = 'queued' | 'waiting' | 'done' | 'failed' | 'ended';
 
 type QueuedCall = Pick<Call<unknown>, 'begin' | 'resume' | 'onAbort'>;
 
 /** Begins calls in the order in which they were made. Many calls at once begin and end in time slices. */
 export class CallQueue {
-  /** Once set, it rejects every call that has yet to begin or to register its contact. */
+  /** Once set, each call that has not yet begun or not yet registered its contact rejects with this error. */
   closedBy: DisgoverError | undefined;
   readonly #beginning: TimeSlicer<QueuedCall>;
   // A separate queue, so that an aborted call does not wait until all others have begun.

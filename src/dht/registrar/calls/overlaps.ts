@@ -37,7 +37,7 @@ export class Overlaps {
     return this.#open.size;
   }
 
-  /** A `register` begins. Its sequence number is `last` of the result. */
+  /** Records that a `register` begins. The field `last` of the result is the call's sequence number. */
   begin(id: ContactId): Overlap {
     const overlap = this.#open.get(id) ?? {
       id,
@@ -52,7 +52,7 @@ export class Overlaps {
     return overlap;
   }
 
-  /** A `register` ends. The last one reports the displacement if the rival is still the current contact. */
+  /** Records that a `register` ends. The id's last call emits `displaced` if a rival is still current. */
   end(overlap: Overlap): void {
     if (--overlap.calls > 0) return;
     const { id, displacedBy } = overlap;
@@ -69,7 +69,7 @@ export class Overlaps {
     if (overlap !== undefined) overlap.decidedBy = ++overlap.last;
   }
 
-  /** `winner` has displaced the registration `own`. */
+  /** Reports that `winner` has displaced `own`. While a `register` of the id runs, the report is delayed. */
   displaced(own: EncodedContact, winner: EncodedContact): void {
     const overlap = this.#open.get(own.id);
     if (overlap === undefined) this.#onDisplaced({ own: own.contact, standing: winner.contact });

@@ -19,7 +19,7 @@ export interface Registering extends Caller {
   readonly lifetimeSeconds: number | undefined;
 }
 
-/** Stores the contact and announces it. The call is done when it was sent. @throws if it is refused. */
+/** Stores and announces the contact, then calls `call.onDone`. @throws if the contact is refused. */
 export function registerVersion(parts: CallParts, contact: EncodedContact, call: Registering): void {
   const { contacts, self, relayed, announcer, withdrawals } = parts;
   const { id } = contact;
@@ -38,7 +38,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
   readonly lifetimeSeconds: number | undefined;
   /** The application's argument; after `ContactBuilder.read`, its encoded form. */
   #given: unknown;
-  /** The running calls for the same id, and this call's sequence number among them. Set by the first step. */
+  /** The running calls for this call's id, and its sequence number among them. Set by the first step. */
   #overlap: Overlap | undefined;
   #number = 0;
   /** The version that was announced last. */
@@ -131,7 +131,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     });
   }
 
-  /** Falls back to `version` if a later call has unregistered the id. */
+  /** The id's current contact, or `version` if a later call has unregistered the id. */
   #currentContact(version: EncodedContact): Contact {
     const current = this.parts.contacts.registered(version.id) ?? version;
     const { contact } = current;

@@ -11,8 +11,8 @@ import { Call, type CallParts } from './call.js';
 type Ending = 'unregister' | 'release';
 
 /**
- * Ends the registration at once. The caller is done when the withdrawal was sent. Returns false, and changes
- * nothing, if the arbiter keeps another contact.
+ * Ends the registration at once. Calls `caller.onDone` once the withdrawal is sent. Returns false, and
+ * changes nothing, if the arbiter keeps another contact.
  */
 export function endRegistration(
   parts: CallParts,

@@ -20,7 +20,7 @@ export class AckCounter {
   readonly #isOwn: (id: ContactId) => boolean;
   // Bounded by the requests of a lookup.
   readonly #acked = new Set<ContactId>();
-  // Nodes that this node may not dial. Bounded likewise.
+  // Nodes that this node may not dial. Bounded by the requests of a lookup.
   readonly #excluded = new Set<ContactId>();
 
   /** `count`: the number of intended holders. `isOwn`: whether an id belongs to this node. */
@@ -51,7 +51,7 @@ export class AckCounter {
   }
 }
 
-/** `acks` is at least 1. */
+/** Whether `acks` of `nodes` intended holders are enough or too few. `acks` must be at least 1. */
 export function ackLevelOf(acks: number, nodes: number): AckLevel {
   return acks < ENOUGH * nodes ? 'few' : 'enough';
 }

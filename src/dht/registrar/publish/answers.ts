@@ -34,14 +34,14 @@ export class Answers {
   handle(own: EncodedContact, nodes: Nodes, from: EncodedContact): void {
     for (const before of nodes.conflicts) {
       if (before.id !== own.id) continue;
-      // A holder without a contact after an announce has the tombstone of a newer version.
+      // If the holder has no contact after our announce, `before` is a tombstone that has blocked ours.
       if (nodes.exact === undefined) this.#check(this.#parts.contacts.buried(before, from), from);
       else this.handlePrevious(own, before, nodes.exact.ttlSeconds * 1_000, from);
     }
     const isOther = this.handleExact(own, nodes, from);
     // The holder's arbiter has kept its previous contact.
     const kept = isOther ? nodes.conflicts.find((before) => nodes.exact?.contact.equals(before)) : undefined;
-    // That is a mismatch unless our arbiter agrees, as it does for a set that already has our members.
+    // The arbiters differ unless ours would keep it too, as it does a set that already has our members.
     if (kept && (kept.parse() instanceof Refusal || !this.#parts.contacts.isBuriedBy(kept, own)))
       this.#parts.onNotHeld(own, from, 'ARBITER_MISMATCH');
   }

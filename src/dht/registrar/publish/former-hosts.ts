@@ -47,7 +47,7 @@ export class FormerHosts {
     return this.#silent.size;
   }
 
-  /** Resolves after the first attempt. */
+  /** Sends the query to the host. Resolves after the first attempt; retries continue in the background. */
   async notify(host: TransportInfo, query: NodesQuery, signal?: Abortable): Promise<void> {
     if ((await this.#parts.send(host, query, signal)) || this.#isClosed || signal?.aborted) return;
     const address = JSON.stringify(host);
@@ -66,7 +66,7 @@ export class FormerHosts {
     this.#silent.clear();
   }
 
-  /** Gives up after one republish period. The host then learns of the move from its own republish. */
+  /** Schedules a retry. Gives up after a republish period, when the host's own republish reveals the move. */
   #retryLater(address: string, silent: Silent): void {
     const silentMs = this.#parts.now() - silent.since;
     if (silentMs > limits.republishMs) return void this.#silent.delete(address);

@@ -14,7 +14,7 @@ export interface LiftWithdrawalsParts {
   readonly relayService: { isRelayed(contact: EncodedContact): boolean };
 }
 
-/** Resolves to the answer that the holder would have given without the tombstones. @throws as a request. */
+/** Repeats the announce. Resolves to the answer as if there had been no tombstones. @throws as a request. */
 export async function liftWithdrawals(
   holder: EncodedContact,
   query: NodesQuery,
@@ -32,7 +32,7 @@ export async function liftWithdrawals(
   for (const before of first.conflicts) {
     const contact = byId.get(before.id);
     if (contact === undefined || before.equals(contact)) continue;
-    // The first announce has replaced this contact, so the second answer does not report it.
+    // The first announce has replaced `before` at the holder, so the second answer does not report it.
     if (before.parse() instanceof Refusal || !contacts.isBuriedBy(before, contact)) conflicts.push(before);
     // Caches may still have the withdrawn version, so the registration needs a newer one.
     else if (isOwn(contact)) contacts.buried(before, holder);

@@ -69,7 +69,7 @@ export class Publisher {
 
   isWorthSweeping(count: number): boolean {
     const { options, self, routing } = this.#parts;
-    // A sweep serves neither relays nor several transports, each of which has its own k holders.
+    // A sweep cannot send to relays, nor to a separate k holders for each of several transports.
     if (count <= limits.announcesAtOnce || options.transports.length !== 1 || self.isDialOnly) return false;
     return count * options.k >= MIN_IDS_PER_REGION * routing.networkSize;
   }
@@ -146,7 +146,7 @@ export class Publisher {
     this.#formerHosts.close();
   }
 
-  /** Renews an outdated contact. Announcing the old version first shows whether the entity has moved. */
+  /** Renews an outdated contact. It first announces the old version, to learn if the entity has moved. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
     const { contacts, reports } = this.#parts;
     await this.#relays.ready();
@@ -165,7 +165,7 @@ export class Publisher {
     await Promise.all(this.#relays.contacts.map((relay) => this.#send(relay, query, signal)));
   }
 
-  /** Resolves to false if a retry may help: the node may be dialled, but has not answered. */
+  /** Sends the query. Resolves to false if a retry may help: the target may be dialled, but is silent. */
   #send(target: DialTarget, query: NodesQuery, signal?: Abortable): Promise<boolean> {
     return this.#parts.client.findNode(target, query, { signal }).then(
       () => true,

@@ -1,7 +1,7 @@
 // Reports to the application that a holder refuses a registration, once per registration and error code.
 //
-// A holder that cannot dial this node back drops its contacts, but only after it has answered the announce.
-// To detect such a wrong address, this node asks one holder for its first registration.
+// A holder that cannot dial us back drops our contacts, but only after it has answered the announce. To
+// detect that our address is wrong, we later ask one holder whether it has our first registration.
 
 import type { FaultCode } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
@@ -9,7 +9,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { RegistrarParts } from '../parts.js';
 import type { AckLevel } from './acks.js';
 
-/** The delays of the checks. A holder's dial takes seconds to fail; the session is still open after these. */
+/** The delays before we ask the holder. By then its dial has failed, and our session is still open. */
 const CHECKS_MS = [10_000, 30_000];
 
 export class Refusals {

@@ -20,7 +20,7 @@ interface Sorted {
 export class KnownNodes {
   // `leaveBehind` trims it to limits.sweepNodes. The answers of one region add to that.
   readonly #byId = new Map<ContactId, EncodedContact>();
-  // Keeps the failed contact, since the same node may still answer at a new address.
+  // The contact at which each node has failed. The node may still answer at another address.
   readonly #failed = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
   // Nodes that should be holders but are unavailable. They lower the ack level of their region.
   readonly #missing = new LatestMap<ContactId, EncodedContact>(limits.sweepNodes);
@@ -47,7 +47,6 @@ export class KnownNodes {
     this.miss(contact);
   }
 
-  /** Records a node as unavailable. */
   miss(contact: EncodedContact): void {
     this.#missing.set(contact.id, contact);
   }
@@ -85,7 +84,7 @@ export class KnownNodes {
     return nodes >= (ENOUGH * this.#sweptNodes * shareOf(region)) / this.#sweptShare;
   }
 
-  /** The sweep moves on to `key`. Drops the furthest nodes if there are too many. */
+  /** Called when the sweep moves on to `key`. If too many nodes are known, drops those furthest from it. */
   leaveBehind(key: Key): void {
     if (this.#byId.size <= limits.sweepNodes) return;
     const near = closestOf(key, this.#byId.values(), limits.sweepNodes);

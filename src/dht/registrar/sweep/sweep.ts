@@ -51,7 +51,7 @@ export interface SweepTask {
   readonly onSwept: (ids: readonly ContactId[], ackLevel: AckLevel) => Promise<void>;
 }
 
-/** A large sweep covers several arcs of the key space at once, as each region waits for its slowest node. */
+/** A large sweep splits the key space into arcs that run in parallel: a region waits for its slowest node. */
 const ARCS = 4;
 const IDS_IN_ARC = 256;
 
@@ -80,7 +80,7 @@ export class Sweep {
   readonly #signal: Abortable;
   readonly #holderCount: number;
   readonly #semaphore = new Semaphore(limits.sweepFrames, limits.requestsInFlight, 'announces');
-  /** Time slices: a region with a thousand ids for each of k nodes would block the event loop. */
+  /** Runs work in time slices. A thousand ids for each of k nodes would otherwise block the event loop. */
   readonly #inSlice: InSlice;
 
   constructor(task: SweepTask, parts: SweepParts, signal: Abortable) {
@@ -92,7 +92,7 @@ export class Sweep {
     this.#holderCount = task.how === 'withdrawn' ? withdrawalFanout(k) : k;
   }
 
-  /** Ids that the sweep gives up are not reported to `onSwept`. @throws the signal's reason. */
+  /** Sends all ids. Those that it gives up are not reported to `onSwept`. @throws the signal's reason. */
   async run(): Promise<void> {
     const order = await this.#order();
     const arcs = Math.max(1, Math.min(ARCS, Math.floor(order.size / IDS_IN_ARC)));
@@ -193,7 +193,7 @@ export class Sweep {
     if (unacked.length > 0) await onSwept(unacked, 'none');
   }
 
-  /** Nodes that have failed recently get no request, but count as unavailable. */
+  /** Adds the nodes to `known`. Those that have failed recently get no request, but count as unavailable. */
   #addNodes(nodes: readonly EncodedContact[], known: KnownNodes): void {
     const { lookupRunner } = this.#parts;
     known.add(nodes.filter((node) => lookupRunner.isEligible(node)));
@@ -201,7 +201,7 @@ export class Sweep {
       if (!lookupRunner.isEligible(node) && !this.#task.isOwn(node.id)) known.miss(node);
   }
 
-  /** Each id is a separate piece of work, since its withdrawal may have to be signed. */
+  /** The contact to send for each id. Runs in time slices, since each withdrawal may have to be signed. */
   #contactsOf(ids: readonly ContactId[]): Promise<(EncodedContact | undefined)[]> {
     return Promise.all(ids.map((id) => this.#inSlice(() => this.#task.contactOf(id))));
   }
@@ -231,8 +231,8 @@ export class Sweep {
   }
 
   /**
-   * Resolves to whether the node is alive. A refusal does not say which contact was refused, and the node
-   * skips the contacts after it. So a refused frame is split in halves and sent again.
+   * Sends one frame, and resolves to whether the node is alive. A node stops at the first contact that it
+   * refuses, and does not say which. So a refused frame is split in halves and sent again.
    */
   async #send(
     node: EncodedContact,

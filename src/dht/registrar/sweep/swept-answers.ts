@@ -56,7 +56,7 @@ export class SweptAnswers {
       if (own === undefined || this.#parts.contacts.registrations.own(own.id) !== own) continue;
       const parsed = before.parse();
       if (parsed instanceof Refusal) this.#parts.onBadAnswer(from, parsed);
-      // If the arbiter prefers our contact or a merge, the holder has stored that. No question is needed.
+      // If the arbiter prefers our contact or a merge, the holder has stored that, so we need not ask it.
       else if (this.#parts.decide(before, own) !== before)
         this.#answers.handlePrevious(own, before, limits.registrationMs, from);
       else this.#ask({ own, before, from });
