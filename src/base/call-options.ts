@@ -32,7 +32,7 @@ export interface LookupOptions extends CallOptions {
 }
 
 export interface FindOptions extends LookupOptions {
-  /** Asks the network even if the id is registered here, cached or was just missing. Default false. */
+  /** Asks the network even if the id is registered here, cached, or was recently not found. Default false. */
   readonly fresh?: boolean;
   /**
    * Asks until this many holders have answered, and merges their contacts with the arbiter. Use it for a set

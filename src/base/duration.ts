@@ -7,8 +7,8 @@ const MAX_MS = 2 ** 31 - 1;
 const MIN_BARE_MS = 100;
 
 /**
- * Returns milliseconds. A bare number means milliseconds. One below 100 is refused as probably meant in
- * seconds.
+ * Returns milliseconds. A number without a unit means milliseconds. It is refused below 100, because the
+ * user probably meant seconds.
  * @throws DisgoverError `ERR_BAD_DURATION`.
  */
 export function parseDuration(text: string): number {

@@ -411,10 +411,10 @@ export function checkNotEmpty<Value>(code: FaultCode, name: string, value: Value
   throw new DisgoverError(code, `${name} is empty: give it a value, or remove it`);
 }
 
-/** Errors of a dial that do not prove that the process has ended. */
+/** Dial errors after which the remote process may still be running. */
 const UNREACHABLE = /EHOSTUNREACH|ENETUNREACH|ENETDOWN|ETIMEDOUT|no link in/;
 
-/** Whether the process has certainly ended: its address refuses connections, or another node uses it. */
+/** Whether the error shows that the dialled process has ended: its port refuses, or another node has it. */
 export function isRefused(fault: unknown): boolean {
   if (!(fault instanceof DisgoverError)) return false;
   if (fault.code === 'ERR_ID_MISMATCH') return true;

@@ -4,7 +4,7 @@
 export const limits = Object.freeze({
   // Wire
   frameBytes: 65_536,
-  /** Before the handshake ends. It fits a HELLO with the largest contact. */
+  /** The largest frame before the handshake ends. A HELLO with the largest contact fits. */
   frameBeforeHelloBytes: 4_096,
   framesBeforeHello: 8,
   /** Reserved in a frame of contacts for the other fields. */
@@ -19,7 +19,7 @@ export const limits = Object.freeze({
   contactsInAnnounce: 512,
   partsInFrame: 16,
   partsBytes: 4_096,
-  /** Extension bytes in a HELLO, which takes up to 3,664 bytes without them, and in other messages. */
+  /** Extension bytes in a HELLO (whose own fields take up to 3,664 bytes), and in any other message. */
   greetingBytes: 128,
   extensionBytes: 1_024,
   addressesInContact: 4,
@@ -59,7 +59,7 @@ export const limits = Object.freeze({
   acquaintances: 10_000,
   /** HELLO nonces that are kept to detect replays, 100 B each. */
   noncesRemembered: 4_096,
-  /** A link writes at once when this much is queued. Less waits for the end of the event loop's turn. */
+  /** A link writes at once when this much is queued, and otherwise at the end of the event loop's turn. */
   linkFlushBytes: 2_048,
   linkPauseBytes: 65_536,
   linkCloseBytes: 131_072,
@@ -67,7 +67,7 @@ export const limits = Object.freeze({
   /** A link yields to the other links after reading this many frames or bytes. */
   linkTurnFrames: 256,
   linkTurnBytes: 65_536,
-  /** How long a closed TLS link may take to flush its last frames. */
+  /** How long a closing link may take to send its last frames, and an extension's `closing` hook may run. */
   lastWordMs: 1_000,
 
   // WebSocket
@@ -79,7 +79,7 @@ export const limits = Object.freeze({
   httpHeaders: 64,
 
   // HTTP interface of the agent
-  /** The configuration can raise each of them. */
+  /** The agent's configuration can raise each of these limits. */
   http: Object.freeze({
     /** A contact has at most 3 KiB. */
     bodyBytes: 65_536,
@@ -91,7 +91,7 @@ export const limits = Object.freeze({
     /** How long a connection may wait for its next request. */
     keepAliveMs: 5_000,
     requestsPerConnection: 1_000,
-    /** Watchers do not count. The limit per client does not apply to shared addresses, such as loopback. */
+    /** Open connections, not counting watchers. The limit per client does not apply to loopback. */
     connections: 256,
     connectionsPerClient: 32,
     watchers: 256,
@@ -154,7 +154,7 @@ export const limits = Object.freeze({
   relayedIds: 10_000,
   relayedIdsPerSession: 1_000,
   relayKeepAliveMs: 20_000,
-  /** Failed relay candidates to skip. It exceeds the number of candidates. */
+  /** Failed relays that a host remembers and skips. The limit exceeds the number of candidates. */
   relaysFailed: 64,
   /** Announces that a relay forwards to holders that the host cannot dial. */
   onwardPerHostPerMinute: 60,
@@ -167,7 +167,7 @@ export const limits = Object.freeze({
   signaturesRemembered: 10_000,
   seqRemembered: 10_000,
   forgeriesRemembered: 1_000,
-  /** A fifth of a core on Node, at 0.2 ms a check. Browsers take 0.9 ms but hold no replicas. */
+  /** Signature checks: at 0.2 ms each, a fifth of a core. Browsers take 0.9 ms but hold no replicas. */
   signaturesPerSecond: 1_000,
   /** Bad signatures from one peer. Above this rate, its contacts are refused without a check. */
   forgeriesPerPeerPerSecond: 20,
@@ -199,10 +199,10 @@ export const limits = Object.freeze({
   lookupRequests: 64,
   lookupPathsRequests: 128,
   lookupCandidates: 256,
-  /** How many nodes are asked in turn to search where this node cannot dial, and the deadline of each. */
+  /** How many nodes we ask in turn to search among nodes that we cannot dial, and the deadline of each. */
   onBehalfAsked: 3,
   onBehalfMs: 2_500,
-  /** Known nodes with a transport that this node lacks. They are the fallback for such searches. */
+  /** Known nodes with a transport that we lack. They are asked to run such a lookup if no closer node can. */
   bridges: 16,
   /** Concurrent lookups on behalf of other nodes. */
   findsForOthers: 16,
@@ -218,7 +218,7 @@ export const limits = Object.freeze({
   heldEntries: 50_000,
   heldBytes: 16 * 1_048_576,
   heldEntryOverheadBytes: 200,
-  /** Hosts of one set with leases. A change by one host merges all parts again, which takes 10 ms. */
+  /** Hosts that share one set, each with its own part. Each change merges all parts again, in up to 10 ms. */
   partsOfContact: 128,
   /** How long finds use a cached set. It is short because the hosts of a set change. */
   setMs: 5_000,
@@ -245,7 +245,7 @@ export const limits = Object.freeze({
   replacementsPerBucket: 10,
   /** Addresses for which the node that last answered there is remembered, 300 B each. */
   residents: 8_192,
-  /** Hints are extra nodes outside the routing table that lookups start from. The default of `hintBytes`. */
+  /** The default of the option `hintBytes`. Hints are extra start nodes for lookups, outside the buckets. */
   hintBytes: 4 * 1_048_576,
   hintBytesMost: 1_024 * 1_048_576,
   /** Longer contacts are not kept as hints. A contact with just an address has 60 to 110 bytes. */
@@ -273,7 +273,7 @@ export const limits = Object.freeze({
   endedRemembered: 10_000,
 
   // Sweeps, which announce or withdraw many registrations in bulk
-  /** The contacts in one request. The answer must fit as many bytes of conflicts, plus the closest nodes. */
+  /** The bytes of contacts in one request. The reply must fit as many bytes of conflicts, and k nodes. */
   sweepFrameBytes: 49_152,
   /** Sweep requests in flight. */
   sweepFrames: 32,
@@ -285,7 +285,7 @@ export const limits = Object.freeze({
   sweepHosts: 64,
 
   // Directory of a cluster
-  /** Origins stop adding at `rows`. Concurrent adds can exceed it, so members accept `rowsMost`. */
+  /** A member adds no rows above `rows`. Concurrent adds can exceed that, so it accepts up to `rowsMost`. */
   rows: 100_000,
   rowsMost: 200_000,
   /** Ended rows are kept, so that a returning member needs only the changes. */
@@ -294,11 +294,11 @@ export const limits = Object.freeze({
   /** Tombstones of agents' rows. The oldest is evicted first. */
   rowTombstones: 50_000,
   rowTombstoneMs: 30 * 24 * 3_600_000,
-  /** Forgotten agents whose rows are kept, so that a delete or a move still ends them. */
+  /** Agents that are no longer members. Their rows are kept, so that a delete or a move still ends them. */
   retiredOrigins: 256,
-  /** The reason of a row's health, in UTF-16 units: at most 240 B. */
+  /** The text that explains a row's health status, in UTF-16 units: at most 240 B. */
   reasonLength: 80,
-  /** The backlog of changes, and of one service's lists. A reader that falls behind gets the whole list. */
+  /** Changes, and lists of one service, that are kept for slow readers. A slower one gets the whole list. */
   feedChanges: 10_000,
   serviceLists: 64,
   /** Ended services whose last change number is kept. */
@@ -315,11 +315,11 @@ export const limits = Object.freeze({
   members: 32_768,
   /** Membership updates in the gossip queue. */
   memberNews: 1_024,
-  /** Limits on a peer's message: hashes for anti-entropy, and members that confirm a suspicion. */
+  /** In one message: the member list's hashes for anti-entropy, and the members that confirm a suspicion. */
   memberGroups: 256,
   suspecting: 3,
-  /** Clusters that a control plane names as its predecessors. They must fit into a member's pass. */
+  /** Clusters that a control plane names as its predecessors. Their ids must fit into a member's HELLO. */
   formerClusters: 8,
-  /** The highest change number that peers may report for an earlier run. It leaves room to count on. */
+  /** The highest change number that peers may report for our earlier run. Later ones stay safe integers. */
   rememberedNumber: 2 ** 52,
 });

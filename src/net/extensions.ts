@@ -45,7 +45,7 @@ export class Extensions {
     return this.#attached.some((extension) => extension.admit !== undefined);
   }
 
-  /** The strictest verdict of all extensions on a proved peer. An extension that throws refuses the peer. */
+  /** The strictest of the rights that the extensions give the peer. An extension that throws refuses it. */
   admission(session: Session): Admission {
     const { contact } = session.peer as EncodedContact;
     let admission: Admission = 'member';
@@ -77,7 +77,7 @@ export class Extensions {
     return this.#ask('latest', id) ?? this.find(id);
   }
 
-  /** Whether the contacts that `find` returns have already passed the arbiter's admission. */
+  /** Whether the extensions check the results of `find` themselves, so the node need not (see `vet`). */
   get areVetted(): boolean {
     return this.#attached.every(({ find, vet }) => find === undefined || typeof vet === 'function');
   }
@@ -97,7 +97,7 @@ export class Extensions {
 
   #ask(method: 'find' | 'latest', id: ContactId): EncodedContact | undefined {
     for (const extension of this.#attached) {
-      // An extension written before the method `latest` existed may have a field of that name.
+      // Check the type, because an older extension may have an unrelated field named `latest`.
       if (typeof extension[method] !== 'function') continue;
       const contact = this.#guard(extension.tag, () => extension[method]?.(id));
       const encoded = contact === undefined ? undefined : EncodedContact.encode(contact);
@@ -165,7 +165,7 @@ export class Extensions {
     for (const [tag, bytes] of parts) void this.#hear(session, tag, bytes, false, 0);
   }
 
-  /** Notifies the extensions in a microtask, when the pool has indexed the session. */
+  /** Calls the `opened` hooks in a microtask, so that the pool has indexed the session by then. */
   opened(session: Session): void {
     if (this.isEmpty) return;
     const { contact } = session.peer as EncodedContact;
@@ -182,7 +182,7 @@ export class Extensions {
     if (this.isEmpty || !session.isProved) return;
     const { contact } = session.peer as EncodedContact;
     const how = endOf(session);
-    // Also a microtask, so that `closed` always follows `opened`.
+    // Use a microtask as `opened` does, so that the hooks run in order.
     queueMicrotask(() => {
       for (const extension of this.#attached)
         if (!ignoresVisit(extension, session))
@@ -238,7 +238,7 @@ export class Extensions {
     return false;
   }
 
-  /** Reports a throw or a rejection of `run`, and yields `undefined` for it. */
+  /** Returns the result of `run`. An exception or a rejection is reported and becomes `undefined`. */
   #guard<Result>(tag: number, run: () => Result): Result | undefined {
     const failed = (cause: unknown) => this.#failed(tag, `threw ${quoteThrown(cause)}`, cause);
     try {

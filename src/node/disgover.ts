@@ -79,7 +79,6 @@ export class Disgover {
     }
   }
 
-  /** The node's own id. */
   get id(): ContactId {
     return this.#engine.self.contact.id;
   }
@@ -258,9 +257,9 @@ export class Disgover {
   }
 
   /**
-   * Reports that a found contact did not work. It leaves the cache and the routing table, so the next find
-   * asks the network. Replies cannot bring it back for 5 s; the time doubles with each report, up to 10 min.
-   * A contact with only an id or a name means the contact that this node knows.
+   * Reports that a found contact did not work. The contact leaves the cache and the routing table, so the
+   * next find asks the network. Replies cannot bring it back for 5 s, doubled with each report up to 10 min.
+   * Given only an id or a name, the call reports the contact that the node knows under that id.
    * @throws DisgoverError as `register`.
    */
   unreachable(contact: GivenContact): void {
@@ -295,7 +294,7 @@ export class Disgover {
   }
 
   /**
-   * Attaches your own protocol, piggybacked on the node's messages. Returns its interface to the node.
+   * Attaches your own protocol, piggybacked on the node's messages. Returns the node's API for extensions.
    * @throws DisgoverError `ERR_BAD_OPTION` if the tag is outside 64 to 127, or is already in use.
    */
   extend(extension: Extension): NodeExtensionHost {
@@ -364,7 +363,7 @@ export class Disgover {
   }
 }
 
-/** Transports that a node has taken. A second node must not use one, because each node closes its own. */
+/** Transports that belong to a node. Nodes cannot share one, because each node closes its transports. */
 const taken = new WeakSet<Transport>();
 
 function checkUntaken(transports: readonly Transport[]): void {

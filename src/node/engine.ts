@@ -76,7 +76,7 @@ export class Engine {
   readonly #releaseInterner: () => void;
   #isClosed = false;
 
-  /** Each part receives the engine as its `parts`. Its constructor may use only the parts made before it. */
+  /** Each part receives the engine as its `parts`. A part's constructor may use only earlier parts. */
   constructor(options: ResolvedOptions) {
     const { runtime, k } = options;
     const now = () => runtime.now();
@@ -152,8 +152,9 @@ export class Engine {
   }
 
   /**
-   * Sends FIND-NODE to a node that `toldBy` named. Replies for an id feed the routing hints; replies for a
-   * key rarely name new nodes. @throws as `RpcClient.findNode`, or a contact error.
+   * Sends FIND-NODE to `contact`. `toldBy` named that contact, and is blamed if it is invalid. Only replies
+   * for an id become routing hints, because replies for a key rarely name new nodes.
+   * @throws as `RpcClient.findNode`, or a contact error.
    */
   findNode(
     contact: EncodedContact,
@@ -196,12 +197,12 @@ export class Engine {
     const own = this.self.contact;
     if (this.self.isAt([address])) return own.contact;
     this.dialPolicy.trust(address);
-    // Only the peer's HELLO matters, so ask for our own id, which it cannot host.
+    // We need only the peer's HELLO. Ask for our own id, which the peer cannot host.
     const peer = await this.client.ping(address, own.idBytes, { signal }, (_pong, session) => session.peer);
     return (peer as EncodedContact).contact;
   }
 
-  /** Trusts and verifies a node that the application gave. */
+  /** Lets the dial policy trust a node that the application gave, and pings it for the routing table. */
   add(named: EncodedContact): void {
     const contact = named.apart();
     this.dialPolicy.trust(contact);
@@ -212,7 +213,7 @@ export class Engine {
   /** Ends all timers, sessions and listeners. Idempotent. */
   async close(): Promise<void> {
     const sourcesClosed = this.#isClosed ? undefined : this.#end();
-    // `async` closes each transport even if another throws.
+    // `async` turns a throw into a rejection, so that the other transports still close.
     const closed = this.options.transports.map(async (transport) => transport.close());
     await Promise.all([sourcesClosed, ...closed]);
   }

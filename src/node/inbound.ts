@@ -130,7 +130,7 @@ export class Inbound implements SessionHost, ReceiveParts {
     this.#parts.reports.count('unknownPart');
   }
 
-  /** A peer that cannot be dialled holds no contacts for others, so its arbiter does not matter. */
+  /** Warns if the peer uses another arbiter. Peers that cannot be dialled hold no replicas and are exempt. */
   #compareArbiters(peer: EncodedContact, arbiter: string): void {
     const { options, reports } = this.#parts;
     if (peer.contact.transport === undefined || !areDifferentArbiters(options.arbiterText, arbiter)) return;
@@ -159,7 +159,7 @@ export class Inbound implements SessionHost, ReceiveParts {
     const { contacts, extensions } = this.#parts;
     const exact = contacts.exact(id);
     if (exact === undefined || contacts.staleness(exact.contact) !== 'ended') return exact;
-    // The held contact has ended. The cluster list may know another registration that had lost to it.
+    // The held contact has ended. An extension may know another registration of the id, which now wins.
     const listed = extensions.find(id);
     return listed && { contact: listed, ttlMs: Math.min(exact.ttlMs, limits.cacheMs) };
   }

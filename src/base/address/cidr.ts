@@ -7,7 +7,7 @@ export interface Cidr {
   readonly bits: number;
 }
 
-/** Parses a canonical block or one address. Refuses IPv4-mapped addresses and set host bits (a typo). */
+/** Parses a canonical block or address. `undefined` also for IPv4-mapped ones, and if host bits are set. */
 export function parseCidr(text: string): Cidr | undefined {
   const [, address = '', length] = /^([^/]*)(?:\/(0|[1-9]\d{0,2}))?$/.exec(text) ?? [];
   const bytes = parseIp(address);

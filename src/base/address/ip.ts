@@ -62,7 +62,7 @@ function parseIPv4(text: string): Uint8Array | undefined {
   return bytes;
 }
 
-/** Accepts non-canonical spellings too. */
+/** Parses lower-case IPv6 text, even if it is not canonical. */
 function parseIPv6(text: string): Uint8Array | undefined {
   const [head = '', tail, more] = text.split('::', 3);
   if (more !== undefined) return undefined;

@@ -8,7 +8,7 @@ export function isClock(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Turns -0 into 0. `where` prefixes the message. @throws DisgoverError `ERR_BAD_CLOCK`. */
+/** Returns the valid clock, -0 as 0. `where` prefixes the message. @throws DisgoverError `ERR_BAD_CLOCK`. */
 export function checkClock(value: unknown, where = ''): number {
   if (isClock(value)) return value + 0;
   throw new DisgoverError('BAD_CLOCK', `${where}integer 0..${LAST}, got ${shown(value)}`);

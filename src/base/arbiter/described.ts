@@ -20,7 +20,7 @@ export function described<Decision extends object>(decision: Decision, descripti
   return decision;
 }
 
-/** `undefined` for a function that was not passed to `described`. */
+/** The description that `described` attached to the function, if any. */
 export function descriptionOf(decision: object): string | undefined {
   return descriptions.get(decision);
 }

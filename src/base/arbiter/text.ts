@@ -20,7 +20,7 @@ export function compareText(a: string, b: string): number {
   return a.length - b.length;
 }
 
-/** Surrogates sort below U+E000 in UTF-16, but their characters sort above U+FFFF in UTF-8. */
+/** Maps a UTF-16 unit to its rank in UTF-8 order, in which surrogates come after U+FFFF. */
 function utf8Rank(unit: number): number {
   if (unit < 0xd800) return unit;
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;

@@ -79,7 +79,7 @@ function compareUpdates(a: Contact, b: Contact): number {
   return left < right ? -1 : Number(left > right);
 }
 
-/** The sum may exceed a double, so it is a bigint. Numbers and bigints compare exactly. */
+/** The sum of the clock's counters. For a map it is a bigint, because it may exceed 2^53. */
 function updatesIn(clock: unknown): number | bigint {
   if (isClock(clock)) return clock;
   let updates = 0n;

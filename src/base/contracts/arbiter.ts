@@ -63,7 +63,7 @@ export interface AdmissionContext {
   /** The announcing node is verified to be at the contact's addresses. */
   readonly isFromHost: boolean;
   /**
-   * The contact's host lists it in a cluster right now. It is not a replay, even if a newer version is known.
+   * The host lists the contact in a cluster right now, so it is no replay, even if a newer version is known.
    * Members receive rows in any order and must agree, so the verdict must not depend on earlier versions.
    */
   readonly isListed?: boolean;
@@ -71,7 +71,7 @@ export interface AdmissionContext {
 
 /** The result of `arbiterAdmission` for a contact that it accepts. */
 export interface Verdict {
-  /** The owner vouches for the whole contact, including its addresses. Any node may then pass it on. */
+  /** The id's owner vouches for the whole contact, including its addresses. Any node may then pass it on. */
   readonly isVouched: boolean;
   /** The owner has issued a different contact with the same version. The node emits `equivocation`. */
   readonly isEquivocal?: boolean;

@@ -6,7 +6,7 @@ import type { ContactId } from '../id/contact-id.js';
 import type { Contact, ContactInput } from './contact.js';
 import type { Runtime } from './runtime.js';
 
-/** `goodbye`: the peer closed. `lost`: the link broke or timed out. `idle`: the session was unused. */
+/** `goodbye`: the peer's node closed. `lost`: the link broke or timed out. `idle`: the session was unused. */
 export type SessionEnd = 'goodbye' | 'lost' | 'idle';
 
 /**
@@ -70,7 +70,7 @@ export interface Extension {
    * results of your `find` unchecked, so check them yourself with `host.refusalOf`.
    */
   vet?(copy: Contact): Staleness | undefined;
-  /** Whether `find` knows all contacts of that node. If so, it overrides the node's stored set parts. */
+  /** Whether `find` knows all contacts of that node. If so, that node's stored parts of sets are ignored. */
   covers?(node: ContactId): boolean;
 
   /**
@@ -148,7 +148,7 @@ export interface ExtensionHost {
 
 /** The result of `node.extend`. If you need less, depend on `ExtensionHost`, which is easier to fake. */
 export interface NodeExtensionHost extends ExtensionHost {
-  /** The answer of `arbiterParts`. A part replaces its host's previous part without the arbiter. */
+  /** Whether the contact is one host's part of a set. A host's new part replaces its old one directly. */
   isPart(contact: Contact): boolean;
   /** The code with which `arbiterAdmission` refuses a remote contact. Absent without that option. */
   readonly refusalOf:
@@ -183,9 +183,9 @@ export interface Versions {
   next(contact: ContactInput, known: Contact | undefined): PackedContact;
   /** The version that is registered here. */
   own(id: ContactId): PackedContact | undefined;
-  /** The contact or the withdrawal that holders prefer to the registered version. */
+  /** The rival: a contact or a withdrawal that holders prefer to the version registered here. */
   rival(id: ContactId): Contact | undefined;
-  /** Whether the rival came by an announce after the registered version, so that it is the later write. */
+  /** Whether another host announced the rival after our registration. The rival is then the later write. */
   isOvertaken(id: ContactId): boolean;
   /** Registers exactly this version. `onAnnounced` runs when the holders have answered. */
   publish(contact: PackedContact, onAnnounced?: () => void): void;

@@ -20,7 +20,7 @@ export interface WireEnd {
 /** One end of a connection, as the network offers it to a link. Frames arrive in order or not at all. */
 export interface Wire {
   readonly remote: MemoryAddress;
-  /** Whether the other end reads. */
+  /** The `isReading` of the other end. */
   readonly isRead: boolean;
   /** Takes ownership of the frame: the sender must not use it again. */
   send(frame: Uint8Array): void;

@@ -6,7 +6,7 @@ export interface Timer {
 }
 
 export interface Runtime {
-  /** Monotonic milliseconds for durations and deadlines. The system's clock starts at the Unix time. */
+  /** Monotonic milliseconds for durations and deadlines. In production they start at the Unix time. */
   now(): number;
   /** Unix time in milliseconds, for other machines to read. It may jump either way. Default: `now()`. */
   wallClock?(): number;

@@ -99,7 +99,7 @@ export interface Link {
    */
   maxFrameBytes: number;
 
-  /** True from when `send` returns false until the peer catches up. The engine allows that for 10 s. */
+  /** True from when `send` returns false until the peer catches up. After 10 s the engine closes the link. */
   readonly isCongested: boolean;
 
   /** Starts delivering frames. The engine calls it once. Frames that arrive earlier must wait. */

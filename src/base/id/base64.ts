@@ -3,11 +3,11 @@
 import { base64pad } from 'multiformats/bases/base64';
 import { binaryText } from './bytes.js';
 
-/** The longest id. Longer inputs are rare, and could exceed the argument limit of `binaryText`. */
+/** The size of the longest id. Longer inputs avoid `binaryText`, which could exceed the argument limit. */
 const MAX_SHORT_BYTES = 255;
 
 export function base64Of(bytes: Uint8Array): string {
-  // multiformats appends character by character. V8 keeps such an id as a rope of 550 B, and not in 50 B.
+  // `btoa` gives a flat string of 50 B for an id. multiformats concatenates, which V8 stores in 550 B.
   return bytes.length > MAX_SHORT_BYTES ? base64pad.baseEncode(bytes) : btoa(binaryText(bytes));
 }
 

@@ -96,7 +96,7 @@ function accepted(id: ContactId | Refusal): ContactId {
   return id;
 }
 
-/** Also accepts arrays of another realm: some test runners give each file its own `Uint8Array`. */
+/** Whether the value is a Uint8Array of any realm. Some test runners give each file its own realm. */
 function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === '[object Uint8Array]';
 }
@@ -120,7 +120,7 @@ function suggestion(text: string): string {
 /** The longest name whose id is shown in a message. */
 const MAX_SHOWN = 48;
 
-/** Also false if the unused trailing bits are not zero: `Zh==` would decode to the same byte as `Zg==`. */
+/** Whether the text is base64 whose unused trailing bits are zero: true for `Zg==`, false for `Zh==`. */
 function isDecodable(padded: string): boolean {
   try {
     bytesOfBase64(padded);

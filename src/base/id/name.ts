@@ -5,7 +5,7 @@ import { bytesOfContactId, type ContactId, idOf } from './contact-id.js';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** `undefined` for random ids: their bytes are almost never UTF-8 without control characters. */
+/** The name of an id. `undefined` unless its bytes are NFC text without control characters. */
 export function nameOf(id: ContactId): string | undefined {
   const bytes = bytesOfContactId(id);
   const name = decoder.decode(bytes);
@@ -23,7 +23,7 @@ export function idOfName(name: string): ContactId | undefined {
   }
 }
 
-/** Whether the id is probably a bare name: short names such as `mail` are valid base64. */
+/** Whether the id is probably a name passed without `idOf`. Short names such as `mail` are valid base64. */
 export function looksLikeName(id: ContactId): boolean {
   return /^[A-Za-z][a-z0-9]{3,15}$/.test(id) && nameOf(id) === undefined;
 }
@@ -33,7 +33,7 @@ export function nameMeantBy(id: ContactId): string | undefined {
   return looksLikeName(id) ? id : nameOf(id);
 }
 
-/** The warning for a find that was given a bare name. */
+/** The warning for a find that was given a name in place of an id. */
 export function bareNameText(id: string): string {
   return `no contact has the id "${id}", which looks like a name: pass { name: "${id}" }`;
 }

@@ -7,7 +7,7 @@ import { nameOf } from './name.js';
 /** Shorter ids are neither random nor derived from a key. */
 const MIN_RANDOM_BYTES = 16;
 
-/** A key's id ends with `=`. An unpadded id needs a capital, and must be long or decode to a word. */
+/** Whether the text is meant as an id: it ends in `=`, or has a capital and is long or decodes to a word. */
 export function isWholeId(text: string): text is ContactId {
   const id = checkContactId(text);
   if (id instanceof Refusal) return false;

@@ -49,7 +49,7 @@ export class Identity {
     return new Identity(new SystemRuntime().randomBytes(KEY_BYTES));
   }
 
-  /** Returns a 64-byte signature. */
+  /** Returns the 64-byte Ed25519 signature of the bytes. */
   sign(bytes: Uint8Array): Uint8Array {
     return signBytes(this.#key, bytes);
   }

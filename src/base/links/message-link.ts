@@ -122,7 +122,7 @@ export class MessageLink implements Link {
     } else this.deliver(frame);
   }
 
-  /** For subclasses: delivers the waiting frames, or reports the end. Call it when a hook has changed. */
+  /** For subclasses: delivers waiting frames or the end. Call it when `isBlocked` or `isLingering` ends. */
   protected continueReading(): void {
     while (this.#mayRead) {
       const frame = this.#waiting.take();

@@ -3,9 +3,9 @@
 const LENGTH_BYTES = 4;
 const NOTHING = new Uint8Array(0);
 
-/** The owner bounds it by pausing its connection. */
+/** The queue has no limit of its own. Its owner pauses the connection when it grows too long. */
 export class WaitingFrames {
-  /** Grows to twice the bytes in use. */
+  /** The buffer. When it is full, it is replaced by one of twice the bytes in use. */
   #block = NOTHING;
   #view = new DataView(NOTHING.buffer);
   #from = 0;

@@ -45,12 +45,11 @@ export function signingKeyOf(seed: Uint8Array): PrivateKey {
   return privateKeyOf('Ed25519', seed);
 }
 
-/** 64 bytes. */
 export function signBytes({ handle }: PrivateKey, bytes: Uint8Array): Uint8Array {
   return new Uint8Array(sign(null, bytes, handle as KeyObject));
 }
 
-/** Never throws: an invalid key or signature gives false. */
+/** Verifies an Ed25519 signature. Returns false for an invalid key or signature, and never throws. */
 export function isSignedBy(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== 32 || signature.length !== 64 || isWeak(publicKey)) return false;
   try {
@@ -70,8 +69,8 @@ const WEAK: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Keys that OpenSSL wrongly accepts. For a key of small order, one signature fits many messages. A key with y
- * ≥ 2^255 - 19 is a second encoding of another key.
+ * Whether the key is unsafe although OpenSSL accepts it. For a key of small order, one signature fits many
+ * messages. A key with y ≥ 2^255 - 19 is a second encoding of another key.
  */
 function isWeak(publicKey: Uint8Array): boolean {
   const y = Buffer.from(publicKey);

@@ -10,12 +10,12 @@ export function sha256(bytes: Uint8Array): Uint8Array {
   return digest(bytes);
 }
 
-/** Browsers cannot detect a Proxy. */
+/** Always true, because browsers have no direct test for a Proxy. */
 export function mayHoldProxy(_object: object): boolean {
   return true;
 }
 
-/** The message already starts with its code. */
+/** Prints a warning. `_code` is unused, because the message already starts with the code. */
 export function warn(message: string, _code: string, detail: string | undefined): void {
   console.warn(`disgover: ${message}`, ...(detail === undefined ? [] : [detail]));
 }

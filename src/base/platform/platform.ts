@@ -5,7 +5,7 @@ import { types } from 'node:util';
 
 export * from './crypto.js';
 
-/** A page is short-lived and has few connections. By default it keeps no hints and does not fill buckets. */
+/** Whether we run in a web page. By default a page keeps no routing hints and does not fill its buckets. */
 export const isPage = false;
 
 const DIGEST_BYTES = 32;
@@ -23,7 +23,7 @@ function hexValue(code: number): number {
   return code < 58 ? code - 48 : code - 87;
 }
 
-/** Cheaper than a trial `structuredClone` (bench: `memory`). The object must be shallow and acyclic. */
+/** Whether the object is or contains a Proxy. It must be shallow and acyclic (bench: `memory`). */
 export function mayHoldProxy(object: object): boolean {
   if (types.isProxy(object)) return true;
   for (const key of Object.keys(object)) {
@@ -33,7 +33,7 @@ export function mayHoldProxy(object: object): boolean {
   return false;
 }
 
-/** Warns if the node has no logger. `--no-warnings` and `process.on('warning')` apply. */
+/** Emits a warning for a node without a logger. `--no-warnings` and `process.on('warning')` apply. */
 export function warn(message: string, code: string, detail: string | undefined): void {
   process.emitWarning(message, { type: 'DisgoverWarning', code, ...(detail !== undefined && { detail }) });
 }

@@ -31,7 +31,6 @@ export class AbortScope implements Abortable {
     return this.#reason;
   }
 
-  /** The number of waiters. */
   get size(): number {
     return this.#waiters.size;
   }
@@ -74,7 +73,6 @@ export function wait(signal: Abortable, waiter: Waiter): void {
   scopeOf(signal as AbortSignal).add(waiter);
 }
 
-/** Removes a waiter. */
 export function unwait(signal: Abortable, waiter: Waiter): void {
   if (signal instanceof AbortScope) return signal.remove(waiter);
   const scope = scopes.get(signal as AbortSignal);

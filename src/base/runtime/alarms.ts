@@ -71,7 +71,7 @@ export class Alarms {
   readonly #onAbsence: () => void;
   // Bounded by the longest deadline divided by the grid. Empty slots are removed.
   readonly #slots = new Map<number, Slot>();
-  // Set for the earliest point. It stays if that point's alarms are cancelled: new ones follow soon.
+  // The timer for the earliest grid point. Cancelling that point's alarms does not reset it, to save time.
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #ringing: Slot | undefined;

@@ -2,7 +2,7 @@
 
 /**
  * If `result` is a promise, passes its rejection to `onError` and returns true. An unhandled rejection would
- * end the process. A `then` getter of the result may throw.
+ * end the process. This function throws if `result` has a `then` getter that throws.
  */
 export function catchRejection(result: unknown, onError: (cause: unknown) => void = () => {}): boolean {
   const isPromise = typeof (result as PromiseLike<unknown> | null | undefined)?.then === 'function';

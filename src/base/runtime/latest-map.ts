@@ -5,8 +5,8 @@ import { LazyMap } from './lazy-map.js';
 export class LatestMap<Key, Value> extends LazyMap<Key, Value> {
   readonly #max: number;
   /**
-   * Reused between consecutive evictions, because a new iterator must skip thousands of deleted entries. It
-   * is dropped otherwise, because an idle iterator retains every later hash table of the Map.
+   * An iterator at the oldest entry. Consecutive evictions reuse it, because a new one must skip thousands of
+   * deleted entries. Other changes drop it, because an idle iterator retains the Map's later hash tables.
    */
   #oldest: Iterator<[Key, Value]> | undefined;
 

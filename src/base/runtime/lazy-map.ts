@@ -3,7 +3,7 @@
 
 const EMPTY = new Map<never, never>();
 
-/** Allocates at the first entry and frees at the last. Avoid it if each request fills and empties it. */
+/** Creates its Map at the first entry and drops it when empty. Avoid it for maps that empty all the time. */
 export class LazyMap<Key, Value> implements Iterable<[Key, Value]> {
   #entries: Map<Key, Value> | undefined;
 

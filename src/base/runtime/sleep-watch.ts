@@ -3,7 +3,7 @@
 import type { Runtime } from '../contracts/runtime.js';
 import { wallClock } from './wall-clock.js';
 
-/** Larger than timer delays and small clock corrections. */
+/** The shortest sleep that counts. Timer delays and small clock corrections stay below it. */
 const MIN_MS = 60_000;
 
 export class SleepWatch {

@@ -8,7 +8,7 @@ const POOL_BYTES = 4_096;
 const pool = new Uint8Array(POOL_BYTES);
 let used = POOL_BYTES;
 
-/** The platform's timers fire at once for longer delays. */
+/** The longest delay of `setTimeout`. With a longer one, the timer would fire at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export class SystemRuntime implements Runtime {

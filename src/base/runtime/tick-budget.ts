@@ -8,7 +8,7 @@ export class TickBudget {
   // Bounded by the sessions: each has at most one waiting job.
   readonly #waiting: (() => void)[] = [];
   #left: number;
-  /** Set from the first part of a turn to the end of that turn. */
+  /** Fires when the current turn of the event loop ends. `undefined` until a part runs in that turn. */
   #turnEnd: Timer | undefined;
   #isClosed = false;
 
@@ -19,7 +19,7 @@ export class TickBudget {
     this.#left = max;
   }
 
-  /** Resolves when the next part may run. Returns `undefined` if it may run now. */
+  /** Returns `undefined` if the next part may run now, or else a promise to wait for. */
   next(): Promise<void> | undefined {
     this.#count();
     if (this.#left === 0) return new Promise((resolve) => void this.#waiting.push(resolve));

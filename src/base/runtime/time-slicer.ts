@@ -14,7 +14,7 @@ export class TimeSlicer<Item> {
   // A FIFO queue of groups. Bounded by the application's calls.
   readonly #waiting: Item[][] = [];
   #isWorking = false;
-  /** The duration of the current slice, and the time of its last update. */
+  /** The time used in the current slice. `#countedAt` is when it was last updated. */
   #busyMs = 0;
   #countedAt = Number.NEGATIVE_INFINITY;
 
@@ -24,7 +24,7 @@ export class TimeSlicer<Item> {
     this.#work = work;
   }
 
-  /** Processes the item now, unless items are queued or the slice is used up. Returns whether it did. */
+  /** Processes the item now and returns true, unless items are queued or the slice is used up. */
   tryNow(item: Item): boolean {
     if (this.#isWorking) return false;
     this.#startCounting();

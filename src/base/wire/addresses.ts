@@ -12,7 +12,7 @@ export interface RelayAddress {
   readonly address: TransportInfo;
 }
 
-/** The direct addresses of a contact, without those of relays. Given addresses are returned as a list. */
+/** The addresses of a contact, except those of relays. A target that is no contact is returned as a list. */
 export function addressesOf(
   target: EncodedContact | TransportInfo | readonly TransportInfo[],
 ): readonly TransportInfo[] {
@@ -37,7 +37,7 @@ export function isRelayedOnly(contact: EncodedContact): boolean {
   return addresses.length > 0 && addresses.every(isRelayed);
 }
 
-/** Caches the keys of frozen addresses. Each request to an address finds its session by this key. */
+/** Caches `addressKey` for frozen addresses, because each request looks up its session by that key. */
 const keys = new WeakMap<TransportInfo, string>();
 
 /** A map key for an address. It is JSON because a peer may send a `host` that cannot become a string. */

@@ -38,7 +38,7 @@ export class ByteReader {
     return this.#u16At(at) * 0x1_0000 + this.#u16At(at + 2);
   }
 
-  /** A view, not a copy. */
+  /** The next `length` bytes, as a view of the frame. */
   raw(length: number, field: string): Uint8Array {
     const at = this.#advance(length, field);
     return this.#bytes.subarray(at, at + length);

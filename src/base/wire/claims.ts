@@ -1,4 +1,4 @@
-// A claim names a contact by its id and a hash. A new holder sends claims to the host to confirm a handover.
+// A claim names a contact by id and hash. A holder sends it to ask the host to confirm a handed-over replica.
 
 import { sha256 } from '#platform';
 import { equalBytes } from '../id/bytes.js';

@@ -41,7 +41,7 @@ class ParsedHere extends Carrier {
     this.#encoded = encoded;
   }
 
-  /** `fields` has all properties except the id, and is deeply frozen. */
+  /** Builds the frozen contact. `fields` has all properties except the id, and is deeply frozen. */
   static contactOf(encoded: EncodedContact, fields: object): Contact {
     const contact = { id: encoded.id, ...fields };
     new ParsedHere(contact, encoded);
@@ -53,7 +53,7 @@ class ParsedHere extends Carrier {
   }
 }
 
-/** Flags: this process encoded the bytes; `keep` has moved them; the interner shares the object. */
+/** CANONICAL: this process encoded the bytes. KEPT: `keep` has moved them. SHARED: the object is interned. */
 const CANONICAL = 1;
 const KEPT = 2;
 const SHARED = 4;
@@ -63,7 +63,7 @@ export class EncodedContact {
   bytes: Uint8Array;
   #id: ContactId | undefined;
   #key: Key | undefined;
-  /** A string is canonical JSON that this process wrote. It is parsed without validation. */
+  /** The result of `parse`, or canonical JSON that this process wrote and can parse without validation. */
   #parsed: Contact | Refusal | string | undefined;
   #addresses: readonly TransportInfo[] | undefined;
   #idBytes: Uint8Array | undefined;
@@ -87,12 +87,12 @@ export class EncodedContact {
     return new EncodedContact(bytes, true);
   }
 
-  /** An unshared object for this contact, on which `lifetimeSeconds` may be set. */
+  /** This object, or a copy if it is interned. `lifetimeSeconds` may be set on the result. */
   apart(): EncodedContact {
     return this.isShared ? new EncodedContact(this.bytes) : this;
   }
 
-  /** Whether the interner shares this object. */
+  /** Whether this object is interned, so that all frames with the same bytes decode to it. */
   get isShared(): boolean {
     return (this.#marks & SHARED) > 0;
   }
@@ -145,7 +145,7 @@ export class EncodedContact {
     return encoded;
   }
 
-  /** Like `encode`, for local contacts. @throws DisgoverError with the code of the refusal. */
+  /** Like `encode`, but throws. @throws DisgoverError with the code of the refusal. */
   static from(contact: unknown): EncodedContact {
     const encoded = EncodedContact.encode(contact);
     if (encoded instanceof Refusal) throw DisgoverError.from(encoded);
@@ -164,7 +164,7 @@ export class EncodedContact {
     this.#lifetimeSeconds = seconds;
   }
 
-  /** On the host: the change that registered it. Counted within this run, to stay a small integer. */
+  /** On the host: the number of the change that registered this contact, counted from the node's start. */
   get change(): number {
     return this.#change;
   }

@@ -42,7 +42,6 @@ export class ContactInterner {
 /** Shared by all nodes of the process. */
 const interner = new ContactInterner();
 
-/** Calls `open` on the process's interner. */
 export function retainInterner(): () => void {
   return interner.open();
 }
@@ -51,7 +50,7 @@ export function contactIn(frame: Uint8Array, start: number, end: number): Encode
   return interner.contactIn(frame, start, end);
 }
 
-/** FNV-1a. Crafted collisions can only evict the two entries of one pair. */
+/** The FNV-1a hash of the contact's id. Crafted collisions can only evict the two entries of one pair. */
 function hashOfId(frame: Uint8Array, start: number): number {
   const end = start + 1 + (frame[start] as number);
   let hash = 0x811c9dc5;

@@ -86,7 +86,7 @@ function finish<M extends Message>(message: M, reader: ByteReader, onUnknownPart
   return message;
 }
 
-/** If a tag is repeated, the first part counts. */
+/** Passes each optional part to `onPart`. If a tag is repeated, only its first part counts. */
 function readParts(reader: ByteReader, onPart: (tag: number, bytes: Uint8Array) => void): void {
   const count = reader.u8('parts');
   if (count === 0) return reader.end();
@@ -277,7 +277,7 @@ function readNodes(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkn
   };
 }
 
-/** Announced contacts bypass the interner: a flood of them would evict the contacts that recur. */
+/** Copies out an announced contact without interning it: a flood would evict the contacts that recur. */
 function announcedIn(frame: Uint8Array, start: number, end: number): EncodedContact {
   return EncodedContact.ofBytes(copyOf(frame, start, end));
 }

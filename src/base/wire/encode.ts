@@ -136,7 +136,7 @@ function joined(fields: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-/** `undefined` if all contacts have the default lifetime. */
+/** The bytes of the `lifetimes` part. `undefined` if all contacts have the default lifetime. */
 function lifetimesOf(announced: readonly EncodedContact[]): Uint8Array | undefined {
   if (announced.every(({ lifetimeSeconds }) => lifetimeSeconds === undefined)) return undefined;
   const bytes = new Uint8Array(LIFETIME_BYTES * announced.length);

@@ -3,7 +3,7 @@
 import { limits } from '../limits.js';
 import type { EncodedContact } from './contact-codec.js';
 
-/** Splits contacts into batches that fit a frame, and whose conflicts fit the answer. */
+/** Splits contacts into batches that fit a frame. The reply can hold as many bytes of conflicts. */
 export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
   return batchesOf(
     limits.sweepFrameBytes,

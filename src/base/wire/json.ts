@@ -189,7 +189,7 @@ function checkPlain(value: object, path: string): void {
   throw new Refusal(code, `${path === '' ? 'the contact' : shown(path)} is a ${shown(name)}`);
 }
 
-/** The portable way to detect a Proxy is that it cannot be cloned. */
+/** Refuses an object that contains a Proxy. The portable test is that a Proxy cannot be cloned. */
 function checkNoProxy(object: object): void {
   if (!mayHoldProxy(object)) return;
   try {
@@ -262,7 +262,7 @@ function checkCount(count: number, max: number, what: string, path: string): voi
   if (count > max) throw new Refusal('TOO_MANY_KEYS', `${count} > ${max} ${what}${at(path)}`);
 }
 
-/** A peer chooses the keys of a path, so messages must escape it with `shown`. */
+/** Appends a key to the path. A peer chooses the keys, so messages must escape the path with `shown`. */
 function within(path: string, key: string): string {
   return path === '' ? key : `${path}.${key}`;
 }

@@ -69,9 +69,9 @@ export interface Hello {
   readonly contact: EncodedContact;
   /** The Ed25519 public key from which the id is derived. A PROOF with this key follows. */
   readonly key?: Uint8Array;
-  /** The X25519 public key for keyed proofs, fixed for the life of the process. Sent only with `key`. */
+  /** The X25519 public key for HMAC proofs, fixed for the life of the process. Sent only with `key`. */
   readonly exchangeKey?: Uint8Array;
-  /** The receiver's exchange key, if the sender has verified it before. A keyed proof is then enough. */
+  /** The receiver's exchange key, if the sender has verified it before. An HMAC then replaces a signature. */
   readonly remembered?: Uint8Array;
   /** A PROOF of the group's secret follows. */
   readonly provesSecret?: boolean;
@@ -79,11 +79,11 @@ export interface Hello {
   readonly arbiter?: string;
   /** The link serves only the dialler's requests. Neither node adds the other to its routing table. */
   readonly isVisit?: boolean;
-  /** Parts from extensions. `decode` never sets this field in any message: it calls `onUnknownPart`. */
+  /** Parts from extensions. `decode` sets this in no message: it passes the parts to `onUnknownPart`. */
   readonly extra?: readonly Part[] | undefined;
 }
 
-/** Proves the claims of a HELLO over both sides' HELLOs. A side sends it once, if its HELLO announced it. */
+/** Proves the sender's key, the group's secret, or both. It is sent once, if HELLO has announced it. */
 export interface Proof {
   readonly type: 'proof';
   readonly identity?: { readonly how: 'signed' | 'keyed'; readonly bytes: Uint8Array };
@@ -104,12 +104,12 @@ export interface Claim {
   readonly hash: Uint8Array;
 }
 
-/** Asks whether the node hosts the id. */
+/** Asks whether the receiver hosts the id. */
 export interface Ping {
   readonly type: 'ping';
   readonly requestId: number;
   readonly id: Uint8Array;
-  /** Also asks whether the node announces each of these contacts. */
+  /** Asks instead whether the receiver announces each of these contacts. */
   readonly claims?: readonly Claim[] | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
@@ -149,7 +149,7 @@ export interface FindNode {
   readonly isJoining?: boolean;
   /** Contacts that the receiver should hold from now on. */
   readonly handedOver?: readonly HandedOver[] | undefined;
-  /** The sender has hosted the announced contacts since it received this `mark` from the receiver. */
+  /** The `mark` of the receiver's reply. The receiver drops the sender's tombstones up to that number. */
   readonly afterMark?: number | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
@@ -164,15 +164,15 @@ export interface Nodes {
   readonly requestId: number;
   /** The contact with the target id and its remaining lifetime, if the node hosts or holds it. */
   readonly exact?: { readonly contact: EncodedContact; readonly ttlSeconds: number };
-  /** The k closest verified nodes, without the sender and the asker. Empty if `exactWillDo` was satisfied. */
+  /** The k closest verified nodes, without sender and asker. Empty if `exactWillDo` lets `exact` suffice. */
   readonly contacts: readonly EncodedContact[];
-  /** The different versions that the node held for the announced ids. */
+  /** The contacts that the sender held for the announced ids, where they differ from the announced ones. */
   readonly conflicts: readonly EncodedContact[];
   /** The answering node knows nodes that the asker cannot dial. */
   readonly beyond?: boolean;
-  /** The asker does not answer at its address, so the node stores no contacts with that address. */
+  /** The asker does not answer at its address, so the sender stores no contacts with that address. */
   readonly unreached?: boolean;
-  /** The number of the node's last tombstone. Present if the asker may lift one with `afterMark`. */
+  /** The sender's last tombstone number. Present if the asker's own withdrawal blocks its announce. */
   readonly mark?: number;
   readonly extra?: readonly Part[] | undefined;
 }

@@ -9,7 +9,7 @@ class Slabs {
   #slab = new Uint8Array(SLAB_BYTES);
   #used = 0;
 
-  /** The range must not exceed MAX_BYTES. */
+  /** Copies a range of at most MAX_BYTES into the current slab. */
   copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
     const length = end - start;
     if (this.#used + length > SLAB_BYTES) {
@@ -34,7 +34,7 @@ export function copyOf(bytes: Uint8Array, start = 0, end: number = bytes.length)
     : passing.copyOf(bytes, start, end);
 }
 
-/** Copies into a slab for long-lived bytes. Among short-lived ones they would retain about forty others. */
+/** Copies long-lived bytes to separate slabs. In a mixed slab they would keep about 40 dead arrays alive. */
 export function keptCopyOf(bytes: Uint8Array): Uint8Array {
   return bytes.length > MAX_BYTES ? bytes : kept.copyOf(bytes, 0, bytes.length);
 }

@@ -1,5 +1,5 @@
-// Locates the error in invalid UTF-8 or JSON, with the same result on every version of Node. It only serves
-// messages and never decides what is accepted.
+// Locates the error in invalid UTF-8 or JSON, with the same result on every version of Node. The position is
+// used only in error messages and never decides what is accepted.
 
 export function describeUtf8Error(bytes: Uint8Array): string {
   return `invalid UTF-8 at byte ${validUtf8Length(bytes)}`;

@@ -21,7 +21,7 @@ export interface NodesQuery {
   readonly isJoining?: boolean | undefined;
   /** Contacts that the receiver should hold from now on. */
   readonly handedOver?: readonly HandedOver[] | undefined;
-  /** The `mark` of the receiver's earlier reply. It shows that this announce follows those tombstones. */
+  /** The tombstone number (`mark`) from the receiver's reply. The receiver drops our tombstones up to it. */
   readonly afterMark?: number | undefined;
 }
 
@@ -53,8 +53,8 @@ export class RpcClient {
   }
 
   /**
-   * Pings the node at the contact's own address. The outcome is reported for the address only, because the
-   * node may be alive elsewhere. @throws as `ping`.
+   * Pings a node at the contact's address. Success or failure is recorded for the address and not for the id,
+   * because the node may be alive elsewhere. @throws as `ping`.
    */
   pingAt(contact: EncodedContact): Promise<Pong> {
     const events: ClientEvents = {
@@ -66,15 +66,15 @@ export class RpcClient {
   }
 
   /**
-   * Pings an id through a relay. The outcome is not reported for the relay, because the host behind it may be
-   * the one that is slow or gone. @throws as `ping`.
+   * Pings an id through a relay. A failure does not count against the relay, because the host behind it may
+   * be the one that is slow or gone. @throws as `ping`.
    */
   pingThrough(relay: EncodedContact, id: Uint8Array, { signal } = NO_OPTIONS): Promise<Pong> {
     const options = { signal, extraMs: limits.requestFirstMs };
     return this.#ask<Pong, Pong>(relay, pingOf(id), options, unchanged);
   }
 
-  /** Asks a host which of the claims are true. `own`: this node's id, as a filler. @throws as `ping`. */
+  /** Asks a host which of the claimed contacts it announces. `own` fills PING's id. @throws as `ping`. */
   confirm<Result>(
     host: DialTarget,
     own: Uint8Array,
@@ -85,7 +85,7 @@ export class RpcClient {
     return this.#ask(host, pingOf(own, claims), options, read);
   }
 
-  /** Sends an extension's bytes in a PING and resolves to its part of the PONG. @throws as `ping`. */
+  /** Sends an extension's bytes in a PING and resolves to its bytes in the PONG. @throws as `ping`. */
   askExtension(
     peer: EncodedContact,
     tag: number,
@@ -103,7 +103,7 @@ export class RpcClient {
     return this.#ask(peer, pingOf(peer.idBytes, [], extra), options, read);
   }
 
-  /** Asks for the target and the nodes closest to it. `read` and @throws: as `ping`. */
+  /** Asks the node `target` for the nodes closest to `query.target`. `read` and @throws: as `ping`. */
   findNode<Result = Nodes>(
     target: DialTarget,
     query: NodesQuery,
@@ -113,7 +113,7 @@ export class RpcClient {
     return this.#ask(target, findNodeOf(query, false), { signal, once, events: this.#events }, read);
   }
 
-  /** Asks a bridge to run the lookup for us. The outcome is not reported for it. @throws as `ping`. */
+  /** Asks `bridge` to run the lookup for us. The outcome is not reported to `events`. @throws as `ping`. */
   findThrough(bridge: EncodedContact, target: Target, { signal } = NO_OPTIONS): Promise<Nodes> {
     const options = { signal, extraMs: limits.onBehalfMs };
     return this.#ask<Nodes, Nodes>(bridge, findNodeOf({ target }, true), options, unchanged);

@@ -1,4 +1,4 @@
-// Decodes each frame after HELLO and refuses or dispatches it. No input makes it throw.
+// Decodes each frame after HELLO, and refuses or dispatches it. Bad input never causes an exception.
 
 import { DisgoverError, Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
@@ -17,7 +17,7 @@ import { answerPing, type PingParts } from './handlers/ping.js';
 
 export interface ReceiveParts extends PingParts, FindNodeParts {
   readonly extensions?: Extensions;
-  /** The rate limiter. Returns the promise of a refusal if the peer is over its limit. */
+  /** Applies the rate limit. Returns the promise of a refusal if the peer is over its limit. */
   throttle(request: Request, session: Session): Promise<Refusal> | undefined;
   /** Reports a refused request or reply to metrics and events. */
   onRefused(session: Session, refusal: Refusal): void;
@@ -32,7 +32,7 @@ export class Receiver {
   readonly #parts: ReceiveParts;
   /** The extension parts of the frame that is being decoded. */
   #extra: Part[] | undefined;
-  /** Whether that frame came on a visit that we dialled. A visitor may ask an extension that it lacks. */
+  /** Whether we are the visitor on this frame's session. We then keep parts of extensions that we lack. */
   #isVisitor = false;
 
   constructor(parts: ReceiveParts) {
@@ -97,7 +97,7 @@ export class Receiver {
     }
   }
 
-  /** If the session has ended meanwhile, `Session.send` drops the reply. */
+  /** Sends the reply when it is ready. If the session has ended by then, `Session.send` drops the reply. */
   async #answerLater(session: Session, requestId: number, reply: Promise<Reply | Refusal>, extra: Extra) {
     try {
       this.#answer(session, requestId, await reply, extra);

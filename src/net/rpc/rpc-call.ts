@@ -19,7 +19,7 @@ export interface ClientEvents {
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void;
 }
 
-/** A reused session that ends with one of these codes may only be stale. The call retries on a new link. */
+/** After these errors on a reused session the peer may still be alive, so the call retries on a new link. */
 const STALE: ReadonlySet<string> = new Set([
   'ERR_LINK_LOST',
   'ERR_IDLE',
@@ -28,7 +28,7 @@ const STALE: ReadonlySet<string> = new Set([
 ]);
 
 export interface AskOptions extends PendingOptions {
-  /** Closes a newly dialled session after the reply, unless either side has used it again. Default false. */
+  /** Closes a newly dialled session after the reply, unless it has carried other requests. Default false. */
   readonly once?: boolean | undefined;
   /** Uses only a link that we dialled at an address of the target contact. Default false. */
   readonly atAddress?: boolean | undefined;
@@ -55,7 +55,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
   readonly #reject: (reason: unknown) => void;
   readonly #askedAt: number;
   #session: Session | undefined;
-  /** Whether the session existed before this call, so that it may be stale. */
+  /** Whether the session existed before this call. Its link may then have died unnoticed. */
   #isReused = false;
   /** The session's `lastUsedAt` when the request was sent. */
   #heardAt = 0;
@@ -105,7 +105,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
 
   onAnswer(answer: Answer): void {
     const session = this.#session as Session;
-    // Only replies to extensions are accepted from a guest. Their PINGs have an empty list of claims.
+    // A guest may answer only an extension's request, which is a PING with an empty list of claims.
     if (session.isGuest && !(this.#request.type === 'ping' && this.#request.claims?.length === 0))
       return this.#fail(new DisgoverError('GUEST', 'the peer is only a guest at this node'));
     try {
@@ -127,10 +127,10 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     void this.#dial(code === 'ERR_TIMEOUT' ? limits.requestFirstMs : undefined);
   }
 
-  /** Ends the session if no frame has arrived since the request left. Forwarded requests do not count. */
+  /** Ends the session if no frame has arrived since we sent the request, unless the peer must forward it. */
   #endSilent(session: Session | undefined): void {
     if (!session?.isOpen || this.extraMs > 0 || session.lastUsedAt !== this.#heardAt) return;
-    // Right after the handshake the peer's `admit` hook may still run. A new link would restart it.
+    // A new peer may be silent because its `admit` hook still runs. A new link would restart the hook.
     const hasSpoken = session.roundTrip.ms !== undefined || session.lastRequestId > 0;
     if (hasSpoken || this.#pool.now() - this.#heardAt > limits.admitMs) session.endSilent();
   }
@@ -157,7 +157,7 @@ export class RpcCall<Answer extends Pong | Nodes, Result> implements OutgoingReq
     this.#reject(reason);
   }
 
-  /** An abort or a local overload says nothing about the target. */
+  /** Whether the failure counts against the target. An abort, or our own overload or closing, does not. */
   #counts(reason: unknown): reason is DisgoverError {
     if (!(reason instanceof DisgoverError) || this.signal?.aborted) return false;
     return reason.code !== 'ERR_CLOSED' && reason.code !== 'ERR_BUSY';

@@ -33,7 +33,7 @@ export interface DialPolicyParts {
     readonly runtime: Runtime;
   };
   readonly self: { readonly contact: EncodedContact };
-  /** `known`: the entry of the routing table that has the contact's id. */
+  /** `known` returns the routing table's entry for the contact's id. */
   readonly routing: { known(contact: EncodedContact): EncodedContact | undefined };
   readonly bootstrap: { isSeed(addressKey: string): boolean };
 }
@@ -43,11 +43,11 @@ type Home = Range | string;
 
 const FIRST_FREE_PORT = 1_024;
 const MINUTE_MS = 60_000;
-/** The window is as long as a lookup, whose dials to one network may come in a burst. */
+/** Dials per prefix are counted over the time of one lookup, because a lookup dials in bursts. */
 const PREFIX_WINDOW_S = limits.lookupMs / 1_000;
 const PREFIX_BITS = { ipv4: 24, ipv6: 56 };
 
-/** Scopes in which nodes may run. A non-public one is dialled only if this node or a seed is in its range. */
+/** Scopes in which nodes may run. A non-public range is allowed by default only if we or a seed are in it. */
 const HOMES: ReadonlySet<Scope> = new Set(['loopback', 'private', 'reserved', 'public']);
 
 const NOT_DIALLED: ReadonlySet<string> = new Set([
@@ -56,7 +56,7 @@ const NOT_DIALLED: ReadonlySet<string> = new Set([
   'ERR_NO_TRANSPORT_FOR',
 ]);
 
-/** Whether the dial was refused locally. Such an error says nothing about the peer. */
+/** Whether our own policy or a missing transport prevented the dial. That says nothing about the peer. */
 export function wasNotDialled({ code }: DisgoverError): boolean {
   return NOT_DIALLED.has(code);
 }
@@ -64,7 +64,7 @@ export function wasNotDialled({ code }: DisgoverError): boolean {
 export class DialPolicy {
   readonly #parts: DialPolicyParts;
   readonly #rules: DialRules;
-  // Targets that the application gave. Compared by object identity, so a peer cannot name the same one.
+  // Targets marked with `trust`. They match by object identity, so an equal target from a peer does not.
   readonly #given = new WeakSet<DialTarget>();
   // The networks of the seeds. Bounded, because a seed's name may resolve to another network each time.
   readonly #homes = new LatestMap<Home, true>(limits.ownAddresses);
@@ -91,16 +91,19 @@ export class DialPolicy {
     this.#given.add(target);
   }
 
-  /** Trusts the table's own object for the same node and addresses, since that is the one to be dialled. */
+  /** Calls `trust` on the routing table's entry for the same node and addresses, which later dials use. */
   trustKnown(contact: EncodedContact): void {
     const known = this.#known(contact);
     if (known !== undefined) this.trust(known);
   }
 
-  /** Whether the application gave this object, or gave a node that the table has at the same addresses. */
+  /**
+   * Whether the target was marked with `trust`: either this very object (unless it is interned), or the
+   * routing table's entry for the same node and addresses.
+   */
   isGiven(target: DialTarget): boolean {
     if (!(target instanceof EncodedContact)) return this.#given.has(target);
-    // An interned contact may also come from a peer, so it counts only while it is in the routing table.
+    // Interned contacts (`isShared`) are excluded, because a peer's reply can yield the very same object.
     if (!target.isShared && this.#given.has(target)) return true;
     const known = this.#known(target);
     return known !== undefined && this.#given.has(known);
@@ -122,7 +125,7 @@ export class DialPolicy {
         const destination = new Destination(text, port);
         if (destination.isIn(this.#rules.deny))
           throw new DisgoverError('DIAL_DENIED', `by dial.deny: ${endpoint(destination.text, port)}`);
-        // The network of a seed may be dialled. For a host name it is known only now, after resolving.
+        // Allow later dials into the seed's network. For a host name, that network is known only here.
         if (isSeed && HOMES.has(destination.range.scope)) this.#homes.set(destination.home, true);
         if (!isGiven && !isSeed) this.#checkRange(destination);
         // Dials to unknown nodes are rate limited, because a forged contact may name a victim's address.
@@ -172,7 +175,7 @@ export class DialPolicy {
   #checkRate(destination: Destination): void {
     const now = this.#parts.options.runtime.now();
     const places: (readonly [DialRate, string])[] = [[this.#addresses, printIp(destination.inner)]];
-    // The own network has no limit for its prefix, because a whole cluster may be in it.
+    // Our own network and those of the seeds have no prefix limit, because each may hold a whole cluster.
     if (!this.#isHome(destination)) places.push([this.#prefixes, destination.prefix]);
     for (const [rate, place] of places)
       if (rate.isSpent(place, now)) throw destination.denied(`too many dials to ${place}`);

@@ -4,7 +4,7 @@ import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { SaltedSlots } from './salted-slots.js';
 
-/** Places that share a slot share its limit, so a hash collision only makes the limit stricter. */
+/** A place is an IP address or a prefix. Places that hash to one slot share one limit. */
 export class DialRate {
   readonly #maxDials: number;
   readonly #windowMs: number;

@@ -44,7 +44,7 @@ interface Dial {
   isOver: boolean;
 }
 
-/** How long a dial may be queued: the time that two dials ahead of it may take. */
+/** The longest wait for a permit: long enough for two earlier dials to time out in turn. */
 const MAX_QUEUED_MS = 2 * limits.handshakeMs;
 
 export class Dialler {
@@ -63,10 +63,10 @@ export class Dialler {
   /** See `SessionPool.dial`. */
   async dial(target: DialTarget, signal?: Abortable, isVisit = false): Promise<Session> {
     signal?.throwIfAborted();
-    // The key has the addresses, so that a dial to a node's old address cannot fail one to its new address.
+    // The key includes the addresses, so that a dial to a node's new address never joins one to its old.
     const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
     const named = target instanceof EncodedContact ? `id ${target.id} ${where}` : where;
-    // A target that the application gave must not share the denied dial of one that a peer named.
+    // The policy may deny an address that a peer named, so the application's targets get their own dial.
     const key = this.#parts.policy?.isGiven(target) ? `given ${named}` : named;
     const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);
     dial.waiters++;
@@ -137,7 +137,7 @@ export class Dialler {
     }
   }
 
-  /** All addresses share one timeout. */
+  /** Opens a link to the first address that connects. All addresses share one timeout. */
   async #openLink(target: DialTarget, stop: AbortController): Promise<Opened> {
     const addresses = this.#choose(target);
     const { alarms } = this.#parts;

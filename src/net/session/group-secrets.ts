@@ -25,7 +25,7 @@ export class GroupSecrets {
     this.replace(ring);
   }
 
-  /** Applies to later handshakes. @throws as the constructor; the old secrets then stay. */
+  /** Sets the secrets for later handshakes. @throws as the constructor; the old secrets then stay. */
   replace(ring: SecretRing): void {
     const given: readonly (Secret | null)[] = isOne(ring) ? [ring] : ring;
     if (!Array.isArray(given)) {
@@ -43,7 +43,7 @@ export class GroupSecrets {
     return this.#ring.length > 0 && !this.#ring.includes(null);
   }
 
-  /** Binds the current first secret. `undefined` if there is none. */
+  /** A function that keeps proving the current first secret after `replace`. `undefined` if there is none. */
   prover(): Prove | undefined {
     const [first] = this.#ring;
     return first ? (message) => keyedHash(first, message) : undefined;
@@ -64,7 +64,7 @@ function isOne(ring: SecretRing): ring is Secret {
   return typeof ring === 'string' || ring instanceof Uint8Array;
 }
 
-/** Errors name the option and never show the secret. @throws DisgoverError `ERR_BAD_KEY`. */
+/** Validates a secret and returns its bytes. Errors never show it. @throws DisgoverError `ERR_BAD_KEY`. */
 export function bytesOfSecret(secret: unknown, name = 'secret'): Uint8Array {
   const badKey = (got: string) =>
     new DisgoverError('BAD_KEY', `${name}: need ${SECRET_BYTES} bytes, as they are or in base64, ${got}`);

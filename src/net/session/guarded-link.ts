@@ -74,9 +74,9 @@ export class GuardedLink implements Link {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#onError(error);
-    // Its socket may still be open.
+    // The failed link's socket may still be open.
     this.close();
-    // Deferred, as a transport does it, so that the session does not end inside its own call.
+    // Report the end later, as transports do, so that the session does not end while it is calling the link.
     queueMicrotask(() =>
       this.#handlers?.onClose({ code: 'LINK_LOST', detail: `the transport failed: ${quoteThrown(error)}` }),
     );

@@ -1,7 +1,7 @@
 // The handshake as a pure state machine: it makes and verifies HELLO and PROOF, and does no I/O.
 //
-// The transcript is both HELLOs as sent. A PROOF signs it, or has an HMAC of it with the pair's cached secret
-// if the peers have met before. If the group has a secret, the PROOF also has an HMAC with that.
+// The transcript is the hash of both HELLOs. A PROOF signs it. Peers that have met before replace the
+// signature with an HMAC under their cached secret. A second HMAC proves the group's secret, if there is one.
 
 import { isSameSecret, keyedHash, sha256 } from '#platform';
 import { Refusal } from '../../base/errors.js';
@@ -79,13 +79,13 @@ export class Handshake {
     return this.#isProved && this.#peer?.hello.key !== undefined;
   }
 
-  /** The dialled side calls this after `receiveHello`, so that it can look up the peer's cached key. */
+  /** Encodes our HELLO. The dialled side calls `receiveHello` first, to find the peer's cached key. */
   makeHello(isVisit = false): Uint8Array {
     const { identity, peerKeys, secrets, own, group, nonce, arbiter } = this.#context;
     const peerId = this.#peer?.hello.contact.id ?? this.#dialledId;
     const extra = this.#context.greeting?.(peerId === own().id);
     const remembered = peerId && peerKeys.exchangeKeyOf(peerId);
-    // Bind the secret now: PROOF must match this HELLO, even if the secret is replaced in between.
+    // Choose the secret now: PROOF must match this HELLO, even if the secrets are replaced in between.
     this.#prove = secrets.prover();
     const parts = {
       ...(identity && { key: identity.publicKey, exchangeKey: peerKeys.exchangeKey }),
@@ -101,7 +101,7 @@ export class Handshake {
     return frame;
   }
 
-  /** `frame`: the raw bytes, for the transcript. `mayBeTwin`: see `HelloSide`. */
+  /** Checks the peer's HELLO and keeps `frame`, its bytes, for the transcript. `mayBeTwin`: see HelloSide. */
   receiveHello(hello: Hello, frame: Uint8Array, mayBeTwin = false): Refusal | undefined {
     const { own, group, secrets, requiresIdentity, peerKeys, seenNonces } = this.#context;
     const refusal = judgeHello(hello, {
@@ -118,7 +118,7 @@ export class Handshake {
     return undefined;
   }
 
-  /** Needs both HELLOs. Returns `undefined` if this node has neither a key nor a secret. */
+  /** Encodes our PROOF from both HELLOs. Returns `undefined` if we have neither a key nor a secret. */
   makeProof(): Uint8Array | undefined {
     const { identity } = this.#context;
     if (!this.announcesProof) return undefined;
@@ -140,7 +140,7 @@ export class Handshake {
     return undefined;
   }
 
-  /** Call once the peer is admitted. Caches its signed key and frees the HELLOs, which are large. */
+  /** Call it after admission. Caches the peer's exchange key, if signed, and frees the large HELLOs. */
   finish(): void {
     const { contact, exchangeKey, arbiter } = this.#peer?.hello ?? {};
     if (this.#hasSigned && contact && exchangeKey) this.#context.peerKeys.remember(contact.id, exchangeKey);
@@ -178,7 +178,7 @@ export class Handshake {
     return isGiven && isOurs ? undefined : new Refusal('BAD_SECRET', 'the peer has another secret, or none');
   }
 
-  /** If the peer has cached our exchange key, an HMAC replaces the signature. */
+  /** The HMAC that replaces our signature. `undefined` unless the peer has cached our exchange key. */
   #keyed(): Proof['identity'] {
     const { remembered, exchangeKey, contact } = this.#peerHello;
     const { peerKeys } = this.#context;

@@ -16,7 +16,7 @@ export interface HelloSide {
   readonly requiresIdentity?: boolean;
   /** Refuses peers that do not prove the group's secret. */
   readonly requiresSecret?: boolean;
-  /** Lets a twin (another process with this node's id) continue to its PROOF. */
+  /** Lets a twin (another process with our own id) continue to its PROOF. */
   readonly mayBeTwin?: boolean;
 }
 

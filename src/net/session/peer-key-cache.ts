@@ -9,7 +9,7 @@ import { LatestMap } from '../../base/runtime/latest-map.js';
 
 const LABEL = utf8('disgover 1 acquaintance\n');
 
-/** Both are stored as `binaryText`: a 32-byte array takes four times the memory. */
+/** Both fields are stored as `binaryText`, because a 32-byte array takes four times the memory. */
 interface PeerKeys {
   readonly exchangeKey: string;
   /** Computed on first use. */

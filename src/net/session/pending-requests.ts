@@ -9,7 +9,7 @@ import type { RoundTrip } from './round-trip.js';
 
 export interface PendingOptions {
   readonly signal?: Abortable | undefined;
-  /** Extra time, because the peer asks a third node first. The round trip is then not sampled. */
+  /** Extra time for a request that the peer must forward. Such a request gives no round-trip sample. */
   readonly extraMs?: number;
 }
 
@@ -57,7 +57,7 @@ class Pending implements Waiter {
     this.deadline = this.#latest;
   }
 
-  /** `usualMs`: the retransmission timeout (RTO) of the peer. */
+  /** Sets the deadline when the request is sent. `usualMs`: the peer's current request timeout (RTO). */
   sent(now: number, usualMs: number): void {
     const deadline = now + usualMs + this.outgoing.extraMs;
     this.sentAt = now;
@@ -84,7 +84,7 @@ export interface RequestChannel {
 export interface RequestContext {
   readonly now: () => number;
   readonly alarms: Alarms;
-  /** The estimate over all peers. */
+  /** The round-trip estimate over all peers. */
   readonly roundTrip: RoundTrip;
 }
 
@@ -96,11 +96,11 @@ export class PendingRequests {
   readonly #pending: Pending[] = [];
   // Queued requests. Bounded by limits.requestsInFlight.
   readonly #waiting = new Set<Pending>();
-  // The number of abandoned requests without a reply. That many late replies are tolerated.
+  // The number of abandoned requests that are still unanswered. Each allows one late reply.
   #unanswered = 0;
   #lastId = 0;
   #isHeld = false;
-  // One alarm serves all deadlines. A timely reply does not touch it (bench: `rpc`).
+  // One alarm serves all deadlines. A reply does not reset the alarm, which saves time (bench: `rpc`).
   #alarm: Alarm | undefined;
   #alarmAt = Number.POSITIVE_INFINITY;
   #ended: Refusal | undefined;
@@ -187,7 +187,7 @@ export class PendingRequests {
     }
   }
 
-  /** Fails one request. Returns false if the id is unsolicited. */
+  /** Fails the request with this id. Returns false if no request, not even an abandoned one, can have it. */
   fail(requestId: number, reason: DisgoverError): boolean {
     const pending = this.#inFlight(requestId);
     if (pending === undefined) return this.#isLate(requestId);
@@ -254,7 +254,7 @@ export class PendingRequests {
     return undefined;
   }
 
-  /** Whether the reply may belong to an abandoned request. Each of those excuses one reply. */
+  /** Whether the reply may answer an abandoned request. If so, it uses up one allowed late reply. */
   #isLate(requestId: number): boolean {
     if (requestId > this.#lastId || this.#unanswered === 0) return false;
     this.#unanswered--;

@@ -28,7 +28,7 @@ export async function race<Choice, Result>(
 ): Promise<Result> {
   signal.throwIfAborted();
   const running = new AbortController();
-  const errors: unknown[] = []; // one for each way
+  const errors: unknown[] = []; // one for each choice
   let started = 0;
   let failed = 0;
   let alarm: Alarm | undefined;

@@ -1,5 +1,5 @@
-// The rate limiter for incoming requests and links. Strangers can make any number of ids, so they are limited
-// by address. Other peers are limited by id, because a whole cluster may share one address.
+// Limits the rate of incoming requests and links. Strangers (`DialPolicy.isStranger`) can make up ids, so
+// they are limited by address. Other peers are limited by id, because a whole cluster may share one address.
 
 import { hostOfEndpoint } from '../../base/address/host.js';
 import { subnetOf } from '../../base/address/oldest-of-most.js';
@@ -28,7 +28,7 @@ interface PeerBuckets {
   contacts: number | undefined;
 }
 
-/** CPU cost relative to one FIND-NODE: of a PING, and of a lookup on behalf of the peer. */
+/** The CPU cost of a PING and of a lookup on behalf of the peer. A plain FIND-NODE costs 1. */
 const PING_COST = 0.02;
 const SEARCH_COST = 8;
 
@@ -51,7 +51,7 @@ export class RateLimiter {
     return this.#buckets.size;
   }
 
-  /** Charges a proved peer for the request. Over the limit, returns the promise of a delayed refusal. */
+  /** Takes tokens for the request. If the peer has too few, returns the promise of a delayed refusal. */
   throttle(request: Request, session: Session): Promise<Refusal> | undefined {
     const peer = this.#bucketsOf(session);
     const { requests, contacts } = peer.isStranger ? limits.strangerShare : limits.peerShare;

@@ -7,7 +7,7 @@ const BETA = 1 / 4;
 const K = 4;
 /** The minimum margin above the smoothed round trip: G in the RFC, the clock granularity. */
 const GRANULARITY_MS = 100;
-/** A peer is never late sooner than this, because timers and the event loop are not more precise. */
+/** The minimum of `lateMs`. Timers and the event loop are too imprecise for less. */
 const LATE_FLOOR_MS = 20;
 const FIRST_LATE_MS = 250;
 
@@ -34,7 +34,7 @@ export class RoundTrip {
     this.#onSample?.(ms);
   }
 
-  /** Exponential backoff after a timeout (§5.5), or a peer that has slowed down would always fail. */
+  /** Doubles the timeout after a request has timed out (§5.5), so that a slower peer can still answer. */
   missed(): void {
     this.#backOff = Math.min(2 * this.#backOff, limits.requestCeilingMs / limits.requestFloorMs);
   }

@@ -1,4 +1,4 @@
-// Detects a replayed HELLO by its nonce. Proofs do not depend on this, because they also cover our nonce.
+// Detects a replayed HELLO by its nonce. A replayed PROOF fails anyway, because it must cover our nonce.
 
 import { binaryText } from '../../base/id/bytes.js';
 import { limits } from '../../base/limits.js';

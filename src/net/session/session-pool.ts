@@ -24,7 +24,7 @@ const IDLE_CHECK_MS = 5_000;
 export class SessionPool {
   readonly #host: SessionHost;
   readonly #dialler: Dialler;
-  // All sessions, also during the handshake. Bounded by limits.sessions (see #makeRoomFor), as are the maps.
+  // All sessions, even in the handshake. limits.sessions bounds this set and the maps (see #makeRoomFor).
   readonly #sessions = new Set<Session>();
   // Accepted sessions whose peer has not proved its id yet. Bounded by limits.unprovedSessions.
   readonly #unproved = new Set<Session>();
@@ -98,8 +98,8 @@ export class SessionPool {
   }
 
   /**
-   * Like `get`, but also returns a session that the peer opened: the only way to a node that cannot be
-   * dialled. A peer with the contact's id and other addresses is another process and does not match.
+   * Like `get`, but also returns a session that the peer opened, which is the only way to reach a node that
+   * cannot be dialled. A peer with the contact's id but other addresses is another process and never matches.
    */
   withProcess(contact: EncodedContact): Session | undefined {
     const known = this.get(contact);
@@ -115,7 +115,7 @@ export class SessionPool {
     return this.#dialledAt(addresses, id, true);
   }
 
-  /** A session that is being opened to `id` at an address or, with `anyId`, an open one to any node there. */
+  /** A session still in its handshake with `id` at one of the addresses. With `anyId`, any open one there. */
   #dialledAt(addresses: readonly TransportInfo[], id: ContactId | undefined, anyId: boolean) {
     for (const address of addresses) {
       const open = anyId ? this.#byAddress.get(addressKey(address)) : undefined;
@@ -225,7 +225,7 @@ export class SessionPool {
     if (key !== undefined && !this.#byAddress.has(key)) this.#byAddress.set(key, session);
   }
 
-  /** Two nodes that dialled each other have a second session. Using it saves a dial. */
+  /** Indexes another open session with the peer. There is one if both nodes have dialled each other. */
   #useAnother(id: ContactId): void {
     for (const session of this.#sessions) if (session.isOpen && session.peer?.id === id) this.#index(session);
   }
@@ -235,7 +235,7 @@ export class SessionPool {
     if (address !== undefined) forget(this.#unanswered, dialKey({ address, id }), session);
   }
 
-  /** An accepted link carried our own HELLO. Finds the dialling end and marks its address as our own. */
+  /** If we sent this nonce, we have dialled ourselves: marks the dialled session and address as our own. */
   #detectSelfDial(nonce: Uint8Array): void {
     for (const session of this.#sessions) {
       if (!session.isDialled || session.nonce === undefined || !equalBytes(session.nonce, nonce)) continue;
@@ -245,8 +245,8 @@ export class SessionPool {
   }
 
   /**
-   * Evicts the least recently used session without requests in flight. If all are busy, one still closes:
-   * peers can keep requests in flight through a relay, and must not be able to exceed the bound.
+   * Evicts the least recently used session without requests in flight. If all are busy, a busy one or the new
+   * one closes. Otherwise peers could exceed the limit by keeping relayed requests in flight.
    */
   #makeRoomFor(newcomer: Session): void {
     if (this.#sessions.size <= limits.sessions) return;
@@ -292,7 +292,7 @@ function leastRecentlyUsed(sessions: readonly Session[]): Session | undefined {
   return oldest;
 }
 
-/** Compares addresses. Relays are ignored, because a process changes its relays. */
+/** Whether peer and contact share a direct address, or both have none. Relays change, so they are ignored. */
 function isSameProcess({ peer, dialledAddress }: Session, contact: EncodedContact): boolean {
   const [named, wanted] = [addressesOf(peer as EncodedContact), addressesOf(contact)];
   const keys = [...named, ...(dialledAddress ? [dialledAddress] : [])].map(addressKey);

@@ -38,13 +38,13 @@ export interface SessionExtensions {
   readonly isEmpty: boolean;
   /** Whether requests and replies must wait until the peer is admitted. */
   readonly isStrict: boolean;
-  /** Decides on a peer that has completed the handshake. */
+  /** The rights of a peer that has completed the handshake, or the code with which to refuse it. */
   admission(session: Session): Admission;
   /** Piggybacks the parts of the extensions on the message. */
   fill<Message extends Request | Reply>(message: Message, session: Session): Message;
   /** Receives the extension parts of the peer's HELLO. */
   greeted(session: Session, parts: readonly Part[]): void;
-  /** Whether an extension wants to hear of twins: other processes with this node's id. */
+  /** Whether an extension handles twins. A twin is another process with our node's id. */
   readonly meetsTwins?: boolean;
   /** The peer has proved that it is a twin. */
   metTwin?(session: Session): void;
@@ -60,7 +60,7 @@ export interface SessionHost {
   /** Whether to accept one more link from this address. Default: always. */
   readonly mayConnect?: ((remote: string) => boolean) | undefined;
   readonly extensions?: SessionExtensions | undefined;
-  /** The estimate over all peers. It applies to a peer without samples of its own. */
+  /** The round-trip estimate over all peers. It applies to a peer without samples of its own. */
   readonly roundTrip: RoundTrip;
   /** The peer has completed the handshake and is admitted. */
   onOpen(session: Session): void;
@@ -111,20 +111,20 @@ export class Session implements RequestChannel {
   isGuest = false;
   /** A reader is a guest that may also ping and find. */
   isReader = false;
-  /** A visit queries an address that a stranger may own by now. Neither node enters the other's table. */
+  /** A visit is a link to an address that may have a new owner. Neither routing table adds the other node. */
   isVisit: boolean;
-  /** Whether the peer's address is verified: we dialled it, or the link attests it. */
+  /** Whether the peer's address is verified: we dialled it, or the link proves it (`Link.attests`). */
   isAddressProved = false;
-  /** The peer's addresses that are known to answer: we dialled them, or the link attests host and port. */
+  /** The peer's addresses that are known to answer: we dialled them, or the link proves host and port. */
   reachedAt: readonly TransportInfo[] = [];
   /** Whether the peer has proved the key of its id. A peer without a key can claim any id. */
   hasProvedKey = false;
   /** Whether the peer ended the session because its node is closing. */
   isGoodbye = false;
   hasAnswered = false;
-  /** The nonce of a HELLO with this node's id. If we sent that nonce, we have dialled ourselves. */
+  /** The nonce of an incoming HELLO that claims our own id. If we sent it, we have dialled ourselves. */
   claimedNonce: Uint8Array | undefined;
-  /** Whether this dialled session leads back to this node. It is set before the other end's CLOSE arrives. */
+  /** Whether we have dialled ourselves. The pool sets it before the accepting end's CLOSE arrives. */
   isOurselves = false;
   readonly isDialled: boolean;
   /** The name of the link's transport. */
@@ -169,7 +169,7 @@ export class Session implements RequestChannel {
     this.pending = new PendingRequests(this, host);
   }
 
-  /** Starts reading. The dialling side sends HELLO at once, so its first request can share the write. */
+  /** Starts reading. The dialling side sends HELLO at once, so its first request can leave with the HELLO. */
   start(): void {
     this.#handshakeAlarm = this.#host.alarms.after(limits.handshakeMs, () => {
       const missing = this.peer === undefined ? 'HELLO' : 'PROOF';
@@ -201,7 +201,7 @@ export class Session implements RequestChannel {
     return this.#endedBy;
   }
 
-  /** During the handshake, a message that may not be sent early is held back. */
+  /** Sends the message, or holds it until the handshake ends if `#maySendEarly` forbids it. */
   send(message: Message): void {
     if (this.#endedBy !== undefined) return;
     if (this.isProved || message.type === 'close') return this.#transmit(encode(this.#piggyback(message)));
@@ -221,7 +221,7 @@ export class Session implements RequestChannel {
     return isCarrier && extensions?.isEmpty === false ? extensions.fill(message, this) : message;
   }
 
-  /** Saves a round trip: requests and their replies may follow HELLO unless the group requires proofs. */
+  /** Whether the message may be sent before the handshake ends, which saves a round trip. */
   #maySendEarly(message: Message, frame: Uint8Array): boolean {
     // Extension data goes only to proved peers.
     if (this.#isStrict || (message.type === 'ping' && message.extra !== undefined)) return false;
@@ -238,7 +238,7 @@ export class Session implements RequestChannel {
     return handshake.requiresIdentity || handshake.secrets.isRequired || isJudged;
   }
 
-  /** Ends the session if the link stays congested for limits.linkStuckMs. */
+  /** Sends the frame. The session ends if the link stays congested for limits.linkStuckMs. */
   #transmit(frame: Uint8Array): void {
     if (this.#link.send(frame)) {
       this.#stuckAlarm?.cancel();
@@ -319,7 +319,7 @@ export class Session implements RequestChannel {
     }
   }
 
-  /** A bug that a peer triggers ends only its session, never the process. */
+  /** Reports a bug and ends the session, so that a peer that triggers the bug cannot crash the process. */
   #fail(error: unknown): void {
     this.#host.onError(error);
     this.close('INTERNAL', 'an internal error of this node');
@@ -388,7 +388,7 @@ export class Session implements RequestChannel {
       return this.refuse('SELF_CONNECT', 'it is another process with the key of this node');
     }
     if (admit === undefined) return this.#admitted();
-    // While the hook decides, stop reading (nothing is buffered) and suspend the request timeouts.
+    // While the hook decides, stop reading so that no frames pile up, and suspend the request timeouts.
     this.pause();
     this.pending.hold();
     this.#handshakeAlarm = this.#host.alarms.after(limits.admitMs, () =>
@@ -424,7 +424,7 @@ export class Session implements RequestChannel {
     this.#open();
   }
 
-  /** Asks the extensions again. A guest may become a member; any other change ends the session. */
+  /** Checks the peer's rights again. A guest may become a member; any other change ends the session. */
   judge(): void {
     const admission = this.#host.extensions?.admission(this) ?? 'member';
     if (admission === (this.isReader ? 'reader' : this.isGuest ? 'guest' : 'member')) return;
@@ -447,7 +447,7 @@ export class Session implements RequestChannel {
     for (const frame of this.#unread.splice(0)) this.#onFrame(frame);
   }
 
-  /** A peer may claim any address. Only the dialled one counts, or those that the link attests. */
+  /** Whether we dialled one of the addresses that the peer claims, or the link attests all of them. */
   #isProvedAt(addresses: readonly TransportInfo[]): boolean {
     const dialled = this.dialledAddress && addressKey(this.dialledAddress);
     if (addresses.some((address) => addressKey(address) === dialled)) return true;
@@ -459,11 +459,11 @@ export class Session implements RequestChannel {
     const attests = (info: TransportInfo) => this.#link.attests?.(info) ?? false;
     if (dialled !== undefined) {
       if (addressKey(address) === addressKey(dialled)) return true;
-      // We may have dialled the same host by its name.
+      // We may have dialled this address by a host name instead of its IP address.
       const { host = '' } = dialled;
       return attests(address) && addressKey({ ...address, host }) === addressKey(dialled);
     }
-    // Most links know only the host and attest any port. Probing a wrong port detects that.
+    // Most links attest any port of the host. The port is proved only if the link rejects a wrong port.
     return attests(address) && !attests({ ...address, port: address.port === 1 ? 2 : 1 });
   }
 
@@ -489,7 +489,7 @@ export class Session implements RequestChannel {
   }
 
   #end(given: Refusal): void {
-    // Only our nonce proves a self-dial. A seed that merely claims one would never be dialled again.
+    // Trust SELF_CONNECT only if our own nonce came back. A false claim would stop us from dialling a seed.
     const isUnproved = given.code === 'SELF_CONNECT' && this.isDialled && !this.isOurselves;
     const reason = isUnproved ? new Refusal('ID_MISMATCH', 'another node says that it is this one') : given;
     this.#endedBy = reason;

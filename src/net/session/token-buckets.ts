@@ -12,7 +12,7 @@ export interface Allowance {
 
 /** Names that hash to the same slot share a bucket. */
 export class TokenBuckets {
-  // When each bucket is full again, least recently used first. Bounded by limits.tokenBuckets.
+  // The time at which each bucket is full again, least recently used first. Bounded by limits.tokenBuckets.
   readonly #fullAt = new Map<number, number>();
   readonly #slots: SaltedSlots;
 
@@ -24,7 +24,7 @@ export class TokenBuckets {
     return this.#fullAt.size;
   }
 
-  /** Computes a SHA-256, so callers on a hot path keep the result. */
+  /** The slot of the name's bucket. It costs a SHA-256, so callers on a hot path keep the result. */
   slotOf(name: string): number {
     return this.#slots.of(name);
   }

@@ -31,9 +31,9 @@ export interface FindNodeParts extends TakeParts {
   isBeyond(asker: Session): boolean;
   /** Whether the last check of the asker's address failed. */
   isUnreached(asker: Session): boolean;
-  /** The number of the last tombstone, if the asker may lift one that blocks an announced contact. */
+  /** Our last tombstone's number, if the asker's own withdrawal blocks a contact that it now announces. */
   markFor(announced: readonly EncodedContact[], asker: Session): number | undefined;
-  /** Runs a lookup on behalf of the asker. Returns or resolves to a Refusal if it is over its limit. */
+  /** Runs a lookup for the asker. Returns or resolves to a Refusal if too many such lookups run. */
   findFor(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal;
   joined(session: Session): void;
   handedOver(contacts: readonly HandedOver[]): void;
@@ -56,7 +56,7 @@ function answerWith(before: Taken, request: FindNode, session: Session, parts: F
   if ('key' in target) return answer(undefined);
   const id = contactIdOfBytes(target.id);
   const exact = parts.exact(id);
-  // An announcing host gets the held contact even if it may be stale. Others get it with a TTL of 0.
+  // A held contact that may be stale is sent with a TTL of 0, unless the request announces contacts.
   const isInDoubt = exact !== undefined && request.announced.length === 0 && parts.isInDoubt(exact.contact);
   if (exact !== undefined && !isInDoubt) return answer(exact);
   if (!request.onBehalf) return answer(exact && { contact: exact.contact, ttlMs: 0 });
@@ -75,7 +75,7 @@ function nodesOf(
   const key = 'id' in target ? keyOf(target.id) : target.key;
   const nearest = parts.closest(key, parts.k + 1, session);
   const others = nearest.filter(({ id }) => id !== session.peer?.id);
-  // A former holder always names the closer nodes, so that the lookup continues. The asker counts as one.
+  // Unless we are among the k closest (counting the asker), always name nodes so that the lookup continues.
   const furthest = nearest[parts.k - 1];
   const isHolder = furthest === undefined || compareDistance(key, parts.own().key, furthest.key) < 0;
   const ttlSeconds = Math.floor((exact?.ttlMs ?? 0) / 1_000);

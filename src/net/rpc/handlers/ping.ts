@@ -10,9 +10,9 @@ export interface PingParts {
   own(): EncodedContact;
   /** The node's own contact, or the current contact of a local registration. */
   hosted(id: ContactId): EncodedContact | undefined;
-  /** Forwards the PING to a relayed host other than the asker, if there is one. Never rejects. */
+  /** Forwards the PING if we relay for the id's host and the asker is not that host. Never rejects. */
   passOn(id: ContactId, asker: Session): Promise<EncodedContact | undefined> | Refusal | undefined;
-  /** Whether this node announces the contact. */
+  /** Whether the claim's id and hash match a contact that this node announces. */
   isAnnounced(claim: Claim): boolean;
 }
 

@@ -8,9 +8,9 @@ import type { FindNode } from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 
 export interface TakeParts {
-  /** Resolves when the request may be processed. `undefined` means now. */
+  /** Returns `undefined` if the request may be processed now, or else a promise to wait for. */
   ready(request: FindNode, session: Session): Promise<void> | undefined;
-  /** Resolves when the next batch may be processed. `undefined` means now. */
+  /** Returns `undefined` if the next batch may be processed now, or else a promise to wait for. */
   turn(): Promise<void> | undefined;
   /** Stores an announced contact. Returns the previous contact if it differs, or a Refusal. */
   announced(
@@ -24,7 +24,7 @@ export interface TakeParts {
 /** The previous contacts that differ from the announced ones, or the refusal of the request. */
 export type Taken = readonly EncodedContact[] | Refusal;
 
-/** Pauses the session while it waits (backpressure), so further announces stay in the socket's buffer. */
+/** Stores the request's contacts. While the work waits, the session is paused (backpressure). */
 export function takeAnnounced(request: FindNode, session: Session, parts: TakeParts): Taken | Promise<Taken> {
   const intake = new BatchedIntake(request, session, parts);
   const ready = parts.ready(request, session);
@@ -72,7 +72,7 @@ class BatchedIntake {
     try {
       await first;
       if (isReady) await this.#parts.turn();
-      // Stop if the peer has left. Without a reply, it announces again.
+      // Stop if the session has ended. The peer gets no reply, so it will announce again.
       while (this.#session.endedBy === undefined) {
         this.#takeBatch();
         if (this.isDone) break;
