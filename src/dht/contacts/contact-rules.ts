@@ -31,7 +31,7 @@ export interface HandedOver {
   readonly from: EncodedContact;
   /** The node that announced the contact to that holder. */
   readonly announcer?: ContactId | undefined;
-  /** The number of our latest tombstone at the time when we asked the host to confirm the contact. */
+  /** The serial number of our newest tombstone when we asked the host to confirm the contact. */
   readonly afterMark?: number | undefined;
 }
 

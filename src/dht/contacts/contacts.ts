@@ -104,7 +104,7 @@ export class Contacts implements ContactStores {
 
   /** Whether the contact's only host is dead. A set outlives any one of its hosts. */
   isOfDeadHost(contact: EncodedContact): boolean {
-    return this.deadHosts.host(contact) && !this.#parts.arbitration.isOfSeveral(contact);
+    return this.deadHosts.hasHostOf(contact) && !this.#parts.arbitration.isOfSeveral(contact);
   }
 
   /** Whether several hosts may have a part in the contact's id, as in a set. */

@@ -23,7 +23,7 @@ export class DeadHosts {
   }
 
   /** Whether the contact has the addresses of a dead host. */
-  host(contact: EncodedContact): boolean {
+  hasHostOf(contact: EncodedContact): boolean {
     return this.#places.size > 0 && this.#places.has(placeOf(contact));
   }
 }

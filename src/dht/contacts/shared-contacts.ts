@@ -53,7 +53,7 @@ export class SharedContacts implements ContactRules {
     const parts = held.partsOf(id);
     const now = options.runtime.now();
     const unlisted = parts.filter(({ contact, announcer, until }) => {
-      if (deadHosts.host(contact)) return false;
+      if (deadHosts.hasHostOf(contact)) return false;
       const isNew = now < until - lifetimeMsOf(contact) + LISTED_MS;
       // A relay announces the parts of other nodes.
       return isNew || announcer === undefined || isRelayedOnly(contact) || !extensions.covers(announcer);

@@ -18,7 +18,7 @@ export interface Confirmation {
   readonly confirmed: readonly boolean[];
   /** The host's own contact. */
   readonly host: EncodedContact;
-  /** The number of our latest tombstone at the time when we asked the host. */
+  /** The serial number of our newest tombstone when we asked the host. Its answer lifts those up to it. */
   readonly afterMark?: number;
 }
 

@@ -55,7 +55,7 @@ export class HandOverSender {
   readonly #joinedAt = new LazyMap<ContactId, number>();
   // The newcomers that have yet to get their replicas. Bounded by `#joinedAt`.
   readonly #unserved = new LazyMap<ContactId, EncodedContact>();
-  // Bounded by limits.changesRemembered.
+  // The nodes that have recently left. Bounded by limits.changesRemembered.
   readonly #gone = new LazyMap<ContactId, EncodedContact>();
   #alarm: Alarm | undefined;
   #isRunning = false;

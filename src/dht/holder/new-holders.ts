@@ -19,7 +19,7 @@ export interface Changes {
 
 /**
  * The new holders to which our node, `own`, must send the contact. A new holder is among the k closest nodes
- * now and was not before. Of the earlier holders, only the `servers` closest to the new holder send to it.
+ * now and was not before. `servers` is how many earlier holders send to a new one: those closest to it.
  * The contact's host never sends, since it does not scan its registrations for hand-over.
  * `others`: up to k other nodes closest to the contact, closest first.
  */

@@ -24,7 +24,10 @@ export class ClosestQuota {
     return this.#kindsOf === undefined && this.#count >= this.#k;
   }
 
-  /** Gives the peer a place if one is free, in total or for one of its transports. Returns whether it did. */
+  /**
+   * Returns whether the peer got a place. All peers share k places. With `kindsOf`, each transport has k, and
+   * the peer takes one in each of its transports that has room.
+   */
   take(peer: LookupPeer): boolean {
     if (this.#kindsOf === undefined) return this.#count++ < this.#k;
     let isPlaced = false;

@@ -33,7 +33,7 @@ export type Verdict =
   | { readonly type: 'absent'; readonly isConclusive: boolean }
   | { readonly type: 'ask-host'; readonly isConclusive: boolean; readonly checks: readonly HostCheck[] };
 
-export interface ContactRules {
+export interface TallyRules {
   /** Whether the contact is a set that several hosts share. */
   isShared(contact: EncodedContact): boolean;
   /** Whether the contact is a merge of several hosts' contacts. */
@@ -57,7 +57,7 @@ export interface FindStart {
 }
 
 export class FindTally {
-  readonly #rules: ContactRules;
+  readonly #rules: TallyRules;
   readonly #start: FindStart;
   // The keys of nodes that answered with and without the contact. Bounded by the requests of a lookup.
   readonly #having: Key[] = [];
@@ -72,7 +72,7 @@ export class FindTally {
   /** Whether nodes outside our reach may have the id and were not asked. */
   #hasGaps = false;
 
-  constructor(rules: ContactRules, start: FindStart) {
+  constructor(rules: TallyRules, start: FindStart) {
     const { agree, own, local, isLocalStale } = start;
     const trusted = isLocalStale ? undefined : local;
     const known = trusted ?? own;

@@ -14,7 +14,7 @@ import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
 import type { Reports } from '../reports.js';
 import type { Quarantine } from '../routing/quarantine.js';
-import { type ContactRules, FindTally, type Reply } from './find-tally.js';
+import { FindTally, type Reply, type TallyRules } from './find-tally.js';
 import type { LookupEnd } from './lookup.js';
 import type { LookupRunner, RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
@@ -57,7 +57,7 @@ const NOTHING: Reply = Object.freeze({});
 
 export class Finder {
   readonly #parts: FinderParts;
-  readonly #rules: ContactRules;
+  readonly #rules: TallyRules;
   readonly #searches = new SingleFlight<EncodedContact | undefined>();
 
   constructor(parts: FinderParts) {

@@ -60,14 +60,14 @@ export class Lookup {
   /** How many nodes were not even dialled. Up to maxRequests of them do not count against the budget. */
   #freeFailures = 0;
   /** Set once a likely holder has answered. From then on, alpha nodes are asked at once. */
-  #hasDenied: boolean;
+  #hasHolderAnswered: boolean;
   /** Whether a reply has contained the target. */
   #isHeld = false;
 
   constructor(target: Key, options: LookupOptions) {
     this.target = target;
     this.#options = options;
-    this.#hasDenied = options.holders === undefined;
+    this.#hasHolderAnswered = options.holders === undefined;
     this.#peers = new ClosestList(target, options.maxCandidates);
   }
 
@@ -120,7 +120,7 @@ export class Lookup {
     peer.state = 'asked';
     peer.lateAt = lateAt;
     // Only a start node may omit its neighbours. Around a node from a reply, our table knows too few nodes.
-    peer.exactWillDo = peer.isLikely && peer.toldBy === undefined && !this.#hasDenied;
+    peer.exactWillDo = peer.isLikely && peer.toldBy === undefined && !this.#hasHolderAnswered;
     this.#inFlight.add(peer);
     this.requests++;
   }
@@ -139,7 +139,7 @@ export class Lookup {
     this.#isHeld ||= hasTarget;
     peer.state = 'answered';
     if (this.#seen.get(peer.contact.id)?.state !== 'answered') this.#setCurrent(peer);
-    if (peer.isLikely) this.#hasDenied = true;
+    if (peer.isLikely) this.#hasHolderAnswered = true;
     this.answers++;
     this.hear(contacts, peer);
     peer.isHolder = this.#isHolder(peer, all);
@@ -238,7 +238,7 @@ export class Lookup {
   /** The closest likely holder with an open session, or else `first`. */
   #preferConnected(first: LookupPeer): LookupPeer {
     const { holders } = this.#options;
-    if (this.#hasDenied || holders === undefined) return first;
+    if (this.#hasHolderAnswered || holders === undefined) return first;
     for (const peer of this.#peers.items) {
       if (!peer.isLikely) break;
       if (peer.state === 'heard' && holders.isConnected(peer.contact)) return peer;
@@ -255,7 +255,7 @@ export class Lookup {
       awaited++;
       if (isLikely) likely++;
     }
-    if (!this.#hasDenied && likely > 0) return false;
+    if (!this.#hasHolderAnswered && likely > 0) return false;
     return awaited < (this.#isBurst() ? this.#options.k : this.#options.alpha);
   }
 

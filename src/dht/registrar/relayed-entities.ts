@@ -87,7 +87,10 @@ export class RelayedEntities {
     }
   }
 
-  /** The registrations in as few batches as possible, up to the number that a relay keeps. */
+  /**
+   * Splits the registrations into batches of one frame each. Takes only as many registrations as a relay
+   * keeps.
+   */
   batches(): Iterable<readonly EncodedContact[]> {
     const bytesOf = ({ bytes }: EncodedContact) => bytes.length + ADDED_BYTES;
     const maxBytes = limits.frameBytes - limits.envelopeBytes;

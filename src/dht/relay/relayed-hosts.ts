@@ -37,8 +37,8 @@ export class RelayedHosts {
    */
   add(contact: EncodedContact, session: Session): boolean {
     const { id } = contact;
-    const isDialled = session.peer?.contact.transport !== undefined;
-    if (isDialled || !relaysOf(contact).some(({ via }) => via === this.#own)) {
+    const hasAddress = session.peer?.contact.transport !== undefined;
+    if (hasAddress || !relaysOf(contact).some(({ via }) => via === this.#own)) {
       this.remove(id, session);
       return false;
     }

@@ -32,7 +32,10 @@ export class Receiver {
   readonly #parts: ReceiveParts;
   /** The extension parts of the frame that is being decoded. */
   #extra: Part[] | undefined;
-  /** Whether we are the visitor on this frame's session. We then keep parts of extensions that we lack. */
+  /**
+   * Whether we dialled this frame's session only for our own requests. If so, we keep the frame's data for
+   * extensions that we do not run.
+   */
   #isVisitor = false;
 
   constructor(parts: ReceiveParts) {

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import type { Nodes } from '../../../src/base/wire/messages.js';
-import { type ContactRules, FindTally } from '../../../src/dht/lookup/find-tally.js';
+import { FindTally, type TallyRules } from '../../../src/dht/lookup/find-tally.js';
 import { LookupPeer } from '../../../src/dht/lookup/lookup-peer.js';
 import type { QueryStep } from '../../../src/dht/lookup/run-lookup.js';
 import { contactAtDistance, encodedOf } from '../../support/contacts.js';
 
 const contact = encodedOf('thing');
 
-function tallyOf(rules: Partial<ContactRules> = {}): FindTally {
+function tallyOf(rules: Partial<TallyRules> = {}): FindTally {
   const no = () => false;
   const usual = { isShared: no, isMerged: no, isUnlisted: no, isFresh: () => true };
   return new FindTally({ ...usual, ...rules }, { agree: 1, onBehalf: true });

@@ -36,7 +36,7 @@ export class SweptAnswers {
   readonly #answers: Answers;
   // The conflicts of one region. Bounded by limits.sweepRegionIds times k.
   #questions: Question[] = [];
-  // Bounded by limits.sweepRegionIds.
+  // The contacts of one region that a holder has refused. Bounded by limits.sweepRegionIds.
   #refused = new Set<EncodedContact>();
   // Bounded by limits.sweepHosts. Each has at most limits.contactsInAnnounce contacts plus those of a region.
   readonly #formerHosts = new Map<string, FormerHost>();

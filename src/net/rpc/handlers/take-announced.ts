@@ -67,11 +67,11 @@ class BatchedIntake {
     return this.#runPaused(turn, ready !== undefined);
   }
 
-  async #runPaused(first: Promise<void>, isReady: boolean): Promise<Taken> {
+  async #runPaused(first: Promise<void>, hasWaited: boolean): Promise<Taken> {
     this.#session.pause();
     try {
       await first;
-      if (isReady) await this.#parts.turn();
+      if (hasWaited) await this.#parts.turn();
       // Stop if the session has ended. The peer gets no reply, so it will announce again.
       while (this.#session.endedBy === undefined) {
         this.#takeBatch();
