@@ -9,6 +9,13 @@ import { until } from '../support/until.js';
 
 const clientOf = ({ http }: Agent) => new AgentClient({ url: http });
 
+/** Waits until the route reports the state. Asks only when the agent has it, because requests are costly. */
+async function untilState(agent: Agent, state: string): Promise<void> {
+  await until(
+    async () => agent.cluster.control.state === state && (await clientOf(agent).control()).state === state,
+  );
+}
+
 describe('agents with a control plane', () => {
   const agents: Agent[] = [];
   const start = async (other?: Agent, options: Parameters<typeof startBeside>[1] = {}) => {
@@ -36,6 +43,7 @@ describe('agents with a control plane', () => {
     expect(guests[0]).to.deep.include({ id, roles: ['host'], transport: guest.node.contact.transport });
     expect((await client.members()).members.map((member) => member.id)).to.deep.equal([leader.node.id]);
     const { member } = await client.approve(id);
+    await untilState(guest, 'normal');
     await until(async () => (await client.members()).members.length === 2);
     await until(async () => (await clientOf(guest).control()).member === member);
     expect((await client.control()).guests).to.deep.equal([]);
@@ -48,6 +56,7 @@ describe('agents with a control plane', () => {
     const early = await start();
     const { member } = await client.approve(early.node.id);
     early.node.setSeeds([leader.node.contact]);
+    await untilState(early, 'normal');
     await until(async () => (await clientOf(early).control()).member === member);
   });
 
@@ -57,12 +66,12 @@ describe('agents with a control plane', () => {
     const { id } = other.node;
     await until(async () => (await clientOf(other).control()).member !== undefined);
     await client.remove(id);
-    await until(async () => (await clientOf(other).control()).state === 'refused');
+    await untilState(other, 'refused');
     await until(() =>
       leader.cluster.members().every((member) => member.id !== id || member.state !== 'alive'),
     );
     await client.approve(id);
-    await until(async () => (await clientOf(other).control()).state === 'normal');
+    await untilState(other, 'normal');
   });
 
   it('end no registration of another host while they are removed', async () => {
@@ -99,7 +108,7 @@ describe('agents with a control plane', () => {
     const other = await start();
     await client.deny(other.node.id);
     other.node.setSeeds([leader.node.contact]);
-    await until(async () => (await clientOf(other).control()).state === 'refused');
+    await untilState(other, 'refused');
     expect((await client.control()).members).to.equal(1);
   });
 
@@ -107,9 +116,10 @@ describe('agents with a control plane', () => {
     const { leader } = await startLeader();
     const other = await start(leader);
     const client = clientOf(other);
-    await until(async () => (await client.control()).state === 'normal');
+    await untilState(other, 'normal');
     const after = other.cluster.changes.last;
     await leader.close();
+    await until(() => other.cluster.control.state === 'degraded');
     await until(async () => (await client.health()).control === 'degraded');
     const [told] = (other.cluster.changes.after(after) ?? []).filter(({ type }) => type === 'control');
     expect(told).to.have.nested.property('control.state', 'degraded');

@@ -24,7 +24,7 @@ const withLeader = (tell: (scene: Scene) => Promise<void>) => async () => {
     const leader = await add('leader', { control: 'sqlite::memory:', joins: 'manual' });
     const decide: Scene['decide'] = async (verb, text) => {
       const answer = await leader.ask('POST', `/v1/control/${verb}/${encodeURIComponent(text)}`);
-      await sleep(15_000);
+      if (answer.status < 400) await sleep(15_000);
       return answer;
     };
     await tell({ leader, add, decide, sleep });
@@ -60,7 +60,7 @@ describe("an operator's decision", () => {
 
   it(
     'refuses any other text, lists the candidates, and writes nothing',
-    withLeader(async ({ leader, add, decide }) => {
+    withLeader(async ({ leader, add, decide, sleep }) => {
       const { node } = await add('web12');
       const before = await leader.ask('GET', '/v1/log');
       for (const verb of ['approve', 'deny', 'remove'])
@@ -69,6 +69,7 @@ describe("an operator's decision", () => {
           expect(outcome(answer), text).to.equal('404 ERR_MEMBER_NOT_FOUND');
           expect(answer.json.message).to.include(`"web12" (guest, ${node.id})`);
         }
+      await sleep(15_000);
       expect((await leader.ask('GET', '/v1/log')).json).to.deep.equal(before.json);
     }),
   );

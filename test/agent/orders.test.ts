@@ -10,6 +10,7 @@ describe('agents with replica groups', () => {
       withAgents(2, { node: { seeds: [leader.node.contact] } }, async (others) => {
         const agents = [leader, ...others];
         const clients = agents.map(({ http }) => new AgentClient({ url: http }));
+        await until(() => agents.every(({ cluster }) => cluster.orders()[0]?.members.length === 3));
         await until(async () => {
           const all = await Promise.all(clients.map((client) => client.orders()));
           return all.every(({ state, orders }) => state === 'established' && orders[0]?.members.length === 3);

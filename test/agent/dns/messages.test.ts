@@ -8,6 +8,7 @@ import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { World } from '../../histories/machine.js';
 import { opt, queryOf, replyOf, responderOf } from '../../support/responders.js';
 import { seed } from '../../support/seed.js';
+import { sized } from '../../support/size.js';
 
 const VALID = queryOf('web.service.disgover', 'SRV');
 const HEADER = VALID.subarray(0, 12);
@@ -104,7 +105,7 @@ describe('a DNS message', () => {
         ['A', 'SRV', 'TXT', 'PTR'].map((type) => queryOf(name, type, { additionals: [opt(1_232)] })),
       );
       const rcodes = new Set<string>();
-      for (let i = 0; i < 20_000; i++) {
+      for (let i = 0; i < sized(3_000, 20_000); i++) {
         const message = Buffer.from(valid[random.integer(valid.length)] as Buffer);
         for (let left = random.integer(4); left > 0; left--)
           message[random.integer(message.length)] = random.integer(256);

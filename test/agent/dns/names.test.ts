@@ -9,6 +9,7 @@ import { type Contact, Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { type Machine, World } from '../../histories/machine.js';
 import { opt, responderOf, type Seen } from '../../support/responders.js';
+import { sized } from '../../support/size.js';
 
 const textOf = ({ type, data }: Seen) =>
   type === 'SRV' ? `${data.weight} ${data.port} ${data.target}` : `${type} ${data}`;
@@ -338,7 +339,7 @@ describe('DNS: a service', () => {
       ]);
       await add(25, 1_000);
       expect([await sizeOf(4_096), await sizeOf('tcp')]).to.deep.equal(['20 TC', '1000']);
-      await add(1_000, 2_000);
+      await add(1_000, sized(1_600, 2_000));
       expect(await sizeOf('tcp')).to.equal('1559');
     }),
   );

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { Agent } from '../../../src/agent/index.js';
 import { startBeside, withAgents } from '../../support/agents.js';
 import { withDataFolder } from '../../support/data-folder.js';
+import { sized } from '../../support/size.js';
 import { until } from '../../support/until.js';
 import { ask } from '../http/running-agent.js';
 
@@ -77,7 +78,7 @@ describe('/registry', () => {
     const first = { arbiter: (incumbent: object | undefined, candidate: object) => incumbent ?? candidate };
     return withAgents(3, { automatic: false, node: first as object }, async (agents) => {
       const orders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]]; // biome-ignore format: a table
-      const hosts = [[0, 0, 0], [0, 0, 1], [0, 1, 0], [1, 0, 0], [0, 1, 2]]; // biome-ignore format: a table
+      const hosts = [[0, 0, 0], ...sized([], [[0, 0, 1], [0, 1, 0], [1, 0, 0]]), [0, 1, 2]]; // biome-ignore format: a table
       for (const order of orders)
         for (const host of hosts) {
           for (const [i, time] of order.entries())

@@ -4,6 +4,7 @@ import { type Contact, Disgover, idOf } from '../../../src/index.js';
 import { memory } from '../../../transports/memory/index.js';
 import { identityOf } from '../../histories/machine.js';
 import { handleOf, outcome, put, remove, restart, story } from '../../support/simulated-agents.js';
+import { sized } from '../../support/size.js';
 
 const byPriority = () => ({
   arbiter: (a: Contact | undefined, b: Contact) => (a && Number(a.data) >= Number(b.data) ? a : b),
@@ -108,7 +109,7 @@ describe('a deleted name', () => {
         await sleep(5_000);
         expect([await agreed('db'), a.agent.registry.size]).to.deep.equal([undefined, 0]);
       },
-      { agent: { probeMs: 60_000, compareMs: 600_000 } },
+      { agent: { probeMs: sized(600_000, 60_000), compareMs: sized(3_600_000, 600_000) } },
     ),
   );
 
