@@ -9,7 +9,7 @@ const http = { host: '127.0.0.1', port: 0 };
 const listening = () => tcp({ host: '127.0.0.1', port: 0 });
 
 describe('agent', () => {
-  it('finds by HTTP what was registered by HTTP at another one', async () => {
+  it('finds by HTTP a contact that was registered by HTTP at another agent', async () => {
     const first = await startAgent({ node: { transport: listening() }, http });
     const second = await startAgent({ node: { transport: listening(), seeds: [first.node.contact] }, http });
     try {
@@ -27,7 +27,7 @@ describe('agent', () => {
       await first.close();
     }
   });
-  it('is called by the same name in the list of members and by itself', async () => {
+  it('has the same name in the member list and in its health answer', async () => {
     const port = await freePort();
     for (const [options, name] of [
       [{}, hostname()],

@@ -31,7 +31,7 @@ describe('agents with a control plane', () => {
   };
   afterEach(() => Promise.all(agents.splice(0).map((agent) => agent.close())));
 
-  it('let in by hand: a newcomer waits as a guest until it is approved', async () => {
+  it('keep a newcomer as a guest until it is approved, if joins are manual', async () => {
     const { leader, client } = await startLeader({ joins: 'manual' });
     const guest = await start(leader, { roles: ['host'] });
     const { id } = guest.node;
@@ -51,7 +51,7 @@ describe('agents with a control plane', () => {
     expect(decision).to.deep.include({ type: 'join', roles: ['host'] });
   });
 
-  it('let in a node that was approved before it asks', async () => {
+  it('admit a node that was approved before its join request', async () => {
     const { leader, client } = await startLeader({ joins: 'manual' });
     const early = await start();
     const { member } = await client.approve(early.node.id);
@@ -92,7 +92,7 @@ describe('agents with a control plane', () => {
     expect(await registry.delete(theirs)).to.equal(true);
   });
 
-  it('take no empty name for all members, and keep forgetting and epochs for admins', async () => {
+  it('refuse to forget an empty name, and require the admin scope to forget members or begin an epoch', async () => {
     const token = 'a-token-that-only-writes';
     const { http } = await start(undefined, {
       http: { host: '127.0.0.1', port: 0, tokens: [{ token, scopes: ['write'] }] },
@@ -130,7 +130,7 @@ describe('agents with a control plane', () => {
       .then((registration) => registration.release());
   });
 
-  it('are controllers without a control plane, and say so, until the store can be reached', async () => {
+  it('report the state degraded while their control store is unreachable', async () => {
     const agent = await start(undefined, { control: `etcd://127.0.0.1:${await freePort()}` });
     const client = clientOf(agent);
     expect(await client.control())

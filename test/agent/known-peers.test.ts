@@ -4,7 +4,7 @@ import { withDataFolder } from '../support/data-folder.js';
 import { until } from '../support/until.js';
 
 describe('an agent that starts again', () => {
-  it('finds its cluster where its seeds are gone', () =>
+  it('finds its cluster although its seeds are gone', () =>
     withDataFolder(async (dataDir) => {
       const seed = await startBeside(undefined);
       const other = await startBeside(seed);

@@ -33,7 +33,7 @@ const withLeader = (tell: (scene: Scene) => Promise<void>) => async () => {
 
 describe("an operator's decision", () => {
   it(
-    'takes the name of a guest, of a member, and of a denied guest',
+    'accepts the name of a guest, of a member, and of a denied guest',
     withLeader(async ({ add, decide }) => {
       const web = await add('web3');
       const steps = { deny: 'refused', approve: 'normal', remove: 'refused' };
@@ -48,7 +48,7 @@ describe("an operator's decision", () => {
   );
 
   it(
-    'takes the start of an id, also of a denied node that has stopped',
+    'accepts a prefix of an id, also of a denied node that has stopped',
     withLeader(async ({ add, decide }) => {
       const web = await add('web3');
       const { id } = web.node;
@@ -75,7 +75,7 @@ describe("an operator's decision", () => {
   );
 
   it(
-    'takes a whole id that has never asked, unless it has to be known',
+    'accepts the whole id of an unknown node, unless `known` is set',
     withLeader(async ({ leader, decide }) => {
       for (const id of ['Rwz2/fbXTEu28I2U8uL4Ht0yq7M=', idOf('retired machine 10'), idOf('web')]) {
         const known = await leader.ask('POST', `/v1/control/deny/${encodeURIComponent(id)}?known=true`);

@@ -5,7 +5,7 @@ import { expectCode } from '../support/expect-code.js';
 import { until } from '../support/until.js';
 
 describe('agents with replica groups', () => {
-  it('say the same of them, and where a name belongs', () =>
+  it('agree on the groups, and on the group of a name', () =>
     withAgents(1, { control: 'sqlite::memory:' }, ([leader]) =>
       withAgents(2, { node: { seeds: [leader.node.contact] } }, async (others) => {
         const agents = [leader, ...others];
@@ -25,7 +25,7 @@ describe('agents with replica groups', () => {
       }),
     ));
 
-  it('have none without a control plane', () =>
+  it('report no groups without a control plane', () =>
     withAgents(1, {}, async ([{ http }]) => {
       const client = new AgentClient({ url: http });
       expect(await client.orders()).to.deep.equal({ state: 'none', orders: [] });

@@ -11,7 +11,7 @@ async function outcomes(agent: Machine): Promise<unknown[]> {
 
 describe('an agent that reaches none of its seeds', () => {
   it(
-    'takes writes, and gives load balancers no list until it has joined',
+    'accepts writes, and gives load balancers no list until it has joined',
     story(async ({ world, a, b, c, sleep }) => {
       const heal = world.partition([a], [b, c]);
       await restart(a);
@@ -25,7 +25,7 @@ describe('an agent that reaches none of its seeds', () => {
   );
 
   it(
-    'goes on alone after 30 seconds',
+    'becomes ready alone after 30 seconds',
     story(async ({ a, b, c, sleep }) => {
       for (const machine of [a, b, c]) await machine.stop();
       await a.start();

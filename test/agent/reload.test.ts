@@ -29,7 +29,7 @@ describe('an agent that reloads', () => {
     expect(await joined).to.equal('joined');
   });
 
-  it('names what counts from the next start on, and not what changes at once', async () => {
+  it('names only the changed settings that need a restart', async () => {
     const read = (flags: Flags): Promise<Configuration> =>
       configure(
         { file: undefined, environment: {}, flags: { 'http.listen': '127.0.0.1:0', ...flags } },

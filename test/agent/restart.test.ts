@@ -8,8 +8,8 @@ import { until } from '../support/until.js';
 
 const id = idOf('printer');
 
-describe('an agent that starts again beside others', () => {
-  it('is found again with what it had, by the list and by the network', () =>
+describe('an agent that restarts in a cluster', () => {
+  it('has its registrations in the cluster list and in lookups again', () =>
     withDataFolder((dataDir) =>
       withAgents(2, {}, async ([one, other]) => {
         const port = await freePort();
@@ -32,7 +32,7 @@ describe('an agent that starts again beside others', () => {
       }),
     ));
 
-  it('leaves with another agent what was registered there meanwhile', () =>
+  it('does not take back a name that has moved to another agent meanwhile', () =>
     withDataFolder((dataDir) =>
       withAgents(2, {}, async ([one, other]) => {
         const before = await startBeside(one, { dataDir });

@@ -15,7 +15,7 @@ describe('packaging/disgover.service', () => {
     expect(await analyze('verify', unit)).to.deep.equal({ stdout: '', stderr: '' });
   });
 
-  it('may do little', async () => {
+  it('has a systemd exposure level below 2', async () => {
     const { stdout } = await analyze('security', '--offline=true', '--threshold=20', unit);
     expect(stdout).to.match(/Overall exposure level for disgover\.service: 1\.\d OK/);
   });

@@ -91,7 +91,7 @@ describe('AgentClient', () => {
     expect(await client.find(id)).to.equal(undefined);
   });
 
-  it('withdraws at the signal that a registration was given', async () => {
+  it('withdraws a registration when its signal aborts', async () => {
     const end = new AbortController();
     const { ended } = await client.register(printer, { signal: end.signal });
     end.abort();
@@ -99,7 +99,7 @@ describe('AgentClient', () => {
     expect(await client.find(id)).to.equal(undefined);
   });
 
-  it('lists contacts through all pages, and by what they have', async () => {
+  it('lists contacts through all pages, and with filters', async () => {
     const names = ['a', 'b', 'c', 'd', 'e'];
     for (const [i, name] of names.entries()) await client.put({ name, data: { i } });
     const found = async (options: Parameters<typeof client.list>[0]) => {
@@ -163,7 +163,7 @@ describe('AgentClient', () => {
     expect(await client.health()).to.include({ status: 'ok', id: agent.id, members: 1, contacts: 1 });
   });
 
-  it('goes on with its changes, and has what is registered registered again, when the agent is started anew', async () => {
+  it('resumes its watch and repeats its registrations when the agent restarts', async () => {
     const { ended, release } = await client.register(printer, { ttlMs: 5_000 }).then((registration) => ({
       ended: registration.ended,
       release: () => registration.release(),
@@ -185,7 +185,7 @@ describe('AgentClient', () => {
     await changes.return?.();
   });
 
-  it('ends its changes at once: by return, and by a signal', async () => {
+  it('ends a watch at once, by return and by a signal', async () => {
     const changes = client.watch();
     await changes.next();
     const waiting = changes.next();
@@ -207,7 +207,7 @@ describe('AgentClient', () => {
       .and.not.equal('');
   });
 
-  it('shows its token', async () => {
+  it('sends its token', async () => {
     await agent.close();
     await start({ tokens: [{ token: secret, scopes: ['read'] }] });
     await expectCode(client.members(), 'ERR_UNAUTHENTICATED');
@@ -216,14 +216,14 @@ describe('AgentClient', () => {
     await expectCode(reader.deregister(id), 'ERR_FORBIDDEN');
   });
 
-  it('takes the address of an agent without http://', async () => {
+  it('accepts the address of an agent without http://', async () => {
     const { url } = new AgentClient({ url: `127.0.0.1:${port}` });
     expect(url).to.equal(client.url);
     for (const wrong of ['', 'agent', '127.0.0.1', '127.0.0.1:99999', 'tcp://127.0.0.1:6742'])
       expectThrowsCode(() => new AgentClient({ url: wrong }), 'ERR_BAD_URL');
   });
 
-  it('says when no agent runs, also of a watch that has not begun', async () => {
+  it('rejects calls and new watches with ERR_AGENT_NOT_RUNNING if no agent runs', async () => {
     await agent.close();
     await expectCode(client.members(), 'ERR_AGENT_NOT_RUNNING');
     await expectCode(client.watch().next(), 'ERR_AGENT_NOT_RUNNING');

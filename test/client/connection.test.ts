@@ -63,7 +63,7 @@ describe('AgentClient, at a server that misbehaves', () => {
     }
   });
 
-  it('rejects a call for the health of an agent that starts, ends or refuses it', async () => {
+  it('rejects a health call if the agent starts, closes or refuses the call', async () => {
     for (const [body, code] of [
       [{ status: 'starting' }, 'ERR_BUSY'],
       [{ status: 'closing' }, 'ERR_SHUTTING_DOWN'],

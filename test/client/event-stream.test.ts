@@ -37,7 +37,7 @@ describe('EventStream', () => {
     expect(eventsOf(utf8.encode(text))).to.deep.equal(events);
   });
 
-  it('reads the same with any line ends, wherever the bytes are cut', () => {
+  it('reads the same events with any line ending and any chunk boundaries', () => {
     const ends = fc.constantFrom('\n', '\r\n', '\r');
     fc.assert(
       fc.property(ends, fc.array(fc.nat(300), { maxLength: 6 }), (end, cuts) => {

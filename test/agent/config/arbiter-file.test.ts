@@ -31,12 +31,12 @@ describe('loadArbiter', () => {
     ['compiled.cjs', `exports.__esModule = true; exports.default = ${parts}`],
   ];
   for (const [file, text] of both) {
-    it(`takes both functions from ${text}`, async () => {
+    it(`loads both functions from ${text}`, async () => {
       expect(await load(file, text)).to.have.all.keys('arbiter', 'arbiterDefaults');
     });
   }
 
-  it('takes an arbiter that is exported alone', async () => {
+  it('loads an arbiter that is the only export', async () => {
     expect(await load('alone.mjs', 'export default (a, b) => b')).to.have.all.keys('arbiter');
     expect(await load('alone.cjs', 'module.exports = (a, b) => b')).to.have.all.keys('arbiter');
   });
@@ -51,12 +51,12 @@ describe('loadArbiter', () => {
     ['needs.mjs', 'import "absent-package"', /does not load: Error: Cannot find package 'absent-package'/],
   ];
   for (const [file, text, message] of faults) {
-    it(`says what is wrong with ${file}`, async () => {
+    it(`names the fault in ${file}`, async () => {
       expect((await expectCode(load(file, text), 'ERR_ARBITER_LOAD_FAILED')).message).to.match(message);
     });
   }
 
-  it('says that a file is absent, or a folder', async () => {
+  it('reports a path that is absent or is a folder', async () => {
     const absent = await expectCode(loadArbiter(join(folder, 'absent.mjs')), 'ERR_ARBITER_LOAD_FAILED');
     expect(absent.message).to.match(/cannot be read: ENOENT/);
     expect((await expectCode(loadArbiter(folder), 'ERR_ARBITER_LOAD_FAILED')).message).to.match(

@@ -284,7 +284,7 @@ describe('configure', () => {
     ['.', 'ERR_CONFIG_IS_DIRECTORY'],
   ];
   for (const [path, code] of files) {
-    it(`says why there is no configuration at ${path}`, async () => {
+    it(`reports why it cannot read a configuration at ${path}`, async () => {
       const file = { path: join(folder, path), name: '--config' };
       await expectCode(configure({ file, environment: {}, flags: {} }), code);
     });
@@ -311,7 +311,7 @@ describe('configure', () => {
     });
   }
 
-  it('takes other spellings of the same numbers and durations', async () => {
+  it('accepts other spellings of numbers and durations', async () => {
     expect((await read('log.level = "WARN"')).settings).to.include({ 'log.level': 'warn' });
     for (const toml of [
       'expect = 16\nstart_wait = "90s"',
@@ -323,7 +323,7 @@ describe('configure', () => {
     }
   });
 
-  it('prefers flags to variables, and variables to the file, of which it says so', async () => {
+  it('prefers flags to variables and variables to the file, and notes the overriding variables', async () => {
     const given = {
       environment: { DISGOVER_NAME: 'variable', DISGOVER_EXPECT: '4' },
       flags: { name: 'flag' },
@@ -362,7 +362,7 @@ describe('configure', () => {
     ]);
   });
 
-  it('starts with what is only odd, and says what', async () => {
+  it('only warns of an unknown variable, a repeated seed and a readable secret file', async () => {
     const environment = {
       DISGOVER_SEDS: 'x',
       DISGOVER_SERVICE_HOST: '10.0.0.1',
@@ -376,7 +376,7 @@ describe('configure', () => {
     expect(options.node.secret).to.have.lengthOf(1);
   });
 
-  it('says that others cannot dial it', async () => {
+  it('warns that a seed on another host cannot dial a loopback address', async () => {
     const { notes } = await read('seeds = ["tcp://192.0.2.1:6742"]');
     expect(notes).to.deep.equal([
       'others cannot dial 127.0.0.1: listen = "tcp://OWN-ADDRESS:PORT" lets them',
@@ -422,7 +422,7 @@ describe('configure', () => {
     expect(settings).to.include({ secret_file: join(folder, 'secret'), data_dir: join(homedir(), 'data') });
   });
 
-  it('begins alone with itself as the only seed where that is meant', async () => {
+  it('accepts its own address as the only seed if `expect` is 1', async () => {
     const address = `127.0.0.1:${await freePort()}`;
     const { options } = await read(`listen = "${address}"\nseeds = ["tcp://${address}"]\nexpect = 1`);
     expect(options.node.expect).to.equal(1);

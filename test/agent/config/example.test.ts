@@ -7,12 +7,12 @@ import { limits } from '../../../src/base/limits.js';
 
 const readInRoot = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
-describe('the example of a configuration', () => {
+describe('the example configuration', () => {
   it('is what `disgover agent --example` prints', () => {
     expect(readInRoot('disgover.example.toml')).to.equal(exampleOfConfiguration());
   });
 
-  it('is good with each of its examples, and has each key', () => {
+  it('is valid with all keys uncommented, and has every key', () => {
     const text = exampleOfConfiguration().replace(/^#(?=[a-z_]+ = )/gm, '');
     const file = { path: 'disgover.example.toml', folder: '/', text };
     const { settings, problems } = readSettings({ file, environment: {}, flags: {} });

@@ -17,7 +17,7 @@ const value = fc.letrec((tie) => ({
 }));
 
 describe('linesOfToml', () => {
-  it('knows the line of each value, however it is written', () => {
+  it('finds the line of each value in every notation', () => {
     const toml = `# listen = 1
 listen = [ "]", # "
   "b", 'c"' ]
@@ -48,7 +48,7 @@ token_file = 2026-12-24 10:00:00`;
     });
   });
 
-  it('names the line where a key is, in any text that is TOML', () => {
+  it('finds the line of each key in random TOML', () => {
     fc.assert(
       fc.property(value.table, (table) => {
         const toml = stringify(table);

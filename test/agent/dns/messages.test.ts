@@ -84,7 +84,7 @@ describe('a DNS message', () => {
   );
 
   it(
-    'beyond the rate limit gets no more bytes than it has, and the flag TC',
+    'beyond the rate limit gets an answer with the flag TC that is no longer than the query',
     answering(async (ask) => {
       const reply = await ask('web.service.disgover', 'SRV', {}, 'limited');
       expect(reply).to.include({ flag_tc: true, bytes: VALID.length });
@@ -92,7 +92,7 @@ describe('a DNS message', () => {
   );
 
   it(
-    'with random changes gets a valid answer or none',
+    'with random mutations gets a valid answer or none',
     answering(async ({ responder }) => {
       const random = new SeededRandom(seed);
       const names = [
@@ -149,7 +149,7 @@ describe('the clients of the DNS server', () => {
     }
   });
 
-  it('have four connections for each address', () => {
+  it('may open four connections for each address', () => {
     const { clients } = setUp();
     const [release, , , fourth, fifth] = Array.from({ length: 5 }, () => clients.connect('10.0.0.1'));
     expect([typeof fourth, fifth]).to.deep.equal(['function', undefined]);

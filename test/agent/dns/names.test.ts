@@ -65,7 +65,7 @@ describe('DNS: an entity', () => {
   );
 
   it(
-    'has AAAA for an address of IPv6',
+    'has AAAA for an IPv6 address',
     served(async ({ put, dig }) => {
       await put('db', { data: { address: '[FD00::7]:5432' } });
       const target = `fd${'0'.repeat(29)}7.addr.disgover`;
@@ -132,7 +132,7 @@ describe('DNS: an entity', () => {
   );
 
   it(
-    'is found in any case; of two names, that in lower case counts',
+    'is found in any letter case, and the lower-case name wins a tie',
     served(async ({ world, host, put, dig, ask }) => {
       await put('Billing', { data: { host: '10.0.0.1' } });
       expect(await dig('bILLing.DisGover')).to.equal('A 10.0.0.1');
@@ -148,7 +148,7 @@ describe('DNS: an entity', () => {
   );
 
   it(
-    'comes before a service that has its name only in another case',
+    'takes precedence over a service whose name differs in letter case',
     served(async ({ put, dig }) => {
       await put('a', { service: 'Mail', data: { host: '10.0.0.1' } });
       expect(await dig('mail.disgover')).to.equal('A 10.0.0.1');
@@ -161,7 +161,7 @@ describe('DNS: an entity', () => {
   );
 
   it(
-    'makes the names above it exist until it ends',
+    'makes its parent names answer NODATA until it ends',
     served(async ({ world, host, put, dig }) => {
       await put('my.secret.dns.com', {});
       const above = () =>
@@ -280,7 +280,7 @@ describe('DNS: a service', () => {
   );
 
   it(
-    'with host names of the zone gives one that has an address',
+    'with host names in the zone answers with a name that has an address',
     served(async ({ put, dig }) => {
       await put('a', web('gone.node.disgover'));
       await put('b', web('m0.node.disgover'));
@@ -309,7 +309,7 @@ describe('DNS: a service', () => {
   );
 
   it(
-    'is truncated to the size that the client takes, and TCP gives as many as fit',
+    "is truncated to the client's UDP size, and fills a whole message over TCP",
     served(async ({ world, host, ask }) => {
       const add = async (from: number, to: number) => {
         const addresses = Array.from(
@@ -344,7 +344,7 @@ describe('DNS: a service', () => {
     }),
   );
 
-  it('is right after more changes than the cluster keeps', () => {
+  it("is correct after more changes than the cluster's feed keeps", () => {
     const changes = new Feed<ClusterChange>(1);
     let list: readonly Contact[] = [{ id: idOf('a'), service: 'web' }];
     const index = new NameIndex({ changes, list: () => list, members: () => [] });
@@ -387,7 +387,7 @@ describe('DNS: members, addresses and the zone', () => {
   );
 
   it(
-    'gives no name for an address that would lead elsewhere',
+    'gives no PTR name that resolves to another address',
     served(
       async ({ put, dig }) => {
         const names = ['db', 'DB', 'a.corp', 'web', 'x.web.service'];

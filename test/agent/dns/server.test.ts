@@ -66,7 +66,7 @@ describe('the DNS server', () => {
     client.close();
   });
 
-  it('answers queries over TCP that come in pieces or together, 100 for each connection', async () => {
+  it('answers split and pipelined TCP queries, up to 100 for each connection', async () => {
     const { port } = await start();
     const query = framed(queryOf('north.node.disgover', 'A'));
     expect(await answersTo(port, ...Array.from(query, (byte) => Buffer.of(byte)), query)).to.equal(2);
@@ -109,7 +109,7 @@ describe('the DNS server', () => {
   const configured = (flags: object) =>
     configure({ file: undefined, environment: {}, flags: { 'http.listen': `${host}:0`, ...flags } });
 
-  it('takes its options from flags', async () => {
+  it('reads its options from flags', async () => {
     const flags = {
       'dns.listen': [`${host}:0`, '[::1]:0'],
       'dns.zones': ['Consul.'],

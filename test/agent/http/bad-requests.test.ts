@@ -523,7 +523,7 @@ const tables: readonly (readonly [
   ],
 ];
 
-describe('HTTP interface: what is refused', () => {
+describe('HTTP interface: bad requests', () => {
   for (const [where, http, cases, happens] of tables) {
     context(where, () => {
       let agent: Agent;

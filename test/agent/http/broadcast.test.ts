@@ -57,7 +57,7 @@ class Reader implements Watcher {
 }
 
 describe('Broadcast', () => {
-  it('writes a change once for all that want the same', async () => {
+  it('sends each change once to every watcher whose filter matches', async () => {
     const { runtime, broadcast, watchers, register } = watched({}, {}, { service: 'scanning' });
     for (const watcher of watchers) broadcast.add(watcher, 0);
     register('printing');
@@ -109,7 +109,7 @@ describe('Broadcast', () => {
     expect(watcher).to.include({ isEnded: true, text: '' });
   });
 
-  it('holds back what a client does not read, and goes on when it does', async () => {
+  it('holds changes back while a client does not read, and resumes when it does', async () => {
     const { runtime, broadcast, watchers, register } = watched({});
     const [watcher] = watchers as [Reader];
     broadcast.add(watcher, 0);
@@ -125,7 +125,7 @@ describe('Broadcast', () => {
     expect(watcher.ids).to.deep.equal([1, 2, 3]);
   });
 
-  it('gives one that has missed too much the whole list, or its end where that is not wanted', async () => {
+  it('sends a lagging watcher the whole list, or ends its stream if it wants no list', async () => {
     const { runtime, broadcast, watchers, register } = watched({}, { types: ['registered'] });
     for (const watcher of watchers) {
       broadcast.add(watcher, 0);
@@ -141,7 +141,7 @@ describe('Broadcast', () => {
     expect(watchers.map(({ isEnded }) => isEnded)).to.deep.equal([false, true]);
   });
 
-  it('says from time to time that it is still there, with the number to resume from', async () => {
+  it('sends heartbeats with the number to resume from', async () => {
     const { runtime, broadcast, watchers, register } = watched({ service: 'scanning' });
     const [watcher] = watchers as [Reader];
     broadcast.add(watcher, 0);
@@ -150,7 +150,7 @@ describe('Broadcast', () => {
     expect(watcher.text).to.match(/^: .*\nid: 1\n\n$/);
   });
 
-  it('says so also while there are changes that a watcher does not want', async () => {
+  it("sends heartbeats while a watcher's filter drops all changes", async () => {
     const { runtime, broadcast, watchers, register } = watched({ service: 'scanning' });
     const [watcher] = watchers as [Reader];
     runtime.setTimer(limits.heartbeatMs, () => register('printing'));
@@ -159,7 +159,7 @@ describe('Broadcast', () => {
     expect(watcher.text).to.match(/^: .*\nid: 0\n\n$/);
   });
 
-  it('gives up a client that reads nothing for long', async () => {
+  it('drops a client that reads nothing for a long time', async () => {
     const { runtime, broadcast, watchers, register } = watched({});
     const [watcher] = watchers as [Reader];
     watcher.isSlow = true;
@@ -178,7 +178,7 @@ describe('Broadcast', () => {
     expect(watcher.isEnded).to.equal(false);
   });
 
-  it('lets go of all timers when the last one has gone', async () => {
+  it('cancels all timers when the last watcher has gone', async () => {
     const { runtime, broadcast, watchers } = watched({});
     const [watcher] = watchers as [Reader];
     broadcast.add(watcher, 0);

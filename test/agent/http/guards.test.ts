@@ -28,7 +28,7 @@ const guard = (options: Partial<GuardOptions> = {}) =>
   });
 
 describe('Guard', () => {
-  it('lets 100 writes in a second pass, and refuses the next with a time to come back', () => {
+  it('allows 100 writes a second, and refuses the next with a retry delay', () => {
     const one = guard();
     const refusals = Array.from({ length: 101 }, () => one.refusalOf(incoming('PUT /v1/contacts/YWJj')));
     expect(refusals.filter((refusal) => refusal !== undefined)).to.have.length(1);
@@ -37,7 +37,7 @@ describe('Guard', () => {
     expect(headersOf('RATE_LIMITED')).to.have.property('Retry-After');
   });
 
-  it('refuses writes while the agent ends, and answers those that read', () => {
+  it('refuses writes and allows reads while the agent closes', () => {
     const closing = guard({ state: () => 'closing' });
     expect(closing.refusalOf(incoming('PUT /v1/contacts/YWJj'))?.code).to.equal('SHUTTING_DOWN');
     expect(closing.refusalOf(incoming('GET /v1/health'))).to.equal(undefined);
@@ -85,13 +85,13 @@ describe('Guard', () => {
     });
   }
 
-  it('wants a token of what comes through a proxy', () => {
+  it('requires a token for a request that came through a proxy', () => {
     const headers = { 'x-forwarded-for': '203.0.113.7' };
     expect(guard().refusalOf(incoming('GET /v1/members', headers))?.code).to.equal('UNAUTHENTICATED');
     expect(guard({ insecure: true }).refusalOf(incoming('GET /v1/members', headers))).to.equal(undefined);
   });
 
-  it('lets the page in, which has no data of its own', () => {
+  it('serves the static files of the page without a token', () => {
     const withTokens = guard({ tokens: [{ token: 'long-enough-for-one', scopes: ['admin'] }] });
     for (const path of ['/', '/assets/index-1.js', '/?x=1'])
       expect(withTokens.refusalOf(incoming(`GET ${path}`)), path).to.equal(undefined);
@@ -132,7 +132,7 @@ describe('connectionCounter', () => {
 });
 
 describe('parseTokens', () => {
-  it('reads a token and what it allows from each line', () => {
+  it('reads a token and its scopes from each line', () => {
     const text =
       '\uFEFF# of the web servers\r\n0123456789abcdef read register:web-*\r\n\r\nfedcba9876543210 admin # mine\r\n';
     expect(parseTokens(text, 'tokens')).to.deep.equal([
@@ -167,7 +167,7 @@ describe('HTTP server', () => {
     await expectCode(start({ http: { host: '0.0.0.0' } }), 'ERR_INSECURE_BIND');
   });
 
-  it('has eight places to watch for each token', async () => {
+  it('allows eight watches for each token', async () => {
     const tokens: AgentOptions['http']['tokens'] = [
       { token: 'of-the-first-program', scopes: ['read'] },
       { token: 'of-the-second-program', scopes: ['read'] },
@@ -185,7 +185,7 @@ describe('HTTP server', () => {
     }
   });
 
-  it('lets a page of another server ask that is allowed to, with its token', async () => {
+  it('answers a cross-origin request from an allowed origin with a token', async () => {
     const origin = 'https://ops.example.net';
     const tokens = [{ token: 'of-the-page-elsewhere', scopes: ['read'] }] as const;
     const agent = await start({ http: { tokens, allowedOrigins: [origin] } });
@@ -208,7 +208,7 @@ describe('HTTP server', () => {
     }
   });
 
-  it('takes new tokens while it runs, and ends what the old ones watch', async () => {
+  it('accepts new tokens while it runs, and ends the watches of the old ones', async () => {
     const tokens = (token: string): Partial<AgentOptions['http']> => ({
       tokens: [{ token, scopes: ['read'] }],
     });
@@ -261,7 +261,7 @@ describe('an internal error in a route', () => {
     expect(logged).to.deep.equal([{ requestId: (body as { requestId: string }).requestId, err: secret }]);
   });
 
-  it('is not the end of an agent: then its health is 503', async () => {
+  it('is not reported for a closing agent, whose health is 503', async () => {
     const { status, body } = await answer({ state: 'closing' }, 'GET /v1/health');
     expect(status).to.equal(503);
     expect(body).to.include({ status: 'closing', id: agent.id });

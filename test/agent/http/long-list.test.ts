@@ -20,7 +20,7 @@ function busyRuntime() {
 
 describe('longJson', () => {
   for (const length of [0, 1, 2, 20_000]) {
-    it(`writes a list of ${length} as JSON has it`, async () => {
+    it(`writes a list of ${length} items as JSON.stringify does`, async () => {
       const list = Array.from({ length }, (_, i) => ({ id: `${i} ä` }));
       const response = await longJson(inTurns(list, busyRuntime()), (item) => JSON.stringify(item));
       expect(response.headers.get('content-type')).to.include('application/json');
@@ -28,7 +28,7 @@ describe('longJson', () => {
     });
   }
 
-  it('lets others have a turn every ten milliseconds', async () => {
+  it('yields to the event loop every ten milliseconds', async () => {
     const runtime = busyRuntime();
     await (await longJson(inTurns(Array(1_000).fill(7), runtime), String)).text();
     expect(runtime.turns).to.be.within(90, 110);
@@ -53,7 +53,7 @@ describe('a long list', () => {
     '/v1/catalog/service/web',
     '/v1/services/web',
   ];
-  it('comes whole', () =>
+  it('is complete on every route', () =>
     withAgents(1, {}, async ([agent]) => {
       const register = (i: number) =>
         agent.cluster.services.register('web', { data: { address: `10.0.0.7:${i + 1}` } });

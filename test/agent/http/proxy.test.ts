@@ -44,7 +44,7 @@ describe('the HTTP interface behind nginx', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('passes each change on as it happens', async () => {
+  it('streams each change without buffering', async () => {
     const events = await Events.open(`${proxy.http}/v1/watch`);
     expect((await events.next()).type).to.equal('all');
     await ask(proxy, 'POST /v1/contacts', { name: 'printer' });

@@ -46,7 +46,7 @@ describe('HTTP interface', () => {
     }
   });
 
-  it('ends each answer with its line', async () => {
+  it('ends each answer with a newline', async () => {
     const paths = ['names/printer', 'names/nobody', 'members', 'watch?wait=1s&after=0', 'watch?wait=10ms'];
     for (const path of paths) {
       const response = await fetch(`${agent.http}/v1/${path}`);
@@ -54,14 +54,14 @@ describe('HTTP interface', () => {
     }
   });
 
-  it('answers what is wrong in one shape', async () => {
+  it('answers an error with code, message and request id', async () => {
     const { status, body } = await ask(agent, 'GET /v1/names/nobody');
     expect(status).to.equal(404);
     expect(body).to.have.all.keys('code', 'message', 'requestId');
     expect(body.code).to.equal('ERR_CONTACT_NOT_FOUND');
   });
 
-  it('streams what is there, and then each change', async () => {
+  it('streams the current list, and then each change', async () => {
     const stop = new AbortController();
     const response = await fetch(`${agent.http}/v1/watch`, { signal: stop.signal });
     let text = '';
@@ -97,7 +97,7 @@ describe('/v1/contacts/ID', () => {
     });
   }
 
-  it('takes back what it has answered, with a change in it', async () => {
+  it('accepts its own answer as the body of a put, unless that version is outdated', async () => {
     const { body } = await ask(agent, `PUT ${path}`, { data: 1 });
     expect((await ask(agent, `PUT ${path}`, { ...body, data: 2 })).body.data).to.equal(2);
     // Of a version that was replaced meanwhile.
@@ -108,7 +108,7 @@ describe('/v1/contacts/ID', () => {
     });
   });
 
-  it('changes the version that a client knows, and no other', async () => {
+  it('obeys If-Match and If-None-Match', async () => {
     const { headers } = await ask(agent, `PUT ${path}`, { data: 1 }, { 'If-None-Match': '*' });
     const etag = headers.get('etag') as string;
     const statuses = [

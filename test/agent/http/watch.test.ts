@@ -36,7 +36,7 @@ describe('/v1/watch', () => {
     events.close();
   });
 
-  it('sends a list that is longer than what a client takes at once', async () => {
+  it("sends a list that is longer than the client's buffer", async () => {
     const text = 'x'.repeat(2_900);
     const names = Array.from({ length: 60 }, (_, i) => `printer-${i}`);
     await Promise.all(names.map((name) => ask(agent, 'POST /v1/contacts', { name, data: text })));
@@ -48,7 +48,7 @@ describe('/v1/watch', () => {
     events.close();
   });
 
-  it('goes on after the last event that a client knows', async () => {
+  it("resumes after the client's last event", async () => {
     const first = await Events.open(url);
     const { id } = await first.next();
     first.close();
@@ -59,7 +59,7 @@ describe('/v1/watch', () => {
     second.close();
   });
 
-  it('begins anew where changes were missed, or answers 410 where the list is not wanted', async () => {
+  it('sends the whole list after missed changes, or answers 410 if the client wants no list', async () => {
     const lost = { 'Last-Event-ID': '5' };
     const events = await Events.open(url, lost);
     expect((await events.next()).type).to.equal('all');
@@ -110,7 +110,7 @@ describe('/v1/watch', () => {
     });
   });
 
-  it('frees the place of a client that goes', async () => {
+  it('frees the slot of a client that disconnects', async () => {
     await agent.close();
     agent = await start({ http: { limits: { watchers: 1 } } });
     const watch = `${agent.http}/v1/watch`;

@@ -19,7 +19,7 @@ function clientOf(agent: Agent): Consul {
 
 const indexOf = ({ headers }: { readonly headers: Headers }) => Number(headers.get('X-Consul-Index'));
 
-describe('the part of Consul that is served', () => {
+describe('the Consul-compatible API', () => {
   it('lists services and instances to its client', () =>
     withAgents(1, { name: 'host-1' }, async ([agent]) => {
       const consul = clientOf(agent);
@@ -54,7 +54,7 @@ describe('the part of Consul that is served', () => {
       expect(await consul.status.leader()).to.equal('127.0.0.1');
     }));
 
-  it('has the same order in the catalog as in the answer on health', () =>
+  it('has the same order in the catalog and in the health answer', () =>
     withAgents(1, {}, async ([agent]) => {
       for (let port = 1; port <= 9; port++) await agent.cluster.services.register('web', { data: { port } });
       const health = await ask(agent, 'GET /v1/health/service/web');
@@ -84,7 +84,7 @@ describe('the part of Consul that is served', () => {
       }
     }));
 
-  it('answers at once where something has changed since, and holds a read until its time is over otherwise', () =>
+  it('answers a blocking query at once after a change, and otherwise at its timeout', () =>
     withAgents(1, {}, async ([agent]) => {
       const before = await ask(agent, 'GET /v1/health/service/web');
       expect(before.headers.get('X-Consul-LastContact')).to.equal('0');
@@ -97,7 +97,7 @@ describe('the part of Consul that is served', () => {
       expect(indexOf(after)).to.be.greaterThan(indexOf(before));
     }));
 
-  it('takes a service out of the lists whose check fails', () =>
+  it('removes a service from the lists when its check fails', () =>
     withAgents(1, {}, async ([agent]) => {
       const { service } = clientOf(agent).agent;
       const register = (name: string, path: string) =>

@@ -6,7 +6,7 @@ import { ask } from '../http/running-agent.js';
 const exported = async (agent: Agent, path: string) => (await ask(agent, `GET /v1/export/${path}`)).body;
 
 describe('/v1/export', () => {
-  it('has each instance that has an address', () =>
+  it('lists each instance that has an address', () =>
     withAgents(1, {}, async ([agent]) => {
       expect(await exported(agent, 'prometheus')).to.deep.equal([]);
       expect(await exported(agent, 'traefik')).to.deep.equal({});
@@ -44,7 +44,7 @@ describe('/v1/export', () => {
       expect(await exported(agent, 'prometheus?where=data.zone=2')).to.deep.equal([]);
     }));
 
-  it('sends no tool to the port of a node, or to port 80 for lack of a port', () =>
+  it("exports neither the node's port nor port 80 for an instance without a port", () =>
     withAgents(1, {}, async ([agent]) => {
       for (const data of [undefined, { address: '10.0.0.7' }])
         await agent.cluster.services.register('web', { data });
@@ -55,7 +55,7 @@ describe('/v1/export', () => {
       expect(body.map(({ ServicePort }: { ServicePort: number }) => ServicePort)).to.deep.equal([0, 0]);
     }));
 
-  it('has the entity of a name only if no service has the name', () =>
+  it('lists the entity of a name only if no service has the name', () =>
     withAgents(1, {}, async ([agent]) => {
       const targets = async (query: string) =>
         (await exported(agent, `prometheus?${query}`)).flatMap(
@@ -80,7 +80,7 @@ describe('/v1/export', () => {
       expect((await ask(agent, 'GET /v1/health/service/web')).body[0].Service.Weights.Passing).to.equal(3);
     }));
 
-  it('has a server once, however many agents know it', () =>
+  it('lists a server once, however many agents know it', () =>
     withAgents(1, {}, async ([agent]) => {
       for (const last_update of [1, 2])
         await agent.cluster.services.register('web', { data: { address: '10.0.0.7:80', last_update } });

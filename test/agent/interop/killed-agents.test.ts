@@ -1,4 +1,4 @@
-// Agents as processes of their own, of which most are killed.
+// Agents run as separate processes, and most of them are killed.
 
 import { expect } from 'chai';
 import { built, Command, endAll } from '../../support/command.js';
@@ -21,11 +21,11 @@ const register = (agent: Started, address: string) =>
   ask(agent, 'POST /registry/register_instance', { address, app_name: 'web', last_update: 1 });
 const addresses = async (agent: Started) => Object.keys((await ask(agent, 'GET /registry/list')).body).sort();
 
-describe('the list of servers, where three of five agents are killed', () => {
+describe('the server list, when three of five agents are killed', () => {
   before(built);
   afterEach(endAll);
 
-  it('loses what these had registered, and goes on at the others', async () => {
+  it('loses their registrations, and keeps working at the other two', async () => {
     const first = await start([]);
     const others = await Promise.all(Array.from({ length: 4 }, () => start([first.listen])));
     const agents = [first, ...others] as const;

@@ -28,7 +28,7 @@ describe('/metrics', () => {
     });
   });
 
-  it('counts members, contacts, services and registrations as they are now', () =>
+  it('counts the current members, contacts, services and registrations', () =>
     withAgents(2, {}, async ([agent]) => {
       await agent.cluster.services.register('web');
       await ask(agent, 'POST /v1/contacts', { name: 'lamp' });
@@ -74,7 +74,7 @@ describe('/metrics', () => {
       expect(await count('method="GET",route="/v1/contacts",status="400"')).to.equal(1);
     }));
 
-  it('counts what the store has written', () =>
+  it('counts the writes of the store', () =>
     withDataFolder((dataDir) =>
       withAgents(1, { dataDir }, async ([agent]) => {
         const before = (await figure(agent, 'disgover_store_commits_total')) as number;
@@ -83,14 +83,14 @@ describe('/metrics', () => {
       }),
     ));
 
-  it('says how long finds and requests to other nodes take', () =>
+  it('reports the durations of finds and of requests to other nodes', () =>
     withAgents(2, {}, async ([agent]) => {
       await ask(agent, 'GET /v1/names/nobody');
       expect(await figure(agent, 'disgover_find_duration_seconds_count')).to.equal(1);
       expect(await figure(agent, 'disgover_peer_request_duration_seconds_count')).to.be.greaterThan(0);
     }));
 
-  it('counts what the node counts, for the application as well', async () => {
+  it("exports the node's counters, and still passes them to the application", async () => {
     const counted: string[] = [];
     const metrics = { increment: (name: string) => void counted.push(name) };
     await withAgents(2, { node: { metrics } }, async ([agent]) => {

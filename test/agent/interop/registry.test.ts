@@ -13,7 +13,7 @@ const lists = (agents: readonly Agent[]) => Promise.all(agents.map(list));
 const update = async (agent: Agent) => (await ask(agent, 'POST /registry/perform_update')).body;
 
 describe('/registry', () => {
-  it('lists what was registered, by address', () =>
+  it('lists the registered instances by address', () =>
     withAgents(1, {}, async ([agent]) => {
       const instance = { address: 'http://10.0.0.7:80/', app_name: 'web', last_update: 1_766_600_000 };
       for (const path of ['/registry/register_instance', '/register/register_instance'])
@@ -74,7 +74,7 @@ describe('/registry', () => {
         expect(one).to.deep.equal({ 'a:1': { app_name: 'web', last_update: 7 } });
     }));
 
-  it('keeps the newest, whatever the order, the agent and the arbiter of the group', () => {
+  it('keeps the newest entry, whatever the order, the agent and the arbiter of the group', () => {
     const first = { arbiter: (incumbent: object | undefined, candidate: object) => incumbent ?? candidate };
     return withAgents(3, { automatic: false, node: first as object }, async (agents) => {
       const orders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]]; // biome-ignore format: a table
@@ -96,7 +96,7 @@ describe('/registry', () => {
     });
   });
 
-  it('has the newest again when its agent comes back, whatever was said meanwhile', () =>
+  it('restores the newest entry when its agent returns, although an older one was registered meanwhile', () =>
     withDataFolder((dataDir) =>
       withAgents(1, {}, async ([first]) => {
         const second = await startBeside(first, { dataDir });
@@ -120,7 +120,7 @@ describe('/registry', () => {
       }),
     ));
 
-  it('does not have an older one again when its agent comes back', () =>
+  it('does not restore an older entry when its agent returns', () =>
     withDataFolder((dataDir) =>
       withAgents(1, {}, async ([first]) => {
         const second = await startBeside(first, { dataDir });
@@ -138,7 +138,7 @@ describe('/registry', () => {
       }),
     ));
 
-  it('takes the same one of two that say different things at the same time', () =>
+  it('chooses the same of two conflicting entries with equal times at every agent', () =>
     withAgents(2, { automatic: false }, async (agents) => {
       await register(agents[0], 'a:1', 7, 'web');
       await register(agents[1] as Agent, 'a:1', 7, 'api');
@@ -152,7 +152,7 @@ describe('/registry', () => {
       });
     }));
 
-  it('lists what a node without an agent has registered', () =>
+  it('lists an instance that was registered through the library', () =>
     withAgents(1, {}, async ([agent]) => {
       await agent.cluster.services.register('web', { data: { address: 'a:1', last_update: 7 } });
       await agent.cluster.services.register('other', { data: { url: 'http://a:1' } });
@@ -180,7 +180,7 @@ describe('/registry', () => {
       expect(await list(other as Agent)).to.deep.equal(entries);
     }));
 
-  it('knows at its start what the others have', () =>
+  it('lists the entries of other agents as soon as it has started', () =>
     withAgents(1, {}, async ([first]) => {
       await register(first, 'a:1', 7);
       const second = await startBeside(first);

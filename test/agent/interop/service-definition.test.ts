@@ -27,7 +27,7 @@ describe('the definition of a service, as clients of Consul send it', () => {
     );
   });
 
-  it('may have fields that are empty, as clients do that send all they know', () => {
+  it('may have empty fields', () => {
     const empty = { Kind: '', Tags: null, Port: 0, Connect: null, Proxy: {}, Checks: [], Address: '' };
     expect(readDefinition({ Name: 'web', ...empty })).to.deep.equal({
       id: 'web',
@@ -64,7 +64,7 @@ describe('the definition of a service, as clients of Consul send it', () => {
 });
 
 describe('parseGoDuration', () => {
-  it('reads what Go writes', () => {
+  it("reads durations in Go's format", () => {
     const read = ['10s', '1m30s', '1.5h', '60000ms', '0s'].map(parseGoDuration);
     expect(read).to.deep.equal([10_000, 90_000, 5_400_000, 60_000, 0]);
     expect(['', '10', '-1s', '1 s', '1d'].map(parseGoDuration)).to.deep.equal(new Array(5).fill(undefined));

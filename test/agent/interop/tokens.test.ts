@@ -13,7 +13,7 @@ describe('a token for one service', () => {
     (token: string) => async (agent: { readonly http: string }, request: string, body?: object) =>
       (await ask(agent, request, body, { 'X-Consul-Token': token })).status;
 
-  it('registers servers of this service, and takes no address from another one', () =>
+  it('registers servers of this service, and cannot take an address from another service', () =>
     withAgents(1, { http: { host: '127.0.0.1', port: 0, tokens } }, async ([agent]) => {
       const register = (token: string, app_name: string, address: string, last_update: number) =>
         statusOf(token)(agent, 'POST /registry/register_instance', { app_name, address, last_update });

@@ -53,7 +53,7 @@ describe('checkCheck', () => {
     });
 
   for (const [check, from] of taken)
-    it(`takes ${JSON.stringify(check)} of ${from}`, () => {
+    it(`accepts ${JSON.stringify(check)} of ${from}`, () => {
       expect(() => checkCheck(check, from)).not.to.throw();
     });
 });
@@ -85,7 +85,7 @@ describe('probe', () => {
         },
       ));
 
-  it('fails where no answer comes in time', () =>
+  it('fails if no answer comes in time', () =>
     withServer(createServer(), async (port) => {
       expect(await probe({ http: `http://${here}:${port}/` }, runtime, 50)).to.match(/no answer in/);
       expect(await probe({ tcp: `${here}:${port}` }, runtime, 2_000)).to.equal(undefined);

@@ -22,7 +22,7 @@ describe('an agent whose disk is full', () => {
   );
 
   it(
-    'says so in its health, and recovers without a restart',
+    'reports read-only in its health, and recovers without a restart',
     story(async ({ a, sleep }) => {
       const health = async () => {
         const { status, json } = await a.ask('GET', '/v1/health');
@@ -40,7 +40,7 @@ describe('an agent whose disk is full', () => {
   );
 
   it(
-    'takes a service out that reports a failure, and answers that this may not last',
+    'unlists a service that reports a failure, and answers ERR_OUTCOME_UNKNOWN',
     story(async ({ a }) => {
       await a.ask('PUT', '/v1/agent/service/register', { Name: 'shop', Port: 80, Check: { TTL: '300s' } });
       a.disk.fault = 'full';

@@ -62,7 +62,7 @@ describe('a registration whose check fails', () => {
   );
 
   it(
-    'stays out when it is repeated, and when its agent restarts',
+    'stays unlisted when its put is repeated, and when its agent restarts',
     story(async ({ world, a, b, sleep }) => {
       const slow = { ...checked, check: { tcp: PORT, interval: 60 } };
       await put(a, 'db', slow);

@@ -9,7 +9,7 @@ const pathOf = (agent: Machine) => `/v1/contacts/${encodeURIComponent(agent.clus
 
 describe('a newer instance of /registry', () => {
   it(
-    'takes over the maintenance of the older one at its agent',
+    'inherits the maintenance of the older instance at its agent',
     story(async ({ a, b, sleep }) => {
       await register(a, 1);
       await a.ask('PUT', `${pathOf(a)}/maintenance`);

@@ -25,7 +25,7 @@ describe('a lease', () => {
   );
 
   it(
-    'begins anew, or goes, with each registration',
+    'restarts with each put, and is removed by a put without a ttl',
     story(async ({ a, sleep }) => {
       const { registry } = a.agent;
       await registry.put({ id }, { ttl: 10 });
@@ -39,7 +39,7 @@ describe('a lease', () => {
   );
 
   it(
-    'is not cut short by the end of the lease before it',
+    'is not cut short by the expiry of the previous lease',
     story(async ({ a, sleep }) => {
       await put(a, 'printer', { ttl: 5 });
       // The repetition is on its way to the disk when the first lease ends.
@@ -54,7 +54,7 @@ describe('a lease', () => {
   );
 
   it(
-    'goes on while no agent runs',
+    'keeps running while no agent runs',
     story(async ({ a, sleep }) => {
       await put(a, 'over', { ttl: 30 });
       await put(a, 'left', { ttl: 100 });
@@ -78,7 +78,7 @@ describe('a stored registration that a new arbiter refuses', () => {
   };
 
   it(
-    'is logged and kept for a later start, and the others go on',
+    'is logged and kept for a later start, and the other registrations are restored',
     story(
       async ({ a }) => {
         for (const name of ['bad', 'good']) await put(a, name, { data: name });

@@ -98,23 +98,26 @@ describe('a deleted name', () => {
   it(
     'stays deleted when its agent was away for so long that it is no longer a member',
     story(
-      async ({ a, b, sleep, agreed }) => {
+      async ({ world, a, b, sleep, agreed }) => {
         await put(a, 'db', { data: 1 });
         await sleep(1_000);
         await a.stop('close');
-        await sleep(25 * 3_600_000);
+        // 25 hours pass. The quick size steps the wall clock over most of them.
+        const hours = sized(1, 25);
+        world.runtime.shiftClock((25 - hours) * 3_600_000);
+        await sleep(hours * 3_600_000);
         expect(b.cluster.members()).to.have.length(2);
         expect(outcome(await remove(b, 'db'))).to.equal(204);
         await a.start();
         await sleep(5_000);
         expect([await agreed('db'), a.agent.registry.size]).to.deep.equal([undefined, 0]);
       },
-      { agent: { probeMs: sized(600_000, 60_000), compareMs: sized(3_600_000, 600_000) } },
+      { agent: { probeMs: 60_000, compareMs: 600_000 } },
     ),
   );
 
   it(
-    'stays deleted with hundreds of others, which its agent hears of only when it starts',
+    'stays deleted among hundreds of deletes that its agent receives only at its start',
     story(async ({ a, b, c, sleep }) => {
       const names = Array.from({ length: 300 }, (_, i) => `job-${i}`);
       await Promise.all([...names, 'kept'].map((name) => put(a, name, {})));
@@ -129,7 +132,7 @@ describe('a deleted name', () => {
   );
 
   it(
-    'is back after a later put of the same contact, which its agent takes before it hears of the delete',
+    'returns after a later put of the same contact, which reaches its agent before the delete',
     story(async ({ world, a, b, c, sleep, agreed }) => {
       await put(a, 'db', { data: 1 });
       await sleep(1_000);
@@ -143,7 +146,7 @@ describe('a deleted name', () => {
   );
 
   it(
-    'is back after a put that has waited for its first check meanwhile',
+    'returns after a put that was waiting for its first check during the delete',
     story(async ({ world, a, b, sleep, agreed }) => {
       await put(a, 'db', { data: 1 });
       await sleep(1_000);
@@ -239,7 +242,7 @@ describe('a handle', () => {
 
 describe('a put that the arbiter refuses', () => {
   it(
-    'changes nothing, but counts as a standby while the better one fails or is gone',
+    'changes nothing, but as a standby is listed while the better contact fails or is gone',
     story(
       async ({ world, a, b, sleep, agreed }) => {
         await put(a, 'db', { data: 2, check: { tcp: '127.0.0.1:1', interval: 1 } });
@@ -378,7 +381,7 @@ describe('an entity of a program', () => {
     );
 
   it(
-    'counts again when the agent that has displaced it deletes its own',
+    'is listed again when the agent that displaced it deletes its own registration',
     story(async ({ world, a, sleep, agreed }) => {
       const { node } = await world.add('program');
       await node.register({ id: idOf('db'), data: 'program' });

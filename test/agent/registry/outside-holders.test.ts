@@ -1,4 +1,4 @@
-// Nodes outside the cluster hold copies, too, and have no list that would correct them.
+// Nodes outside the cluster also hold replicas, and have no cluster list to correct them.
 
 import { expect } from 'chai';
 import { gSet } from '../../../arbiters/g-set.js';
@@ -20,7 +20,7 @@ async function outsider({ world, b, sleep }: Story, options: Partial<DisgoverOpt
 
 describe('a program that is killed and returns at another port', () => {
   it(
-    'leaves nothing that members find, also without knowing its former address',
+    'leaves no contact that members find, even members that never knew its former address',
     story(async (told) => {
       const { world, sleep, agreed } = told;
       await outsider(told);
@@ -40,7 +40,7 @@ describe('an agent that is killed and returns at another port', () => {
   // The arbiter may decide between equal versions by their addresses.
   for (const port of [6_000, 8_000]) {
     it(
-      `withdraws from all holders what has ended meanwhile or ends later (port ${port})`,
+      `withdraws from all holders the registrations that ended meanwhile or end later (port ${port})`,
       story(async (told) => {
         const { a, b, sleep, agreed } = told;
         const find = await outsider(told);

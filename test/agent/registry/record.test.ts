@@ -99,7 +99,7 @@ describe('the record of a registration', () => {
   });
 
   describe('at a renewal', () => {
-    it('starts the lease anew, and keeps its contact, stamp and handle', () => {
+    it('restarts the lease, and keeps its contact, stamp and handle', () => {
       const next = after(20, recordOf(put({ ttl: 30 })), { type: 'renew' });
       expect(effectsOf(next)).to.deep.equal({ store: 'first', leaseMs: 30_000 });
       expect(next.record).to.include({ ...terms, expiresAt: START + 50_000 });
@@ -236,17 +236,17 @@ describe('the record of a registration', () => {
     const restored = (seconds: number, ...events: RecordEvent[]) =>
       after(seconds, recordOf(...events), { type: 'restored' });
 
-    it('has the rest of its lease and of its TTL check, and stores nothing', () => {
+    it('keeps the remaining time of its lease and of its TTL check, and stores nothing', () => {
       const next = restored(4, put({ ttl: 30, check: { ttl: 5 } }));
       expect(effectsOf(next)).to.deep.equal({ leaseMs: 26_000, checkMs: 1_000 });
     });
 
-    it('has no more than their lengths if the clock was set back', () => {
+    it('gets at most a full lease and a full TTL if the clock was set back', () => {
       const next = restored(-3_600, put({ ttl: 30, check: { ttl: 5 } }));
       expect(effectsOf(next)).to.deep.equal({ leaseMs: 30_000, checkMs: 5_000 });
     });
 
-    it('ends if its lease has', () => {
+    it('ends if its lease has expired', () => {
       expect(restored(30, put({ ttl: 30 }))).to.deep.equal({ record: undefined, store: 'later' });
     });
 

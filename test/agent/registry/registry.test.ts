@@ -13,7 +13,7 @@ const stop = (standing: unknown) => {
 };
 
 describe('Registry', () => {
-  it('lists what was put when it resolves, here and soon at all others', () =>
+  it('lists a contact locally when the put resolves, and soon at all other agents', () =>
     withAgents(3, {}, async ([one, ...others]) => {
       const { contact, isNew } = await one.registry.put({ id, data: { room: 7 }, service: 'printing' });
       expect(isNew).to.equal(true);
@@ -23,7 +23,7 @@ describe('Registry', () => {
       await until(() => others.every(({ registry }) => registry.get(id) !== undefined));
     }));
 
-  it('asks what is expected before it changes anything', () =>
+  it('checks the condition of a write before it changes anything', () =>
     withAgents(1, {}, async ([{ registry }]) => {
       await registry.put({ id, data: 1 }, { expect: (standing) => expect(standing).to.equal(undefined) });
       const put = registry.put({ id, data: 2 }, { expect: stop });
@@ -32,7 +32,7 @@ describe('Registry', () => {
       expect(registry.get(id)?.data).to.equal(1);
     }));
 
-  it('lets one of two win that expect the same', () =>
+  it('lets only one of two writes with the same condition succeed', () =>
     withAgents(1, {}, async ([{ registry }]) => {
       const isAbsent = (standing: unknown) => standing === undefined || stop(standing);
       const puts = [1, 2].map((data) => registry.put({ id, data }, { expect: isAbsent }));
@@ -41,7 +41,7 @@ describe('Registry', () => {
       expect(registry.get(id)?.data).to.equal(1);
     }));
 
-  it('takes over what another agent has registered, and lets go there', () =>
+  it('takes over a registration from another agent, which drops its record', () =>
     withAgents(3, {}, async ([one, other, third]) => {
       await one.registry.put({ id, data: 'old' });
       await until(() => other?.registry.get(id) !== undefined);
@@ -51,7 +51,7 @@ describe('Registry', () => {
       await until(() => one.registry.size === 0 && one.cluster.hosts(id).join() === other?.id);
     }));
 
-  it('makes no new version of what a client says again, and renews its lease', () =>
+  it('renews the lease at a repeated put, and makes no new version', () =>
     withAgents(1, {}, async ([{ registry, cluster, node }]) => {
       const given = { id, data: { room: 7 }, service: 'printing' };
       const first = await registry.put(given, { ttl: 30 });
@@ -95,13 +95,13 @@ describe('Registry', () => {
       expect(await other.registry.delete(id)).to.equal(false);
     }));
 
-  it('refuses leases that are none', () =>
+  it('refuses invalid leases', () =>
     withAgents(1, {}, async ([{ registry }]) => {
       for (const ttl of [0, -1, 4, 5.5, 86_401, 1e9, '30' as unknown as number])
         await expectCode(registry.put({ id }, { ttl }), 'ERR_BAD_TTL');
     }));
 
-  it('has after a restart what it had, under the same node id', () =>
+  it('keeps its registrations and its node id through a restart', () =>
     withDataFolder(async (dataDir) => {
       const before = await startBeside(undefined, { dataDir });
       await before.registry.put({ id, data: 'kept' }, { ttl: 60 });

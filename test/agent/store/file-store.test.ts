@@ -53,7 +53,7 @@ describe('FileStore', () => {
       await after.close();
     }));
 
-  it('has after a restart what it was given', () =>
+  it('keeps its data through a restart', () =>
     withDataFolder(async (folder) => {
       const before = await openStore(folder);
       await Promise.all([
@@ -68,7 +68,7 @@ describe('FileStore', () => {
       await after.close();
     }));
 
-  it('reads more registrations than it takes at a time', () =>
+  it('reads more registrations than fit in one page', () =>
     withDataFolder(async (folder) => {
       const store = await openStore(folder);
       const many = Array.from({ length: 2_001 }, (_, i) => recordOf(`entity ${i}`));
@@ -116,7 +116,7 @@ describe('FileStore', () => {
       await after.close();
     }));
 
-  it('refuses a folder that another one works with', () =>
+  it('refuses a folder that another store uses', () =>
     withDataFolder(async (folder) => {
       const store = await openStore(folder);
       await expectCode(openStore(folder), 'ERR_DATA_DIR_LOCKED');
@@ -158,7 +158,7 @@ describe('FileStore', () => {
     },
   };
   for (const [name, damage] of Object.entries(damages)) {
-    it(`moves a file aside that ${name}, and says so`, () =>
+    it(`moves aside a file that ${name}, and logs it`, () =>
       withDataFolder(async (folder) => {
         const store = await openStore(folder);
         await Promise.all([keep(store, printer), keep(store, lamp)]);

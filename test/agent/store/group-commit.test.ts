@@ -19,7 +19,7 @@ function table() {
 }
 
 describe('GroupCommit', () => {
-  it('writes all of one turn in one transaction', async () => {
+  it('commits all writes of one turn in one transaction', async () => {
     const { database, commits, write, read } = table();
     const transactions = new Set<unknown>();
     const total = () => database.prepare('SELECT total_changes()').raw().get();
@@ -29,7 +29,7 @@ describe('GroupCommit', () => {
     expect([...transactions]).to.deep.equal(['1', '2']);
   });
 
-  it('rejects all writes of a turn where one fails, writes none of them, and goes on', async () => {
+  it('rolls back and rejects all writes of a turn if one fails, and accepts later ones', async () => {
     const { database, write, read } = table();
     database.exec('PRAGMA max_page_count = 3');
     const long = 'x'.repeat(20_000);
@@ -40,7 +40,7 @@ describe('GroupCommit', () => {
     expect(read()).to.deep.equal(['c']);
   });
 
-  it('says why without SQL, to the log as well, and there once a minute', async () => {
+  it('reports the cause of a failure without SQL, and logs it once a minute', async () => {
     const { database, write, told } = table();
     database.exec('PRAGMA max_page_count = 3');
     const message = 'STORAGE_UNAVAILABLE: the data folder: the disk is full';
@@ -51,7 +51,7 @@ describe('GroupCommit', () => {
     expect(told).to.deep.equal([`${message}: nothing can be registered`]);
   });
 
-  it('writes before it closes what was asked for before', async () => {
+  it('commits pending writes before it closes', async () => {
     const { commits, write, read } = table();
     const written = write('a');
     await commits.close();

@@ -19,7 +19,7 @@ const versionOne = `
   PRAGMA user_version = 1;`;
 
 describe('the schema of the store', () => {
-  it('is that of version 1, as far as that is all there is', () => {
+  it('equals that of version 1 after the first migration step', () => {
     const [made, written] = [new Sqlite(':memory:'), new Sqlite(':memory:')];
     migrate(made, steps.slice(0, 1));
     written.exec(versionOne);
@@ -30,7 +30,7 @@ describe('the schema of the store', () => {
     expect(tables(made)).to.deep.equal(tables(written));
   });
 
-  it('keeps what version 1 has written', () => {
+  it('keeps the data of version 1', () => {
     const database = new Sqlite(':memory:');
     database.exec(versionOne);
     migrate(database);
@@ -40,7 +40,7 @@ describe('the schema of the store', () => {
     ]);
   });
 
-  it('goes on from the version that a file has, one step after the other', () => {
+  it('is migrated step by step from the version of the file', () => {
     const database = new Sqlite(':memory:');
     migrate(database, ['CREATE TABLE a (x)']);
     migrate(database, ['CREATE TABLE a (x)', 'ALTER TABLE a ADD y', 'INSERT INTO a (y) VALUES (1)']);
@@ -55,7 +55,7 @@ describe('the schema of the store', () => {
     expect(fill).to.throw().with.property('code', 'SQLITE_FULL');
   });
 
-  it('is left as it was where a step fails', () => {
+  it('is unchanged if a migration step fails', () => {
     const database = new Sqlite(':memory:');
     migrate(database, ['CREATE TABLE a (x)']);
     expect(() => migrate(database, ['', 'DROP TABLE a', 'no SQL'])).to.throw();
