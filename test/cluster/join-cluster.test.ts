@@ -5,6 +5,7 @@ import { joinCluster } from '../../src/cluster/index.js';
 import { count, listed, names, SimulatedClusters, stateOf } from '../support/clusters.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 const run =
   (scenario: (world: SimulatedClusters) => Promise<void>, seed = 1) =>
@@ -211,7 +212,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'has one list again after two halves were apart for five minutes',
+    'has one list again after two halves were partitioned for minutes',
     run(async (world) => {
       await world.joinMany(10);
       await world.runtime.sleep(30_000);
@@ -219,7 +220,7 @@ describe('a cluster', () => {
       await world.until(names(10), (cluster) => count(cluster, 'dead') === 5);
       await world.get('node-1').register({ id: idOf('here') });
       await world.get('node-8').register({ id: idOf('there') });
-      await world.runtime.sleep(300_000);
+      await world.runtime.sleep(sized(120_000, 300_000));
       expect(world.clusters(['node-0', 'node-9']).map(listed)).to.deep.equal([['here'], ['there']]);
       heal();
       expect(await world.until(names(10), (cluster) => count(cluster, 'alive') === 10)).to.be.at.most(15_000);

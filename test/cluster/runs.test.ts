@@ -3,6 +3,7 @@ import { gSet } from '../../arbiters/g-set.js';
 import { Disgover, idOf } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { put, restart, story } from '../support/simulated-agents.js';
+import { sized } from '../support/size.js';
 
 const set = () => gSet({ path: 'hosts', leases: true });
 
@@ -78,9 +79,9 @@ describe('a member that returns from a partition', () => {
       await sleep(2_000);
       const { last } = b.cluster.changes;
       const heal = world.partition([a], others);
-      await sleep(120_000);
+      await sleep(sized(40_000, 120_000));
       heal();
-      await sleep(60_000);
+      await sleep(sized(30_000, 60_000));
       expect(b.cluster.changes.after(last)?.filter(({ type }) => type === 'ended')).to.deep.equal([]);
       expect(a.cluster.size).to.equal(others.length);
     }),

@@ -6,6 +6,7 @@ import { memory } from '../../transports/memory/index.js';
 import { ControlStore } from '../histories/control/store.js';
 import { type Machine, World } from '../histories/machine.js';
 import { put, remove } from '../support/simulated-agents.js';
+import { sized } from '../support/size.js';
 
 type Pair = readonly [Machine, Machine];
 
@@ -72,7 +73,7 @@ describe('two clusters of one group', () => {
           mover.key = key;
           seed(mover, addressOf(trial[0]));
           await mover.start();
-          await sleep(20 * 60_000);
+          await sleep(sized(2, 20) * 60_000);
           expectApart(given);
         }),
       );

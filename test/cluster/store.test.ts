@@ -5,6 +5,7 @@ import { listed, SimulatedClusters } from '../support/clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 const run = (scenario: (world: SimulatedClusters) => Promise<void>) => async () => {
   const world = new SimulatedClusters(1);
@@ -27,14 +28,15 @@ describe('a member with a store', () => {
       const { services } = world.clusters(['a'])[0] as {
         services: { register(name: string): Promise<object> };
       };
-      for (let i = 0; i < 500; i++) await services.register('lamp');
-      await world.until(['b'], (cluster) => cluster.list().length === 500);
+      const rows = sized(200, 500);
+      for (let i = 0; i < rows; i++) await services.register('lamp');
+      await world.until(['b'], (cluster) => cluster.list().length === rows);
       await end(world, 'b');
       await services.register('lamp');
       const before = received(world, 'b');
       const restarted = await world.join('b', ['a'], { store });
-      expect(restarted.list()).to.have.length(501);
-      expect(received(world, 'b') - before).to.be.below(20_000);
+      expect(restarted.list()).to.have.length(rows + 1);
+      expect(received(world, 'b') - before).to.be.below(40 * rows);
     }),
   );
 

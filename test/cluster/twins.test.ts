@@ -10,6 +10,7 @@ import { memory } from '../../transports/memory/index.js';
 import { identityOf, Machine, World } from '../histories/machine.js';
 import { expectCode } from '../support/expect-code.js';
 import { put } from '../support/simulated-agents.js';
+import { sized } from '../support/size.js';
 
 interface Scene {
   readonly world: World;
@@ -74,7 +75,8 @@ describe('a second process with the key of a member', () => {
     await second.start();
     expect(await isReady(second)).to.equal(false);
     await put(second, 'on-second', { data: 'second' });
-    await sleep(120_000);
+    // Longer than a second process waits alone for the first.
+    await sleep(sized(70_000, 120_000));
     await expectFirstInPlace(given);
     expect(changes.flat()).to.eql([]);
     const { id, transport } = first.cluster.me;

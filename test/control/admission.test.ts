@@ -5,6 +5,7 @@ import { count, listed } from '../support/clusters.js';
 import { controlled } from '../support/controlled-clusters.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 describe('a cluster with a control plane', () => {
   it(
@@ -139,7 +140,8 @@ describe('a cluster with a control plane', () => {
       await world.get('c').close();
       const [d] = world.clusters(['d']);
       const states = new Set<string>();
-      for (let minute = 0; minute < 30; minute++) {
+      // A leader would end the membership of a dead member after 10 minutes.
+      for (let minute = 0; minute < sized(11, 30); minute++) {
         await world.runtime.sleep(60_000);
         for (const { id, state } of d?.members() ?? []) if (id !== d?.me.id) states.add(state);
       }

@@ -7,6 +7,7 @@ import { SimulatedClusters } from '../support/clusters.js';
 import { controlled } from '../support/controlled-clusters.js';
 import { expectCode } from '../support/expect-code.js';
 import { type Founder, foundersOf, systemsOf } from '../support/founders.js';
+import { sized } from '../support/size.js';
 
 /** That there is one control plane, with all of them as its members. */
 function expectOne(founders: readonly Founder[], seed: number): void {
@@ -18,16 +19,18 @@ function expectOne(founders: readonly Founder[], seed: number): void {
 }
 
 describe('controllers with a store each that name each other and start together', () => {
-  it('have one control plane: two of them, from 20 seeds', async () => {
-    for (let seed = 1; seed <= 20; seed++) expectOne(await foundersOf(seed, { names: ['a', 'b'] }), seed);
+  it('found one control plane if they are two', async () => {
+    for (let seed = 1; seed <= sized(4, 20); seed++)
+      expectOne(await foundersOf(seed, { names: ['a', 'b'] }), seed);
   });
 
-  it('have one control plane: three of them, from 5 seeds', async () => {
-    for (let seed = 1; seed <= 5; seed++) expectOne(await foundersOf(seed, { names: ['a', 'b', 'c'] }), seed);
+  it('found one control plane if they are three', async () => {
+    for (let seed = 1; seed <= sized(2, 5); seed++)
+      expectOne(await foundersOf(seed, { names: ['a', 'b', 'c'] }), seed);
   });
 
   it('have one also where the one that should begin it fails before', async () => {
-    for (let seed = 1; seed <= 5; seed++) {
+    for (let seed = 1; seed <= sized(2, 5); seed++) {
       const founders = await foundersOf(seed, { names: ['a', 'b', 'c'], firstFailsAfterMs: 1_500 });
       expect(founders).to.have.length(2);
       expectOne(founders, seed);

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import { rowsFromLeader } from '../support/newcomers.js';
+import { sized } from '../support/size.js';
 
 describe('a newcomer in a cluster of three with a control plane', () => {
   for (const seed of ['leader', 'b'] as const)
     it(`has no registration from the leader, by the seed ${seed}`, async () => {
-      expect(await rowsFromLeader(1_000, seed)).to.equal(0);
+      expect(await rowsFromLeader(sized(300, 1_000), seed)).to.equal(0);
     });
 });

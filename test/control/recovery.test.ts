@@ -9,6 +9,7 @@ import { count } from '../support/clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
 import { expectCode } from '../support/expect-code.js';
 import { MANUAL, type Recovering, recovering } from '../support/recovering-clusters.js';
+import { sized } from '../support/size.js';
 
 /** No member has the controller as its seed. */
 const chained = (name: string) => [name === 'b' ? 'a' : 'b'];
@@ -37,7 +38,7 @@ describe('a controller that returns with a new key', () => {
     recovering(async (world) => {
       await world.begin('abc', MANUAL);
       await world.stop('a');
-      await world.runtime.sleep(300_000);
+      await world.runtime.sleep(sized(90_000, 300_000));
       world.newKey('a');
       await world.lead('a', [], MANUAL);
       await world.expectOne('abc', 15_000);
@@ -193,7 +194,7 @@ describe('a controller that is cut off from all members', () => {
       await world.begin('abcdefghi');
       const before = world.member('b').orders();
       const heal = world.network.partition(['a'], [...'bcdefghi']);
-      await world.runtime.sleep(300_000);
+      await world.runtime.sleep(sized(90_000, 300_000));
       expect(world.member('b').control.state).to.equal('degraded');
       heal();
       await world.expectOne('abcdefghi');

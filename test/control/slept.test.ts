@@ -6,10 +6,11 @@ import { count, listed } from '../support/clusters.js';
 import { Controlled, controlled } from '../support/controlled-clusters.js';
 import { StoreInMemory } from '../support/directory-members.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 describe('a member that was off while another epoch began, and has kept its list', () => {
   // After ten minutes it is no member any more.
-  for (const minutes of [2, 20])
+  for (const minutes of [2, sized(11, 20)])
     it(
       `comes back by itself after ${minutes} minutes, and nothing that was deleted returns`,
       controlled(async (world) => {

@@ -11,8 +11,9 @@ import {
   measureUpdate,
 } from '../../../bench/members/scenarios.js';
 import { membersParts as parts } from '../../support/members.js';
+import { sized } from '../../support/size.js';
 
-const seeds = Array.from({ length: 10 }, (_, i) => i + 1);
+const seeds = Array.from({ length: sized(2, 10) }, (_, i) => i + 1);
 
 describe('members of a cluster', () => {
   for (const members of [2, 3, 5]) {
@@ -34,7 +35,7 @@ describe('members of a cluster', () => {
   });
 
   it('take a member back that stood still, and are taken for dead by none', () => {
-    for (const members of [2, 5, 50]) {
+    for (const members of [2, 5, sized(20, 50)]) {
       const { doubts, backMs, falseDeaths } = measureReturn(parts, { members, seed: 1 }, 15_000);
       expect([doubts, falseDeaths]).to.deep.equal([members - 1, 0]);
       expect(backMs).to.be.below(5_000);
@@ -65,16 +66,16 @@ describe('members of a cluster', () => {
   }
 
   it('are in one list again soon after a partition of 5 minutes', () => {
-    const { doubts, healedMs } = measurePartition(parts, { members: 50, seed: 1 }, 5);
-    expect(doubts).to.equal(2 * 25 * 25);
+    const half = sized(10, 25);
+    const { doubts, healedMs } = measurePartition(parts, { members: 2 * half, seed: 1 }, 5);
+    expect(doubts).to.equal(2 * half * half);
     expect(healedMs).to.be.below(15_000);
   });
 
   it('have as much to do in a large cluster as in a small one', () => {
-    const [small, large] = [100, 1_000].map((members) => measureLoad(parts, { members, seed: 1 })) as [
-      number,
-      number,
-    ];
+    const [small, large] = [100, sized(400, 1_000)].map((members) =>
+      measureLoad(parts, { members, seed: 1 }),
+    ) as [number, number];
     expect(large / small).to.be.within(1 / 1.5, 1.5);
     expect(large).to.be.below(5_000);
   });
