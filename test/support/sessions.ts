@@ -75,6 +75,7 @@ export class SessionPeer {
   readonly refusals: Refusal[] = [];
   readonly secrets: GroupSecrets;
   readonly peerKeys: PeerKeyCache;
+  readonly seenNonces = new SeenNonces();
   contact: EncodedContact;
   readonly #world: SessionNetwork;
   readonly #transport;
@@ -132,7 +133,7 @@ export class SessionPeer {
         requiresIdentity,
         secrets: this.secrets,
         peerKeys: this.peerKeys,
-        seenNonces: new SeenNonces(),
+        seenNonces: this.seenNonces,
         onSignature: (what) => this.signatures.push(what),
       },
       admit,
