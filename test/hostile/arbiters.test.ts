@@ -8,6 +8,7 @@ import type { Contact } from '../../src/base/contracts/contact.js';
 import { utf8 } from '../../src/base/id/bytes.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { expectRefusal, expectThrowsCode } from '../support/expect-code.js';
+import { sized } from '../support/size.js';
 
 /** The contact of a peer that wrote its JSON by hand. */
 const received = (fields: string) => EncodedContact.ofBytes(utf8(`\u0003foo${fields}`));
@@ -82,7 +83,7 @@ describe('hostile contacts at the arbiters', () => {
 
     it('does not grow without bound', () => {
       let stored = incumbent;
-      for (let i = 0; i < 2_000; i++)
+      for (let i = 0; i < sized(300, 2_000); i++)
         stored = union(stored, contact(`{"data":{"workerNodes":{"worker-${i}":${i}}}}`));
       expect(EncodedContact.from(stored).bytes.length).to.be.at.most(3_072);
     });

@@ -2,9 +2,7 @@
 
 import { type AddressInfo, createServer } from 'node:net';
 import { expect } from 'chai';
-import { bytesOfContactId } from '../../src/base/id/contact-id.js';
 import { compareDistance } from '../../src/base/id/distance.js';
-import { keyOf } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { HeldContacts } from '../../src/dht/contacts/held-contacts.js';
@@ -398,9 +396,10 @@ describe('attacks', () => {
 
     it('that lead ever closer to nothing it ends after 64 requests', async () => {
       const key = keyOfName('x');
-      const fakes = Array.from({ length: 4_000 }, (_, i) => idOf(`fake ${i}`)).sort((a, b) =>
-        compareDistance(key, keyOf(bytesOfContactId(b)), keyOf(bytesOfContactId(a))),
-      );
+      const fakes = Array.from({ length: 4_000 }, (_, i) => `fake ${i}`)
+        .map((name) => ({ id: idOf(name), key: keyOfName(name) }))
+        .sort((a, b) => compareDistance(key, b.key, a.key))
+        .map(({ id }) => id);
       // The liar answers under any id that is dialled there.
       const server = createServer(async (socket) => {
         const peer = new RawPeer(socket, { id: idOf('liar') }, 'default');

@@ -19,6 +19,7 @@ import { idOf } from '../support/ids.js';
 import { RawListener } from '../support/raw-peer.js';
 import { addressOf, helloOf, nodesReply, RawEnd } from '../support/sessions.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 import { SpyingTransport } from '../support/spying-transport.js';
 import { Victim } from '../support/victim.js';
 
@@ -300,7 +301,7 @@ describe('a name that leads elsewhere a moment later', () => {
 
 describe('liars that all name one stranger', () => {
   const SECONDS = 140;
-  const LIARS = 5;
+  const LIARS = sized(2, 5);
   const STRANGER = '9.9.9.9';
   const stranger = addressOf(STRANGER, PORT);
 

@@ -8,11 +8,12 @@ import { Hub, memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { type RawContact, type RawFrame, frames as raw, readFrame } from '../support/raw-peer.js';
 import { seed } from '../support/seed.js';
+import { sized } from '../support/size.js';
 import { bytesOfHex, readVectors } from '../support/vectors.js';
 
-const ROUNDS = 500;
+const ROUNDS = sized(120, 500);
 const FRAMES_A_ROUND = 24;
-const ASKS = 200;
+const ASKS = sized(60, 200);
 
 /** What parsers stumble over. */
 const DICTIONARY = [
@@ -336,7 +337,7 @@ async function listenAsNode(arena: Arena): Promise<TransportInfo> {
 }
 
 describe('a node fed with mutated frames', () => {
-  const seeds = [seed, seed + 1];
+  const seeds = sized([seed], [seed, seed + 1]);
 
   for (const seed of seeds) {
     it(`by strangers: it lives and answers (seed ${seed})`, () =>
@@ -349,7 +350,7 @@ describe('a node fed with mutated frames', () => {
           await arena.runtime.advance(12_000);
           await arena.check();
         }
-        expect(arena.total).to.be.at.least(10_000);
+        expect(arena.total).to.be.at.least(20 * ROUNDS);
       }));
 
     it(`by nodes that it asks: it lives and answers (seed ${seed})`, () =>
@@ -369,7 +370,7 @@ describe('a node fed with mutated frames', () => {
           await Promise.all(finds);
           arena.expectNoFault();
         }
-        expect(arena.total).to.be.at.least(500);
+        expect(arena.total).to.be.at.least(2.5 * ASKS);
       }));
   }
 });

@@ -12,6 +12,7 @@ import { idOf } from '../support/ids.js';
 import { RawKeys, type Role, secretProof } from '../support/raw-keys.js';
 import { frames, type HelloFields, RawListener, RawPeer } from '../support/raw-peer.js';
 import { addressOf, pingOver, SessionNetwork } from '../support/sessions.js';
+import { sized } from '../support/size.js';
 import { Victim } from '../support/victim.js';
 
 interface Group {
@@ -668,8 +669,10 @@ function pass(from: Link, to: Link, onFrame: (frame: Uint8Array) => void = () =>
   });
 }
 
-describe('10,000 handshakes that were recorded', () => {
-  it('let nobody in, whether the nonces are still remembered or not', async () => {
+describe('a recorded handshake', () => {
+  const REPLAYS = sized(200, 10_000);
+
+  it(`opens no session in ${REPLAYS} replays, before and after its nonce is forgotten`, async () => {
     const world = new SessionNetwork();
     const options = { secret, requiresIdentity: true };
     const identity = Identity.generate();
@@ -687,7 +690,10 @@ describe('10,000 handshakes that were recorded', () => {
     await world.run(pingOver(await world.run(a.pool.dial(addressOf('proxy'))), b.contact.id));
     expect([a.opened.length, b.opened.length]).to.deep.equal([1, 1]);
     const codes = new Map<string, number>();
-    for (let i = 0; i < 10_000; i++) {
+    for (let i = 0; i < REPLAYS; i++) {
+      // The quick size has too few replays to push the recorded nonce out of the cache.
+      if (i === REPLAYS / 2 && REPLAYS / 2 < limits.noncesRemembered)
+        for (let n = 0; n < limits.noncesRemembered; n++) b.seenNonces.add(randomBytes(16));
       await world.run(recorder.dial('b'));
       const [hello, proof] = recorded as [Uint8Array, Uint8Array];
       // Half of them with another nonce: as good as new, but for the proof.
@@ -699,7 +705,10 @@ describe('10,000 handshakes that were recorded', () => {
     }
     for (const code of b.codes) codes.set(code, (codes.get(code) ?? 0) + 1);
     // After 4,096 others its nonce is forgotten, once: then, too, its proof is of no use.
-    expect(Object.fromEntries(codes)).to.deep.equal({ REPLAYED_HELLO: 4_999, BAD_SIGNATURE: 5_001 });
+    expect(Object.fromEntries(codes)).to.deep.equal({
+      REPLAYED_HELLO: REPLAYS / 2 - 1,
+      BAD_SIGNATURE: REPLAYS / 2 + 1,
+    });
     expect([b.opened.length, b.peerKeys.size]).to.deep.equal([1, 1]);
   });
 });

@@ -10,6 +10,7 @@ import { idBytesOf, idOf } from '../support/ids.js';
 import { renamed } from '../support/renamed.js';
 import { helloOf, nodesReply, RawEnd } from '../support/sessions.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const PORTS = { red: 1, blue: 2 };
 type Type = keyof typeof PORTS;
@@ -27,7 +28,7 @@ class Scene {
     return this.nodes.run(async () => {
       const bridge = await this.join('bridge', ['red', 'blue']);
       const red: Disgover[] = [];
-      for (let i = 0; i < 24; i++) red.push(await this.join(`red-${i}`, ['red'], [bridge]));
+      for (let i = 0; i < sized(12, 24); i++) red.push(await this.join(`red-${i}`, ['red'], [bridge]));
       await scenario(bridge, red);
     });
   }
@@ -149,7 +150,7 @@ describe('a node that has its relay announce more than it may', () => {
       const via = { type: 'blue', host: 'bridge', port: PORTS.blue, via: bridge.id };
       flooder.announce(
         link,
-        Array.from({ length: 10_000 }, (_, i) => encodedOf(`e${i}`, { transport: [via] })),
+        Array.from({ length: sized(2_000, 10_000) }, (_, i) => encodedOf(`e${i}`, { transport: [via] })),
       );
       await scene.runtime.sleep(2 * LATENCY_MS);
       expect(sizeOf(bridge, 'relayed')).to.equal(limits.relayedIdsPerSession);
@@ -191,7 +192,7 @@ class FalseBridge {
 describe('nodes that say that they can look further', () => {
   const id = idOf('entity');
   const other = { contact: encodedOf('another'), ttlSeconds: 60 };
-  const FINDS = 20;
+  const FINDS = sized(8, 20);
 
   for (const [how, bring] of Object.entries<(asked: FindNode) => Partial<Nodes> | undefined>({
     'never come back': () => undefined,

@@ -9,6 +9,7 @@ import { expectCode } from '../support/expect-code.js';
 import { idBytesOf, idOf } from '../support/ids.js';
 import { addressOf, helloOf, RawEnd } from '../support/sessions.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const thing = idOf('thing');
 
@@ -99,7 +100,9 @@ describe('a host that nobody can dial, and that lies', () => {
   it('cannot have more passed on to it than a thousand ids', () =>
     withLiar(async (nodes, liar) => {
       const link = await liar.dial('node-0');
-      const all = Array.from({ length: 10_000 }, (_, i) => through('node-0', 'node-0', `e${i}`));
+      const all = Array.from({ length: sized(2_000, 10_000) }, (_, i) =>
+        through('node-0', 'node-0', `e${i}`),
+      );
       for (let i = 0; i < all.length; i += limits.contactsInAnnounce)
         await liar.announce(link, all.slice(i, i + limits.contactsInAnnounce));
       expect(relayedAt(nodes, 'node-0')).to.equal(limits.relayedIdsPerSession);

@@ -18,9 +18,11 @@ import { memory } from '../../transports/memory/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const MINUTE = 60_000;
-const ATTACKS = 3_000;
+const ATTACKS = sized(450, 3_000);
+const ENTITIES = sized(16, 60);
 const HONEST = 10;
 const LIARS = 3;
 
@@ -178,7 +180,7 @@ describe('liars in a signed group', () => {
       await world.startAll();
       const liar = world.identity();
       const seen: Seen[] = [];
-      for (let i = 0; i < 60; i++) {
+      for (let i = 0; i < ENTITIES; i++) {
         const host = world.honest[i % HONEST] as Disgover;
         const input = i % 3 === 0 ? { data: i } : { id: idOf(`entity ${i}`), data: i };
         const first = await host.register(input);
@@ -266,12 +268,13 @@ describe('liars in a signed group', () => {
   });
 
   it('do not bring back what has expired, nor keep alive what its host no longer announces', async () => {
+    const HOLDERS = sized(3, 7);
     const world = new World(13, {}, { latencyMs: 2 });
     await world.runFor(4 * limits.registrationMs, async () => {
-      await world.startAll(8, 2);
-      const contact = await (world.honest[7] as Disgover).register({ id: idOf('zombie'), data: 1 });
-      world.network.crash('honest-7');
-      const holders = world.honest.slice(0, 7);
+      await world.startAll(HOLDERS + 1, 2);
+      const contact = await (world.honest[HOLDERS] as Disgover).register({ id: idOf('zombie'), data: 1 });
+      world.network.crash(`honest-${HOLDERS}`);
+      const holders = world.honest.slice(0, HOLDERS);
       const encoded = EncodedContact.from({ ...contact });
       for (let minutes = 0; minutes < 80; minutes += 10) {
         await world.runtime.sleep(10 * MINUTE);
@@ -362,12 +365,12 @@ describe('a signed group', () => {
     it(`finds what a host ${isDialOnly ? 'that nobody can dial ' : ''}has registered for as long as it runs`, async () => {
       const world = new World(27, {}, { latencyMs: 2 });
       await world.runFor(6 * limits.registrationMs, async () => {
-        for (let i = 0; i < 6; i++) await world.startHonest(`honest-${i}`);
+        for (let i = 0; i < sized(3, 6); i++) await world.startHonest(`honest-${i}`);
         const options = { ...signed(), requireIdentity: true, listen: !isDialOnly };
         const identity = world.identity();
         const host = await world.start('host', ['honest-0'], { id: identity.id, identity, ...options });
         const { id } = await host.register({ id: idOf('entity'), data: 1 });
-        for (let hours = 0; hours < 3; hours++) {
+        for (let hours = 0; hours < sized(2, 3); hours++) {
           await world.runtime.sleep(limits.registrationMs);
           for (const node of world.honest) expect((await node.find(id, { fresh: true }))?.data).to.equal(1);
         }
@@ -391,7 +394,7 @@ describe('a signed group', () => {
   it('leaves a name to its first owner, until it has expired', async () => {
     const world = new World(22, { k: 4 }, { latencyMs: 2 });
     await world.runFor(4 * limits.registrationMs, async () => {
-      for (let i = 0; i < 16; i++) await world.startHonest(`honest-${i}`);
+      for (let i = 0; i < sized(8, 16); i++) await world.startHonest(`honest-${i}`);
       // Wait until all know the closest nodes. Contacts announced earlier may stay at former holders.
       await world.runtime.sleep(MINUTE);
       const [host, ...others] = world.honest as [Disgover, ...Disgover[]];

@@ -13,9 +13,10 @@ import { Refusal } from '../../src/base/errors.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { canonicalJson } from '../../src/base/wire/json.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 const id = idOf('foo');
-const runs = 250;
+const runs = sized(40, 250);
 
 /** The larger of two numbers: what a user may write as a rule of their own. */
 const maximum: FieldRule = {

@@ -4,6 +4,7 @@ import { ClosestList, closestOf } from '../../src/base/id/closest-list.js';
 import type { Key } from '../../src/base/id/key.js';
 import { key, nearKey } from '../support/arbitraries.js';
 import { distanceOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 interface Item {
   readonly key: Key;
@@ -32,7 +33,7 @@ describe('ClosestList', () => {
           expect(held).to.deep.equal(model(target, items, capacity).map((each) => text(each.key)));
         },
       ),
-      { numRuns: 1_000 },
+      { numRuns: sized(200, 1_000) },
     );
   });
 
@@ -49,7 +50,7 @@ describe('ClosestList', () => {
           expect(list.items.length).to.be.at.most(capacity);
         },
       ),
-      { numRuns: 1_000 },
+      { numRuns: sized(200, 1_000) },
     );
   });
 
@@ -66,7 +67,7 @@ describe('ClosestList', () => {
           expect(keys).to.deep.equal(model(target, list.items, 10).map((there) => text(there.key)));
         }
       }),
-      { numRuns: 500 },
+      { numRuns: sized(100, 500) },
     );
   });
 });

@@ -10,6 +10,7 @@ import {
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { contact, encodedContact, idBytes } from '../support/arbitraries.js';
+import { sized } from '../support/size.js';
 
 describe('ContactId', () => {
   it('is one text for one string of bytes', () => {
@@ -20,7 +21,7 @@ describe('ContactId', () => {
         expect(checkContactId(id)).to.equal(id);
         expect(bytesOfContactId(id)).to.deep.equal(bytes);
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 
@@ -46,7 +47,7 @@ describe('ContactId', () => {
           expect(contactIdOfBytes(bytesOfContactId(id))).to.equal(text);
         }
       }),
-      { numRuns: 10_000 },
+      { numRuns: sized(2_000, 10_000) },
     );
   });
 });
@@ -59,7 +60,7 @@ describe('EncodedContact', () => {
         expect(bytes.length).to.be.at.most(limits.contactBytes);
         expect(EncodedContact.ofBytes(bytes).contact).to.deep.equal(value);
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 
@@ -68,7 +69,7 @@ describe('EncodedContact', () => {
       fc.property(encodedContact, ({ bytes }) => {
         expect(EncodedContact.from(EncodedContact.ofBytes(bytes).contact).bytes).to.deep.equal(bytes);
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 
@@ -103,7 +104,7 @@ describe('EncodedContact', () => {
         expect(parsed).to.be.frozen;
         expect(EncodedContact.from(parsed).equals(encoded)).to.equal(true);
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 
@@ -130,7 +131,7 @@ describe('EncodedContact', () => {
           expect(encoded.contact.id).to.equal(contactIdOf((value as { id: string | Uint8Array }).id));
         else expect(encoded).to.be.instanceOf(Refusal);
       }),
-      { numRuns: 3_000 },
+      { numRuns: sized(600, 3_000) },
     );
   });
 });

@@ -8,6 +8,7 @@ import { encode } from '../../src/base/wire/encode.js';
 import { type BadFrame, Kind, type Message } from '../../src/base/wire/messages.js';
 import { message } from '../support/arbitraries.js';
 import { seed } from '../support/seed.js';
+import { sized } from '../support/size.js';
 import { bytesOfHex, readVectors } from '../support/vectors.js';
 
 const golden = Object.values(readVectors<Record<string, { hex: string }[]>>('frames')).flatMap((group) =>
@@ -55,7 +56,7 @@ describe('decode', () => {
         expect(decoded.type).to.equal(each.type);
         expect(Buffer.from(encode(decoded as Message))).to.deep.equal(frame);
       }),
-      { numRuns: 1_000 },
+      { numRuns: sized(200, 1_000) },
     );
   });
 
@@ -72,7 +73,7 @@ describe('decode', () => {
           check(frame);
         },
       ),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 
@@ -90,12 +91,12 @@ describe('decode', () => {
           check(Buffer.concat([changed, tail]));
         },
       ),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 });
 
-const frames = Number(process.env.DISGOVER_FUZZ_FRAMES ?? 20_000);
+const frames = Number(process.env.DISGOVER_FUZZ_FRAMES ?? sized(5_000, 20_000));
 
 describe(`decode, fuzzed with seed ${seed}`, () => {
   /** mulberry32: small, and the same everywhere. */
@@ -188,7 +189,7 @@ describe(`decode, fuzzed with seed ${seed}`, () => {
       }
     }
     // Mutation reaches past the first check: all kinds of message still come out, and all kinds of refusal.
-    if (frames >= 20_000)
+    if (frames >= 5_000)
       expect([...seen.keys()]).to.include.members([
         'hello',
         'findNode',

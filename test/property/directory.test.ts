@@ -16,6 +16,7 @@ import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Batch } from '../../src/cluster/directory/batch.js';
 import { DirectoryMember } from '../support/directory-members.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 const shipped: Record<string, Arbiter> = {
   vectorClock: vectorClock(),
@@ -148,7 +149,7 @@ for (const [name, arbiter] of Object.entries(shipped)) {
             expect(other.list()).to.deep.equal(first.list());
           }
         }),
-        { numRuns: 80 },
+        { numRuns: sized(20, 80) },
       );
     });
   });

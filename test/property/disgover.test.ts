@@ -4,6 +4,7 @@ import { DisgoverError } from '../../src/base/errors.js';
 import type { Disgover } from '../../src/node/disgover.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const NODES = 4;
 const ABORTED = 'aborted';
@@ -108,7 +109,7 @@ describe('Disgover, whatever is called when', () => {
           });
         },
       ),
-      { numRuns: 50 },
+      { numRuns: sized(10, 50) },
     );
   });
 
@@ -153,7 +154,7 @@ describe('Disgover, whatever is called when', () => {
           });
         },
       ),
-      { numRuns: 50 },
+      { numRuns: sized(10, 50) },
     );
   });
 });

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { bucketIndex, compareDistance, keyInBucket } from '../../src/base/id/distance.js';
 import { key, nearKey } from '../support/arbitraries.js';
 import { distanceOf, keyAtDistance } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 const anyKey = fc.oneof(key, nearKey);
 const sign = (target: Parameters<typeof compareDistance>[0], ...[a, b]: [typeof target, typeof target]) =>
@@ -15,7 +16,7 @@ describe('compareDistance', () => {
         const [toA, toB] = [distanceOf(target, a), distanceOf(target, b)];
         expect(sign(target, a, b)).to.equal(toA < toB ? -1 : toA > toB ? 1 : 0);
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 
@@ -26,7 +27,7 @@ describe('compareDistance', () => {
         expect(sign(target, a, b) === 0).to.equal(Buffer.compare(a, b) === 0);
         if (sign(target, a, b) <= 0 && sign(target, b, c) <= 0) expect(sign(target, a, c)).to.be.at.most(0);
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 
@@ -59,7 +60,7 @@ describe('bucketIndex', () => {
         expect(bucketIndex(a, b)).to.equal(distance === 0n ? undefined : distance.toString(2).length - 1);
         expect(bucketIndex(b, a)).to.equal(bucketIndex(a, b));
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 });
@@ -75,7 +76,7 @@ describe('keyInBucket', () => {
           expect(bucketIndex(own, keyInBucket(own, index, random))).to.equal(index);
         },
       ),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 });

@@ -8,6 +8,7 @@ import type { Message } from '../../src/base/wire/messages.js';
 import { Shaking, type ShakingOptions, shake } from '../support/handshakes.js';
 import { idBytesOf, idOf } from '../support/ids.js';
 import { addressOf, freshNonce, type PeerOptions, SessionNetwork } from '../support/sessions.js';
+import { sized } from '../support/size.js';
 
 const secret = new Uint8Array(32).fill(7);
 /** Seeds, so that a failure replays: keys are made of them. */
@@ -55,7 +56,7 @@ describe('a handshake that somebody writes in', () => {
             if (which !== 'proofOfDialled') expect(dialled.isSatisfied, 'dialled').to.equal(false);
             if (which !== 'proofOfDialler') expect(dialler.isSatisfied, 'dialler').to.equal(false);
           }),
-          { numRuns: 400 },
+          { numRuns: sized(80, 400) },
         );
       });
     });
@@ -165,7 +166,7 @@ describe('a session whose peer never proves what it says', () => {
           ]);
           expect(told).to.include.members(raw.types);
         }),
-        { numRuns: 250 },
+        { numRuns: sized(50, 250) },
       );
     });
   }

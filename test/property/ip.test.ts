@@ -6,6 +6,7 @@ import { checkHost } from '../../src/base/address/host.js';
 import { parseIp, printIp, unmappedIp } from '../../src/base/address/ip.js';
 import { rangeOf } from '../../src/base/address/ranges.js';
 import { DisgoverError } from '../../src/base/errors.js';
+import { sized } from '../support/size.js';
 
 /** What the system makes of a text, if it is the text that the system would print. */
 function systemAccepts(text: string): boolean {
@@ -141,7 +142,7 @@ describe('IP addresses as text', () => {
       fc.property(fc.oneof(likeIPv6, likeIPv4, fc.string({ maxLength: 12 })), (text) => {
         expect(parseIp(text) !== undefined).to.equal(systemAccepts(text));
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 
@@ -153,7 +154,7 @@ describe('IP addresses as text', () => {
           .replace(/(.{4})(?!$)/g, '$1:');
         expect(printIp(bytes)).to.equal(new SocketAddress({ address: full, family: 'ipv6' }).address);
       }),
-      { numRuns: 3_000 },
+      { numRuns: sized(600, 3_000) },
     );
   });
 
@@ -187,7 +188,7 @@ describe('IP addresses as bytes', () => {
         other[bit >> 3] = (other[bit >> 3] as number) ^ (0x80 >> (bit & 7));
         expect(holds(block, other)).to.equal(bit >= bits);
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 });

@@ -4,6 +4,7 @@ import { Refusal } from '../../src/base/errors.js';
 import { utf8 } from '../../src/base/id/bytes.js';
 import { canonicalJson, parseJson } from '../../src/base/wire/json.js';
 import { json } from '../support/arbitraries.js';
+import { sized } from '../support/size.js';
 
 describe('canonicalJson', () => {
   it('is undone by parseJson', () => {
@@ -11,7 +12,7 @@ describe('canonicalJson', () => {
       fc.property(json, (value) => {
         expect(parseJson(utf8(canonicalJson(value) as string))).to.deep.equal(value);
       }),
-      { numRuns: 3_000 },
+      { numRuns: sized(600, 3_000) },
     );
   });
 
@@ -21,7 +22,7 @@ describe('canonicalJson', () => {
         const text = canonicalJson(value) as string;
         expect(canonicalJson(parseJson(utf8(text)))).to.equal(text);
       }),
-      { numRuns: 3_000 },
+      { numRuns: sized(600, 3_000) },
     );
   });
 
@@ -76,7 +77,7 @@ describe('parseJson', () => {
             'TOO_DEEP',
           ]);
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 
@@ -90,7 +91,7 @@ describe('parseJson', () => {
         // Only a token that is not whole can be what cannot stand there.
         expect(cut.slice(position)).to.match(/^$|^["\-.eEtfn]/);
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 
@@ -99,7 +100,7 @@ describe('parseJson', () => {
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         parseJson(bytes);
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1_000, 5_000) },
     );
   });
 });

@@ -9,6 +9,7 @@ import type { LookupPeer } from '../../src/dht/lookup/lookup-peer.js';
 import { type QueryStep, runLookup } from '../../src/dht/lookup/run-lookup.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { keyOfName } from '../support/ids.js';
+import { sized } from '../support/size.js';
 import { type Network, type Topology, topology } from '../support/topology.js';
 
 const target = keyOfName('target');
@@ -138,7 +139,7 @@ describe('Lookup, whatever the network', () => {
           expect(closest).to.have.members(near.filter((node) => !given.dead.includes(node)));
         }
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 
@@ -154,7 +155,7 @@ describe('Lookup, whatever the network', () => {
         const closest = lookup.closest.map(({ contact }) => network.distanceOf(contact));
         expect(closest).to.deep.equal(everybody.slice(0, given.k));
       }),
-      { numRuns: 500 },
+      { numRuns: sized(100, 500) },
     );
   });
 });
@@ -170,7 +171,7 @@ describe('DisjointLookup, whatever the network', () => {
         checkOutcome(outcome, lookup, network, given.k);
         expect(outcome.asked.length).to.be.at.most(given.maxRequests);
       }),
-      { numRuns: 2_000 },
+      { numRuns: sized(400, 2_000) },
     );
   });
 });
@@ -216,7 +217,7 @@ describe('runLookup, in every interleaving', () => {
         expect(runtime.pendingTimers).to.equal(0);
         await s.waitAll();
       }),
-      { numRuns: 300 },
+      { numRuns: sized(60, 300) },
     );
   });
 
@@ -239,7 +240,7 @@ describe('runLookup, in every interleaving', () => {
         expect(runtime.pendingTimers).to.equal(0);
         await s.waitAll();
       }),
-      { numRuns: 300 },
+      { numRuns: sized(60, 300) },
     );
   });
 });

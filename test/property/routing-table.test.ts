@@ -6,6 +6,7 @@ import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { RoutingTable } from '../../src/dht/routing/routing-table.js';
 import { contactAtDistance } from '../support/contacts.js';
 import { keyAtDistance, keyOfName } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 const own = keyOfName('own');
 
@@ -114,7 +115,7 @@ describe('RoutingTable, against a sorted list', () => {
           );
         },
       ),
-      { numRuns: 500 },
+      { numRuns: sized(100, 500) },
     );
   });
 });

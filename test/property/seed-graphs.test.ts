@@ -1,12 +1,13 @@
 import { expect } from 'chai';
 import { groups, strangers } from '../support/one-group.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const MINUTE = 60_000;
 const MAX_NODES = 50;
 /** `GRAPHS=1000` tries as many; `SEED=7` begins with that one. */
-const GRAPHS = Number(process.env.GRAPHS ?? 6);
-const FIRST = Number(process.env.SEED ?? 1);
+const GRAPHS = Number(process.env.GRAPHS ?? sized(2, 6));
+const FIRST = Number(process.env.SEED ?? sized(5, 1));
 
 /**
  * The seeds of each node, as a connected graph: a chain, a star or a random tree, with edges in random directions, and some random edges

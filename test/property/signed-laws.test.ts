@@ -11,6 +11,7 @@ import { Identity } from '../../src/base/identity/identity.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { contact as anyContact } from '../support/arbitraries.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
 const owner = new Identity(new Uint8Array(32).fill(1));
 const id = idOf('thing');
@@ -53,7 +54,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
           const standing = arriving.reduce<Contact | undefined>((stored, one) => m(stored, one), undefined);
           expect(standing).to.deep.equal(versions.at(-1));
         }),
-        { numRuns: 200 },
+        { numRuns: sized(50, 200) },
       );
     });
 
@@ -67,7 +68,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
           expect(m(x, y)).to.deep.equal(m(y, x));
           expect(m(m(x, y), z)).to.deep.equal(m(x, m(y, z)));
         }),
-        { numRuns: 200 },
+        { numRuns: sized(50, 200) },
       );
     });
 
@@ -95,7 +96,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
           expect(m(y, x)).to.deep.equal(m(x, y));
           expect(m(x, m(y, z))).to.deep.equal(standing);
         }),
-        { numRuns: 200 },
+        { numRuns: sized(50, 200) },
       );
     });
 
@@ -119,7 +120,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
             if (!isOld) known = known === undefined ? candidate : m(known, candidate);
           }
         }),
-        { numRuns: 100 },
+        { numRuns: sized(25, 100) },
       );
     });
   });

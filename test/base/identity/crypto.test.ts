@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import * as browser from '../../../src/base/platform/crypto.browser.js';
 import * as node from '../../../src/base/platform/crypto.js';
+import { sized } from '../../support/size.js';
 import { bytesOfHex, hexOf } from '../../support/vectors.js';
 
 const twins = { 'crypto.ts': node, 'crypto.browser.ts': browser };
@@ -150,13 +151,13 @@ for (const [name, twin] of Object.entries(twins)) {
         expect(twin.isSignedBy(key.publicKey, message, signature)).to.equal(true);
         const flipped = (bytes: Uint8Array, bit: number) =>
           bytes.with(bit >> 3, (bytes[bit >> 3] as number) ^ (1 << (bit & 7)));
-        for (let bit = 0; bit < 512; bit += 5) {
+        for (let bit = 0; bit < 512; bit += sized(19, 5)) {
           expect(twin.isSignedBy(key.publicKey, message, flipped(signature, bit)), `${bit}`).to.equal(false);
         }
-        for (let bit = 0; bit < 256; bit += 5) {
+        for (let bit = 0; bit < 256; bit += sized(19, 5)) {
           expect(twin.isSignedBy(flipped(key.publicKey, bit), message, signature), `${bit}`).to.equal(false);
         }
-        for (let bit = 0; bit < 56; bit++)
+        for (let bit = 0; bit < 56; bit += sized(5, 1))
           expect(twin.isSignedBy(key.publicKey, flipped(message, bit), signature)).to.equal(false);
       });
 
@@ -207,10 +208,14 @@ for (const [name, twin] of Object.entries(twins)) {
         });
       }
 
-      it('comes to the value of RFC 7748 §5.2 after 1,000 rounds', () => {
+      const [rounds, iterated] = sized<[number, string]>(
+        [1, '422c8e7a6227d7bca1350b3e2bb7279f7897b87bb6854b783c60e80311ae3079'],
+        [1_000, '684cf59ba83309552800ef566f2f4d3c1c3887c49360e3875f2eb94d99532c51'],
+      );
+      it(`gives the value of RFC 7748 §5.2 after round ${rounds}`, () => {
         let [k, u] = [littleEndian(9n), littleEndian(9n)];
-        for (let i = 0; i < 1_000; i++) [k, u] = [twin.agreeOn(twin.exchangeKeyOf(k), u) as Uint8Array, k];
-        expect(hexOf(k)).to.equal('684cf59ba83309552800ef566f2f4d3c1c3887c49360e3875f2eb94d99532c51');
+        for (let i = 0; i < rounds; i++) [k, u] = [twin.agreeOn(twin.exchangeKeyOf(k), u) as Uint8Array, k];
+        expect(hexOf(k)).to.equal(iterated);
       });
 
       it('agrees on nothing with a key that leads everybody to the same secret, or with what is no key', () => {
@@ -255,7 +260,7 @@ describe('the twins of crypto', () => {
         expect(secretOf(browser)).to.deep.equal(secretOf(node));
         expect(browser.keyedHash(a, text, b)).to.deep.equal(node.keyedHash(a, text, b));
       }),
-      { numRuns: 30 },
+      { numRuns: sized(10, 30) },
     );
   });
 
@@ -270,7 +275,7 @@ describe('the twins of crypto', () => {
           expect(browser.isSignedBy(key, text, signature)).to.equal(node.isSignedBy(key, text, signature));
         },
       ),
-      { numRuns: 100 },
+      { numRuns: sized(33, 100) },
     );
   });
 
