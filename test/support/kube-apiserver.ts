@@ -1,126 +1,85 @@
-// A real kube-apiserver and its etcd, on loopback, behind a relay whose connections can be cut. The binary is built from Debian's source package of Kubernetes.
+// A real kube-apiserver and its etcd, on loopback, behind a relay whose connections can be cut.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EtcdServers } from './etcd-servers.js';
 import { freePort } from './free-port.js';
+import { condaPath } from './needs.js';
 
-const { NODE_V8_COVERAGE: _, DISGOVER_KUBE_APISERVER: binary = '', ...env } = process.env;
-
-export const hasKubeApiserver = binary !== '';
+const START_MS = 100_000;
+const CALL_MS = 30_000;
 
 /** A user with all permissions, and one with none. */
 export const tokens = { admin: 'token-of-admin', nobody: 'token-of-nobody' };
 
 export class KubeApiserver {
-  readonly folder: string;
-  readonly #processes: readonly ChildProcess[];
-  readonly #etcdPort: number;
+  readonly #etcd: EtcdServers;
   readonly #relay: Server;
-  readonly #sockets: Set<Socket>;
+  readonly #sockets = new Set<Socket>();
+  readonly #process: ChildProcess;
+  readonly #closed: Promise<unknown>;
+  /** The end of the server's log. */
+  #log = '';
 
-  private constructor(
-    folder: string,
-    processes: readonly ChildProcess[],
-    etcdPort: number,
-    relay: Server,
-    sockets: Set<Socket>,
-  ) {
-    this.folder = folder;
-    this.#processes = processes;
-    this.#etcdPort = etcdPort;
-    this.#relay = relay;
-    this.#sockets = sockets;
+  private constructor(etcd: EtcdServers, port: number) {
+    this.#etcd = etcd;
+    this.#relay = createServer((near) => this.#forward(near, connect(port, '127.0.0.1')));
+    const flags = [
+      `--etcd-servers=${etcd.endpoints.join()}`,
+      `--cert-dir=${this.folder}`,
+      '--bind-address=127.0.0.1',
+      `--secure-port=${port}`,
+      // The server may advertise a loopback address only if it publishes no endpoints of its own.
+      '--advertise-address=127.0.0.1',
+      '--endpoint-reconciler-type=none',
+      '--service-cluster-ip-range=10.96.0.0/24',
+      '--authorization-mode=RBAC',
+      `--token-auth-file=${join(this.folder, 'tokens.csv')}`,
+      '--service-account-issuer=https://127.0.0.1',
+      `--service-account-key-file=${join(this.folder, 'sa.key')}`,
+      `--service-account-signing-key-file=${join(this.folder, 'sa.key')}`,
+      // Watches read from etcd itself, so a compaction there expires them.
+      '--watch-cache=false',
+    ];
+    // With an empty environment, the server knows no proxy and no surrounding cluster.
+    this.#process = spawn(condaPath('kube-apiserver'), flags, {
+      env: {},
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    this.#process.stderr?.on('data', (text) => {
+      this.#log = (this.#log + text).slice(-4_000);
+    });
+    this.#closed = once(this.#process, 'close').catch((fault) => {
+      this.#log += fault;
+    });
   }
 
+  /** Resolves when the server is ready. If it fails to start, no process is left. */
   static async start(): Promise<KubeApiserver> {
-    const folder = await mkdtemp(join(tmpdir(), 'disgover-kube-'));
-    const [etcdPort, peerPort, port] = [await freePort(), await freePort(), await freePort()];
-    const [etcdUrl, peerUrl] = [`http://127.0.0.1:${etcdPort}`, `http://127.0.0.1:${peerPort}`];
-    const key = generateKeyPairSync('rsa', {
-      modulusLength: 2048,
-      publicKeyEncoding: { type: 'spki', format: 'pem' },
-      privateKeyEncoding: { type: 'pkcs1', format: 'pem' },
-    });
-    await writeFile(join(folder, 'sa.key'), key.privateKey);
-    await writeFile(join(folder, 'sa.pub'), key.publicKey);
+    const etcd = await EtcdServers.one();
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    await writeFile(join(etcd.folder, 'sa.key'), privateKey.export({ type: 'sec1', format: 'pem' }));
     const users = [`${tokens.admin},admin,admin,"system:masters"`, `${tokens.nobody},nobody,nobody`];
-    await writeFile(join(folder, 'tokens.csv'), `${users.join('\n')}\n`);
-    const etcd = spawn(
-      'etcd',
-      [
-        ...[
-          `--data-dir=${join(folder, 'etcd')}`,
-          `--listen-client-urls=${etcdUrl}`,
-          `--advertise-client-urls=${etcdUrl}`,
-        ],
-        ...[
-          `--listen-peer-urls=${peerUrl}`,
-          `--initial-advertise-peer-urls=${peerUrl}`,
-          `--initial-cluster=default=${peerUrl}`,
-        ],
-      ],
-      { env, stdio: 'ignore' },
-    );
-    const advertised = Object.values(networkInterfaces())
-      .flat()
-      .find((one) => one?.family === 'IPv4' && !one.internal)?.address;
-    const api = spawn(
-      binary,
-      [
-        ...[
-          `--etcd-servers=${etcdUrl}`,
-          `--cert-dir=${folder}`,
-          '--bind-address=127.0.0.1',
-          `--secure-port=${port}`,
-        ],
-        ...[
-          `--advertise-address=${advertised}`,
-          '--service-cluster-ip-range=10.96.0.0/24',
-          '--authorization-mode=RBAC',
-        ],
-        ...[
-          '--service-account-issuer=https://kubernetes.default.svc',
-          `--service-account-key-file=${join(folder, 'sa.pub')}`,
-        ],
-        ...[
-          `--service-account-signing-key-file=${join(folder, 'sa.key')}`,
-          `--token-auth-file=${join(folder, 'tokens.csv')}`,
-        ],
-        // Watches of slices read from etcd itself: what is compacted there is gone.
-        ...[
-          '--watch-cache-sizes=endpointslices.discovery.k8s.io#0',
-          '--disable-admission-plugins=ServiceAccount',
-        ],
-      ],
-      { env, stdio: 'ignore' },
-    );
-    const sockets = new Set<Socket>();
-    const relay = createServer((near) => {
-      const far = connect(port, '127.0.0.1');
-      for (const [from, to] of [
-        [near, far],
-        [far, near],
-      ] as const) {
-        sockets.add(from);
-        from.on('error', () => {});
-        from.on('close', () => {
-          sockets.delete(from);
-          to.destroy();
-        });
-        from.pipe(to);
-      }
-    });
-    relay.listen(0, '127.0.0.1');
-    await once(relay, 'listening');
-    const server = new KubeApiserver(folder, [api, etcd], etcdPort, relay, sockets);
-    await server.#isReady();
-    return server;
+    await writeFile(join(etcd.folder, 'tokens.csv'), `${users.join('\n')}\n`);
+    const server = new KubeApiserver(etcd, await freePort());
+    try {
+      await once(server.#relay.listen(0, '127.0.0.1'), 'listening');
+      await server.#ready();
+      return server;
+    } catch (fault) {
+      await server.stop();
+      throw fault;
+    }
+  }
+
+  get folder(): string {
+    return this.#etcd.folder;
   }
 
   get port(): number {
@@ -146,15 +105,16 @@ export class KubeApiserver {
     return path;
   }
 
-  /** A call by the admin. Resolves to its status. */
-  async call(method: string, path: string, body?: object): Promise<number> {
+  /** Resolves to the status of the answer. */
+  async call(method: string, path: string, body?: object, token = tokens.admin): Promise<number> {
     const ca = await readFile(join(this.folder, 'apiserver.crt'));
-    const headers = { authorization: `Bearer ${tokens.admin}`, 'content-type': 'application/json' };
+    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+    const signal = AbortSignal.timeout(CALL_MS);
     return new Promise((resolve, reject) => {
       const call = request(
-        { host: '127.0.0.1', port: this.port, path, method, headers, ca, agent: false },
+        { host: '127.0.0.1', port: this.port, path, method, headers, ca, agent: false, signal },
         (response) => {
-          response.resume();
+          response.resume().on('error', reject);
           response.on('end', () => resolve(response.statusCode ?? 0));
         },
       );
@@ -168,10 +128,10 @@ export class KubeApiserver {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Forgets all that was before now. */
+  /** Drops all revisions of etcd before the current one. */
   async compact(): Promise<void> {
     const post = async (path: string, body: object) => {
-      const response = await fetch(`http://127.0.0.1:${this.#etcdPort}/v3/kv/${path}`, {
+      const response = await fetch(`${this.#etcd.endpoints[0]}/v3/kv/${path}`, {
         method: 'POST',
         body: JSON.stringify(body),
       });
@@ -184,18 +144,34 @@ export class KubeApiserver {
   async stop(): Promise<void> {
     this.#relay.close();
     this.drop();
-    for (const process of this.#processes) {
-      process.kill('SIGKILL');
-      await once(process, 'exit');
-    }
-    await rm(this.folder, { recursive: true });
+    this.#process.kill('SIGKILL');
+    await this.#closed;
+    await this.#etcd.close();
   }
 
-  async #isReady(): Promise<void> {
-    for (;;) {
-      const status = await this.call('GET', '/readyz').catch(() => 0);
-      if (status === 200) return;
-      await new Promise((resolve) => setTimeout(resolve, 200));
+  #forward(near: Socket, far: Socket): void {
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ] as const) {
+      this.#sockets.add(from);
+      from.on('error', () => {});
+      from.on('close', () => {
+        this.#sockets.delete(from);
+        to.destroy();
+      });
+      from.pipe(to);
     }
+  }
+
+  async #ready(): Promise<void> {
+    const deadline = performance.now() + START_MS;
+    while (performance.now() < deadline && (this.#process.exitCode ?? this.#process.signalCode) === null) {
+      // The server creates the namespace by itself, perhaps after it says that it is ready.
+      const answers = async (path: string) => (await this.call('GET', path).catch(() => 0)) === 200;
+      if ((await answers('/readyz')) && (await answers('/api/v1/namespaces/default'))) return;
+      await sleep(250);
+    }
+    throw new Error(`kube-apiserver has not become ready:\n${this.#log}`);
   }
 }
