@@ -79,9 +79,9 @@ export class Controllers {
   }
 
   /** Each asks one controller after the other, until `settle`. A third of what they ask is reads. */
-  addClients(count: number, seed: number): void {
+  addClients(count: number, seed: number, pauseMs = 0): void {
     for (let client = 0; client < count; client++)
-      this.#clients.push(this.#run(client, chooser(seed + client)));
+      this.#clients.push(this.#run(client, chooser(seed + client), pauseMs));
   }
 
   /** The clients end, and the log is read. */
@@ -101,10 +101,11 @@ export class Controllers {
     for (const child of this.#children) child.end();
   }
 
-  async #run(client: number, choose: (count: number) => number): Promise<void> {
+  async #run(client: number, choose: (count: number) => number, pauseMs: number): Promise<void> {
     let known = 0;
     let at = client % COUNT;
     for (let count = 0; !this.#end.signal.aborted; count++) {
+      if (pauseMs > 0) await sleep(choose(2 * pauseMs));
       while (this.#gone.has(at)) at = (at + 1) % COUNT;
       const from = performance.now();
       const value = choose(3) === 0 ? undefined : `${client}-${count}`;

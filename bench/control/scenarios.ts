@@ -19,6 +19,8 @@ export interface Size {
   readonly kills: number;
   readonly clients: number;
   readonly seed: number;
+  /** The mean pause of a client between two calls. Default: 0. */
+  readonly pauseMs?: number;
 }
 
 export interface ControlRun extends Run {
@@ -26,11 +28,14 @@ export interface ControlRun extends Run {
 }
 
 /** The leader is killed, or stopped until another leads and some time longer, while others append. */
-export async function leaders(store: 'sqlite' | 'etcd', { kills, clients, seed }: Size): Promise<ControlRun> {
+export async function leaders(
+  store: 'sqlite' | 'etcd',
+  { kills, clients, seed, pauseMs }: Size,
+): Promise<ControlRun> {
   return withStore(store, async (place) => {
     const controllers = await Controllers.start(place);
     try {
-      controllers.addClients(clients, seed);
+      controllers.addClients(clients, seed, pauseMs);
       const took: number[] = [];
       for (let i = 0; i < kills; i++) {
         await sleep(BETWEEN_MS);
@@ -60,9 +65,9 @@ export async function leaders(store: 'sqlite' | 'etcd', { kills, clients, seed }
 }
 
 /** Two of three etcd servers are killed, and come back. */
-export function majority({ kills, clients, seed }: Size): Promise<ControlRun> {
+export function majority({ kills, clients, seed, pauseMs }: Size): Promise<ControlRun> {
   return onEtcd(async (servers, controllers) => {
-    controllers.addClients(clients, seed);
+    controllers.addClients(clients, seed, pauseMs);
     const [degraded, back, normal]: [number[], number[], number[]] = [[], [], []];
     for (let i = 0; i < kills; i++) {
       await sleep(BETWEEN_MS);
@@ -85,7 +90,7 @@ export function majority({ kills, clients, seed }: Size): Promise<ControlRun> {
 }
 
 /** Servers of etcd are killed, stopped and cut off, and controllers killed, by chance. */
-export function history({ kills, clients, seed }: Size): Promise<ControlRun> {
+export function history({ kills, clients, seed, pauseMs }: Size): Promise<ControlRun> {
   return onEtcd(async (servers, controllers) => {
     const choose = chooser(seed);
     const harm = [
@@ -112,7 +117,7 @@ export function history({ kills, clients, seed }: Size): Promise<ControlRun> {
         await controllers.startOne(controller);
       },
     ];
-    controllers.addClients(clients, seed);
+    controllers.addClients(clients, seed, pauseMs);
     for (let i = 0; i < kills; i++) {
       await harm[i % harm.length]?.();
       await servers.ready();

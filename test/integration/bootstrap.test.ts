@@ -6,8 +6,9 @@ import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { type BootstrapReport, type Contact, Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
-import { built, Command, endAll, run, startNode } from '../support/command.js';
+import { built, Command, endAll, run } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
+import { sized } from '../support/size.js';
 import { until } from '../support/until.js';
 
 const freePorts = (count: number) => Promise.all(Array.from({ length: count }, freePort));
@@ -19,26 +20,35 @@ function listening(onSocket: (socket: Socket) => void): Promise<Server> {
 
 const at = (port: number) => `tcp://127.0.0.1:${port}`;
 
-describe('processes that are to find each other', () => {
+describe('the bootstrap of node processes', () => {
   let folder: string;
   let file: string;
   let seeds: string;
+  /** A node in this process, for tests that only need a live seed. */
+  let live: Disgover;
+  let livePort: number;
 
   before(built);
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), 'disgover-boot-'));
     file = join(folder, 'seeds');
     seeds = `${pathToFileURL(file).href}?pollMs=200`;
+    live = await Disgover.start({ transport: tcp() });
+    livePort = (live.contact.transport as { port: number }).port;
   });
   afterEach(async () => {
     await endAll();
+    await live.close();
     await rm(folder, { recursive: true });
   });
 
   const start = (port: number, ...args: string[]) =>
     new Command(['node', '--listen', at(port), '--register', `{"name":"at ${port}"}`, ...args]);
 
-  /** The first of them is asked for what each hosts, each time by a node that knows no other. Those that start at once may meet in pairs before all do. */
+  /**
+   * Looks up the entity of each process, from a new node whose only seed is the first process. It retries,
+   * since processes that start at once may form pairs before they all meet.
+   */
   const expectFound = async (ports: readonly number[]) => {
     for (const port of ports) {
       const seeds = [at(ports[0] as number)];
@@ -53,16 +63,16 @@ describe('processes that are to find each other', () => {
     }
   };
 
-  it('do, when all are new, start at once and have one list, each being in it', async () => {
-    const ports = await freePorts(4);
+  it('succeeds when all start at once with one seed file that lists them all', async () => {
+    const ports = await freePorts(sized(3, 4));
     await writeFile(file, ports.map(at).join('\n'));
-    const nodes = ports.map((port) => start(port, '--seed', seeds, '--expect', '4'));
+    const nodes = ports.map((port) => start(port, '--seed', seeds, '--expect', `${ports.length}`));
     await Promise.all(nodes.map((node) => node.line(/listens/)));
     await expectFound(ports);
   });
 
-  it('do, when many join an established one, and when one does', async () => {
-    const ports = await freePorts(5);
+  it('succeeds when several join a running node at once, and another joins later', async () => {
+    const ports = await freePorts(sized(4, 5));
     const [first = 0, ...others] = ports;
     await start(first).line(/listens/);
     await Promise.all(others.slice(1).map((port) => start(port, '--seed', at(first)).line(/listens/)));
@@ -70,7 +80,7 @@ describe('processes that are to find each other', () => {
     await expectFound(ports);
   });
 
-  it('do, when all seeds were dead and one is back', async () => {
+  it('succeeds when all seeds were down and one comes back', async () => {
     const [back = 0, dead = 0, own = 0] = await freePorts(3);
     const node = start(own, '--seed', at(dead), '--seed', at(back));
     await node.errorLine(/no seed has answered/);
@@ -79,60 +89,55 @@ describe('processes that are to find each other', () => {
     await expectFound([own, back]);
   });
 
-  it('do, when the list changes under way', async () => {
-    const [right = 0, wrong = 0, own = 0] = await freePorts(3);
-    await start(right).line(/listens/);
+  it('succeeds when a live seed is added to the seed file later', async () => {
+    const [wrong = 0, own = 0] = await freePorts(2);
     await writeFile(file, at(wrong));
     const node = start(own, '--seed', seeds);
     await node.errorLine(/no seed has answered/);
-    await writeFile(file, `${at(wrong)}\n${at(right)}\n`);
+    await writeFile(file, `${at(wrong)}\n${at(livePort)}\n`);
     await node.errorLine(/^joined$/);
   });
 
-  it('do, when the list is not there at first, and then has a line that is none', async () => {
-    const [right = 0, own = 0] = await freePorts(2);
-    await start(right).line(/listens/);
+  it('succeeds when the seed file is missing at first, and then has an invalid line', async () => {
+    const own = await freePort();
     const node = start(own, '--seed', seeds);
     await node.errorLine(/^source file .*: SEED_FILE_UNREADABLE: .*ENOENT/);
-    await writeFile(file, `${at(right)}\nnonsense\n`);
+    await writeFile(file, `${at(livePort)}\nnonsense\n`);
     await node.errorLine(/^source file .*: BAD_SEED: line 2: /);
     await node.errorLine(/^joined$/);
   });
 
-  context('when the command is asked why', () => {
+  context('as diagnosed by disgover doctor', () => {
     const doctor = async (...args: string[]) => {
       const { code, stdout, stderr } = await run('doctor', '--json', '--timeout', '3s', ...args);
       return { code, stderr, ...(JSON.parse(stdout) as BootstrapReport) };
     };
 
-    it('says of each seed what became of it, and what to do', async () => {
-      const { id, address } = await startNode();
+    it('has the state of each seed, and a hint for a failed one', async () => {
       const [dead = 0] = await freePorts(1);
-      const told = await doctor('--seed', address, '--seed', at(dead));
+      const told = await doctor('--seed', at(livePort), '--seed', at(dead));
       expect([told.code, told.state, told.stderr]).to.deep.equal([0, 'joined', '']);
       const of = (port: number) => told.seeds.find(({ transport }) => transport[0]?.port === port);
-      expect(of(Number(address.split(':').at(-1)))).to.include({ state: 'known', id });
+      expect(of(livePort)).to.include({ state: 'known', id: live.id });
       expect(of(dead)?.fault).to.include({ code: 'ERR_DIAL_FAILED' });
       expect(of(dead)?.fault?.hint).to.match(/nothing listens there/);
     });
 
-    it('ends as all seeds fail: in another group, or with nobody there', async () => {
-      const { address } = await startNode();
-      const foreign = await doctor('--seed', address, '--group', 'other');
+    it('gives exit code 77 for a seed of another group, and 69 for a dead seed', async () => {
+      const foreign = await doctor('--seed', at(livePort), '--group', 'other');
       expect([foreign.code, foreign.seeds[0]?.fault?.code]).to.deep.equal([77, 'ERR_GROUP_MISMATCH']);
       expect(foreign.seeds[0]?.fault?.message).to.match(/see --group$/);
       const [dead = 0] = await freePorts(1);
       expect((await doctor('--seed', at(dead))).code).to.equal(69);
     });
 
-    it('asks an agent where no seed is given', async () => {
+    it('is that of the agent when no seed is given', async () => {
       const { code } = await new Command(['doctor'], { DISGOVER_AGENT: 'http://127.0.0.1:1' }).ended;
       expect(code).to.equal(69);
     });
 
-    it('reads sources, and DISGOVER_SEEDS', async () => {
-      const { address } = await startNode();
-      await writeFile(file, `${address}\nnonsense\n`);
+    it('uses the seeds and sources in DISGOVER_SEEDS', async () => {
+      await writeFile(file, `${at(livePort)}\nnonsense\n`);
       const command = new Command(['doctor'], { DISGOVER_SEEDS: `${seeds}, ${at(1)}` });
       const { code, stdout } = await command.ended;
       expect(code).to.equal(0);
@@ -142,7 +147,7 @@ describe('processes that are to find each other', () => {
   });
 });
 
-describe('a node among five seeds, of which one is dead and one is silent', () => {
+describe('a node with five seeds, of which one is dead and one is silent', () => {
   it('has joined when its start resolves, over loopback', async () => {
     const sockets = new Set<Socket>();
     const silent = await listening((socket) => sockets.add(socket.on('error', () => {})));
@@ -159,7 +164,7 @@ describe('a node among five seeds, of which one is dead and one is silent', () =
         at((silent.address() as AddressInfo).port),
         ...live.map(({ contact }) => contact),
       ];
-      for (let i = 0; i < 5; i++) {
+      for (let i = 0; i < sized(2, 5); i++) {
         const node = await Disgover.start({ transport: tcp(), seeds });
         nodes.push(node);
         expect(node.state).to.equal('joined');

@@ -36,7 +36,7 @@ async function read(entryPoints: readonly string[], options: BuildOptions = {}) 
 }
 
 describe('the bundle for browsers', () => {
-  it('imports its own modules, and requires none', async () => {
+  it('imports only its own modules, and never calls require', async () => {
     const { inputs } = await read(all);
     expect(Object.keys(inputs)).to.include.members(all);
     expect(Object.keys(inputs).filter((path) => path.startsWith('..'))).to.deep.equal([]);
@@ -44,7 +44,7 @@ describe('the bundle for browsers', () => {
     expect(new Set(kinds)).to.deep.equal(new Set(['import-statement']));
   });
 
-  it('names no global of Node', async () => {
+  it('uses no global of Node', async () => {
     const globals = ['Buffer', 'process', 'global', 'setImmediate', '__dirname', 'require', 'module'];
     // Replaces a name that nothing in the file declares, and no property of that name.
     const define = Object.fromEntries(globals.map((name) => [name, `NODE_${name}`]));
@@ -52,14 +52,14 @@ describe('the bundle for browsers', () => {
     expect(text.match(/\bNODE_\w+/g) ?? []).to.deep.equal([]);
   });
 
-  it('brings the text of each source in its maps', async () => {
+  it('has the text of each source in its source maps', async () => {
     for (const path of Object.keys((await read(all)).inputs)) {
       const { sources, sourcesContent } = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));
       expect(sourcesContent, path).to.have.lengthOf(sources.length).and.not.include(null);
     }
   });
 
-  it('has each source once, whatever is imported of a node', async () => {
+  it('has each source file once across the entry points of a node', async () => {
     const { inputs } = await read(all.filter((name) => name !== 'client.js'));
     const sources = Object.keys(inputs).flatMap((path): string[] => {
       const map = JSON.parse(readFileSync(join(folder, `${path}.map`), 'utf8'));

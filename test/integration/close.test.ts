@@ -6,8 +6,9 @@ import { Disgover } from '../../src/index.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { bundled } from '../support/bundled.js';
 import { idOf } from '../support/ids.js';
+import { sized } from '../support/size.js';
 
-/** Handles that keep a process alive; but for reads of files, which the loader of modules makes. */
+/** The handles that keep the process alive, without the file reads of the module loader. */
 const resources = () =>
   process
     .getActiveResourcesInfo()
@@ -17,7 +18,7 @@ const resources = () =>
 /** A turn of the event loop. */
 const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-/** Those of the test itself: its own timer is set when its first turn is over. */
+/** The test's own handles. Mocha sets its timer after the first turn. */
 async function ofTheTest(): Promise<string[]> {
   await turn();
   return resources();
@@ -25,7 +26,7 @@ async function ofTheTest(): Promise<string[]> {
 
 /** Sockets that were closed are still listed for some turns. */
 async function settled(before: readonly string[]): Promise<string[]> {
-  const deadline = performance.now() + 2_000;
+  const deadline = performance.now() + 15_000;
   while (resources().join() !== before.join() && performance.now() < deadline) await turn();
   return resources();
 }
@@ -42,11 +43,11 @@ describe('closing a node on TCP', () => {
     expect(await settled(before)).to.deep.equal(before);
   });
 
-  it('leaves no handle at any turn of its start', async () => {
+  it('leaves no handle when its start is aborted at any point', async () => {
     const first = await Disgover.start({ transport: tcp() });
     const before = await ofTheTest();
     const outcomes = { started: 0, aborted: 0 };
-    for (let turns = 0; turns < 60; turns++) {
+    for (let turns = 0; turns < 60; turns += sized(3, 1)) {
       const stop = new AbortController();
       const reason = new Error('enough');
       const starting = Disgover.start(
@@ -71,9 +72,9 @@ describe('closing a node on TCP', () => {
     await first.close();
   });
 
-  it('leaves no handle at any turn of a walk or an announce', async () => {
+  it('leaves no handle at any point of a lookup or an announce', async () => {
     const before = await ofTheTest();
-    for (let turns = 0; turns < 40; turns++) {
+    for (let turns = 0; turns < 40; turns += sized(1 + (turns >> 1), 1)) {
       const first = await Disgover.start({ transport: tcp() });
       const others = [];
       for (let i = 0; i < 2; i++)

@@ -3,14 +3,18 @@ import { idOf } from '../support/ids.js';
 import { type List, NodeProcess } from '../support/node-process.js';
 
 const POLL_MS = 50;
+const MAX_POLLS = 2_000;
 
-/** Resolves once it is true of the list of each process. */
+/** Resolves when the condition holds for the list of each process. */
 async function agree(members: readonly NodeProcess[], isTrue: (list: List) => boolean): Promise<void> {
   for (const member of members)
-    while (!isTrue(await member.list())) await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    for (let polls = 0; !isTrue(await member.list()); polls++) {
+      if (polls === MAX_POLLS) expect.fail(`${isTrue} does not hold`);
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    }
 }
 
-describe('the cluster of five processes', () => {
+describe('a cluster of five processes', () => {
   const members: NodeProcess[] = [];
   const start = async () => {
     const member = await NodeProcess.start(members.slice(0, 1).map(({ contact }) => contact));
@@ -18,7 +22,7 @@ describe('the cluster of five processes', () => {
     await member.joinCluster();
     return member;
   };
-  /** Takes a member out of the rest. */
+  /** Removes the last member from `members`. */
   const take = () => members.pop() as NodeProcess;
 
   before(async () => {
@@ -27,14 +31,14 @@ describe('the cluster of five processes', () => {
 
   after(() => Promise.all(members.map((member) => member.kill())));
 
-  it('has one list', async () => {
+  it('agrees on its members and registrations', async () => {
     await members[4]?.register({ id: idOf('printer') });
     await agree(members, ({ registered }) => registered.includes(idOf('printer')));
     const lists = await Promise.all(members.map((member) => member.list()));
     for (const { states } of lists) expect(Object.values(states)).to.deep.equal(Array(5).fill('alive'));
   });
 
-  it('loses a killed process, with all that it had registered', async () => {
+  it('declares a killed process dead, and drops its registrations', async () => {
     const killed = take();
     await killed.kill();
     await agree(members, ({ states }) => states[killed.contact.id] === 'dead');
@@ -42,7 +46,7 @@ describe('the cluster of five processes', () => {
     expect(lists.flatMap(({ registered }) => registered)).to.deep.equal([]);
   });
 
-  it('has a process back that stood still', async () => {
+  it('declares a paused process dead, and alive again when it resumes', async () => {
     const frozen = members[3] as NodeProcess;
     const isIn = (state: string) => (list: List) => list.states[frozen.contact.id] === state;
     frozen.freeze();
@@ -51,14 +55,14 @@ describe('the cluster of five processes', () => {
     await agree(members, isIn('alive'));
   });
 
-  it('hears of a member that closes', async () => {
+  it('lists a member that closes as left', async () => {
     const closing = take();
     await closing.close();
     await agree(members, ({ states }) => states[closing.contact.id] === 'left');
     await closing.kill();
   });
 
-  it('takes in another', async () => {
+  it('lists a new member as alive', async () => {
     const { contact } = await start();
     await agree(members, ({ states }) => states[contact.id] === 'alive');
   });

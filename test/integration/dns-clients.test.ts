@@ -208,7 +208,7 @@ describe('the DNS server of an agent', () => {
     });
   });
 
-  describe('behind unbound with strictly minimised names in random case', () => {
+  describe('behind unbound with strict QNAME minimisation and random case', () => {
     behindUnbound('qname-minimisation-strict: yes', 'use-caps-for-id: yes');
   });
 

@@ -1,13 +1,14 @@
 import { expect } from 'chai';
 import { dnsNames, dnsSrv } from '../../src/sources/dns/index.js';
 import { needs } from '../support/needs.js';
+import { sized } from '../support/size.js';
 import { Reading } from '../support/sources.js';
 import { Unbound } from '../support/unbound.js';
 
 const ZONE = 'disgover.test';
 const SERVICE = `_disgover._tcp.${ZONE}`;
 
-describe('a real DNS server', () => {
+describe('a DNS source with a real DNS server', () => {
   let server: Unbound;
   let reading: Reading;
 
@@ -22,17 +23,17 @@ describe('a real DNS server', () => {
   const record = (i: number, priority = 10) => `${SERVICE}. 2 IN SRV ${priority} 60 6742 n${i}.${ZONE}.`;
   const seed = (i: number) => `tcp://10.0.0.${i}:6742`;
 
-  it('is followed when its SRV records change', async () => {
+  it('follows changes of the SRV records', async () => {
     await server.set(`${SERVICE}.`, record(1, 20), record(2, 10));
     reading = new Reading(dnsSrv(`dnssrv://${SERVICE}?server=127.0.0.1:${server.port}&minTtlMs=1000`));
     expect(await reading.next()).to.deep.equal([seed(2), seed(1)]);
-    for (const wanted of [[1, 2, 3], [3], [2, 3]]) {
+    for (const wanted of sized([[1, 3]], [[1, 2, 3], [3], [2, 3]])) {
       await server.set(`${SERVICE}.`, ...wanted.map((i) => record(i)));
       await reading.until((seeds) => seeds.toSorted().join() === wanted.map(seed).join());
     }
   });
 
-  it('is followed, too, when the addresses of a name change', async () => {
+  it('follows changes of the addresses of a name', async () => {
     const name = `nodes.${ZONE}`;
     const records = (...last: number[]) => last.map((i) => `${name}. 2 IN A 10.0.0.${i}`);
     await server.set(`${name}.`, ...records(1, 2));

@@ -4,10 +4,12 @@ import { SeededRandom } from '../../src/testing/seeded-random.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { idOf } from '../support/ids.js';
 import { seed } from '../support/seed.js';
+import { sized } from '../support/size.js';
 
-const NODES = 32;
-const ENTITIES = 200;
-const FINDS = 400;
+/** More than k = 20, so that some nodes hold no replica of an entity. */
+const NODES = sized(24, 32);
+const ENTITIES = sized(24, 200);
+const FINDS = sized(96, 400);
 /** Registrations and finds under way at a time. */
 const AT_ONCE = 32;
 
@@ -37,7 +39,7 @@ describe(`${NODES} nodes over TCP`, () => {
 
   after(() => Promise.all(nodes.map((node) => node.close())));
 
-  it(`find each of ${ENTITIES} entities, ${FINDS} times from random nodes (seed ${seed})`, async () => {
+  it(`return the right contact in ${FINDS} random lookups of ${ENTITIES} entities (seed ${seed})`, async () => {
     const wrong: string[] = [];
     await forEach(FINDS, async () => {
       const i = integer(ENTITIES);

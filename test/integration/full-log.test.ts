@@ -10,7 +10,7 @@ describe('an agent whose log is on a full disk', () => {
   before(built);
 
   for (const flags of [[], ['--log-level', 'info']]) {
-    it(`goes on serving ${flags.length === 0 ? 'with notices' : 'with JSON lines'}`, async () => {
+    it(`keeps serving ${flags.length === 0 ? 'with notices' : 'with JSON lines'}`, async () => {
       const [address, closed] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
       const full = openSync('/dev/full', 'w');
       const args = [main, 'agent', '--http', address, '--listen', 'tcp://127.0.0.1:0', ...flags];

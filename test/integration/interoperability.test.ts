@@ -1,4 +1,5 @@
-// A peer written from docs/PROTOCOL.md alone, as a member among real nodes: what it needs is in that page, or the page is wrong.
+// A peer that is written from docs/PROTOCOL.md alone runs among real nodes. This checks that the page is
+// complete.
 
 import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';
@@ -20,6 +21,7 @@ import {
   type RawPeer,
   type RawProofs,
 } from '../support/raw-peer.js';
+import { until } from '../support/until.js';
 
 type Address = { readonly type: string; readonly host: string; readonly port: number };
 
@@ -35,7 +37,7 @@ function byDistance(target: Buffer) {
   return (a: RawContact, b: RawContact) => Buffer.compare(distance(a), distance(b));
 }
 
-/** A member: a table, what it holds for others, and the walk. */
+/** A member: a routing table, the contacts that it holds, and the lookup. */
 class Member {
   readonly listener: RawListener;
   readonly #table = new Map<string, RawContact>();
@@ -147,7 +149,7 @@ const keys = new RawKeys();
 const secret = randomBytes(32);
 const groups: readonly Group[] = [
   {
-    name: 'where nobody proves anything',
+    name: 'without keys or a secret',
     options: (i) => ({ id: idOf(`node ${i}`) }),
     proofs: {},
     memberId: idOf('member'),
@@ -187,20 +189,12 @@ for (const { name, options, proofs, memberId } of groups)
 
     const known = (node: Disgover) => node.snapshot().nodes.map(({ id }) => id);
 
-    /** Waits for a fact about tables, which fill behind the answers. */
-    const until = async (fact: () => boolean) => {
-      for (const start = performance.now(); !fact(); ) {
-        if (performance.now() - start > 5_000) throw new Error(`never came true: ${fact}`);
-        await new Promise((resolve) => setTimeout(resolve, 5));
-      }
-    };
-
-    it('joins by an address, and gets to know all', async () => {
+    it('joins by an address, and learns of all nodes', async () => {
       await member.join(addressOf((nodes[0] as Disgover).contact));
       expect(member.knows).to.have.members(nodes.map(({ id }) => id));
     });
 
-    it('is in the tables of all, as it says that it is', async () => {
+    it('enters all routing tables with the contact that it has sent', async () => {
       // A node that knows enough others asks a newcomer at its address later, and at once where the application names it.
       for (const node of nodes) node.add(member.contact as Contact);
       await until(() => nodes.every((node) => known(node).includes(memberId)));
@@ -210,7 +204,7 @@ for (const { name, options, proofs, memberId } of groups)
       }
     });
 
-    it('is named to others, and found under its id', async () => {
+    it('is returned to a new node, which finds it by its id', async () => {
       const late = await Disgover.start({
         transport: tcp(),
         seeds: [(nodes[3] as Disgover).contact],
@@ -230,13 +224,13 @@ for (const { name, options, proofs, memberId } of groups)
       }
     });
 
-    it('finds an entity that is registered at a node, by walking', async () => {
+    it('looks up an entity that is registered at a node', async () => {
       await nodes[5]?.register({ id: idOf('entity of a node'), data: 'found' });
       const { exact } = await member.lookUp({ id: idOf('entity of a node') });
       expect(exact).to.deep.include({ data: 'found', transport: nodes[5]?.contact.transport });
     });
 
-    it('holds what nodes announce to it, until they withdraw it', async () => {
+    it('holds an announced contact until its host withdraws it', async () => {
       const node = nodes[2] as Disgover;
       await node.register({ id: idOf('brief') });
       expect(member.holds).to.include(idOf('brief'));
@@ -245,13 +239,13 @@ for (const { name, options, proofs, memberId } of groups)
       expect((await member.lookUp({ id: idOf('brief') })).exact).to.equal(undefined);
     });
 
-    it('learns that nobody has an id', async () => {
+    it('finds no contact for an unknown id', async () => {
       const { exact, closest } = await member.lookUp({ id: idOf('nobody') });
       expect(exact).to.equal(undefined);
       expect(closest).to.have.lengthOf(nodes.length);
     });
 
-    it('leaves, and is forgotten when it is asked', async () => {
+    it('is dropped from a routing table when requests to it fail', async () => {
       const node = nodes[0] as Disgover;
       await member.close();
       for (let i = 0; i < 3; i++) await node.find(idOf(`after ${i}`));

@@ -7,10 +7,11 @@ import { kubernetes } from '../../src/sources/kubernetes/index.js';
 import { ApiServer } from '../support/api-server.js';
 import { needs } from '../support/needs.js';
 import { Reading } from '../support/sources.js';
+import { until } from '../support/until.js';
 
 const { NODE_V8_COVERAGE: _, ...env } = process.env;
 
-describe('the API server of these tests', () => {
+describe('the mock Kubernetes API server', () => {
   let folder: string;
   let server: ApiServer;
   let kubectl: ChildProcess | undefined;
@@ -26,7 +27,7 @@ describe('the API server of these tests', () => {
     if (folder !== undefined) await rm(folder, { recursive: true });
   });
 
-  it('is one to kubectl, which sees what the source sees', async () => {
+  it('serves the same changes to kubectl and to the source', async () => {
     server.put('disgover-abc', { endpoints: ['10.0.0.1'] });
     const origin = `http://127.0.0.1:${server.port}`;
     const args = [
@@ -56,7 +57,7 @@ describe('the API server of these tests', () => {
     const reading = new Reading(kubernetes(`k8s://default/disgover?server=${encodeURIComponent(origin)}`));
     expect(await reading.next()).to.deep.equal(['tcp://10.0.0.1:6742']);
     await prints(1);
-    while (server.watchers < 2) await new Promise((resolve) => setTimeout(resolve, 10));
+    await until(() => server.watchers >= 2);
     server.put('disgover-abc', { endpoints: ['10.0.0.1', '!10.0.0.2'] });
     server.put('disgover-def', { endpoints: ['10.0.0.3'] });
     await Promise.all([prints(3), reading.until((seeds) => seeds.length === 2)]);

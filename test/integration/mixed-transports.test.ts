@@ -12,20 +12,24 @@ import {
   startMixed,
 } from '../support/mixed-nodes.js';
 import { seed } from '../support/seed.js';
+import { sized } from '../support/size.js';
+import { until } from '../support/until.js';
 
 const TCP: Kind = ['tcp'];
 const WS: Kind = ['ws'];
 const BOTH: Kind = ['tcp', 'ws'];
-const FINDS = 200;
+const FINDS = sized(50, 200);
+/** How many nodes have only TCP, and how many only WebSocket. */
+const EACH = sized(4, 7);
 const transports = { tcp, ws };
 
-describe('nodes of TCP, of WebSocket and of both', () => {
+describe('nodes with TCP, WebSocket or both', () => {
   const random = new SeededRandom(seed);
   const integer = (below: number) => Math.floor(random.fraction() * below);
 
   for (const [both, told] of [
-    [7, '7 of each'],
-    [1, '7 and 7, and one that speaks both'],
+    [EACH, `${EACH} of each kind`],
+    [1, `${EACH} with each transport and one with both`],
   ] as const) {
     context(told, () => {
       let nodes: readonly MixedNode[] = [];
@@ -33,8 +37,8 @@ describe('nodes of TCP, of WebSocket and of both', () => {
       before(async () => {
         nodes = await startMixed(
           [
-            [TCP, 7],
-            [WS, 7],
+            [TCP, EACH],
+            [WS, EACH],
             [BOTH, both],
           ],
           integer,
@@ -45,8 +49,8 @@ describe('nodes of TCP, of WebSocket and of both', () => {
 
       after(() => Promise.all(nodes.map(({ node }) => node.close())));
 
-      it(`find every entity, ${FINDS} times, and ping the hosts that they can dial (seed ${seed})`, async () => {
-        const ids = await registerAll(nodes, 4);
+      it(`succeed in ${FINDS} lookups, and ping the hosts that they can dial (seed ${seed})`, async () => {
+        const ids = await registerAll(nodes, sized(1, 4));
         const { wrong, ...counted } = await findAll(randomPairs(ids, FINDS, integer));
         expect([wrong, counted.found]).to.deep.equal([[], FINDS]);
         expect(counted.outOfReach).to.be.greaterThan(0);
@@ -55,15 +59,15 @@ describe('nodes of TCP, of WebSocket and of both', () => {
     });
   }
 
-  context('and one of WebSocket that nobody can dial, where few speak both', () => {
-    const ENTITIES = 20;
+  context('with two bridges and a WebSocket node that does not listen', () => {
+    const ENTITIES = sized(10, 20);
     const k = 4;
     const found = async (finder: Disgover, id: string): Promise<unknown> => {
       const contact = await finder.find(id, { fresh: true });
       return contact && (await finder.ping(contact).catch(({ code }) => code))?.id;
     };
 
-    it('finds what those of TCP have registered, and they ping what it has', async () => {
+    it('find entities across the bridges in both directions, and ping the relayed one', async () => {
       const nodes: Disgover[] = [];
       const start = async (transport: DisgoverOptions['transport'], seed?: Disgover) => {
         const node = await Disgover.start({ transport, k, seeds: seed === undefined ? [] : [seed.contact] });
@@ -74,22 +78,17 @@ describe('nodes of TCP, of WebSocket and of both', () => {
         const bridges = [await start([tcp(), ws()])];
         bridges.push(await start([tcp(), ws()], bridges[0]));
         const servers: Disgover[] = [];
-        for (let i = 0; i < 5 * k; i++) servers.push(await start(tcp(), bridges[i % 2]));
+        for (let i = 0; i < sized(3, 5) * k; i++) servers.push(await start(tcp(), bridges[i % 2]));
         const page = await start(ws({ listen: false }), bridges[0]);
         const ids = Array.from({ length: ENTITIES }, (_, i) => idOf(`of a server ${i}`));
         for (const [i, id] of ids.entries()) await (servers[i % servers.length] as Disgover).register({ id });
         for (const id of ids) expect((await page.find(id))?.id).to.equal(id);
         const { id } = await page.register({ id: idOf('of the page') });
-        // Its relays tell the servers after they have answered it.
-        for (const server of servers) await eventually(async () => (await found(server, id)) === id);
+        // The relays answer the page first, and forward its announce afterwards.
+        for (const server of servers) await until(async () => (await found(server, id)) === id);
       } finally {
         await Promise.all(nodes.map((node) => node.close()));
       }
     });
   });
 });
-
-/** Asks the network again, for as long as a test may take. */
-async function eventually(holds: () => Promise<boolean>): Promise<void> {
-  while (!(await holds()));
-}

@@ -2,10 +2,11 @@ import { expect } from 'chai';
 import { MulticastProcess } from '../support/multicast-process.js';
 import { Namespaces } from '../support/namespaces.js';
 import { needs } from '../support/needs.js';
+import { sized } from '../support/size.js';
 
-const NAMES = ['a', 'b', 'c', 'd', 'e'] as const;
+const NAMES = sized(['a', 'b', 'c'], ['a', 'b', 'c', 'd', 'e']);
 
-describe('hosts on one wire', () => {
+describe('multicast sources on one network segment', () => {
   let hosts: Namespaces;
   let nodes: MulticastProcess[] = [];
 
@@ -44,7 +45,7 @@ describe('hosts on one wire', () => {
     });
   }
 
-  it('never mix two groups', async () => {
+  it('discover only the nodes of their own group', async () => {
     const groupOf = (name: string) => (name < 'c' ? 'red' : 'blue');
     await start('multicast://239.255.67.42:6742?intervalMs=200', groupOf);
     const wanted = NAMES.map((name) => others(name).filter((other) => groupOf(other) === groupOf(name)));
@@ -54,7 +55,7 @@ describe('hosts on one wire', () => {
     expect(nodes.map(({ names }) => names)).to.deep.equal(wanted.map((names) => names.join()));
   });
 
-  it('hear each other again when an interface has got another address', async () => {
+  it('discover each other again after the address of an interface changes', async () => {
     await start('multicast://239.255.67.42:6742', () => 'red');
     await Promise.all(nodes.map((node, i) => node.hears(...others(NAMES[i]))));
     const [moved, ...left] = nodes as [MulticastProcess, ...MulticastProcess[]];
@@ -75,7 +76,7 @@ describe('hosts on one wire', () => {
     await new Promise((resolve) => setTimeout(resolve, 1_000));
     expect(again.names).to.equal('');
     hosts.move(host, '10.78.0.1/24', '10.77.0.1/24');
-    await again.hears('b', 'c', 'd', 'e');
+    await again.hears(...others('a'));
     await Promise.all(left.map((node, i) => node.hears(...others(NAMES[i + 1]))));
   });
 });

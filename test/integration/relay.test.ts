@@ -5,6 +5,7 @@ import { tcp } from '../../transports/tcp/index.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 import { RawPeer } from '../support/raw-peer.js';
+import { until } from '../support/until.js';
 
 const id = idOf('entity');
 const viaIn = (contact: Contact | undefined) =>
@@ -37,7 +38,7 @@ describe('an entity at a node over TCP that does not listen', () => {
     }
   });
 
-  it('is pinged through the relays that are left, and through new ones', async () => {
+  it('answers pings through the remaining relays and a new one after a relay closes', async () => {
     const nodes = await startMany(6);
     const browser = await start(false, nodes[0]);
     const registered = await browser.register({ id, data: 'here' });
@@ -52,7 +53,7 @@ describe('an entity at a node over TCP that does not listen', () => {
     for (const node of rest) expect((await node.ping(renewed))?.data).to.equal('here');
   });
 
-  it('is nowhere once it is unregistered, or its node is closed', async () => {
+  it('answers no ping after it is unregistered or its node is closed', async () => {
     const [node] = (await startMany(2)) as [Disgover];
     const browser = await start(false, node);
     const registered = await browser.register({ id });
@@ -65,7 +66,7 @@ describe('an entity at a node over TCP that does not listen', () => {
     await until(async () => (await node.ping(again)) === undefined);
   });
 
-  it('is asked for by a peer that knows nothing of relays but their address', async () => {
+  it('answers a ping from a raw peer that only knows the address of the relay', async () => {
     const [node] = (await startMany(1)) as [Disgover];
     const browser = await start(false, node);
     const registered = await browser.register({ id, data: 'here' });
@@ -75,7 +76,7 @@ describe('an entity at a node over TCP that does not listen', () => {
     peer.destroy();
   });
 
-  it('cannot be asked for where another node answers at the address of its relay', async () => {
+  it('fails a ping with ERR_ID_MISMATCH if another node is at the address of its relay', async () => {
     const [node, other] = (await startMany(2)) as [Disgover, Disgover];
     const { transport } = node.contact;
     const stranger = await start(false, other);
@@ -86,14 +87,3 @@ describe('an entity at a node over TCP that does not listen', () => {
     ).to.equal(undefined);
   });
 });
-
-const PATIENCE_MS = 10_000;
-
-/** Resolves when the fact holds. */
-async function until(fact: () => Promise<boolean>): Promise<void> {
-  const start = performance.now();
-  while (!(await fact())) {
-    if (performance.now() - start > PATIENCE_MS) throw new Error(`never came true: ${fact}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}

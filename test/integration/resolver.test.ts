@@ -89,7 +89,7 @@ describe('the resolver', () => {
   };
 
   describe('fetch', () => {
-    it('chooses for each request, or by key, and keeps Host', async () => {
+    it('chooses an endpoint for each request or by key, and keeps the Host header', async () => {
       for (const label of 'ab') await register('web', { port: await echoing(label) });
       const inTurn = [await get('http://web/x?y'), await get(new Request('http://web/x?y'))];
       expect(inTurn).to.have.members(['a web/x?y', 'b web/x?y']);
@@ -142,7 +142,7 @@ describe('the resolver', () => {
       expect(dropped).to.equal(5);
     });
 
-    it('repeats neither a status nor an answer that breaks off', async () => {
+    it('does not retry after an error status or a truncated response', async () => {
       let requests = 0;
       const broken: RequestListener = ({ socket }, response) => {
         requests++;
@@ -154,7 +154,7 @@ describe('the resolver', () => {
       expect([response.status, requests]).to.deep.equal([503, 1]);
     });
 
-    it('avoids an endpoint after the time limit of a caller', async () => {
+    it('avoids an endpoint at which a caller has timed out', async () => {
       const limit = new AbortController();
       const hanging = createServer(() => limit.abort(new DOMException('late', 'TimeoutError')));
       names = resolver(agent.cluster, { runtime: stoppedClock });
@@ -179,7 +179,7 @@ describe('the resolver', () => {
       expect(await get('http://web/')).to.equal('a');
     });
 
-    it('goes on if an endpoint does not speak HTTP', async () => {
+    it('tries the next endpoint if one does not speak HTTP', async () => {
       const other = createTcpServer((socket) => socket.on('error', () => {}).write('SSH-2.0\r\n'));
       await register('web', { port: await listen(other), ...first });
       await register('web', { port: await echoing('a') });
@@ -199,7 +199,7 @@ describe('the resolver', () => {
       expect(dropped).to.equal(1);
     });
 
-    it('does not let an interceptor take the host of an endpoint for a name', async () => {
+    it('does not let an interceptor resolve the host of an endpoint as a service name', async () => {
       await register('shop', { url: `http://box:${await echoing('shop')}` });
       await register('box', { port: await echoing('other') });
       const lookup = (_name: string, _options: object, found: (...values: unknown[]) => void) =>
@@ -307,7 +307,7 @@ describe('the resolver', () => {
   });
 
   describe('connect', () => {
-    it('goes on to the next endpoint', async () => {
+    it('tries the next endpoint if one refuses', async () => {
       await register('db', { port: await freePort(), ...first });
       await register('db', {});
       const port = await listen(createTcpServer((socket) => socket.end('hello')));
@@ -385,7 +385,7 @@ describe('the resolver', () => {
       }
     });
 
-    it('finds a service with capitals by a URL', async () => {
+    it('resolves a URL to a service whose name has capitals', async () => {
       await register('Billing', { port: await echoing('a') });
       for (const each of [names, resolver(client)])
         expect(await (await each.fetch('http://Billing/')).text()).to.equal('a billing/');
@@ -399,7 +399,7 @@ describe('the resolver', () => {
       expect(await get('http://web/')).to.equal('a web/');
     });
 
-    it('leaves an unknown host to the next dispatcher while the agent is away', async () => {
+    it('leaves an unknown host to the next dispatcher while the agent is down', async () => {
       const away = resolver(new AgentClient({ url: `http://${host}:${await freePort()}` }));
       const origin = await new Promise((resolve) => {
         const dispatch = away.interceptor()((sent: { origin: string }, _: object) =>
@@ -431,7 +431,7 @@ describe('the resolver', () => {
       expect((await names.endpoints('web')).map(({ port }) => port)).to.deep.equal([80]);
     });
 
-    it('keeps no program running', async () => {
+    it('does not keep the process alive', async () => {
       await register('web', { port: await echoing('a') });
       const program = `
         import { AgentClient } from 'disgover/client';
@@ -442,7 +442,7 @@ describe('the resolver', () => {
     });
   });
 
-  it('has a manual whose program works', async () => {
+  it('works as in the sample program of its manual', async () => {
     const program = /^```js\n(.*?)^```$/ms.exec(readInRoot('docs/RESOLVER.md'))?.[1] as string;
     expect(await linesOf(['--input-type=module', '--eval', program])).to.deep.equal(['billing /invoices']);
   });

@@ -11,7 +11,7 @@ const are =
   (seeds: readonly Seed[]) =>
     seeds.toSorted().join() === ports.map((port) => `tcp://127.0.0.1:${port}`).join();
 
-describe('real Serf agents', () => {
+describe('the Serf source with real agents', () => {
   let agents: SerfAgent[] = [];
   let readings: Reading[] = [];
 
@@ -33,7 +33,7 @@ describe('real Serf agents', () => {
     return reading;
   };
 
-  it('name their members as seeds, and tell of those that join, leave and fail', async () => {
+  it('returns the members as seeds, and follows joins, leaves and failures', async () => {
     const first = await start('s1', { tags: { disgover: '7001' } });
     const reading = read(`serf://127.0.0.1:${first.rpcPort}`);
     await reading.until(are(7001));
@@ -51,7 +51,7 @@ describe('real Serf agents', () => {
     await reading.until(are(7001), withinMs);
   });
 
-  it('end the connection over a tag that is no regular expression, and the source says so', async () => {
+  it('names a tag filter that the agent rejects as an invalid regular expression', async () => {
     const { rpcPort } = await start('s1', { tags: { disgover: '7001' } });
     const { message } = await expectCode(
       read(`serf://127.0.0.1:${rpcPort}?tag=role%3Dweb%5B`).next(),
@@ -60,7 +60,7 @@ describe('real Serf agents', () => {
     expect(message).to.contain('role=web[');
   });
 
-  it('select members by tags', async () => {
+  it('selects members by tags', async () => {
     const first = await start('s1', { tags: { port: '7001', role: 'web' } });
     await start('s2', { join: first, tags: { port: '7002', role: 'worker' } });
     await read(`serf://127.0.0.1:${first.rpcPort}?portTag=port&tag=role%3Dw.*`).until(are(7001, 7002));
@@ -68,7 +68,7 @@ describe('real Serf agents', () => {
     await read(`serf://127.0.0.1:${first.rpcPort}?nodePort=9000&tag=role%3Dweb`).until(are(9000));
   });
 
-  it('let in a member with their key', async () => {
+  it('authenticates with the RPC key, and is denied with a wrong or missing key', async () => {
     const agent = await start('s1', { tags: { disgover: '7001' }, authKey: 'sesame' });
     await read(`serf://:sesame@127.0.0.1:${agent.rpcPort}`).until(are(7001));
     await expectCode(read(`serf://:wrong@127.0.0.1:${agent.rpcPort}`).next(), 'ERR_SOURCE_DENIED');
@@ -76,7 +76,7 @@ describe('real Serf agents', () => {
     expect(fault.message).to.contain(':KEY@');
   });
 
-  it('end the source when they end', async () => {
+  it('fails with ERR_SOURCE_UNREACHABLE when the agent ends', async () => {
     const agent = await start('s1', { tags: { disgover: '7001' } });
     const reading = read(`serf://127.0.0.1:${agent.rpcPort}`);
     await reading.until(are(7001));

@@ -18,7 +18,7 @@ describe('nodes over mutual TLS', () => {
     nodes.push(node);
     return node;
   };
-  /** The first refusal that the node tells of. */
+  /** The first refusal that the node reports. */
   const refusedBy = (node: Disgover) =>
     new Promise<Refused>((resolve) => {
       const remove = node.on('refused', (refused) => {
@@ -48,14 +48,14 @@ describe('nodes over mutual TLS', () => {
     expect(first.contact.transport).to.include({ type: 'tcp', tls: true });
   });
 
-  it('are met by an address without a word of TLS, when TLS is on', async () => {
+  it('dial a plain tcp:// seed with TLS', async () => {
     const { port } = first.contact.transport as { port: number };
     const second = await start(mutualTls, [`tcp://127.0.0.1:${port}`]);
     await first.register({ id: idOf('x'), data: 'here' });
     expect((await second.find(idOf('x')))?.data).to.equal('here');
   });
 
-  it('tell TLS_REQUIRED to a node without TLS, whose request fails with it', async () => {
+  it('refuse a node without TLS, whose request fails with ERR_TLS_REQUIRED', async () => {
     const refused = refusedBy(first);
     const plain = await start(undefined);
     const { tls, ...transport } = first.contact.transport as { tls: boolean; type: string };
@@ -64,7 +64,7 @@ describe('nodes over mutual TLS', () => {
     expect(await refused).to.deep.include({ code: 'TLS_REQUIRED', detail: 'a frame without TLS' });
   });
 
-  it('tell it to a peer that is written from the protocol alone', async () => {
+  it('send TLS_REQUIRED to a raw peer without TLS', async () => {
     const refused = refusedBy(first);
     const peer = await RawPeer.connect(first.contact.transport as { port: number });
     peer.hello();
@@ -81,13 +81,13 @@ describe('nodes over mutual TLS', () => {
     expect((await refused).code).to.equal('TLS_FAILED');
   });
 
-  it('are not dialled by a node that does not trust them', async () => {
+  it('cannot connect with a node of another certificate authority, in either direction', async () => {
     const stranger = await start({ ...pair('other'), ca: pem('other-ca.crt') });
     await expectCode(stranger.ping(first.contact), 'ERR_TLS_FAILED');
     await expectCode(first.ping(stranger.contact), 'ERR_TLS_FAILED');
   });
 
-  it('say that a node does not speak TLS', async () => {
+  it('report that a dialled node does not speak TLS', async () => {
     const plain = await start(undefined);
     const { message } = await expectCode(first.ping(plain.contact), 'ERR_TLS_FAILED');
     expect(message).to.contain('does not speak TLS');

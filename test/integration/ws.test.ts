@@ -20,7 +20,7 @@ describe('nodes over WebSocket', () => {
 
   afterEach(() => Promise.all(nodes.splice(0).map((node) => node.close())));
 
-  it('register, find and unregister, three of them', async () => {
+  it('register, find and unregister in a network of three', async () => {
     const first = await start({ transport: ws() });
     const second = await start({ transport: ws(), seeds: [urlOf(first)] });
     const third = await start({ transport: ws({ path: '/here' }), seeds: [first.contact] });
@@ -36,7 +36,7 @@ describe('nodes over WebSocket', () => {
     expect(await first.find(idOf('billing'), { fresh: true })).to.equal(undefined);
   });
 
-  it('find what is registered over TCP, through one that speaks both', async () => {
+  it('find an entity of a TCP node through a node with both transports', async () => {
     const both = await start({ transport: [tcp(), ws()] });
     const [overTcp] = both.contact.transport as { type: string; host: string; port: number }[];
     const host = await start({ transport: tcp(), seeds: [`tcp://${overTcp?.host}:${overTcp?.port}`] });
@@ -45,7 +45,7 @@ describe('nodes over WebSocket', () => {
     expect((await guest.find(idOf('far')))?.data).to.equal('here');
   });
 
-  it('talk over TLS, and to nobody without it', async () => {
+  it('connect over TLS, and refuse a node without it', async () => {
     const first = await start({ transport: ws({ tls: serverTls }) });
     const second = await start({ transport: ws({ tls: serverTls }), seeds: [urlOf(first, 'wss')] });
     await first.register({ id: idOf('secret'), data: 1 });
@@ -54,7 +54,7 @@ describe('nodes over WebSocket', () => {
     await expectCode(stranger.find(idOf('secret')), 'ERR_NO_NODES');
   });
 
-  it('refuse at the start a seed with credentials', async () => {
+  it('fail to start with a seed URL that has credentials', async () => {
     await expectCode(start({ transport: ws(), seeds: ['ws://user:secret@127.0.0.1:1'] }), 'ERR_BAD_URL');
   });
 });
