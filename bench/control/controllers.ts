@@ -1,6 +1,8 @@
 // Three processes that keep one log, and clients of them that note what they ask and are answered.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { bundled } from '../../test/support/bundled.js';
 import { Child } from '../lib/child.js';
 import { chooser } from '../lib/random.js';
 import type { Operation } from './operations.js';
@@ -10,6 +12,7 @@ import type { Calls, Store } from './program.js';
 const PATIENCE_MS = 60_000;
 const LOOK_MS = 20;
 const COUNT = 3;
+const PROGRAM = fileURLToPath(new URL('program.ts', import.meta.url));
 
 export class Controllers {
   readonly #store: Store;
@@ -33,7 +36,7 @@ export class Controllers {
   }
 
   async startOne(i: number): Promise<void> {
-    const child = new Child(new URL('program.ts', import.meta.url));
+    const child = new Child(pathToFileURL(await bundled(PROGRAM)));
     this.#children[i] = child;
     await child.ask({ name: 'start', given: { name: `controller ${i}`, store: this.#store } }, PATIENCE_MS);
     this.#gone.delete(i);

@@ -1,12 +1,7 @@
 // The program of a controller: a process of its own, as an operator runs it.
 
-import type { ControlLog as Log } from '../../src/control/index.js';
+import { ControlLog, etcd, sqlite } from '../../src/control/index.js';
 import { serve } from '../lib/child.js';
-
-// Of the build: tests run this, too, without what bench/ installs.
-const { ControlLog, etcd, sqlite } = (await import(
-  new URL('../../dist/src/control/index.js', import.meta.url).href
-)) as typeof import('../../src/control/index.js');
 
 /** One of them. */
 export interface Store {
@@ -17,7 +12,7 @@ export interface Store {
 const idOf = (value: string) => Buffer.from(value).toString('base64') as never;
 const textOf = (id: string) => Buffer.from(id, 'base64').toString();
 
-let log: Log;
+let log: ControlLog;
 
 const calls = {
   async start({ name, store }: { name: string; store: Store }) {

@@ -17,8 +17,9 @@ export class Child {
 
   /** `module`: one that calls `serve`. */
   constructor(module: URL, args: readonly string[] = []) {
+    const loader = module.pathname.endsWith('.ts') ? ['--import=tsx'] : [];
     this.#process = fork(module, [...args], {
-      execArgv: ['--import=tsx', '--no-deprecation', '--expose-gc'],
+      execArgv: [...loader, '--no-deprecation', '--expose-gc'],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       // Where a test starts it: what it runs is not what the test covers.
       env: { ...process.env, NODE_V8_COVERAGE: '' },

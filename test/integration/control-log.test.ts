@@ -6,7 +6,7 @@ import { history, leaders, majority } from '../../bench/control/scenarios.js';
 import { suiteNeeds } from '../support/needs.js';
 import { sized } from '../support/size.js';
 
-const size = { clients: 5, seed: 1, pauseMs: sized(60, 0) };
+const size = { clients: 5, seed: 1, pauseMs: sized(100, 0) };
 
 describe('the log of three controllers', () => {
   it('in a file keeps each confirmed entry once and in order while its leaders are killed', async () => {
