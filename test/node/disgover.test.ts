@@ -11,6 +11,7 @@ import { contactOf, contactOfLength } from '../support/contacts.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { idOf } from '../support/ids.js';
 import { addressOf, type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 import { guarded } from '../support/spying-transport.js';
 
 const SECOND = 1_000;
@@ -503,7 +504,7 @@ describe('Disgover', () => {
       }));
 
     it('walks once for a thousand callers at the same time, each of which can leave', () =>
-      withNodes(30, async (nodes, node) => {
+      withNodes(sized(12, 30), async (nodes, node) => {
         const last = nodes.all.at(-1);
         await last?.register({ id });
         const { frames } = nodes.network.counts;
@@ -563,7 +564,7 @@ describe('Disgover', () => {
       ));
 
     it('walks over several paths', () =>
-      withNodes(20, async (nodes, node) => {
+      withNodes(sized(10, 20), async (nodes, node) => {
         await nodes.all.at(-1)?.register({ id, data: 1 });
         expect(await node?.find(id, { paths: 3, fresh: true })).to.include({ data: 1 });
         expect(await node?.find(idOf('nothing'), { paths: 3 })).to.equal(undefined);
@@ -920,7 +921,7 @@ describe('Disgover', () => {
 
   describe('lookup and trace', () => {
     it('show the steps of a lookup, the last of which has the contact', () =>
-      withNodes(30, async (nodes, node) => {
+      withNodes(sized(12, 30), async (nodes, node) => {
         const registered = await nodes.all.at(-1)?.register({ id });
         const steps: LookupStep[] = [];
         for await (const step of (node as Disgover).lookup(id)) steps.push(step);
@@ -940,7 +941,7 @@ describe('Disgover', () => {
       }));
 
     it('end the requests in flight when the loop is left', () =>
-      withNodes(30, async (nodes, node) => {
+      withNodes(sized(12, 30), async (nodes, node) => {
         // The buckets of the start are filled.
         await nodes.runtime.sleep(40 * SECOND);
         nodes.network.latencyMs = { min: 5, max: 500 };

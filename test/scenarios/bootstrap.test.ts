@@ -3,9 +3,13 @@ import type { Disgover } from '../../src/index.js';
 import { groups, strangers } from '../support/one-group.js';
 import { ScriptedSource } from '../support/scripted-source.js';
 import { addressOf, SimulatedNodes, type StartOptions } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
+/** A crowd has more nodes than k. */
+const [CROWD, K] = sized([12, 8], [30, 20]);
+const BURST = sized(50, 100);
 
 /** Nodes with latencies of a data centre or two, and how often each host was dialled. */
 class World extends SimulatedNodes {
@@ -13,7 +17,7 @@ class World extends SimulatedNodes {
   readonly dialled = new Map<string, number[]>();
 
   constructor(seed: number) {
-    super(seed, {}, { latencyMs: { min: 1, max: 20 } });
+    super(seed, { k: K }, { latencyMs: { min: 1, max: 20 } });
     const { network, runtime } = this;
     const connect = network.connect.bind(network);
     network.connect = (from, to, ...rest) => {
@@ -74,23 +78,23 @@ const faultAt = (node: Disgover, host: string) =>
 describe('a group', () => {
   it('is one when everybody is new and starts at once', () =>
     world(1, async (nodes) => {
-      await nodes.startCrowd('n', 30, 0, ['n0', 'n1', 'n2']);
+      await nodes.startCrowd('n', CROWD, 0, ['n0', 'n1', 'n2']);
       await nodes.runtime.sleep(MINUTE);
       await nodes.expectOneGroup();
     }));
 
   it('is one when many new nodes join it', () =>
     world(2, async (nodes) => {
-      await nodes.startCrowd('old', 15, SECOND, ['old0', 'old1']);
+      await nodes.startCrowd('old', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
-      await nodes.startCrowd('new', 15, SECOND, ['old0', 'old1']);
+      await nodes.startCrowd('new', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
       await nodes.expectOneGroup();
     }));
 
   it('is one when one joins it', () =>
     world(3, async (nodes) => {
-      await nodes.startCrowd('old', 15, SECOND, ['old0', 'old1']);
+      await nodes.startCrowd('old', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
       const newcomer = await nodes.start('new', ['old0', 'old1']);
       expect(newcomer.state).to.equal('joined');
@@ -101,15 +105,15 @@ describe('a group', () => {
     world(4, async (nodes) => {
       await nodes.startCrowd('old', 3, 0, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
-      await nodes.startCrowd('new', 30, SECOND, ['old0', 'old1', 'new0']);
+      await nodes.startCrowd('new', CROWD, SECOND, ['old0', 'old1', 'new0']);
       await nodes.runtime.sleep(MINUTE);
       await nodes.expectOneGroup();
     }));
 
   it('is one when two were founded and one node is told of both', () =>
     world(5, async (nodes) => {
-      await nodes.startCrowd('a', 8, SECOND, ['a0']);
-      await nodes.startCrowd('b', 8, SECOND, ['b0']);
+      await nodes.startCrowd('a', sized(4, 8), SECOND, ['a0']);
+      await nodes.startCrowd('b', sized(4, 8), SECOND, ['b0']);
       await nodes.runtime.sleep(MINUTE);
       expect(groups(nodes)).to.equal(2);
       await nodes.start('bridge', ['a0', 'b0']);
@@ -124,13 +128,13 @@ describe('a group', () => {
       expect([a.state, b.state]).to.deep.equal(['joined', 'joined']);
     }));
 
-  it('takes in a hundred nodes that start within a second with the same two seeds', () =>
+  it(`admits ${BURST} nodes that start within a second with the same two seeds`, () =>
     world(7, async (nodes) => {
       await nodes.startCrowd('seed', 2, 0, ['seed0', 'seed1']);
       await nodes.runtime.sleep(MINUTE);
       nodes.dialled.clear();
       const startMs = nodes.runtime.now();
-      await nodes.startCrowd('n', 100, SECOND, ['seed0', 'seed1'], { expect: 100 });
+      await nodes.startCrowd('n', BURST, SECOND, ['seed0', 'seed1'], { expect: BURST });
       expect(nodes.runtime.now() - startMs).to.be.below(15 * SECOND);
       expect(nodes.all.map(({ state }) => state)).to.deep.equal(nodes.all.map(() => 'joined'));
       expect(groups(nodes)).to.equal(1);
@@ -145,7 +149,7 @@ describe('a node that joins', () => {
       await nodes.start('silent');
       nodes.network.freeze('silent');
       await nodes.runtime.sleep(MINUTE);
-      for (let i = 0; i < 20; i++) {
+      for (let i = 0; i < sized(8, 20); i++) {
         const startMs = nodes.runtime.now();
         await nodes.start(`n${i}`, ['dead', 'silent', 'live0', 'live1', 'live2']);
         expect(nodes.runtime.now() - startMs).to.be.at.most(SECOND);

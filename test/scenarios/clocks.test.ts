@@ -2,8 +2,11 @@ import { expect } from 'chai';
 import type { Contact, Disgover } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const ENTITY = idOf('entity');
+/** More nodes than k, so that some are no holders. */
+const [MANY, K] = sized([12, 8], [30, 20]);
 
 /** Orders in which the node with the older and the node with the newer contact register. */
 const orders = {
@@ -21,11 +24,10 @@ const orders = {
 };
 
 describe('an id registered with clocks 1 and 2 at two nodes', () => {
-  // Of 5 nodes each is a holder; of 30 some are not.
-  for (const count of [2, 5, 30]) {
+  for (const count of [2, 5, MANY]) {
     for (const [when, inOrder] of Object.entries(orders)) {
       it(`is found with clock 2 by each of ${count} nodes when ${when}`, async () => {
-        const nodes = new SimulatedNodes(6, {}, { latencyMs: { min: 5, max: 50 } });
+        const nodes = new SimulatedNodes(6, { k: K }, { latencyMs: { min: 5, max: 50 } });
         const found: (readonly [string, unknown, unknown])[] = [];
         let newerAt: Contact['transport'];
         await nodes.run(async () => {
@@ -54,11 +56,11 @@ describe('an id registered with clocks 1 and 2 at two nodes', () => {
   // Nodes that an announce passes on its way are asked like holders; were they to hold the contact, the next announce, which
   // comes by another way, would not reach them.
   for (const seed of [1, 2, 3, 4, 5]) {
-    it(`is found with clock 2 by each of 30 nodes whenever they register, seed ${seed}`, async () => {
-      const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 100 } });
+    it(`is found with clock 2 by each of ${MANY} nodes whenever they register, seed ${seed}`, async () => {
+      const nodes = new SimulatedNodes(seed, { k: K }, { latencyMs: { min: 1, max: 100 } });
       const outdated: string[] = [];
       await nodes.run(async () => {
-        await nodes.startMany(30);
+        await nodes.startMany(MANY);
         await nodes.runtime.sleep(60_000);
         const [older, newer] = [nodes.get('node-1'), nodes.get('node-2')];
         const registering = [older, newer].map(async (node, i) => {

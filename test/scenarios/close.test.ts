@@ -3,6 +3,7 @@ import { Disgover, DisgoverError } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 /** What a node may be doing when it is closed. Each is done again and again, until it is refused. */
 const calls: Record<string, (node: Disgover) => Promise<unknown>> = {
@@ -33,10 +34,10 @@ const isClosed = (fault: unknown) => fault instanceof DisgoverError && fault.cod
 describe('closing a node', () => {
   const make = (seed: number) => new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 8 } });
 
-  it('leaves nothing at any millisecond of its start and its first walks', async () => {
+  it('leaves no timer or link at any moment of its start and its first lookups', async () => {
     const outcomes = { started: 0, aborted: 0 };
     // Up to 300 of them pass before it asks the first of its seeds.
-    for (let ms = 0; ms < 450; ms += 3) {
+    for (let ms = 0; ms < 450; ms += sized(18, 3)) {
       const nodes = make(ms);
       const reason = new Error('enough');
       await nodes.run(async () => {
@@ -63,12 +64,12 @@ describe('closing a node', () => {
         }
       });
     }
-    expect(Math.min(outcomes.started, outcomes.aborted), JSON.stringify(outcomes)).to.be.above(20);
+    expect(Math.min(outcomes.started, outcomes.aborted), JSON.stringify(outcomes)).to.be.above(sized(3, 20));
   });
 
   for (const [what, call] of Object.entries(calls)) {
-    it(`ends ${what} with ERR_CLOSED at any millisecond, and leaves nothing`, async () => {
-      for (let ms = 0; ms < 60; ms++) {
+    it(`ends ${what} with ERR_CLOSED at any moment, and leaves no timer or link`, async () => {
+      for (let ms = 0; ms < 60; ms += sized(9, 1)) {
         const nodes = make(ms);
         await nodes.run(async () => {
           await grown(nodes);

@@ -3,10 +3,13 @@ import type { Transport } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { renamed } from '../support/renamed.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
+
+const [NODES, K] = sized([24, 8], [60, 20]);
 
 describe('a bridge that is gone, and that others still name', () => {
   it('is dialled a few times by a joining node, and not each time that it is named', async () => {
-    const nodes = new SimulatedNodes(1);
+    const nodes = new SimulatedNodes(1, { k: K });
     let dials = 0;
     const speaking = (host: string, types: readonly string[]): Transport[] =>
       types.map((type, i) => {
@@ -23,7 +26,7 @@ describe('a bridge that is gone, and that others still name', () => {
       const first = await nodes.start('first', [], { transport: speaking('first', ['red']) });
       const seeds = [first.contact];
       await nodes.start('bridge', [], { transport: speaking('bridge', ['red', 'blue']), seeds });
-      for (let i = 0; i < 60; i++)
+      for (let i = 0; i < NODES; i++)
         await nodes.start(`red-${i}`, [], { transport: speaking(`red-${i}`, ['red']), seeds });
       await nodes.runtime.sleep(120_000);
       nodes.network.crash('bridge');

@@ -5,6 +5,7 @@ import { type Contact, Disgover, type ExtensionHost } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 /** Shorter than the deadline of any request. */
 const LIMIT_MS = 50;
@@ -86,7 +87,7 @@ const situations: Readonly<Record<string, (nodes: SimulatedNodes) => Promise<Con
 };
 
 async function hostEntity(nodes: SimulatedNodes): Promise<Contact> {
-  await nodes.startMany(4);
+  await nodes.startMany(sized(2, 4));
   await nodes.start('asker', ['node-0']);
   return (await nodes.start('host', ['node-0'])).register({ id });
 }

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { Identity, type SecretRing } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const secretOf = (byte: number) => new Uint8Array(32).fill(byte);
 const [A, B] = [secretOf(0xa), secretOf(0xb)];
@@ -13,8 +14,9 @@ interface Side {
   readonly options: NodeOptions;
 }
 
-const CHURN_MS = 5 * 60_000;
-const NODES = 6;
+const CHURN_MINUTES = sized(2, 5);
+const NODES = sized(4, 6);
+const ENTITIES = sized(12, 40);
 
 /** Two groups that are told of each other's nodes as seeds, and share an address where first one, then the other listens. */
 class TwoGroups {
@@ -72,10 +74,10 @@ class TwoGroups {
     else if (chance < 0.3 && this.running[side].size > NODES - 2) await this.stop(side, this.any(side));
     else if (chance < 0.6) {
       // Ids that both sides use, now and then.
-      const id = idOf(`entity ${this.#registered++ % 40}`);
+      const id = idOf(`entity ${this.#registered++ % ENTITIES}`);
       await this.nodes.get(this.any(side)).register({ id, data: side });
     } else {
-      await this.find(side, this.any(side), idOf(`entity ${this.runtime.integer(40)}`));
+      await this.find(side, this.any(side), idOf(`entity ${this.runtime.integer(ENTITIES)}`));
       const [other] = [...this.ids[(1 - side) as 0 | 1]].slice(-1);
       await this.find(side, this.any(side), other as string);
     }
@@ -108,7 +110,7 @@ class TwoGroups {
     for (const side of [0, 1] as const) {
       for (const host of this.running[side]) {
         for (const id of this.ids[(1 - side) as 0 | 1]) await this.find(side, host, id);
-        for (let i = 0; i < 40; i++) await this.find(side, host, idOf(`entity ${i}`));
+        for (let i = 0; i < ENTITIES; i++) await this.find(side, host, idOf(`entity ${i}`));
       }
     }
   }
@@ -142,15 +144,15 @@ describe('two groups that meet at one seed address', () => {
     ],
   ];
   for (const [what, sides, codes] of pairs) {
-    it(`stay apart through 5 minutes of churn: ${what}`, async () => {
+    it(`stay apart through ${CHURN_MINUTES} minutes of churn: ${what}`, async () => {
       const groups = new TwoGroups(7, sides);
       const { nodes, runtime, faults } = groups;
       await nodes.run(async () => {
         await groups.start(0, 'shared');
         for (let i = 0; i < NODES; i++) for (const side of [0, 1] as const) await groups.start(side);
         let owner: 0 | 1 = 0;
-        for (const endMs = runtime.now() + CHURN_MS; runtime.now() < endMs; ) {
-          await runtime.sleep(1_000 + runtime.integer(2_000));
+        for (const endMs = runtime.now() + CHURN_MINUTES * 60_000; runtime.now() < endMs; ) {
+          await runtime.sleep(sized(3_000, 1_000) + runtime.integer(2_000));
           for (const side of [0, 1] as const) await groups.step(side);
           groups.check();
           // Every minute the shared address has another owner.
@@ -165,7 +167,7 @@ describe('two groups that meet at one seed address', () => {
         groups.check();
       });
       expect(faults).to.deep.equal([]);
-      expect(groups.found).to.be.greaterThan(100);
+      expect(groups.found).to.be.greaterThan(sized(30, 100));
       expect([...groups.refused.keys()]).to.include.members([...codes]);
     });
   }
@@ -174,10 +176,10 @@ describe('two groups that meet at one seed address', () => {
 /** Longer than sessions stay open when nothing is said. */
 const QUIET_MS = 70_000;
 
-/** Five nodes, each with an entity, whose secret changes while they are used. */
+/** A few nodes, each with an entity, whose secret changes while they are used. */
 class Rotation {
   readonly nodes: SimulatedNodes;
-  readonly names = ['a', 'b', 'c', 'd', 'e'];
+  readonly names = sized(['a', 'b', 'c'], ['a', 'b', 'c', 'd', 'e']);
   readonly failed: string[] = [];
   readonly refused: string[] = [];
   finds = 0;
@@ -255,7 +257,7 @@ class Rotation {
   }
 }
 
-describe('a group of five that changes its secret', () => {
+describe('a group that changes its secret', () => {
   const changes: readonly [string, SecretRing, readonly SecretRing[]][] = [
     ['from one to another', A, [[A, B], [B, A], B]],
     ['from none to one', [], [[null, A], [A, null], A]],
@@ -273,7 +275,7 @@ describe('a group of five that changes its secret', () => {
         await rotation.redial(() => {});
       });
       expect([rotation.failed, rotation.refused]).to.deep.equal([[], []]);
-      expect(rotation.finds).to.be.greaterThan(600);
+      expect(rotation.finds).to.be.greaterThan(sized(150, 600));
     });
 
     it(`loses no find when its nodes are started anew, one at a time: ${what}`, async () => {

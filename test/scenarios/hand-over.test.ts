@@ -8,8 +8,10 @@ import { memory } from '../../transports/memory/index.js';
 import { idOf, keyOfName } from '../support/ids.js';
 import { overheard } from '../support/overheard.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const K = 4;
+const NODES = sized(12, 20);
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 /** Changes are gathered for 2 seconds, and what is handed over is confirmed. */
@@ -48,12 +50,12 @@ function findsAtAll({ all }: SimulatedNodes) {
 }
 
 describe('a contact whose holders change', () => {
-  /** 20 nodes; the host of the entity is none of those closest to it. */
+  /** The host of the entity is not among the nodes closest to it. */
   const world = async (scenario: (nodes: SimulatedNodes) => Promise<void>) => {
     const nodes = new SimulatedNodes(1, { k: K, concurrency: 3 }, { latencyMs: 5 });
     await nodes.run(
       async () => {
-        await nodes.startMany(20);
+        await nodes.startMany(NODES);
         await nodes.start('host', ['node-0']);
         await nodes.runtime.sleep(MINUTE);
         await nodes.get('host').register({ id, data: 'here' });
@@ -180,7 +182,7 @@ describe('a contact whose holders change', () => {
   it('is found when all other nodes have been started anew within a minute, while its host stood still', () =>
     world(async (nodes) => {
       nodes.network.freeze('host');
-      for (let i = 0; i < 20; i++) {
+      for (let i = 0; i < NODES; i++) {
         await stop(nodes, `node-${i}`);
         await nodes.start(`again-${i}`, [...nodes.byName.keys()].filter((name) => name !== 'host').slice(-3));
         await nodes.runtime.sleep(2_500);

@@ -1,12 +1,14 @@
 import { expect } from 'chai';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
-const NODES = 200;
-const ENTITIES = 100;
-const LOOKUPS = 500;
+const NODES = sized(70, 200);
+const ENTITIES = sized(20, 100);
+const LOOKUPS = sized(100, 500);
+const MIN_TABLE = sized(35, 65);
 
 // The gate of 1,000 nodes takes minutes: `npm run bench -- hops --nodes 1000`.
-describe('lookups among 200 nodes that joined one after the other', () => {
+describe(`lookups among ${NODES} nodes that joined one after the other`, () => {
   const hops: number[] = [];
   let requests = 0;
   let found = 0;
@@ -41,5 +43,6 @@ describe('lookups among 200 nodes that joined one after the other', () => {
 
   it('take 4 requests on average', () => expect(requests / LOOKUPS).to.be.at.most(4));
 
-  it('rest on tables of 65 nodes and more', () => expect(Math.min(...tables)).to.be.at.least(65));
+  it(`use routing tables of at least ${MIN_TABLE} nodes`, () =>
+    expect(Math.min(...tables)).to.be.at.least(MIN_TABLE));
 });

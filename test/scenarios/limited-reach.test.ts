@@ -7,6 +7,7 @@ import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { renamed } from '../support/renamed.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 type Type = 'red' | 'blue' | 'green';
 const RED: readonly Type[] = ['red'];
@@ -18,6 +19,10 @@ const SETTLED_MS = 30_000;
 /** For what relays tell others after they have answered. */
 const TOLD_MS = 2_000;
 const HOUR = 3_600_000;
+/** Longer than a holder keeps a contact that is not republished. */
+const LONG_MS = sized(1.1, 2.5) * HOUR;
+/** The nodes of one transport, where k is 4. */
+const SIDE = sized(9, 24);
 const MAX_RUN = { maxMs: 5 * HOUR };
 
 interface Joining {
@@ -124,32 +129,39 @@ const answerOf = async (finder: Disgover, entity: string): Promise<unknown> => {
   return found && (await finder.ping(found).catch(({ code }) => code))?.data;
 };
 
-describe('a browser tab among 60 nodes that it cannot dial, and 3 that speak to both', () => {
-  const FINDS = 30;
+describe('a browser tab that can dial only 3 bridges of a network', () => {
+  const NODES = sized(18, 60);
+  const K = sized(6, 20);
+  const FINDS = sized(9, 30);
 
-  it('finds what they have registered, and they what it has, 30 times of 30 each', () =>
-    withTab(3, 60, async ({ world, tab, red }) => {
-      const { runtime } = world.nodes;
-      const traces: LookupTrace[] = [];
-      const answers: unknown[] = [];
-      for (let i = 0; i < FINDS; i++) {
-        const [host, finder] = [red[world.any(60)], red[world.any(60)]] as [Disgover, Disgover];
-        await host.register({ id: idOf(`theirs-${i}`) });
-        traces.push(await tab.trace(idOf(`theirs-${i}`)));
-        await tab.register({ id: idOf(`mine-${i}`), data: i });
-        await runtime.sleep(TOLD_MS);
-        answers.push(await answerOf(finder, idOf(`mine-${i}`)));
-      }
-      expect(traces.filter(({ found }) => found !== undefined)).to.have.length(FINDS);
-      expect(answers).to.deep.equal(Array.from({ length: FINDS }, (_, i) => i));
-      // The tab asks the three that it can dial, and mostly one of them to look further.
-      for (const trace of traces) {
-        expect(trace.requests).to.be.at.most(6);
-        expect(trace.steps.filter(({ code }) => code === 'ERR_NO_TRANSPORT_FOR')).to.deep.equal([]);
-      }
-      const asked = traces.reduce((sum, trace) => sum + onBehalf(trace).length, 0);
-      expect(asked).to.be.within(FINDS / 2, (FINDS * 4) / 3);
-    }));
+  it('finds every entity of the other nodes, and they find every entity of the tab', () =>
+    withTab(
+      3,
+      NODES,
+      async ({ world, tab, red }) => {
+        const { runtime } = world.nodes;
+        const traces: LookupTrace[] = [];
+        const answers: unknown[] = [];
+        for (let i = 0; i < FINDS; i++) {
+          const [host, finder] = [red[world.any(NODES)], red[world.any(NODES)]] as [Disgover, Disgover];
+          await host.register({ id: idOf(`theirs-${i}`) });
+          traces.push(await tab.trace(idOf(`theirs-${i}`)));
+          await tab.register({ id: idOf(`mine-${i}`), data: i });
+          await runtime.sleep(TOLD_MS);
+          answers.push(await answerOf(finder, idOf(`mine-${i}`)));
+        }
+        expect(traces.filter(({ found }) => found !== undefined)).to.have.length(FINDS);
+        expect(answers).to.deep.equal(Array.from({ length: FINDS }, (_, i) => i));
+        // The tab asks the three that it can dial, and mostly one of them to look further.
+        for (const trace of traces) {
+          expect(trace.requests).to.be.at.most(6);
+          expect(trace.steps.filter(({ code }) => code === 'ERR_NO_TRANSPORT_FOR')).to.deep.equal([]);
+        }
+        const asked = traces.reduce((sum, trace) => sum + onBehalf(trace).length, 0);
+        expect(asked).to.be.within(FINDS / 2, (FINDS * 4) / 3);
+      },
+      { k: K },
+    ));
 });
 
 describe('a node of limited reach', () => {
@@ -158,20 +170,20 @@ describe('a node of limited reach', () => {
   it('is found though it can be dialled, by those that cannot dial it, and finds what is theirs', async () => {
     const world = new MixedNetworks(few);
     await world.nodes.run(async () => {
-      const { bridges, red } = await world.joinAll(2, 24);
+      const { bridges, red } = await world.joinAll(2, SIDE);
       const blue: Disgover[] = [];
-      for (let i = 0; i < 24; i++)
+      for (let i = 0; i < SIDE; i++)
         blue.push(await world.join(`blue-${i}`, BLUE, { seeds: [bridges[i % 2] as Disgover] }));
       await world.nodes.runtime.sleep(SETTLED_MS);
       let found = 0;
-      for (let i = 0; i < 24; i++) {
-        const [one, other] = [red[i], blue[world.any(24)]] as [Disgover, Disgover];
+      for (let i = 0; i < SIDE; i++) {
+        const [one, other] = [red[i], blue[world.any(SIDE)]] as [Disgover, Disgover];
         await one.register({ id: idOf(`of-red-${i}`) });
         await other.register({ id: idOf(`of-blue-${i}`) });
         if ((await other.find(idOf(`of-red-${i}`), { fresh: true })) !== undefined) found++;
         if ((await one.find(idOf(`of-blue-${i}`), { fresh: true })) !== undefined) found++;
       }
-      expect(found).to.equal(48);
+      expect(found).to.equal(2 * SIDE);
     });
   });
 
@@ -192,7 +204,7 @@ describe('a node of limited reach', () => {
   it('is told that nobody has it once three have looked, and asks no more of them for a while', () =>
     withTab(
       4,
-      24,
+      SIDE,
       async ({ world, tab }) => {
         const trace = await tab.trace(id);
         expect([trace.end, trace.found, onBehalf(trace).length]).to.deep.equal([
@@ -212,11 +224,11 @@ describe('a node of limited reach', () => {
   it('is known to holders that it cannot dial for as long as it is there, and an hour longer', () =>
     withTab(
       2,
-      24,
+      SIDE,
       async ({ world, tab, red }) => {
         const { runtime } = world.nodes;
         await tab.register({ id, data: 'here' });
-        await runtime.sleep(2.5 * HOUR);
+        await runtime.sleep(LONG_MS);
         for (const node of red) expect(await answerOf(node, id)).to.equal('here');
         await tab.close();
         await runtime.sleep(HOUR + 60_000);
@@ -228,7 +240,7 @@ describe('a node of limited reach', () => {
   it('is known as it is now, and no longer once it has withdrawn', () =>
     withTab(
       2,
-      24,
+      SIDE,
       async ({ world, tab, red }) => {
         const { runtime } = world.nodes;
         for (const data of ['old', 'new']) {
@@ -246,10 +258,10 @@ describe('a node of limited reach', () => {
   it('is known for as long as it is there where contacts are signed, too', () =>
     withTab(
       2,
-      24,
+      SIDE,
       async ({ world, tab, red }) => {
         const registered = await tab.register({ id, data: 'here' });
-        await world.nodes.runtime.sleep(2.5 * HOUR);
+        await world.nodes.runtime.sleep(LONG_MS);
         for (const node of red) {
           const found = await node.find(id, { fresh: true });
           expect(found?.data).to.equal('here');
@@ -263,7 +275,7 @@ describe('a node of limited reach', () => {
   it('is told onward once by each of its relays, and by nobody else', () =>
     withTab(
       5,
-      24,
+      SIDE,
       async ({ world, tab }) => {
         await tab.register({ id });
         await world.nodes.runtime.sleep(60_000);
@@ -286,8 +298,8 @@ describe('a node of limited reach', () => {
   it('has relays that others can dial, though most that it can dial itself are none such', async () => {
     const world = new MixedNetworks(few);
     await world.nodes.run(async () => {
-      const { bridges, red } = await world.joinAll(2, 24);
-      for (let i = 0; i < 24; i++)
+      const { bridges, red } = await world.joinAll(2, SIDE);
+      for (let i = 0; i < SIDE; i++)
         await world.join(`blue-${i}`, BLUE, { seeds: [bridges[i % 2] as Disgover] });
       const tab = await world.join('tab', BLUE, { seeds: bridges, listen: false });
       await world.nodes.runtime.sleep(SETTLED_MS);
@@ -300,7 +312,7 @@ describe('a node of limited reach', () => {
   it('is known again after its relays have lost it for a while', () =>
     withTab(
       2,
-      24,
+      SIDE,
       async ({ world, tab, red }) => {
         const { runtime, network } = world.nodes;
         await tab.register({ id, data: 'here' });

@@ -11,6 +11,7 @@ import {
 } from '../support/mixed-nodes.js';
 import { renamed } from '../support/renamed.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const RED: Kind = ['red'];
 const BLUE: Kind = ['blue'];
@@ -42,7 +43,9 @@ async function withMixed(
 }
 
 describe('a network of two transports in virtual time', () => {
-  const FINDS = 600;
+  const FINDS = sized(100, 600);
+  /** The nodes of one transport, where k is 20 and where it is 4. */
+  const [FEW, MANY] = sized([5, 12], [10, 24]);
 
   function findsAll(counts: readonly (readonly [Kind, number])[], seed: number): Promise<void> {
     return withMixed(seed, counts, async (nodes, world) => {
@@ -59,9 +62,9 @@ describe('a network of two transports in virtual time', () => {
     it('finds everything from everywhere', () =>
       findsAll(
         [
-          [RED, 10],
-          [BLUE, 10],
-          [BOTH, 10],
+          [RED, FEW],
+          [BLUE, FEW],
+          [BOTH, FEW],
         ],
         1,
       ));
@@ -71,21 +74,21 @@ describe('a network of two transports in virtual time', () => {
     it('finds everything from everywhere', () =>
       findsAll(
         [
-          [RED, 10],
-          [BLUE, 10],
+          [RED, FEW],
+          [BLUE, FEW],
           [BOTH, 1],
         ],
         2,
       ));
   });
 
-  context('when few nodes speak both, and each side has many times k', () => {
+  context('when few nodes speak both, and each side has several times k', () => {
     it('finds all of the own side, and all of the nodes with both transports', () =>
       withMixed(
         3,
         [
-          [RED, 24],
-          [BLUE, 24],
+          [RED, MANY],
+          [BLUE, MANY],
           [BOTH, 2],
         ],
         async (nodes, world) => {

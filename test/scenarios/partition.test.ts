@@ -2,11 +2,12 @@ import { expect } from 'chai';
 import type { Contact } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const ENTITY = idOf('entity');
-const NODES = 60;
+const [NODES, K] = sized([18, 6], [60, 20]);
 
-/** Sixty nodes, which know each other. */
+/** Starts the nodes, and waits until they know each other. */
 async function grown(nodes: SimulatedNodes): Promise<readonly string[]> {
   await nodes.startMany(NODES);
   await nodes.runtime.sleep(10_000);
@@ -35,8 +36,8 @@ async function deluded(
 const isAt = (host: string) => (contact: Contact | undefined) =>
   (contact?.transport as { host?: string } | undefined)?.host === host;
 
-describe('a network of 60 nodes', () => {
-  const make = (seed: number) => new SimulatedNodes(seed, {}, { latencyMs: { min: 5, max: 50 } });
+describe(`a network of ${NODES} nodes`, () => {
+  const make = (seed: number) => new SimulatedNodes(seed, { k: K }, { latencyMs: { min: 5, max: 50 } });
 
   context('when it was split in halves and is whole again', () => {
     it('finds on both sides what was registered on either side meanwhile', async () => {

@@ -8,6 +8,7 @@ import { memory } from '../../transports/memory/index.js';
 import { idOf, keyOfName } from '../support/ids.js';
 import { rewriting } from '../support/overheard.js';
 import { type NodeOptions, SimulatedNodes, type StartOptions } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const K = 4;
 const id = idOf('billing');
@@ -32,7 +33,7 @@ const arbiters: Readonly<Record<string, NodeOptions>> = {
   'an arbiter that keeps the first contact': { arbiter: (a, b) => a ?? b },
 };
 
-/** 12 nodes and a host. Two more nodes hear of a withdrawal than of a registration. */
+/** Some nodes and a host. Two more nodes hear of a withdrawal than of a registration. */
 function world(
   options: NodeOptions,
   scenario: (nodes: SimulatedNodes) => Promise<void>,
@@ -40,7 +41,7 @@ function world(
 ) {
   const nodes = new SimulatedNodes(3, { k: K, ...options }, { latencyMs: { min: 1, max: 20 } });
   return nodes.run(async () => {
-    await nodes.startMany(12);
+    await nodes.startMany(sized(8, 12));
     await nodes.start('host', ['node-0'], host);
     await nodes.runtime.sleep(30_000);
     await scenario(nodes);
@@ -134,7 +135,7 @@ describe('a contact that its host withdraws and registers again', () => {
 
   it('is found among many that are announced together', () =>
     world(byPriority, async (nodes) => {
-      const ids = Array.from({ length: 300 }, (_, i) => idOf(`worker-${i}`));
+      const ids = Array.from({ length: sized(100, 300) }, (_, i) => idOf(`worker-${i}`));
       await Promise.all(ids.map((id) => nodes.get('host').register({ id })));
       const host = await restart(nodes, 'host');
       await Promise.all(ids.map((id) => host.register({ id })));

@@ -2,14 +2,17 @@ import { expect } from 'chai';
 import type { Contact, Displacement } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const SEED = 11;
 const id = idOf('actor');
+/** More nodes than k, so that some are no holders. */
+const [MANY, K] = sized([12, 8], [30, 20]);
 
 describe('an id that is registered again without a clock', () => {
-  for (const count of [5, 30]) {
+  for (const count of [5, MANY]) {
     context(`in a network of ${count} nodes`, () => {
-      const world = () => new SimulatedNodes(SEED, {}, { latencyMs: { min: 1, max: 20 } });
+      const world = () => new SimulatedNodes(SEED, { k: K }, { latencyMs: { min: 1, max: 20 } });
       const found = async (nodes: SimulatedNodes) => {
         const contacts = await Promise.all(nodes.all.map((node) => node.find(id, { fresh: true })));
         return [...new Set(contacts.map((contact) => JSON.stringify(contact?.data)))];

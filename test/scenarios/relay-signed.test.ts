@@ -9,9 +9,10 @@ import { Engine } from '../../src/node/engine.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { addressOf, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const id = idOf('entity');
-const NODES = 12;
+const NODES = sized(7, 12);
 
 /** `NODES` that listen, fewer of which hold a contact, and `browser`, which nobody can dial and which has an owner sign for it. */
 async function withBrowser(
@@ -80,7 +81,7 @@ describe('an entity at a node that nobody can dial, signed by another key than t
   it('is there for as long as its host is', () =>
     withBrowser(async (nodes, browser) => {
       await browser.register({ id, data: 'here' });
-      await nodes.runtime.sleep(2 * limits.registrationMs);
+      await nodes.runtime.sleep(sized(1.1, 2) * limits.registrationMs);
       expect(await pinged(nodes)).to.deep.equal(everywhere);
     }));
 

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
+const [NODES, K] = sized([8, 6], [24, 20]);
 const ids = Array.from({ length: 12 }, (_, i) => idOf(`entity-${i}`));
 /** The data of each entity in the end. */
 const truth = ids.map((_, i) => [undefined, 'moved', 'first'][i % 3]);
@@ -9,12 +11,12 @@ const truth = ids.map((_, i) => [undefined, 'moved', 'first'][i % 3]);
 describe('a network that grows to three times its size, while entities move and end', () => {
   for (const how of ['close', 'crash'])
     it(`gives the truth after the new nodes ${how}`, async () => {
-      const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 2, max: 30 } });
+      const nodes = new SimulatedNodes(1, { k: K }, { latencyMs: { min: 2, max: 30 } });
       await nodes.run(async () => {
-        await nodes.startMany(24);
+        await nodes.startMany(NODES);
         const [host, next] = [nodes.get('node-1'), nodes.get('node-2')];
         for (const id of ids) await host.register({ id, data: 'first' });
-        const joined = Array.from({ length: 48 }, (_, i) => `new-${i}`);
+        const joined = Array.from({ length: 2 * NODES }, (_, i) => `new-${i}`);
         for (const name of joined) await nodes.start(name, ['node-0']);
         await nodes.runtime.sleep(10_000);
         for (const [i, id] of ids.entries()) {

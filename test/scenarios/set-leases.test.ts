@@ -6,11 +6,14 @@ import { limits } from '../../src/base/limits.js';
 import type { Contact, Disgover } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const id = idOf('printing');
 const options = gSet({ path: 'workers', leases: true });
 const ways = [{}, { agree: 3 }, { fresh: true }];
 const MINUTE = 60_000;
+/** More nodes than k, so that some are no holders. */
+const [MANY, K] = sized([10, 8], [25, 20]);
 
 /** The workers at their hosts. */
 const WORKERS = { 'node-1': 'ada', 'node-2': 'grace', 'node-3': 'linus' };
@@ -31,10 +34,10 @@ async function foundBy(nodes: SimulatedNodes, finders: readonly Disgover[]): Pro
 }
 
 describe('a set with leases', () => {
-  for (const count of [5, 25])
+  for (const count of [5, MANY])
     context(`of three hosts among ${count} nodes`, () => {
       async function withWorkers(scenario: (nodes: SimulatedNodes) => Promise<void>): Promise<void> {
-        const nodes = new SimulatedNodes(7, options, { latencyMs: { min: 5, max: 50 } });
+        const nodes = new SimulatedNodes(7, { k: K, ...options }, { latencyMs: { min: 5, max: 50 } });
         const run = async () => {
           await nodes.startMany(count);
           for (const [host, worker] of Object.entries(WORKERS))

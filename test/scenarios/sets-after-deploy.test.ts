@@ -4,13 +4,14 @@ import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
-const NODES = 20;
+const NODES = sized(9, 20);
 const HOSTS = ['node-0', 'node-1', 'node-2'];
 const ids = ['printing', 'mail', 'search', 'billing'].map(idOf);
 
 function world(leases: boolean, scenario: (nodes: SimulatedNodes) => Promise<void>): Promise<void> {
-  const options = { k: 6, ...gSet({ path: 'members', leases }) };
+  const options = { k: sized(4, 6), ...gSet({ path: 'members', leases }) };
   const nodes = new SimulatedNodes(1, options, { latencyMs: { min: 1, max: 20 } });
   return nodes.run(async () => {
     await nodes.startMany(NODES);
@@ -39,19 +40,14 @@ async function membersFound({ all }: SimulatedNodes): Promise<string[]> {
 
 describe('a set directly after a rolling restart by kills', () => {
   for (const leases of [true, false])
-    it(`is complete at every node ${leases ? 'with' : 'without'} leases`, () =>
+    it(`is complete at every node ${leases ? 'with' : 'without'} leases, and no registration is refused`, () =>
       world(leases, async (nodes) => {
+        const refusals: unknown[] = [];
+        for (const node of nodes.all) node.on('registrationRefused', (refusal) => refusals.push(refusal));
         await deployByKills(nodes);
+        expect(refusals).to.deep.equal([]);
         expect(await membersFound(nodes)).to.deep.equal(['node-0,node-1,node-2']);
       }));
-
-  it('is not reported as refused when its hosts announce their members again', () =>
-    world(false, async (nodes) => {
-      const refusals: unknown[] = [];
-      for (const node of nodes.all) node.on('registrationRefused', (refusal) => refusals.push(refusal));
-      await deployByKills(nodes);
-      expect(refusals).to.deep.equal([]);
-    }));
 
   for (const [fact, leases, members] of [
     ['lacks the members of a host that has closed, with leases', true, 'node-0,node-1'],

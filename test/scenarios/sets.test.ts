@@ -3,8 +3,11 @@ import { gSet } from '../../arbiters/g-set.js';
 import type { Contact } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const SERVICE = idOf('service');
+/** More nodes than k, so that some are no holders. */
+const [MANY, K] = sized([12, 8], [30, 20]);
 
 interface Workers {
   readonly workerNodes?: Readonly<Record<string, unknown>>;
@@ -29,10 +32,10 @@ const arbiters: Record<string, NodeOptions> = {
 
 describe('a set that three hosts register', () => {
   for (const [how, options] of Object.entries(arbiters)) {
-    for (const count of [4, 30]) {
+    for (const count of [4, MANY]) {
       for (const when of ['one after the other', 'at once']) {
         it(`is whole for each of ${count} nodes that asks three holders, ${how}, ${when}`, async () => {
-          const nodes = new SimulatedNodes(7, options, { latencyMs: { min: 5, max: 50 } });
+          const nodes = new SimulatedNodes(7, { k: K, ...options }, { latencyMs: { min: 5, max: 50 } });
           const found: (readonly [string, string])[] = [];
           await nodes.run(async () => {
             await nodes.startMany(count);

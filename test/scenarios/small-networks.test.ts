@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 import { unattested } from '../support/unattested.js';
 
 /** Nodes in the order in which they start, each with the names of its seeds. */
@@ -99,7 +100,8 @@ describe('a network of few nodes', () => {
   for (const count of [1, 2, 3, 4, 5, 6]) {
     context(`of ${count}`, () => {
       it('finds every entity and every node from every node, whatever the order of joining', async () => {
-        for (const plan of joinPlans(count)) await checkEveryPair(plan, oneByOne(plan));
+        const plans = joinPlans(count).filter((_, i) => count < 4 || i % sized(19, 1) === 0);
+        for (const plan of plans) await checkEveryPair(plan, oneByOne(plan));
       });
 
       for (const [how, plan] of Object.entries(plansAtOnce(count))) {

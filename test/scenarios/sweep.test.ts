@@ -6,10 +6,11 @@ import type { Disgover } from '../../src/index.js';
 import { encodedOf } from '../support/contacts.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const K = 6;
-const NODES = 40;
-const names = Array.from({ length: 200 }, (_, i) => `entity-${i}`);
+const NODES = sized(20, 40);
+const names = Array.from({ length: sized(100, 200) }, (_, i) => `entity-${i}`);
 const ids = names.map(idOf);
 
 function sizeOf(node: Disgover, collection: string): number {
@@ -29,7 +30,7 @@ function copiesWanted(all: readonly Disgover[], host: Disgover): number {
 
 const heldBy = (all: readonly Disgover[]) => all.reduce((sum, node) => sum + sizeOf(node, 'held'), 0);
 
-describe('a sweep among 40 nodes', () => {
+describe(`a sweep among ${NODES} nodes`, () => {
   const counts = new Map<string, number>();
   const metrics = { increment: (name: string) => void counts.set(name, (counts.get(name) ?? 0) + 1) };
   let wanted = 0;

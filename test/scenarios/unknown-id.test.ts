@@ -3,8 +3,11 @@ import { compareDistance } from '../../src/base/id/distance.js';
 import type { LookupTrace } from '../../src/index.js';
 import { idOf, keyOfName } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
 
 const K = 20;
+const NODES = sized(36, 60);
+const LOOKUPS = sized(5, 20);
 
 /** The names of the k hosts closest to the key of the id of `name`. */
 function closestTo(name: string, hosts: readonly string[]): string[] {
@@ -16,14 +19,14 @@ const answeredIn = ({ steps }: LookupTrace) =>
   steps.filter(({ type }) => type === 'answered').map(({ id }) => id);
 
 describe('the lookup of an id that nobody knows', () => {
-  for (const count of [2, 21, 60]) {
+  for (const count of [2, 21, NODES]) {
     context(`among ${count} nodes`, () => {
       it('finds nothing, once the k closest have said so, with at most 64 requests', async () => {
         const nodes = new SimulatedNodes(3, {}, { latencyMs: { min: 5, max: 50 } });
         await nodes.run(async () => {
           await nodes.startMany(count);
           const hosts = [...nodes.byName.keys()];
-          for (let i = 0; i < 20; i++) {
+          for (let i = 0; i < LOOKUPS; i++) {
             const name = `nobody ${i}`;
             const asker = nodes.any();
             expect(await asker.find(idOf(name)), name).to.equal(undefined);
@@ -38,15 +41,15 @@ describe('the lookup of an id that nobody knows', () => {
     });
   }
 
-  context('when 20 of 60 nodes are gone', () => {
+  context('when a third of the nodes has crashed', () => {
     it('finds nothing, within 64 requests and the deadline', async () => {
       const nodes = new SimulatedNodes(4, {}, { latencyMs: { min: 5, max: 50 } });
       await nodes.run(async () => {
-        await nodes.startMany(60);
+        await nodes.startMany(NODES);
         const hosts = [...nodes.byName.keys()];
-        for (const host of hosts.slice(0, 20)) nodes.network.crash(host);
-        const alive = hosts.slice(20).map((host) => nodes.get(host));
-        for (let i = 0; i < 20; i++) {
+        for (const host of hosts.slice(0, NODES / 3)) nodes.network.crash(host);
+        const alive = hosts.slice(NODES / 3).map((host) => nodes.get(host));
+        for (let i = 0; i < LOOKUPS; i++) {
           const asker = alive[nodes.runtime.integer(alive.length)];
           const trace = await asker?.trace(idOf(`nobody ${i}`));
           expect(trace?.end).to.equal('closest');

@@ -104,16 +104,20 @@ describe('runModel', () => {
   });
 
   context('when half of the nodes are dead', () => {
+    const dead = { dead: 0.5, nodes: 2_000, networks: 2, lookups: 300 };
+    let outcomes: Outcome[];
+    before(() => {
+      outcomes = run(dead);
+    });
+
     it('finds all, in more time, and reaches fewer of the closest', () => {
-      const outcomes = run({ dead: 0.5, nodes: 2_000, networks: 2, lookups: 300 });
       expect(successOf(outcomes)).to.equal(1);
       expect(timeOf(outcomes)).to.be.above(2);
       expect(mean(outcomes.map(({ recall }) => recall))).to.be.within(0.85, 0.95);
     });
 
     it('finds sooner when it does not wait for late nodes', () => {
-      const dead = { dead: 0.5, nodes: 2_000, networks: 2, lookups: 300 };
-      expect(timeOf(run({ ...dead, late: 2 }))).to.be.below(0.8 * timeOf(run(dead)));
+      expect(timeOf(run({ ...dead, late: 2 }))).to.be.below(0.8 * timeOf(outcomes));
     });
   });
 

@@ -10,9 +10,11 @@ import type { Contact } from '../../../src/base/contracts/contact.js';
 import { canonicalText, compareText } from '../../../src/plugin.js';
 import { assertArbiter, checkArbiter } from '../../../src/testing/arbiter-kit/check-arbiter.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
+import { sized } from '../../support/size.js';
 import { counters, planted } from './planted.js';
 
 const workers = [{ data: { workers: { ada: 2 } } }, { data: { workers: { ada: 1, grace: 4 } } }];
+const runs = sized(30, 200);
 const priorityOf = ({ data }: Contact) => (data as { priority?: number } | undefined)?.priority ?? 0;
 
 /** The higher priority stands, and ties are decided by content. */
@@ -28,7 +30,7 @@ describe('checkArbiter', () => {
   for (const [name, { arbiter, arbiterDefaults, samples, breaks }] of Object.entries(planted)) {
     it(`catches: ${name}`, () => {
       const module = { arbiter, ...(arbiterDefaults && { arbiterDefaults }) };
-      const report = checkArbiter(module, { runs: 80, ...(samples && { samples }) });
+      const report = checkArbiter(module, { runs: sized(40, 80), ...(samples && { samples }) });
       expect(report.broken[0]?.law, report.text).to.equal(breaks);
       expect(report.ok).to.equal(false);
     });
@@ -40,7 +42,10 @@ describe('checkArbiter', () => {
     'is false of merged parts': ({ data }: Contact) => Object.keys(Object(Object(data).workers)).length === 1,
   })) {
     it(`catches: arbiterParts ${what}`, () => {
-      const { broken } = checkArbiter({ ...gSet({ path: 'workers' }), arbiterParts }, { samples: workers });
+      const { broken } = checkArbiter(
+        { ...gSet({ path: 'workers' }), arbiterParts },
+        { samples: workers, runs },
+      );
       expect(broken.map(({ law }) => law)).to.deep.equal(['parts']);
     });
   }
@@ -58,7 +63,7 @@ describe('checkArbiter', () => {
   } as const;
   for (const [name, [arbiter, samples]] of Object.entries(lawful)) {
     it(`has nothing to say of ${name}`, () => {
-      for (const seed of [1, 2]) {
+      for (const seed of sized([1], [1, 2])) {
         const { ok, notes, text } = checkArbiter(arbiter, { seed, runs: 30, ...(samples && { samples }) });
         expect({ ok, notes }, text).to.deep.equal({ ok: true, notes: [] });
       }
@@ -69,30 +74,30 @@ describe('checkArbiter', () => {
     const { arbiter } = planted['a union in which the last value of a key stands'] as {
       arbiter: ArbiterFunction;
     };
-    const { broken, text } = checkArbiter(arbiter);
+    const { broken, text } = checkArbiter(arbiter, { runs });
     expect(broken[0]?.law).to.equal('commutative');
     expect(text).to.match(/No samples were given: contacts like .*"workers":\{"a":1.* were tried\.$/);
   });
 
   it('notes what a counter does between equal clocks, and without one', () => {
-    const { ok, clocks, notes, text } = checkArbiter(counters.last as ArbiterFunction);
+    const { ok, clocks, notes, text } = checkArbiter(counters.last as ArbiterFunction, { runs });
     expect({ ok, clocks }).to.deep.equal({ ok: true, clocks: ['vectorClock'] });
     expect(notes.map(({ law }) => law)).to.deep.equal(['commutative', 'commutative']);
     expect(text).to.include('Of two contacts with the same vectorClock, the one that arrives last wins.');
     expect(text).to.include('Where a contact has no vectorClock, the one that arrived first stays.');
-    expect(checkArbiter(counters.first as ArbiterFunction).text).to.include(
+    expect(checkArbiter(counters.first as ArbiterFunction, { runs }).text).to.include(
       'Of two contacts with the same vectorClock, the one that arrived first stays.',
     );
   });
 
   it('has no note on missing clocks where arbiterDefaults fills them in', () => {
     const arbiterDefaults = (contact: Contact) => ({ vectorClock: 0, ...contact });
-    const { notes } = checkArbiter({ arbiter: counters.last as ArbiterFunction, arbiterDefaults });
+    const { notes } = checkArbiter({ arbiter: counters.last as ArbiterFunction, arbiterDefaults }, { runs });
     expect(notes.length).to.equal(1);
   });
 
   it('counts notes as failures where it is strict', () => {
-    expect(checkArbiter(counters.last as ArbiterFunction, { strict: true }))
+    expect(checkArbiter(counters.last as ArbiterFunction, { strict: true, runs }))
       .to.include({ ok: false })
       .and.to.have.property('text')
       .that.matches(/^The arbiter has notes/);
@@ -113,7 +118,7 @@ describe('checkArbiter', () => {
 
   it('reports the same for the same seed, of chance too', () => {
     const coin: ArbiterFunction = (a, b) => (a && Math.random() < 0.5 ? a : b);
-    expect(checkArbiter(coin, { seed: 5 })).to.deep.equal(checkArbiter(coin, { seed: 5 }));
+    expect(checkArbiter(coin, { seed: 5, runs })).to.deep.equal(checkArbiter(coin, { seed: 5, runs }));
   });
 
   it('leaves the clock and chance of the system as they were', () => {
@@ -127,9 +132,9 @@ describe('checkArbiter', () => {
   it('lets the arbiter change what it is given', () => {
     const grown: ArbiterFunction = (incumbent, candidate) =>
       Object.assign(byPriority(incumbent, candidate), { isSeen: true });
-    expect(checkArbiter(grown, { samples: [{ isSeen: true }] }).broken.map(({ law }) => law)).not.to.include(
-      'total',
-    );
+    expect(
+      checkArbiter(grown, { samples: [{ isSeen: true }], runs }).broken.map(({ law }) => law),
+    ).not.to.include('total');
   });
 
   describe('with a set whose values are written once', () => {

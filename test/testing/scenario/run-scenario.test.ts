@@ -8,6 +8,7 @@ import {
 } from '../../../src/testing/index.js';
 import { expectCode } from '../../support/expect-code.js';
 import { collectGarbage } from '../../support/garbage.js';
+import { sized } from '../../support/size.js';
 
 const rough: Scenario = {
   nodes: 12,
@@ -44,14 +45,15 @@ async function failureOf(scenario: Scenario): Promise<ScenarioFailure> {
 describe('runScenario', () => {
   it('comes to the same, hash and all, for the same seed amid churn, loss and partitions', async () => {
     const hashes = new Set<string>();
-    for (const seed of [1, 2, 3]) {
+    const seeds = sized([1, 2], [1, 2, 3]);
+    for (const seed of seeds) {
       const [first, again] = [await runScenario({ ...rough, seed }), await runScenario({ ...rough, seed })];
       expect(again).to.deep.equal(first);
       expect(first.left).to.deep.equal({ timers: 0, openEnds: 0 });
       expect(first.nodes.crashed).to.be.above(0);
       hashes.add(first.traceHash);
     }
-    expect(hashes.size).to.equal(3);
+    expect(hashes.size).to.equal(seeds.length);
   });
 
   it('finds all that is registered in a calm network, and counts what it cost', async () => {

@@ -7,6 +7,7 @@ import type { EncodedContact } from '../../../../src/base/wire/contact-codec.js'
 import { Sweep } from '../../../../src/dht/registrar/sweep/sweep.js';
 import { encodedOf } from '../../../support/contacts.js';
 import { IdealNetwork } from '../../../support/ideal-network.js';
+import { sized } from '../../../support/size.js';
 
 class Sweeping {
   readonly network: IdealNetwork;
@@ -65,7 +66,7 @@ describe('Sweep', () => {
     [3, 50],
     [12, 50],
     [150, 20],
-    [150, 1_200],
+    [150, sized(400, 1_200)],
   ] as const) {
     context(`with ${nodes} nodes and ${entities} entities`, () => {
       it('sends each id once to each of its holders, and reports it once', async () => {
