@@ -70,7 +70,7 @@ describe('the ban on clocks, timers and randomness', () => {
     it(`is lifted in ${file}`, () => expect(overlooked(file)).to.deep.equal(Object.keys(offences)));
   }
 
-  it('leaves the virtual runtime the next turn, to let promises run, and nothing else', () => {
+  it('allows the virtual runtime only to wait for the next turn', () => {
     expect(overlooked(virtual)).to.deep.equal(['next turn']);
   });
 });

@@ -24,12 +24,12 @@ function itKeepsInterfaceOf(release: string): void {
   const released = readJson(`${release}/interface.json`);
 
   for (const [entry, names] of Object.entries<string[]>(released.values)) {
-    it(`is exported by ${entry}`, async () => {
+    it(`keeps the exports of ${entry}`, async () => {
       expect(Object.keys(await import(entry))).to.include.members(names);
     });
   }
 
-  it('is an option, a method, an event or a collection of a node', async () => {
+  it('keeps the options, methods, events and collections of a node', async () => {
     const options = Object.fromEntries(released.options.map((name: string) => [name, undefined]));
     const node = await start({ ...options, transport: memory({ network: new Hub() }) });
     try {
@@ -42,12 +42,12 @@ function itKeepsInterfaceOf(release: string): void {
     }
   });
 
-  it('is a code of a fault', () => {
+  it('keeps the fault codes', () => {
     expect(faultCodes).to.include.members(released.codes);
   });
 
   for (const [name, flags] of Object.entries<string[]>(released.flags)) {
-    it(`is a flag of disgover ${name}`, async () => {
+    it(`keeps the flags of disgover ${name}`, async () => {
       const { define } = await import(`../src/cli/commands/${name}.js`);
       const command = new Command(name);
       define(command, {});
@@ -64,10 +64,10 @@ function flagsOf({ options, commands }: Command): string[] {
   ];
 }
 
-describe('what release 0.1.0 has', () => {
+describe('compatibility with release 0.1.0', () => {
   itKeepsInterfaceOf('0.1.0');
 
-  it('is read: a key, and the nodes of a snapshot as seeds', async () => {
+  it('reads a key, and the nodes of a snapshot as seeds', async () => {
     const identity = await loadIdentity(fileURLToPath(fixture('0.1.0/node.key')));
     const { nodes }: Snapshot = readJson('0.1.0/snapshot.json');
     const node = await start({ identity, seeds: nodes, logger: silent });
@@ -77,20 +77,20 @@ describe('what release 0.1.0 has', () => {
   });
 });
 
-describe('what commit 0232e7f has', () => {
+describe('compatibility with commit 0232e7f', () => {
   const { keys, routes, clientMethods } = readJson('0232e7f/interface.json');
   itKeepsInterfaceOf('0232e7f');
 
-  it("is a key of the agent's configuration, or a method of its client", () => {
+  it("keeps the keys of the agent's configuration, and the methods of its client", () => {
     expect(keyNames).to.include.members(keys);
     expect(Object.getOwnPropertyNames(AgentClient.prototype)).to.include.members(clientMethods);
   });
 
-  it('is a key of the limits', () => {
+  it('keeps the keys of the limits', () => {
     expect(limits).to.include.keys(readJson('0232e7f/interface.json').limits);
   });
 
-  it('is a route of the agent', async () => {
+  it('keeps the routes of the agent', async () => {
     const transport = memory({ network: new Hub() });
     const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
     try {

@@ -31,7 +31,7 @@ describe('compose', () => {
     expect(arbiter(b, a)).to.deep.equal(both);
   });
 
-  it('leaves out an object on the way to a field that holds nothing', () => {
+  it('leaves out the parent object of an empty field', () => {
     expect(arbiter(undefined, { id, data: {} })).to.deep.equal({ id });
   });
 
@@ -41,7 +41,7 @@ describe('compose', () => {
     expect(a).to.deep.equal({ id, data: { workers: ['b', 'a'] } });
   });
 
-  it('shows the arbiter of the rest contacts without the fields', () => {
+  it('passes contacts without the ruled fields to the rest arbiter', () => {
     const shown: unknown[] = [];
     const spy = compose({
       rest: {
@@ -116,7 +116,7 @@ describe('compose', () => {
     });
   }
 
-  it('takes fields whose names merely begin alike', () => {
+  it('accepts fields whose names only share a prefix', () => {
     expect(() =>
       compose({ rest: vectorClock(), fields: { 'data.a': maximum, 'data.ab': maximum } }),
     ).not.to.throw();

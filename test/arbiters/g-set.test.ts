@@ -43,7 +43,7 @@ describe('gSet', () => {
     expect(merged({ id, data: { a: 1 } }, { id })).not.to.have.nested.property('data.workerNodes');
   });
 
-  it('tells with leases which contacts are parts of a set', () => {
+  it('reports with leases which contacts are parts of a set', () => {
     const { arbiterParts } = gSet({ path: 'pool.workers', leases: true });
     const isPart = (contact: Contact) => arbiterParts?.(contact);
     expect([{}, []].map((workers) => isPart({ id, data: { pool: { workers } } }))).to.deep.equal([
@@ -83,7 +83,7 @@ describe('gSet', () => {
     });
   });
 
-  it('keeps a contact that can carry the set from one that cannot, whatever its clock', () => {
+  it('prefers a contact that can carry the set, whatever its clock', () => {
     const carrier = { id, data: { workerNodes: ['a'] } };
     for (const data of ['text', null, ['a'], { other: 'x'.repeat(1_000) }]) {
       expect(merged(carrier, { id, vectorClock: 9, data })).to.equal(carrier);
@@ -150,7 +150,7 @@ describe('gSet', () => {
     });
   });
 
-  it('refuses a contact whose set is where the path leads from the contact, and not from its data', () => {
+  it('refuses a contact whose set is at the path from the contact instead of from its data', () => {
     const { arbiterDefaults } = gSet({ path: 'data.workers' });
     const register = (data: object) => () => arbiterDefaults({ id, data }, registration);
     const { message } = expectThrowsCode(register({ workers: ['w1'] }), 'ERR_BAD_CONTACT');
@@ -165,7 +165,7 @@ describe('gSet', () => {
     }
   });
 
-  it('refuses what are no options', () => {
+  it('refuses invalid options', () => {
     for (const options of [undefined, null, 5, 'workerNodes', [], {}, { path: 'a', maxentries: 1 }])
       expectThrowsCode(() => gSet(options as never), 'ERR_BAD_OPTION');
   });

@@ -37,7 +37,7 @@ describe('lastWriteWins', () => {
     expect(winner({ id, timestamp: 1, data: 'z' }, future)).to.equal(future);
   });
 
-  it('drops what is no timestamp', () => {
+  it('drops an invalid timestamp', () => {
     for (const timestamp of ['5', 1.5, -1, true, null, {}, []]) {
       expect(arbiter(undefined, { id, timestamp })).to.deep.equal({ id });
     }
@@ -69,13 +69,13 @@ describe('lastWriteWins', () => {
       expect(Object.is(stamp({ id, timestamp: -0 }, 9), 0)).to.equal(true);
     });
 
-    it('refuses a given timestamp that is none', () => {
+    it('refuses an invalid given timestamp', () => {
       for (const timestamp of ['5', 1.5, -1, Number.NaN, 2 ** 53, true, {}, null]) {
         expectThrowsCode(() => stamp({ id, timestamp }, 0), 'ERR_BAD_CLOCK');
       }
     });
 
-    it('refuses to follow the last timestamp', () => {
+    it('refuses to go beyond the largest timestamp', () => {
       expectThrowsCode(() => stamp({ id }, 0, { id, timestamp: last }), 'ERR_CLOCK_EXHAUSTED');
     });
   });

@@ -66,20 +66,20 @@ describe('the vectors of signed contacts', () => {
       expect(isSigned(identity.publicKey, bytesOfHex(signedBytes), signature)).to.equal(true);
     });
 
-    it(`let in ${name}`, () => {
+    it(`admit ${name}`, () => {
       expect(readSigned(travelled(expected))).to.include({ seq: contact.seq, isWithdrawal });
       expect(ask(signed(), expected, undefined, isWithdrawal)).to.include({ isVouched: true });
     });
   }
 
   for (const { name, contact, isWithdrawal, code } of vectors.refused) {
-    it(`keep out ${name}`, () => {
+    it(`refuse ${name}`, () => {
       expectRefusal(ask(signed(), contact, undefined, isWithdrawal), code);
     });
   }
 
   for (const { name, before, contact, outcome } of vectors.met) {
-    it(`tell what becomes of ${name}`, () => {
+    it(`give the outcome of ${name}`, () => {
       const arbiter = signed();
       let known: Contact | undefined;
       for (const one of before) {

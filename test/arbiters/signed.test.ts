@@ -64,13 +64,13 @@ describe('signed', () => {
       expect(Buffer.from(contact.signature as string, 'base64')).to.have.length(64);
     });
 
-    it('follows what is known of the same key, also where the clock is behind', () => {
+    it('continues after the known seq of the same key, also when the clock is behind', () => {
       const known = made(owner, {}, { now: NOW + 5_000 });
       expect(made(owner, { data: 1 }, { known }).seq).to.equal(NOW + 5_001);
       expect(made(owner, { data: 1 }, { known, now: NOW + 9_000 }).seq).to.equal(NOW + 9_000);
     });
 
-    it('does not follow another key, whose seq is its own', () => {
+    it('ignores the seq of another key', () => {
       const known = made(other, {}, { now: Number.MAX_SAFE_INTEGER });
       expect(made(owner, {}, { known }).seq).to.equal(NOW);
     });
@@ -79,19 +79,19 @@ describe('signed', () => {
       expect(made(owner, {}, { now: NOW + 0.7 }).seq).to.equal(NOW);
     });
 
-    it('has no version after the last', () => {
+    it('refuses to go beyond the largest seq', () => {
       const known = made(owner, {}, { now: Number.MAX_SAFE_INTEGER });
       expectThrowsCode(() => made(owner, { data: 1 }, { known }), 'ERR_CLOCK_EXHAUSTED');
     });
 
-    it('makes of a withdrawal the version after the one that it ends, without its data', () => {
+    it('gives a withdrawal the next seq and no data', () => {
       const live = made(owner, { data: 'x'.repeat(2_000) });
       const withdrawn = made(owner, live, { known: live, now: NOW + 60_000, isWithdrawal: true });
       expect(withdrawn).to.include({ id, seq: NOW + 1, withdrawn: true, key: live.key, vectorClock: 0 });
       expect(withdrawn).not.to.have.property('data');
     });
 
-    it('leaves what the node has signed as it is, and signs anew what was changed, or what something newer is known of', () => {
+    it('keeps a contact that the node has signed, and signs a changed or outdated one again', () => {
       const live = made(owner, { data: 1 });
       expect(made(owner, live, { now: NOW + 1_000 })).to.deep.equal(live);
       expect(made(owner, live, { known: live, now: NOW + 1_000 })).to.deep.equal(live);
@@ -99,7 +99,7 @@ describe('signed', () => {
       expect(made(owner, live, { known: withdrawalOf(live) }).seq).to.equal(NOW + 2);
     });
 
-    it('makes a live contact of a withdrawal that is registered', () => {
+    it('turns a registered withdrawal into a live contact', () => {
       const live = made(owner);
       const withdrawn = withdrawalOf(live);
       const again = made(owner, withdrawn, { known: withdrawn });
@@ -108,7 +108,7 @@ describe('signed', () => {
       expect(new Holder().ask(again)).to.include({ isVouched: true });
     });
 
-    it('signs with the key that it was given, but the own contact of the node with that of the node', () => {
+    it("signs entities with the given key, and the node's contact with the node's key", () => {
       const { arbiterDefaults } = signed({ identity: other });
       const context = { now: NOW, known: undefined, identity: owner };
       const keyOfContact = (contact: Contact) => arbiterDefaults(contact, context).key;
@@ -131,7 +131,7 @@ describe('signed', () => {
       expect(made(owner, { id: owner.id }).id).to.equal(owner.id);
     });
 
-    it('refuses what would be too long to be withdrawn', () => {
+    it('refuses a contact that would be too long to withdraw', () => {
       const fields = (length: number) => ({ data: 'x'.repeat(500), other: 'y'.repeat(length) });
       let length = 2_000;
       for (; ; length++) {
@@ -157,7 +157,7 @@ describe('signed', () => {
       expect(fill(owner)).to.deep.equal(first);
     });
 
-    it('says what cannot be an inner arbiter or an identity', () => {
+    it('refuses an invalid inner arbiter or identity', () => {
       for (const options of [null, 5, 'x', { iner: signed() }])
         expectThrowsCode(() => signed(options as never), 'ERR_BAD_OPTION');
       expectThrowsCode(() => signed({ inner: {} as never }), 'ERR_BAD_OPTION');
@@ -167,7 +167,7 @@ describe('signed', () => {
   });
 
   context('as admission', () => {
-    it('lets in what its owner has signed, from anybody', () => {
+    it('admits a contact that its owner has signed, from any peer', () => {
       const live = made(owner);
       expect(new Holder().ask(live)).to.deep.equal({ isVouched: true, isEquivocal: false, isEcho: false });
       expect(new Holder().ask(live, { from: other.id })).to.include({ isVouched: true });
@@ -216,20 +216,20 @@ describe('signed', () => {
       'withdrawn, though it is not': { ...live, withdrawn: true },
     };
     for (const [what, forged] of Object.entries(forgeries)) {
-      it(`keeps out what has ${what}`, () => {
+      it(`refuses a contact with ${what}`, () => {
         const isWithdrawal = forged.withdrawn === true;
         expectRefusal(new Holder().ask(forged, { isWithdrawal }), 'BAD_SIGNATURE');
       });
     }
 
-    it('says so of the same forgery again, and of the genuine one that it is none', () => {
+    it('refuses the same forgery each time, and still admits the genuine contact', () => {
       const holder = new Holder();
       const forged = { ...live, data: 1 };
       for (let i = 0; i < 3; i++) expectRefusal(holder.ask(forged), 'BAD_SIGNATURE');
       expect(holder.ask(live)).to.include({ isVouched: true });
     });
 
-    it('does not care how the bytes were written, only what they say', () => {
+    it('verifies the content, whatever its byte encoding', () => {
       const { id: _id, ...fields } = live;
       const json = Buffer.from(` ${JSON.stringify(Object.fromEntries(Object.entries(fields).reverse()))}`);
       const idBytes = Buffer.from(id, 'base64');
@@ -237,13 +237,13 @@ describe('signed', () => {
       expect(new Holder().ask(read)).to.include({ isVouched: true });
     });
 
-    it('takes no live contact for a withdrawal, and no withdrawal for one that is live', () => {
+    it('refuses a live contact as a withdrawal, and a withdrawal as a live contact', () => {
       expectRefusal(new Holder().ask(live, { isWithdrawal: true }), 'BAD_SIGNATURE');
       expectRefusal(new Holder().ask(withdrawalOf(live)), 'BAD_SIGNATURE');
       expect(new Holder().ask(withdrawalOf(live), { isWithdrawal: true })).to.include({ isVouched: true });
     });
 
-    it('lets an id of 20 bytes to the key that it is made of', () => {
+    it('reserves an id of 20 bytes for the key that it derives from', () => {
       const own = made(owner, { id: owner.id });
       const { arbiterDefaults } = signed();
       const nameOf24 = contactIdOfBytes(new Uint8Array(24).fill(3));
@@ -255,7 +255,7 @@ describe('signed', () => {
       expectRefusal(new Holder().ask(claimed), 'ID_KEY_MISMATCH');
     });
 
-    it('leaves a name to the key that has it, while it is held or its withdrawal remembered', () => {
+    it('reserves a name for its key while the contact or its tombstone is held', () => {
       const holder = new Holder();
       holder.take(live);
       expectRefusal(holder.ask(made(other), { from: other.id }), 'ID_KEY_MISMATCH');
@@ -265,14 +265,14 @@ describe('signed', () => {
       expect(holder.ask(made(other), { from: other.id })).to.include({ isVouched: true });
     });
 
-    it('does not let a key that has had the name by a great seq keep its owner out', () => {
+    it('does not let the high seq of a former key block the new owner', () => {
       const holder = new Holder();
       holder.take(made(other, {}, { now: Number.MAX_SAFE_INTEGER }), { from: other.id });
       holder.known = undefined;
       expect(holder.ask(live)).to.include({ isVouched: true });
     });
 
-    it('keeps out what is older than it has seen, whether that is still held or not', () => {
+    it('refuses a version older than one it has seen, held or not', () => {
       const holder = new Holder();
       const newer = made(owner, { data: 2 }, { known: live });
       holder.take(live);
@@ -284,7 +284,7 @@ describe('signed', () => {
       expect(holder.ask(newer)).to.include({ isVouched: true });
     });
 
-    it('keeps out what is older than what is held, though it has forgotten what it has seen', () => {
+    it('refuses a version older than the held one, even after it forgot the seen versions', () => {
       const holder = new Holder();
       holder.known = made(owner, { data: 2 }, { known: live });
       expectRefusal(holder.ask(live), 'STALE_SEQ');
@@ -301,7 +301,7 @@ describe('signed', () => {
       expect(holder.ask(live)).to.include({ isVouched: true, isEcho: false });
     });
 
-    it('calls it an echo when somebody else repeats what is held', () => {
+    it('reports an echo when another peer repeats the held contact', () => {
       const holder = new Holder();
       holder.take(live);
       expect(holder.ask(live, { from: other.id })).to.include({ isEcho: true });
@@ -311,7 +311,7 @@ describe('signed', () => {
       expect(holder.ask(newer, { from: other.id })).to.include({ isEcho: false });
     });
 
-    it('tells of two contacts with one seq, and lets the arbiter choose', () => {
+    it('reports two contacts with one seq, and lets the arbiter choose', () => {
       const holder = new Holder();
       holder.take(live);
       const twin = made(owner, { data: 'another' });
@@ -328,10 +328,10 @@ describe('signed', () => {
     });
   });
 
-  context('when there are more signatures than it has time for', () => {
+  context('when signatures exceed the rate limit', () => {
     const forgery = (i: number) => ({ ...made(owner), data: i });
 
-    it('checks no more forgeries of a peer for a while, and its genuine ones neither, but those of others', () => {
+    it('stops checking the signatures of a forging peer for a while, but checks those of other peers', () => {
       const holder = new Holder();
       const from = other.id;
       const most = limits.forgeriesPerPeerPerSecond;
@@ -349,7 +349,7 @@ describe('signed', () => {
       expectRefusal(holder.ask(forgery(-1), { from }), 'RATE_LIMITED');
     });
 
-    it('checks only so many in a second, from all peers together, and never the same one twice', () => {
+    it('limits the checks a second across all peers, and never checks a signature twice', () => {
       const { arbiterAdmission } = signed();
       const context = { known: undefined, isWithdrawal: false, isFromHost: true, isAnnounced: true };
       const contacts = Array.from({ length: limits.signaturesPerSecond + 1 }, (_, i) =>
@@ -446,7 +446,7 @@ describe('signed', () => {
       expect(changing.arbiter(same, first)).to.equal(same);
     });
 
-    it('hands on what is no contact of the id, for the engine to find', () => {
+    it('passes on an invalid result of the inner arbiter, for the engine to report', () => {
       const broken = (result: unknown) =>
         signed({ inner: { arbiter: () => result as Contact, arbiterDefaults: (c) => c } }).arbiter(
           first,

@@ -14,7 +14,7 @@ describe('union', () => {
       expect(merge({ a: 1 }, { b: 2, toString: 3 })).to.deep.equal({ a: 1, b: 2, toString: 3 });
     });
 
-    it('keeps of a key the longer value, then the larger', () => {
+    it('keeps the longer value of a key, then the larger', () => {
       expect(merge({ k: 9, l: 'b', m: null }, { k: 10, l: 'a', m: { x: 1 } })).to.deep.equal({
         k: 10,
         l: 'b',
@@ -22,7 +22,7 @@ describe('union', () => {
       });
     });
 
-    it('leaves both as they were', () => {
+    it('changes neither input', () => {
       const [a, b] = [Object.freeze({ a: 1 }), Object.freeze({ b: 2 })];
       expect(merge(a, b)).not.to.equal(a);
       expect([a, b]).to.deep.equal([{ a: 1 }, { b: 2 }]);
@@ -39,7 +39,7 @@ describe('union', () => {
     });
   });
 
-  context('of what is not alike', () => {
+  context('of values of different kinds', () => {
     it('takes the one that is a set', () => {
       expect(merge(undefined, ['a'])).to.deep.equal(['a']);
       expect(merge({ a: 1 }, 'no set')).to.deep.equal({ a: 1 });
@@ -96,7 +96,7 @@ describe('union', () => {
       expect(check?.(['a', 'b', 'a'])).to.equal(undefined);
     });
 
-    it('refuses what is no set', () => {
+    it('refuses a value that is not a set', () => {
       expect(check?.('a')).to.include({
         code: 'BAD_CONTACT',
         detail: 'expected object or array, got string',
@@ -112,7 +112,7 @@ describe('union', () => {
     });
   });
 
-  it('refuses what are no options', () => {
+  it('refuses invalid options', () => {
     for (const options of [null, 5, 'x', [], { most: 1 }])
       expectThrowsCode(() => union(options as never), 'ERR_BAD_OPTION');
   });

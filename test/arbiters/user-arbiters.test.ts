@@ -1,4 +1,4 @@
-// Arbiters as users of disgover write them, plain functions with no types in mind; they need no law to be called.
+// Arbiters as users write them: plain untyped functions, which need not keep the laws.
 
 import { expect } from 'chai';
 import type { ArbiterFunction } from '../../src/base/contracts/arbiter.js';

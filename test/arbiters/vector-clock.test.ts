@@ -24,7 +24,7 @@ interface ArbiterVector {
 }
 
 describe('vectorClock', () => {
-  context('as the protocol has it', () => {
+  context("by the protocol's vectors", () => {
     for (const { name, contacts, stands } of readVectors<readonly ArbiterVector[]>('default-arbiter')) {
       it(`keeps ${name}`, () => {
         const [one, other] = contacts;
@@ -82,17 +82,17 @@ describe('vectorClock', () => {
       expect(winner({ id, vectorClock: { b: 2 }, data: 'z' }, newer)).to.equal(newer);
     });
 
-    it('keeps of concurrent versions the one with more updates in all', () => {
+    it('keeps the concurrent version with more updates in total', () => {
       const busier = { id, vectorClock: { a: 3 }, data: 'a' };
       expect(winner({ id, vectorClock: { b: 1, c: 1 }, data: 'z' }, busier)).to.equal(busier);
     });
 
-    it('keeps of concurrent versions with as many updates the larger content', () => {
+    it('keeps the larger content when concurrent versions have as many updates', () => {
       const larger = { id, vectorClock: { a: 1 }, data: 'z' };
       expect(winner({ id, vectorClock: { b: 1 }, data: 'a' }, larger)).to.equal(larger);
     });
 
-    it('agrees on three versions of which two dominate in a circle with the content', () => {
+    it('agrees on three versions for which dominance and content form a cycle', () => {
       const b = { id, vectorClock: { x: 1 }, data: 'z' };
       const a = { id, vectorClock: { x: 2 }, data: 'a' };
       const c = { id, vectorClock: { y: 1 }, data: 'm' };
@@ -117,14 +117,14 @@ describe('vectorClock', () => {
     });
   });
 
-  it('drops what is no clock', () => {
+  it('drops an invalid clock', () => {
     for (const vectorClock of ['5', 1.5, -1, true, null, {}, [], { a: 1, b: '2' }, { a: last + 1 }]) {
       expect(arbiter(undefined, { id, vectorClock })).to.deep.equal({ id });
     }
   });
 
   describe('arbiterDefaults', () => {
-    it('follows what is known of the id, where no clock is given', () => {
+    it('advances the known clock of the id when none is given', () => {
       const after = (known: object) =>
         arbiterDefaults({ id }, { now: 0, known: { id, ...known } }).vectorClock;
       expect(after({})).to.equal(1);
@@ -156,7 +156,7 @@ describe('vectorClock', () => {
       });
     });
 
-    it('makes -0 a 0', () => {
+    it('converts -0 to 0', () => {
       const { vectorClock: counter } = arbiterDefaults({ id, vectorClock: -0 }, registration);
       const { vectorClock: map } = arbiterDefaults({ id, vectorClock: { a: -0 } }, registration);
       expect(Object.is(counter, 0)).to.equal(true);
@@ -224,7 +224,7 @@ describe('advance', () => {
     expect(advance({ id, vectorClock: 0 }, 'a').vectorClock).to.deep.equal({ a: 1 });
   });
 
-  it('counts for the node that is named, after what a counter had counted', () => {
+  it('increments the named node, and keeps an earlier plain counter', () => {
     expect(advance({ id, vectorClock: { a: 1, b: 1 } }, 'b').vectorClock).to.deep.equal({ a: 1, b: 2 });
     expect(advance({ id, vectorClock: 7 }, 'b').vectorClock).to.deep.equal({ '': 7, b: 1 });
     expect(advance({ id, vectorClock: { b: 1 } }).vectorClock).to.deep.equal({ '': 1, b: 1 });

@@ -11,12 +11,12 @@ const checks = { checkCall, checkLookup, checkFind } as unknown as Record<
 >;
 
 describe('checkCall', () => {
-  it('gives back what is good', () => {
+  it('returns valid options', () => {
     for (const options of [{}, { signal }, { signal: undefined } as object])
       expect(checkCall('ping', options)).to.equal(options);
   });
 
-  it('names the call in which a name is wrong', () => {
+  it('names the call that has an unknown option', () => {
     const { message } = expectThrowsCode(
       () => checkCall('ping', { timeoutMs: 5 } as never),
       'ERR_BAD_OPTION',
@@ -37,19 +37,19 @@ describe('checkRegister', () => {
 });
 
 describe('checkLookup', () => {
-  it('gives back what is good', () => {
+  it('returns valid options', () => {
     const options = { signal, timeoutMs: 1, paths: 20 };
     expect(checkLookup('trace', options)).to.equal(options);
   });
 
-  it('knows nothing of what a find alone can do', () => {
+  it('refuses the options that only find has', () => {
     for (const name of ['fresh', 'agree'])
       expectThrowsCode(() => checkLookup('trace', { [name]: 1 } as never), 'ERR_BAD_OPTION');
   });
 });
 
 describe('checkFind', () => {
-  it('gives back what is good', () => {
+  it('returns valid options', () => {
     const options = { signal, timeoutMs: 2 ** 31 - 1, paths: 1, fresh: false, agree: 20 };
     expect(checkFind('find', options)).to.equal(options);
   });

@@ -19,7 +19,7 @@ describe('parseDuration', () => {
     });
   }
 
-  it('asks for the unit where a bare number is too small to be one of milliseconds', () => {
+  it('asks for a unit when a bare number is too small to mean milliseconds', () => {
     for (const text of ['1', '5', '99']) {
       const { message } = expectThrowsCode(() => parseDuration(text), 'ERR_BAD_DURATION');
       expect(message).to.include(`${text}s or ${text}ms`);

@@ -97,7 +97,7 @@ describe('faultOfPeer', () => {
     expect(faultOfPeer('BAD_SECRET', 'close').code).to.equal('BAD_SECRET');
   });
 
-  it('says what to do about it, in our words, where something can be done', () => {
+  it('adds a local hint where one helps', () => {
     const { detail } = faultOfPeer('BAD_SECRET', 'close');
     expect(detail).to.match(/^said by the peer: its group has another secret, .* `secret`$/);
     for (const code of ['GROUP_MISMATCH', 'SELF_CONNECT', 'KEY_REQUIRED', 'TLS_REQUIRED', 'NOT_ADMITTED']) {
@@ -106,7 +106,7 @@ describe('faultOfPeer', () => {
     expect(faultOfPeer('BAD_FRAME', 'close').detail).to.equal('said by the peer');
   });
 
-  it('believes no code out of its place: that of a handshake in answer to a request', () => {
+  it('ignores a code that the kind of message cannot carry', () => {
     expect(faultOfPeer('SELF_CONNECT', 'error').code).to.equal('UNSUPPORTED');
     expect(faultOfPeer('FOREIGN_TRANSPORT', 'close').code).to.equal('LINK_LOST');
   });
@@ -152,7 +152,7 @@ describe('faultOfPeer', () => {
 });
 
 describe('asDisgoverError', () => {
-  it('leaves ours as it is, and wraps what is not', () => {
+  it('returns a DisgoverError unchanged, and wraps other errors', () => {
     const ours = new DisgoverError('CLOSED', 'closed');
     expect(asDisgoverError(ours)).to.equal(ours);
     const cause = new TypeError('of a plugin\n');

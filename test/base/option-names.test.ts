@@ -5,7 +5,7 @@ import { expectThrowsCode } from '../support/expect-code.js';
 const known = ['transport', 'seeds', 'timeoutMs', 'k'];
 
 describe('unknownName', () => {
-  it('lists those that are known', () => {
+  it('lists the known names', () => {
     expect(unknownName('option', 'bucketSize', ['k', 'seeds'])).to.equal(
       'unknown option "bucketSize"; known: k, seeds',
     );
@@ -20,18 +20,18 @@ describe('unknownName', () => {
     ['timeoutms', 'timeoutMs'],
     ['K', 'k'],
   ] as const) {
-    it(`takes ${name} for ${meant}`, () => {
+    it(`suggests ${meant} for ${name}`, () => {
       expect(unknownName('option', name, known)).to.contain(`"${name}" (did you mean "${meant}"?); known: `);
     });
   }
 
   for (const name of ['port', 'xyz', '', 'seedlings', 'transport'.repeat(4)]) {
-    it(`takes ${JSON.stringify(name)} for none of them`, () => {
+    it(`suggests nothing for ${JSON.stringify(name)}`, () => {
       expect(unknownName('option', name, known)).not.to.contain('did you mean');
     });
   }
 
-  it('suggests the nearest of several, the first where they are as near', () => {
+  it('suggests the nearest name, and the first one in a tie', () => {
     expect(unknownName('event', 'nodeAdede', ['nodeAd', 'nodeAdded'])).to.contain('"nodeAdded"?');
     expect(unknownName('event', 'abcd', ['abcx', 'abcy'])).to.contain('"abcx"?');
   });

@@ -10,7 +10,7 @@ transportSuite({ describe, it }, () => ws({ host: '::1' }), { name: 'ws on IPv6'
 
 transportSuite({ describe, it }, () => ws({ tls: serverTls }), { name: 'ws over TLS' });
 
-describe('with a server that serves other things, too', () => {
+describe('with a shared HTTP server', () => {
   const servers: Server[] = [];
 
   afterEach(async () => {

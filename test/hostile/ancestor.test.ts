@@ -1,5 +1,5 @@
-// What ended, misled or bloated the ancestor, each by its name in the list of its faults; `clock-zero`, `clock-tie`, `clock-alien` and
-// `g-set-example` are in arbiters.test.ts.
+// The faults that crashed, misled or bloated the predecessor library, each under a short name. `clock-zero`,
+// `clock-tie`, `clock-alien` and `g-set-example` are in arbiters.test.ts.
 
 import { getEventListeners, once } from 'node:events';
 import { connect } from 'node:net';
@@ -15,7 +15,7 @@ import { Victim } from '../support/victim.js';
 
 const x = idOf('x');
 
-describe('what the ancestor got wrong', () => {
+describe('the faults of the predecessor library', () => {
   let victim: Victim;
   const listeners: RawListener[] = [];
 
@@ -54,14 +54,14 @@ describe('what the ancestor got wrong', () => {
   };
 
   context('ping-without-sender', () => {
-    it('before HELLO, PING is refused', async () => {
+    it('refuses a PING before HELLO', async () => {
       const peer = await RawPeer.connect(victim.address);
       peer.ping(victim.node.id);
       expect(await peer.expectEnd()).to.equal('HELLO_EXPECTED');
       await victim.expectSound();
     });
 
-    it("the ancestor's own bytes are refused", async () => {
+    it("refuses a request in the predecessor's format", async () => {
       const peer = await RawPeer.connect(victim.address);
       peer.write(Buffer.from('{"request":{"ping":"Zm9v"}}\r\n'));
       await victim.refusal('FRAME_TOO_LARGE');
@@ -69,7 +69,7 @@ describe('what the ancestor got wrong', () => {
       await victim.expectSound();
     });
 
-    it('a PING that is cut before its target is refused', async () => {
+    it('refuses a PING that is cut before its target', async () => {
       const peer = await RawPeer.greeted(victim.address);
       peer.send(frames.ping(1, victim.node.id).subarray(0, 5));
       expect(await peer.expectError(1)).to.equal('BAD_FRAME');
@@ -79,7 +79,7 @@ describe('what the ancestor got wrong', () => {
   });
 
   context('find-node-number', () => {
-    it('a target of no bytes, or past the frame, is refused', async () => {
+    it('refuses a target that is empty or longer than the frame', async () => {
       const peer = await RawPeer.greeted(victim.address);
       peer.send(frames.findNode(1, { target: { id: '' } }));
       expect(await peer.expectError(1)).to.equal('BAD_ID');
@@ -89,7 +89,7 @@ describe('what the ancestor got wrong', () => {
       await victim.expectSound();
     });
 
-    it('a number is no id for find', async () => {
+    it('find refuses an id that is not text', async () => {
       for (const id of [5, null, undefined, {}, Symbol('x')] as unknown as string[])
         await expectCode(victim.node.find(id), 'ERR_BAD_ID');
     });
@@ -98,12 +98,12 @@ describe('what the ancestor got wrong', () => {
   context('proto-as-id', () => {
     const proto = Buffer.from('__proto__').toString('base64');
 
-    it('the text is no id', async () => {
+    it('refuses the text __proto__ as an id', async () => {
       await expectCode(victim.node.find('__proto__'), 'ERR_BAD_ID');
       await victim.expectSound();
     });
 
-    it('the bytes are an id like any other', async () => {
+    it('accepts the bytes of __proto__ as an ordinary id', async () => {
       const peer = await RawPeer.greeted(victim.address, { id: proto });
       await peer.found({ target: { id: proto }, announced: [{ id: proto, data: 1 }] });
       expect((await peer.found({ target: { id: proto } })).exact?.contact.data).to.equal(1);
@@ -114,7 +114,7 @@ describe('what the ancestor got wrong', () => {
       await victim.expectSound();
     });
 
-    it('the key is refused', async () => {
+    it('refuses __proto__ as a JSON key', async () => {
       const json = Buffer.from('{"__proto__":{"contact":1}}');
       await publisher({ contacts: [contactWith(idOf('y'), json)] });
       expect(await victim.node.find(x)).to.equal(undefined);
@@ -124,7 +124,7 @@ describe('what the ancestor got wrong', () => {
   });
 
   context('steal-own-id', () => {
-    it("the node's own contact never changes", async () => {
+    it("never changes the node's own contact", async () => {
       const { id, contact } = victim.node;
       const thief = { id, vectorClock: Number.MAX_SAFE_INTEGER, data: 'thief' };
       expect(await announce(thief)).to.deep.equal(contact);
@@ -135,7 +135,7 @@ describe('what the ancestor got wrong', () => {
       await victim.expectSound();
     });
 
-    it('1e308 is no clock', async () => {
+    it('refuses the clock 1e308', async () => {
       const peer = await RawPeer.greeted(victim.address);
       const thief = contactWith(idOf('honest'), Buffer.from('{"vectorClock":1e308}'));
       peer.findNode({ target: { id: x }, announced: [thief] });
@@ -144,7 +144,7 @@ describe('what the ancestor got wrong', () => {
       peer.close();
     });
 
-    it('a registration stays where the arbiter keeps it, and tells of the claim', async () => {
+    it('keeps a registration that the arbiter prefers, and reports the conflict', async () => {
       const conflicts: unknown[] = [];
       victim.node.on('conflict', ({ candidate }) => conflicts.push(candidate.data));
       expect((await announce({ id: idOf('honest'), data: 'a thief' }))?.data).to.deep.equal({
@@ -155,7 +155,7 @@ describe('what the ancestor got wrong', () => {
     });
   });
 
-  it('null-in-reply: what is no contact is dropped, and refused by its code', async () => {
+  it('null-in-reply: drops and refuses malformed contacts', async () => {
     const broken = ['null', '[]', '[null]', '{"transport":null}', '{"transport":[{}]}'];
     const contacts = broken.map((json, i) => contactWith(idOf(`${i}`), Buffer.from(json)));
     await publisher({ contacts: [...contacts, { id: idOf('empty') }] });
@@ -166,7 +166,7 @@ describe('what the ancestor got wrong', () => {
     await victim.expectSound();
   });
 
-  it('wrong-id-answer: another id is not the answer, and the walk goes on', async () => {
+  it('wrong-id-answer: ignores a contact of another id, and continues the lookup', async () => {
     // One request at a time, and the liar is the closest to what is looked for: it has the same id.
     await startAgain({ concurrency: 1 });
     await publisher({ exact: { contact: { id: idOf('b') }, ttlSeconds: 60 } }, x);
@@ -195,7 +195,7 @@ describe('what the ancestor got wrong', () => {
       peer.close();
     };
 
-    it('one that stops to answer', async () => {
+    it('a find settles when a peer stops answering', async () => {
       const silent = await publisher({});
       const silence = { findNode: () => null, ping: () => null };
       silent.serve(silence);
@@ -203,7 +203,7 @@ describe('what the ancestor got wrong', () => {
       await settles('ERR_NO_NODES');
     });
 
-    it('one that never says HELLO, named twenty times', async () => {
+    it('a find settles when a reply names twenty ids at a silent address', async () => {
       const silent = await RawListener.listen();
       listeners.push(silent);
       const { transport } = silent.contact;
@@ -233,13 +233,13 @@ describe('what the ancestor got wrong', () => {
       return socket.bytesWritten;
     };
 
-    it('200 MB without an end are not taken', async () => {
+    it('stops reading an oversized frame before HELLO', async () => {
       expect(await taken(Buffer.from('xxxx'))).to.be.below(32 * 1_048_576);
       await victim.refusal('FRAME_TOO_LARGE');
       await victim.expectSound();
     });
 
-    it('nor after a HELLO', async () => {
+    it('stops reading an oversized frame after HELLO', async () => {
       const hello = frames.hello({ contact: { id: x } });
       expect(await taken(u32(hello.length), hello, u32(65_537))).to.be.below(32 * 1_048_576);
       await victim.refusal('FRAME_TOO_LARGE', '65537 B > 65536 B');
@@ -247,7 +247,7 @@ describe('what the ancestor got wrong', () => {
     });
   });
 
-  it('id-aliases: one id has one text', async () => {
+  it('id-aliases: refuses other spellings of an id', async () => {
     await announce({ id: 'Zm9v', data: 1 });
     expect((await victim.node.find('Zm9v'))?.data).to.equal(1);
     for (const alias of ['Zm9v\n', 'Zm9v====', 'Zm9v=', ' Zm9v', 'Zm9', 'Zh==', 'Z-_v', 'Zm 9v'])
@@ -256,7 +256,7 @@ describe('what the ancestor got wrong', () => {
   });
 
   context('near-keys', () => {
-    it('of 1,000 pairs that differ in their last bits none ties', () => {
+    it('orders 1,000 pairs of keys that differ in their last bits', () => {
       const base = keyOfName('base');
       for (let i = 0n; i < 1_000n; i++) {
         const [near, far] = [keyAtDistance(base, 2n ** 255n + i), keyAtDistance(base, 2n ** 255n + i + 1n)];
@@ -265,7 +265,7 @@ describe('what the ancestor got wrong', () => {
       }
     });
 
-    it('ids of 200 bytes are as far as others', async () => {
+    it('gives ids of 200 bytes a distance of at most 256 bits', async () => {
       const ids = [1, 2, 3].map((byte) => Buffer.alloc(200, byte).toString('base64'));
       for (const id of ids) await publisher({ exact: { contact: { id: x, data: id }, ttlSeconds: 0 } }, id);
       const { steps } = await victim.node.trace(idOf('other'));
@@ -284,13 +284,13 @@ describe('what the ancestor got wrong', () => {
 
     beforeEach(() => startAgain(gSet({ path: 'workers' })));
 
-    it('a holder keeps what the arbiter returned', async () => {
+    it('a holder keeps the merged contact', async () => {
       const held = await announce(set('w1'), set('w2'));
       expect(held?.data).to.deep.equal(set('w1', 'w2').data);
       await victim.expectSound();
     });
 
-    it('so does the cache', async () => {
+    it('the cache keeps the merged contact', async () => {
       await publisher({ exact: { contact: set('w1'), ttlSeconds: 60 } });
       await publisher({ exact: { contact: set('w2'), ttlSeconds: 60 } });
       const merged = set('w1', 'w2').data;
@@ -343,7 +343,7 @@ describe('what the ancestor got wrong', () => {
     };
 
     for (const [title, wrong] of Object.entries(wrongs)) {
-      it(`${title}: the incumbent is kept, and arbiterFault told`, async () => {
+      it(`${title}: keeps the incumbent, and emits arbiterFault`, async () => {
         const isOurs = ({ id }: Contact) => id === x;
         const arbiter: ArbiterFunction = (incumbent, candidate) =>
           isOurs(candidate) && incumbent !== undefined ? (wrong() as Contact) : candidate;
@@ -360,7 +360,7 @@ describe('what the ancestor got wrong', () => {
     }
   });
 
-  it('counts what does not fit, and not what is said to be there', async () => {
+  it('refuses a contact count over the limit before it reads the contacts', async () => {
     const peer = await RawPeer.greeted(victim.address);
     const target = Buffer.concat([u8(0), short(Buffer.from('x'))]);
     peer.send(Buffer.concat([u8(0x11), u32(1), target, u16(0xffff)]));

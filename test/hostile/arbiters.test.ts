@@ -1,4 +1,4 @@
-// What the ancestor's arbiters got wrong, fed as bytes that a peer may send.
+// The arbiter faults of the predecessor library, as bytes that a peer may send.
 
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
@@ -17,7 +17,7 @@ const contact = (fields: string): Contact => received(fields).contact;
 describe('hostile contacts at the arbiters', () => {
   const { arbiter } = vectorClock();
 
-  it('clock-zero: 0 is a clock, and no clock is 0', () => {
+  it('clock-zero: 0 is a valid clock, and an absent clock counts as 0', () => {
     const zero = contact('{"vectorClock":0,"data":"b"}');
     for (const other of ['{"vectorClock":-7,"data":"a"}', '{"data":"a"}', '{"vectorClock":-0,"data":"a"}']) {
       expect(arbiter(zero, contact(other))).to.equal(zero);
@@ -57,7 +57,7 @@ describe('hostile contacts at the arbiters', () => {
     const incumbent = contact(`{"data":{"workerNodes":{"a":1}},${transport}}`);
     const candidate = contact(`{"data":{"workerNodes":{"b":2}},${transport}}`);
 
-    it('leaves the incumbent as it was', () => {
+    it('does not change the incumbent', () => {
       union(incumbent, candidate);
       expect(incumbent.data).to.deep.equal({ workerNodes: { a: 1 } });
     });
@@ -70,7 +70,7 @@ describe('hostile contacts at the arbiters', () => {
       });
     });
 
-    it('sets no prototype by a key', () => {
+    it('refuses the key __proto__, and pollutes no prototype', () => {
       const poisoned = received('{"data":{"workerNodes":{"__proto__":{"polluted":true}}}}').parse();
       expectRefusal(poisoned, 'FORBIDDEN_KEY');
       // What no decoder lets through must do no harm either.

@@ -1,4 +1,4 @@
-// What an attacker thinks of beyond the tables.
+// Attacks that take more than one bad frame: false addresses and ids, floods and misleading replies.
 
 import { type AddressInfo, createServer } from 'node:net';
 import { expect } from 'chai';
@@ -16,7 +16,7 @@ import { Victim } from '../support/victim.js';
 
 const largestClock = Number.MAX_SAFE_INTEGER;
 
-describe('attacks', () => {
+describe('a node under attack', () => {
   let victim: Victim;
   let open: (() => unknown)[];
 
@@ -68,8 +68,8 @@ describe('attacks', () => {
       return victim.sizes.sessions === left;
     });
 
-  context('by its address', () => {
-    it('one that cannot be turned into text ends nothing', async () => {
+  context('by a bad address', () => {
+    it('survives a host that cannot be converted to text', async () => {
       const liar = await listen();
       const addresses = [liar.contact.transport, { type: 'tcp', host: { toString: 1, valueOf: 1 }, port: 1 }];
       victim.node.add(liar.contact);
@@ -81,21 +81,21 @@ describe('attacks', () => {
       await victim.expectSound();
     });
 
-    it('a list of none is not taken for an address', async () => {
+    it('does not add a peer with an empty address list', async () => {
       await dial({ fields: { transport: [] } });
       await victim.expectSound();
       expect(nodes()).to.deep.equal([]);
     });
 
     for (const port of [0, -1, 65_536, 80.5, '80', null, undefined]) {
-      it(`the port ${JSON.stringify(port)} is not taken for one, though the host is the link's`, async () => {
+      it(`does not add a peer with the port ${JSON.stringify(port)}, even at the host of its link`, async () => {
         await dial({ fields: { transport: { type: 'tcp', host: '127.0.0.1', port } } });
         await victim.expectSound();
         expect(nodes()).to.deep.equal([]);
       });
     }
 
-    it('one that it was not dialled at is not believed', async () => {
+    it('does not add a peer that claims another address than the dialled one', async () => {
       const elsewhere = { type: 'tcp', host: '127.0.0.2', port: 9 };
       const liar = await listen({ fields: { transport: elsewhere } });
       liar.serve();
@@ -107,8 +107,8 @@ describe('attacks', () => {
     });
   });
 
-  context('by the id of an honest node', () => {
-    it('that node is not forgotten for claims at dead addresses', async () => {
+  context('by a peer that claims the id of an honest node', () => {
+    it('keeps the honest node despite claims at dead addresses', async () => {
       const honest = await known();
       await cutOff(honest);
       const dead = await deadAddress();
@@ -126,7 +126,7 @@ describe('attacks', () => {
       ['an address that the link vouches for', []],
       ['one more address', [{ type: 'other' }]],
     ] as const) {
-      it(`its entry does not move to where nobody answers, by ${title}`, async () => {
+      it(`does not move the entry to a dead address, given ${title}`, async () => {
         const honest = await known();
         const dead = await deadAddress();
         const transport = more.length === 0 ? dead : [dead, ...more];
@@ -137,7 +137,7 @@ describe('attacks', () => {
       });
     }
 
-    it('what others say of it at a dead address does not quarantine it', async () => {
+    it('does not quarantine the honest node when a reply names it at a dead address', async () => {
       const honest = await listen();
       honest.serve();
       const dead = await deadAddress();
@@ -152,7 +152,7 @@ describe('attacks', () => {
       expect(nodes().map(({ id }) => id)).to.have.members([liar.id, publisher.id, honest.id]);
     });
 
-    it('its requests do not go to a node that claims its id', async () => {
+    it('sends requests to the honest node, not to the claimant', async () => {
       const honest = await known();
       await dial({ id: honest.id, fields: { transport: await deadAddress(), vectorClock: largestClock } });
       await cutOff(honest, 1);
@@ -160,9 +160,9 @@ describe('attacks', () => {
     });
   });
 
-  context('by the codes of its refusals', () => {
+  context('by misleading error codes', () => {
     for (const code of ['CLOSED', 'BUSY', 'TIMEOUT', 'NO_NODES', 'LOOKUP_TIMEOUT', 'toString', '']) {
-      it(`ERROR ${JSON.stringify(code)} is not taken for a failure of ours`, async () => {
+      it(`does not treat ERROR ${JSON.stringify(code)} as a local failure`, async () => {
         const liar = await listen();
         const ping = ({ requestId }: { requestId: number }) => {
           liar.accepted[0]?.send(frames.error(requestId, code));
@@ -172,7 +172,7 @@ describe('attacks', () => {
         await expectCode(victim.node.ping(liar.contact), 'ERR_UNSUPPORTED');
       });
 
-      it(`CLOSE ${JSON.stringify(code)} is not taken for a failure of ours`, async () => {
+      it(`does not treat CLOSE ${JSON.stringify(code)} as a local failure`, async () => {
         const liar = await listen();
         const ping = () => {
           liar.accepted[0]?.close(code);
@@ -184,11 +184,11 @@ describe('attacks', () => {
     }
   });
 
-  context('by what it has others keep', () => {
+  context('on its memory', () => {
     const contacts = (count: number, json: string) =>
       Array.from({ length: count }, (_, i) => contactWith(idOf(`flood ${i}`), Buffer.from(json)));
 
-    it('50,000 announced contacts and no more are held, in as many bytes as are allowed', async () => {
+    it('holds at most 50,000 announced contacts, within the byte limit', async () => {
       const peer = await dial();
       const flood = contacts(51_200, '{}');
       for (let i = 0; i < flood.length; i += 512)
@@ -199,7 +199,7 @@ describe('attacks', () => {
       await victim.expectSound();
     });
 
-    it('10,000 withdrawals and no more are remembered', async () => {
+    it('keeps at most 10,000 tombstones', async () => {
       const peer = await dial();
       const flood = contacts(10_240, '{}');
       for (let i = 0; i < flood.length; i += 512)
@@ -210,7 +210,7 @@ describe('attacks', () => {
       await victim.expectSound();
     });
 
-    it('contacts are held as bytes: parsed, 3 KB of empty lists would take 40', () => {
+    it('holds contacts as bytes, and frees their parsed form', () => {
       const held = new HeldContacts(
         keyOfName('own'),
         () => 0,
@@ -229,7 +229,7 @@ describe('attacks', () => {
       }
     });
 
-    it('the addresses of all hosts of a merged contact count', () => {
+    it('counts the addresses of all hosts of a merged contact towards the byte limit', () => {
       const held = new HeldContacts(
         keyOfName('own'),
         () => 0,
@@ -246,7 +246,7 @@ describe('attacks', () => {
   });
 
   context('by floods', () => {
-    it('1,000 requests in one write are each answered once, in order, and others meanwhile', async () => {
+    it('answers 1,000 requests of one write once each and in order, and serves other peers meanwhile', async () => {
       const peer = await dial();
       const count = 1_000;
       const requests = Array.from({ length: count }, (_, i) =>
@@ -261,7 +261,7 @@ describe('attacks', () => {
       await victim.expectServes(peer);
     });
 
-    it('64 silent strangers stay, and a node that says HELLO is served', async () => {
+    it('keeps at most 64 silent connections, and serves a peer that sends HELLO', async () => {
       const silent = await Promise.all(Array.from({ length: 200 }, () => RawPeer.connect(victim.address)));
       open.push(() => silent.map((peer) => peer.destroy()));
       await victim.expectSound();
@@ -271,13 +271,13 @@ describe('attacks', () => {
       await victim.until(() => victim.sizes.sessions === 0);
     });
 
-    it('of sessions 512 stay, and a newcomer is served', async () => {
+    it('keeps at most 512 sessions, and serves a new peer', async () => {
       for (let i = 0; i < 13; i++) await Promise.all(Array.from({ length: 40 }, () => dial()));
       await victim.expectSound();
       expect(victim.sizes.sessions).to.be.at.most(512);
     });
 
-    it('a HELLO as large as may be is taken, and its bytes are forwarded', async () => {
+    it('accepts a HELLO with a contact of nearly 3 KiB, and forwards that contact', async () => {
       const listener = await RawListener.listen({ fields: { data: 'y'.repeat(2_900) } });
       open.push(() => listener.close());
       listener.serve();
@@ -292,7 +292,7 @@ describe('attacks', () => {
   });
 
   context('by addresses that do not answer', () => {
-    it('no more than 32 are dialled at once, however many callers give up', async () => {
+    it('dials at most 32 at once, however many callers abort', async () => {
       let dialling = 0;
       let most = 0;
       const hanging: Transport = {
@@ -327,10 +327,10 @@ describe('attacks', () => {
     });
   });
 
-  context('by its replies', () => {
+  context('by false replies', () => {
     const x = idOf('x');
 
-    it('to requests of another session it changes nothing', async () => {
+    it('ignores a reply to a request of another session', async () => {
       const honest = await listen();
       victim.node.add(honest.contact);
       const asked = await honest.accept();
@@ -350,7 +350,7 @@ describe('attacks', () => {
       expect(nodes()).to.deep.equal([honest.contact]);
     });
 
-    it('that name our own address under twenty ids it makes us dial ourselves no more than three times', async () => {
+    it('dials itself at most three times a lookup when a reply names its address under twenty ids', async () => {
       const contacts = Array.from({ length: 20 }, (_, i) => ({
         id: idOf(`${i}`),
         transport: victim.address,
@@ -364,7 +364,7 @@ describe('attacks', () => {
       expect(nodes()).to.have.lengthOf(1);
     });
 
-    it('that name our own id at its address it does not make us ask there', async () => {
+    it('does not dial an address that a reply gives for its own id', async () => {
       const trap = await listen();
       await known(() => ({
         findNode: () => ({ contacts: [{ id: victim.node.id, transport: trap.contact.transport }] }),
@@ -373,7 +373,7 @@ describe('attacks', () => {
       expect(trap.accepted).to.deep.equal([]);
     });
 
-    it('that name itself twenty times it is asked once in a walk', async () => {
+    it('asks a peer once in a lookup, although the peer names itself twenty times', async () => {
       const liar = await known(({ contact }) => ({
         findNode: () => ({ contacts: Array.from({ length: 20 }, () => contact) }),
       }));
@@ -381,7 +381,7 @@ describe('attacks', () => {
       expect(trace.steps.map(({ id }) => id)).to.deep.equal([liar.id]);
     });
 
-    it('that name twenty ids at its address it gets none of them into the table', async () => {
+    it('adds none of twenty ids that a peer names at its own address', async () => {
       const liar = await known(({ contact: { transport } }) => ({
         findNode: () => ({
           contacts: Array.from({ length: 20 }, (_, i) => ({ id: idOf(`${i}`), transport })),
@@ -394,7 +394,7 @@ describe('attacks', () => {
       expect(nodes().map(({ id }) => id)).to.deep.equal([liar.id]);
     });
 
-    it('that lead ever closer to nothing it ends after 64 requests', async () => {
+    it('ends a lookup after 64 requests when the replies name ever closer fake nodes', async () => {
       const key = keyOfName('x');
       const fakes = Array.from({ length: 4_000 }, (_, i) => `fake ${i}`)
         .map((name) => ({ id: idOf(name), key: keyOfName(name) }))
@@ -421,7 +421,7 @@ describe('attacks', () => {
       await victim.expectSound();
     });
 
-    it('that redirect the id of an honest node, they change nothing in the nodes that are asked', async () => {
+    it('keeps asking an honest node whose id a reply redirects', async () => {
       const honest = await known();
       await known(({ contact: { transport } }) => ({
         findNode: ({ target }) =>
@@ -437,8 +437,8 @@ describe('attacks', () => {
     });
   });
 
-  context('by links that are half open', () => {
-    it('a node is reached over a new one with the first request that the dead one does not answer', async () => {
+  context('by half-open links', () => {
+    it('retries a request over a new link when the old link is silent', async () => {
       const honest = await known();
       const dead = honest.accepted.map((peer) => peer.serve({ findNode: () => null, ping: () => null }));
       const asked = victim.node.ping(honest.contact);
@@ -447,7 +447,7 @@ describe('attacks', () => {
       expect(dead.some((peer) => peer.isEnded)).to.equal(true);
     });
 
-    it('200 that are reset as soon as they are open leave nothing', async () => {
+    it('keeps no session of 200 links that are reset after HELLO', async () => {
       for (let i = 0; i < 10; i++) {
         const peers = await Promise.all(Array.from({ length: 20 }, () => RawPeer.connect(victim.address)));
         for (const peer of peers) {
@@ -463,7 +463,7 @@ describe('attacks', () => {
   context('by withdrawals', () => {
     const contact = { id: idOf('x'), vectorClock: 5, data: 1 };
 
-    it("a node that repeats another's contact cannot withdraw it", async () => {
+    it('does not let a peer withdraw the contact of another host', async () => {
       const honest = await dial({ fields: { transport: { type: 'other' } } });
       const hosted = { ...contact, transport: { type: 'other' } };
       await honest.found({ target: { id: contact.id }, announced: [hosted] });
@@ -475,7 +475,7 @@ describe('attacks', () => {
       expect(exact?.contact).to.deep.equal(hosted);
     });
 
-    it('what is registered here is not withdrawn by anybody', async () => {
+    it('does not let a peer withdraw a local registration', async () => {
       const liar = await dial();
       const withdrawn = [{ id: idOf('honest'), vectorClock: largestClock }];
       await liar.found({ target: { id: idOf('honest') }, withdrawn });
@@ -483,8 +483,8 @@ describe('attacks', () => {
     });
   });
 
-  context('by being what we are', () => {
-    it('a seed that is ourselves leaves us alone, and no link behind', async () => {
+  context('by its own id or address', () => {
+    it('stays alone and keeps no link when its seed is itself', async () => {
       const { contact } = await listen();
       const { port } = contact.transport as { port: number };
       await Promise.all(open.splice(0).map((close) => close()));
@@ -497,7 +497,7 @@ describe('attacks', () => {
     });
 
     for (const claims of ['in HELLO', 'in CLOSE'] as const) {
-      it(`a seed that claims ${claims} to be us is asked again, and may yet be another`, async () => {
+      it(`retries a seed that claims ${claims} to be this node, and joins through it later`, async () => {
         const liar = await listen();
         const started = Victim.start({ id: idOf('other'), seeds: [`tcp://127.0.0.1:${liar.port}`] });
         const peer = await liar.accept();
@@ -513,7 +513,7 @@ describe('attacks', () => {
       });
     }
 
-    it('a node with our id is refused, and refuses us', async () => {
+    it('refuses a node with the same id, which refuses it too', async () => {
       const twin = await Victim.start({ seeds: [victim.node.contact] });
       open.push(() => twin.close());
       expect(twin.node.state).to.equal('isolated');
@@ -523,7 +523,7 @@ describe('attacks', () => {
       await twin.expectSound();
     });
 
-    it('two nodes of one id are one entry with others, which does not change hands without end', async () => {
+    it('keeps one stable entry for two nodes with the same id', async () => {
       const twins = await Promise.all(
         [1, 2].map(() => Victim.start({ id: idOf('twin'), seeds: [victim.node.contact] })),
       );

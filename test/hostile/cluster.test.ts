@@ -1,4 +1,4 @@
-// What a peer that lies or errs can do to the list of a cluster.
+// A lying or faulty peer cannot corrupt the list of a cluster.
 
 import { expect } from 'chai';
 import { limits } from '../../src/base/limits.js';
@@ -43,7 +43,7 @@ const run = (scenario: (world: World) => Promise<void>) => async () => {
 
 describe('the list of a cluster', () => {
   it(
-    'stands whatever bytes come',
+    'survives random bytes',
     run(async (world) => {
       for (let i = 0; i < 300; i++) {
         const noise = world.runtime.randomBytes(1 + world.runtime.integer(200));
@@ -55,7 +55,7 @@ describe('the list of a cluster', () => {
   );
 
   it(
-    'has its own members back that are said to be dead',
+    'recovers live members that are claimed to be dead',
     run(async (world) => {
       const incarnation = world.runtime.wallClock() + 1_000;
       for (const name of names(MEMBERS)) {
@@ -70,7 +70,7 @@ describe('the list of a cluster', () => {
   );
 
   it(
-    'takes no rows of a node that is no member',
+    'ignores the rows of a non-member',
     run(async (world) => {
       const rows = [{ number: 1, id: idOf('lie'), contact: EncodedContact.from({ id: idOf('lie') }) }];
       await world.say({ type: 'batch', batch: { origin: idOf('liar'), after: 0, upTo: 1, rows } });
@@ -78,7 +78,7 @@ describe('the list of a cluster', () => {
   );
 
   it(
-    'goes on where others claim to know later rows of a member than itself',
+    'keeps spreading the rows of a member after a peer claims a higher position for it',
     run(async (world) => {
       for (const number of [limits.rememberedNumber, Number.MAX_SAFE_INTEGER])
         await world.say({ type: 'has', position: { origin: idOf('node-0'), number } });
@@ -89,7 +89,7 @@ describe('the list of a cluster', () => {
   );
 
   it(
-    'answers one question of a message: many would cost more than they cost the sender',
+    'answers only one probe of a message, which prevents amplification',
     run(async (world) => {
       const probe: Item = { type: 'probe', id: idOf('node-2') };
       const one = await world.say(probe);

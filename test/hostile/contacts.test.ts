@@ -9,7 +9,7 @@ import { Victim } from '../support/victim.js';
 
 const x = idOf('x');
 
-describe('hostile contacts from afar', () => {
+describe('hostile contacts from other nodes', () => {
   let victim: Victim;
   const listeners: RawListener[] = [];
 
@@ -39,7 +39,7 @@ describe('hostile contacts from afar', () => {
   };
 
   for (const clock of ['5', 1.5, -1, true, {}, [9], null]) {
-    it(`the clock ${JSON.stringify(clock)} is none, and loses to one`, async () => {
+    it(`the invalid clock ${JSON.stringify(clock)} loses to a valid one`, async () => {
       await publisher({ exact: { id: x, vectorClock: clock, data: 'z' } });
       await publisher({ exact: { id: x, vectorClock: 1, data: 'a' } });
       expect(await victim.node.find(x, { agree: 2 })).to.include({ vectorClock: 1, data: 'a' });
@@ -48,7 +48,7 @@ describe('hostile contacts from afar', () => {
     });
   }
 
-  it('one without a transport is kept and found, and neither dialled nor in the table', async () => {
+  it('a contact without a transport is held and found, but not dialled or added to the routing table', async () => {
     const { id } = await publisher({ exact: { id: x, data: 1 }, names: { id: idOf('y') } });
     expect(await victim.node.find(x)).to.deep.equal({ id: x, data: 1 });
     await expectCode(victim.node.ping({ id: x }), 'ERR_NO_TRANSPORT_FOR');
@@ -77,7 +77,7 @@ describe('hostile contacts from afar', () => {
 
   for (const [fields, code] of undialable) {
     const transport = { type: 'tcp', ...fields };
-    it(`one at ${JSON.stringify(transport)} is kept and found; dialled, it fails with ${code}`, async () => {
+    it(`a contact at ${JSON.stringify(transport)} is found, and dialling it fails with ${code}`, async () => {
       const contact = JSON.parse(JSON.stringify({ id: x, transport })) as RawContact;
       const { id } = await publisher({ exact: contact, names: { ...contact, id: idOf('y') } });
       const found = (await victim.node.find(x)) as Contact;
@@ -91,7 +91,7 @@ describe('hostile contacts from afar', () => {
     });
   }
 
-  it('one with 5 addresses is refused', async () => {
+  it('a contact with 5 addresses is refused', async () => {
     const transport = Array.from({ length: 5 }, (_, i) => ({ type: 'tcp', host: '127.0.0.1', port: i + 1 }));
     await publisher({ exact: { id: x, transport } });
     expect(await victim.node.find(x)).to.equal(undefined);
@@ -99,7 +99,7 @@ describe('hostile contacts from afar', () => {
     await victim.expectSound();
   });
 
-  it('one of an unknown transport is forwarded with the bytes it came in', async () => {
+  it('a contact with an unknown transport is forwarded byte for byte', async () => {
     const transport = { type: 'quic', host: '127.0.0.1', port: 6742 };
     const json = ` {"transport" : ${JSON.stringify(transport)} ,"\\u007a":1.0,"a":[ ]} `;
     const bytes = Buffer.concat([short(Buffer.from('x')), Buffer.from(json)]);

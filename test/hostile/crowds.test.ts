@@ -1,4 +1,4 @@
-// More strangers than may wait, from one address: they do not push out a node from another address.
+// Too many unproved connections from one address do not evict a connection from another address.
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -19,9 +19,9 @@ const listeners = {
   'WebSocket with TLS': () => ws({ ...both, tls: serverTls }),
 };
 
-describe('crowds of strangers', () => {
+describe('too many unproved connections from one address', () => {
   for (const [name, transport] of Object.entries(listeners)) {
-    it(`push out each other, and nobody else, at a port of ${name}`, async () => {
+    it(`evict only each other, at a port of ${name}`, async () => {
       const node = await Disgover.start({ transport: transport() });
       const { port } = node.contact.transport as { port: number };
       const come = async (host: string) => {

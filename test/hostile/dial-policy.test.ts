@@ -1,5 +1,5 @@
-// Contacts that would make a node dial where it must not: at its own host, at its neighbours', at a service of the cloud, or
-// again and again at a stranger's. The network is simulated: no such address is dialled for real, not even by a broken policy.
+// Contacts that point at forbidden addresses: loopback, private networks, cloud services, or a third party
+// again and again. The network is simulated, so even a broken policy dials no such address for real.
 
 import type { LookupAddress } from 'node:dns';
 import { connect, type LookupFunction } from 'node:net';
@@ -150,7 +150,7 @@ describe('a node at a public address', () => {
       }));
   }
 
-  it('finds nobody at the addresses that a reply names, and dials none', () =>
+  it('dials none of the forbidden addresses that a reply names', () =>
     inPublic(async (world, node, spy) => {
       const all = named.map((transport, i) => EncodedContact.from({ id: idOf(`named-${i}`), transport }));
       let contacts: EncodedContact[] = [];
@@ -165,7 +165,7 @@ describe('a node at a public address', () => {
       expect(spy.passed).to.deep.equal([]);
     }));
 
-  it('does not dial back to where a peer claims to be', () =>
+  it('does not dial a forbidden address that a peer claims as its own', () =>
     inPublic(async (world, node, spy) => {
       for (const [i, transport] of named.entries())
         await world.lie(
@@ -187,7 +187,7 @@ describe('a node at a public address', () => {
       expect(spy.passed).not.to.include(`${PUBLIC} ${PORT}`);
     }));
 
-  it('holds nothing against a node that it may not dial, and asks it over its own link', () =>
+  it('does not quarantine a node that it may not dial, and asks it over an accepted link', () =>
     inPublic(async (world, node) => {
       const near = EncodedContact.from({ id: idOf('near'), transport: addressOf('127.0.0.1', PORT) });
       await world.lieAt('30.0.0.1', () => ({ contacts: [near] }));
@@ -199,7 +199,7 @@ describe('a node at a public address', () => {
       expect((await node.find(x, { fresh: true }))?.id).to.equal(x);
     }));
 
-  it('dials an address that the application writes down, and no other contact there', () =>
+  it('dials a loopback address that the application gives, but not its neighbours', () =>
     inPublic(async (world, node, spy) => {
       const { node: near } = await world.spied('127.0.0.1');
       expect((await node.ping(`memory://127.0.0.1:${PORT}`))?.id).to.equal(near.id);
@@ -220,7 +220,7 @@ describe('a node on a loopback network', () => {
     'an allowed block': [PUBLIC, { dial: { allow: ['127.0.0.0/8'] } }],
   };
   for (const [way, [host, options]] of Object.entries(ways)) {
-    it(`dials its neighbours, known as such by ${way}`, async () => {
+    it(`dials its neighbours when it knows the network from ${way}`, async () => {
       const world = new World();
       await world.run(async () => {
         await world.spied('127.0.0.1');
@@ -235,7 +235,7 @@ describe('a node on a loopback network', () => {
     });
   }
 
-  it('dials nothing there when it is told not to, not even a seed: over TCP', async () => {
+  it('does not dial a denied block over TCP, not even for a seed', async () => {
     const seed = (await RawListener.listen()).serve();
     const victim = await Victim.start({
       seeds: [`tcp://127.0.0.1:${seed.port}`],
@@ -251,7 +251,7 @@ describe('a node on a loopback network', () => {
   });
 });
 
-describe('a name that leads elsewhere a moment later', () => {
+describe('a name that resolves differently a moment later', () => {
   /** The policy of a node at a public address that dials names, and may dial 127.0.0.2. */
   const guard = () =>
     new DialPolicy({
@@ -284,7 +284,7 @@ describe('a name that leads elsewhere a moment later', () => {
     });
   };
 
-  it('is connected to where it led when it was asked about, or not at all', async () => {
+  it('is dialled at the checked address, or not at all', async () => {
     const bait = await RawListener.listen();
     try {
       expect(await dial(bait.port, '127.0.0.2', '127.0.0.1')).to.include({
@@ -299,14 +299,14 @@ describe('a name that leads elsewhere a moment later', () => {
   });
 });
 
-describe('liars that all name one stranger', () => {
+describe('liars that all name one third-party address', () => {
   const SECONDS = 140;
   const LIARS = sized(2, 5);
   const STRANGER = '9.9.9.9';
   const stranger = addressOf(STRANGER, PORT);
 
   for (const way of ['in their replies', 'as their own address'] as const) {
-    it(`${way}: it is dialled 12 times in any minute`, async () => {
+    it(`${way}: the node dials it at most 12 times in any minute`, async () => {
       const world = new World(7);
       const { network, runtime } = world;
       const dialledAt: number[] = [];

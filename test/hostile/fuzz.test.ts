@@ -1,4 +1,5 @@
-// A whole node fed with frames that were golden once. Everything is of one seed: a failure prints what runs it again.
+// A whole node receives mutated golden frames. One seed decides all input, and a failure prints the command
+// that replays it.
 
 import { expect } from 'chai';
 import { Disgover, type Link, type Transport, type TransportInfo } from '../../src/index.js';
@@ -340,7 +341,7 @@ describe('a node fed with mutated frames', () => {
   const seeds = sized([seed], [seed, seed + 1]);
 
   for (const seed of seeds) {
-    it(`by strangers: it lives and answers (seed ${seed})`, () =>
+    it(`by unknown peers keeps answering (seed ${seed})`, () =>
       Arena.run(seed, async (arena) => {
         for (let round = 0; round < ROUNDS; round++) {
           arena.sent = [];
@@ -353,7 +354,7 @@ describe('a node fed with mutated frames', () => {
         expect(arena.total).to.be.at.least(20 * ROUNDS);
       }));
 
-    it(`by nodes that it asks: it lives and answers (seed ${seed})`, () =>
+    it(`in replies keeps answering (seed ${seed})`, () =>
       Arena.run(seed, async (arena) => {
         const transport = await listenAsNode(arena);
         for (let round = 0; round < ASKS; round++) {

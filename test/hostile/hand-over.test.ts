@@ -1,4 +1,4 @@
-// Contacts that a neighbour says this node should hold.
+// A neighbour hands over contacts that this node should hold.
 
 import { expect } from 'chai';
 import type { Contact } from '../../src/index.js';
@@ -29,7 +29,7 @@ describe('a neighbour that hands over contacts', () => {
     });
   const heldOf = async (id: string) => (await neighbour.found({ target: { id } })).exact;
 
-  it('plants nothing: only what the host announces itself is held, and no longer than it was to be', async () => {
+  it('cannot plant a contact: the node holds only what the host confirms, for the remaining TTL', async () => {
     const [real, changed] = [
       await host.node.register({ id: idOf('real') }),
       await host.node.register({ id: idOf('changed') }),
@@ -42,7 +42,7 @@ describe('a neighbour that hands over contacts', () => {
     expect(await heldOf(changed.id)).to.equal(undefined);
   });
 
-  it('brings back nothing that has ended', async () => {
+  it('cannot revive an unregistered contact', async () => {
     const ended = await host.node.register({ id: idOf('ended') });
     const real = await host.node.register({ id: idOf('real') });
     await host.node.unregister(ended.id);
@@ -51,7 +51,7 @@ describe('a neighbour that hands over contacts', () => {
     expect(await heldOf(ended.id)).to.equal(undefined);
   });
 
-  it('is not heard where nobody answers at the address', async () => {
+  it('cannot plant a contact whose host does not answer', async () => {
     const real = await host.node.register({ id: idOf('real') });
     const nowhere = { id: idOf('nowhere'), transport: { ...host.address, port: 1 } };
     await handOver(nowhere, real);

@@ -1,5 +1,5 @@
-// Which peers a node over TCP lets in: HELLO and PROOF written by hand. Each fault has its own code, is told to the peer and reported,
-// leaves nothing behind, and keeps no other peer out.
+// Faulty HELLO and PROOF frames against a node over TCP. The node sends each fault's code to the peer,
+// reports it, keeps no state of it, and still serves other peers.
 
 import { randomBytes } from 'node:crypto';
 import { expect } from 'chai';
@@ -346,7 +346,7 @@ for (const group of groups) {
       });
     }
 
-    it('refuses a HELLO that was recorded, and the PROOF behind it', async () => {
+    it('refuses a replayed HELLO and PROOF', async () => {
       const honest = await Stranger.dial(victim, group);
       await honest.greet();
       honest.prove();
@@ -366,7 +366,7 @@ for (const group of groups) {
       honest.peer.close();
     });
 
-    it('refuses what was recorded before it was started anew', async () => {
+    it('refuses a handshake that was recorded before its restart', async () => {
       const identity = Identity.generate();
       const before = await victimOf(group, { identity, id: identity.id });
       const honest = await Stranger.dial(before, group);
@@ -389,14 +389,14 @@ for (const group of groups) {
       await after.close();
     });
 
-    it('tells its true id to a node that has dialled another id', async () => {
+    it('sends its true id to a node that has dialled another id', async () => {
       const stranger = await Stranger.dial(victim, group);
       await stranger.greet({ expectedId: x });
       expect(stranger.peer.heardHello.contact.id).to.equal(victim.node.id);
       expect(await stranger.peer.expectEnd()).to.equal('ID_MISMATCH');
     });
 
-    it('lets in a node that proves itself, by a signature at first and by a hash when it returns', async () => {
+    it('admits a node by a signature at first, and by a keyed hash when it returns', async () => {
       const first = await Stranger.dial(victim, group);
       await first.greet();
       first.prove();
@@ -424,7 +424,7 @@ for (const group of groups) {
       again.peer.close();
     });
 
-    it('refuses a node that returns under a proved key without a proof', async () => {
+    it('refuses a peer that claims a proved id without its key', async () => {
       await expectHonestServed(victim, group);
       const honest = await Stranger.dial(victim, group);
       await honest.greet();
@@ -440,7 +440,7 @@ for (const group of groups) {
 }
 
 describe('a node in an open group', () => {
-  it('takes nothing that is announced before the proof, and answers PROOF_REQUIRED', async () => {
+  it('answers PROOF_REQUIRED to an announce or a withdrawal before the proof', async () => {
     const victim = await victimOf(open);
     const stranger = await Stranger.dial(victim, open);
     await stranger.greet();
@@ -489,7 +489,7 @@ describe('a node that admits by a hook', () => {
   ];
   for (const group of groups) {
     for (const [what, verdict, code] of verdicts) {
-      it(`keeps out unwanted peers, in ${group.name}: it ${what}`, async () => {
+      it(`refuses an unwanted peer in ${group.name} when the hook ${what}`, async () => {
         let asked = 0;
         const admit: Admit = (contact, from) => {
           asked++;
@@ -633,7 +633,7 @@ describe('a node that dials', () => {
       });
     }
 
-    it(`refuses another id than it dialled, and gets to know the true one, in ${group.name}`, async () => {
+    it(`refuses another id than it dialled, and learns the true one, in ${group.name}`, async () => {
       const keys = new RawKeys();
       const listener = await RawListener.listen({ id: keys.id });
       const starting = victimOf(group, { seeds: [{ ...listener.contact, id: x } as Contact] });

@@ -102,8 +102,8 @@ const sizeOf = (node: Disgover, collection: string) =>
   node.snapshot().collections.find(({ name }) => name === collection)?.size as number;
 const errandsOf = (node: Disgover) => sizeOf(node, 'errands');
 
-describe('a node that asks for more finds on its behalf than it may', () => {
-  it('gets so much of it for one session, and is told so for the rest', () => {
+describe('a peer that asks for too many finds on its behalf', () => {
+  it('gets the limit of one session, and RATE_LIMITED for the rest', () => {
     const scene = new Scene();
     return scene.run(async (bridge) => {
       const flooder = new Flooder(scene);
@@ -120,7 +120,7 @@ describe('a node that asks for more finds on its behalf than it may', () => {
     });
   });
 
-  it('gets no more over many sessions than all get together, and keeps the node from nothing of its own', () => {
+  it("gets at most the global limit over many sessions, and does not block the node's own finds", () => {
     const scene = new Scene();
     return scene.run(async (bridge, [host]) => {
       await (host as Disgover).register({ id: idOf('entity') });
@@ -139,8 +139,8 @@ describe('a node that asks for more finds on its behalf than it may', () => {
   });
 });
 
-describe('a node that has its relay announce more than it may', () => {
-  it('has it told no faster than a relay tells, and no more than it remembers', () => {
+describe('a peer that announces too many contacts through its relay', () => {
+  it("is held to the relay's limits of rate and memory", () => {
     const scene = new Scene();
     return scene.run(async (bridge) => {
       const flooder = new Flooder(scene);
@@ -189,18 +189,18 @@ class FalseBridge {
   }
 }
 
-describe('nodes that say that they can look further', () => {
+describe('false bridges', () => {
   const id = idOf('entity');
   const other = { contact: encodedOf('another'), ttlSeconds: 60 };
   const FINDS = sized(8, 20);
 
   for (const [how, bring] of Object.entries<(asked: FindNode) => Partial<Nodes> | undefined>({
-    'never come back': () => undefined,
-    'bring nothing': () => ({}),
-    'bring another contact': () => ({ exact: other }),
-    'say once more that there are others': () => ({ beyond: true }),
+    'never answer': () => undefined,
+    'return nothing': () => ({}),
+    'return another contact': () => ({ exact: other }),
+    'only point to further nodes': () => ({ beyond: true }),
   })) {
-    it(`and ${how}, do not keep anybody from asking the next`, () => {
+    it(`that ${how} do not stop a find from asking the next bridge`, () => {
       const scene = new Scene();
       return scene.run(async (bridge, red) => {
         const liars = ['a', 'b'].map((name) => new FalseBridge(scene, name, bring));
@@ -220,7 +220,7 @@ describe('nodes that say that they can look further', () => {
     });
   }
 
-  it('and all stay away, keep nobody for longer than a lookup may take', () => {
+  it('that are all silent delay a find by at most the lookup timeout', () => {
     const scene = new Scene();
     return scene.nodes.run(async () => {
       const liars = ['a', 'b', 'c', 'd', 'e'].map((name) => new FalseBridge(scene, name, () => undefined));

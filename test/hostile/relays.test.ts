@@ -79,8 +79,8 @@ const relayedAt = (nodes: SimulatedNodes, name: string) =>
     .snapshot()
     .collections.find((collection) => collection.name === 'relayed')?.size;
 
-describe('a host that nobody can dial, and that lies', () => {
-  it('is not passed on to by a node that it names to another', () =>
+describe('a lying host that cannot be dialled', () => {
+  it('gets no PING through a relay that it has named but not announced to', () =>
     withLiar(async (nodes, liar) => {
       await liar.announce(await liar.dial('node-0'), [through('node-1')]);
       const found = (await nodes.get('node-2').find(thing)) as Contact;
@@ -89,7 +89,7 @@ describe('a host that nobody can dial, and that lies', () => {
       expect([liar.pings, relayedAt(nodes, 'node-0'), relayedAt(nodes, 'node-1')]).to.deep.equal([0, 0, 0]);
     }));
 
-  it('cannot have one node dialled under the name of another', () =>
+  it('cannot make a node pass for another relay', () =>
     withLiar(async (nodes) => {
       // The asking node does not know the relay, and the relay knows no node.
       const asker = await nodes.start('asker', [], { listen: false });
@@ -97,7 +97,7 @@ describe('a host that nobody can dial, and that lies', () => {
       expect(nodes.get('node-2').routing.size).to.equal(2);
     }));
 
-  it('cannot have more passed on to it than a thousand ids', () =>
+  it('cannot register more than 1,000 ids at a relay over one session', () =>
     withLiar(async (nodes, liar) => {
       const link = await liar.dial('node-0');
       const all = Array.from({ length: sized(2_000, 10_000) }, (_, i) =>
@@ -111,7 +111,7 @@ describe('a host that nobody can dial, and that lies', () => {
       expect(relayedAt(nodes, 'node-0')).to.equal(0);
     }));
 
-  it('cannot bring its relay into disrepute by never answering', () =>
+  it('cannot get its relay evicted by never answering', () =>
     withLiar(async (nodes, liar) => {
       await liar.announce(await liar.dial('node-0'), [through('node-0')]);
       for (let i = 0; i < 10; i++) {
@@ -132,7 +132,7 @@ describe('a host that nobody can dial, and that lies', () => {
       expect(nodes.runtime.now() - askedAt).to.be.below(100);
     }));
 
-  it('cannot have a PING go round between its relays over the sessions that it announced over', () =>
+  it('cannot loop a PING between its relays over the announcing sessions', () =>
     withLiar(async (nodes, liar) => {
       const links = [await liar.dial('node-0'), await liar.dial('node-1')];
       for (const [i, link] of links.entries()) await liar.announce(link, [through(`node-${i}`)]);
@@ -145,7 +145,7 @@ describe('a host that nobody can dial, and that lies', () => {
       expect(liar.pings).to.equal(1);
     }));
 
-  it('pays for each round itself where it asks over sessions of their own, and stops nobody else', () =>
+  it('must send each round of a PING loop over separate sessions itself, and blocks no other node', () =>
     withLiar(async (nodes, liar) => {
       const names = ['node-0', 'node-1'];
       const announcing = await Promise.all(names.map((name) => liar.dial(name)));

@@ -1,4 +1,5 @@
-// Peers that end with a reset, at every moment before they are a link: an error of a socket that nobody listens to ends the process.
+// Peers reset their connection at each stage before it is a link. An unhandled socket error would end the
+// process.
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -28,7 +29,7 @@ describe('resets', () => {
   for (const [name, transport] of Object.entries(listeners)) {
     context(`at a port of ${name}`, () => {
       for (const [said, bytes] of Object.entries(beginnings)) {
-        it(`after ${said} end one socket, and no more`, async () => {
+        it(`after ${said} end only that socket`, async () => {
           const node = await Disgover.start({ transport: transport() });
           const honest = await Disgover.start({ transport: transport() });
           try {

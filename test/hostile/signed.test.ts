@@ -1,4 +1,5 @@
-// Liars in a group whose contacts are signed: members in good standing, that announce, withdraw and answer as they like.
+// Lying members of a group with signed contacts. They pass the handshake, and then send forged announces,
+// withdrawals and replies.
 
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
@@ -234,7 +235,7 @@ describe('liars in a signed group', () => {
     });
   });
 
-  it('are not heard when they answer a find with what they have made up', async () => {
+  it('cannot make a find return a forged or stale contact', async () => {
     const world = new World(16, {}, { latencyMs: 2 });
     await world.run(async () => {
       await world.startAll(8, 8);
@@ -267,7 +268,7 @@ describe('liars in a signed group', () => {
     });
   });
 
-  it('do not bring back what has expired, nor keep alive what its host no longer announces', async () => {
+  it('cannot revive an expired contact, or renew one that its host no longer announces', async () => {
     const HOLDERS = sized(3, 7);
     const world = new World(13, {}, { latencyMs: 2 });
     await world.runFor(4 * limits.registrationMs, async () => {
@@ -289,7 +290,7 @@ describe('liars in a signed group', () => {
     });
   });
 
-  it('do not become the host by saying that they are where it was', async () => {
+  it('cannot become the host by claiming its old address', async () => {
     const world = new World(16, {}, { latencyMs: 2 });
     await world.runFor(4 * limits.registrationMs, async () => {
       await world.startAll(4, 0);
@@ -325,7 +326,7 @@ describe('a signed group', () => {
       }),
   };
   for (const [name, arbiter] of Object.entries(arbiters)) {
-    it(`changes, withdraws and registers again by the rules of ${name}, for everybody`, async () => {
+    it(`updates, withdraws and registers again at all nodes, with ${name}`, async () => {
       const world = new World(21, {}, { latencyMs: 2 });
       await world.run(async () => {
         for (let i = 0; i < 6; i++) await world.startHonest(`honest-${i}`, arbiter());
@@ -350,7 +351,7 @@ describe('a signed group', () => {
     });
   }
 
-  it('fills in ids of 24 bytes, and lets nobody sign for those of 20 but their key', async () => {
+  it('generates ids of 24 bytes, and refuses an id of 20 bytes that belongs to another key', async () => {
     const world = new World(25, {}, { latencyMs: 2 });
     await world.run(async () => {
       const host = await world.startHonest('honest-0');
@@ -362,7 +363,7 @@ describe('a signed group', () => {
   });
 
   for (const isDialOnly of [false, true]) {
-    it(`finds what a host ${isDialOnly ? 'that nobody can dial ' : ''}has registered for as long as it runs`, async () => {
+    it(`finds the registration of a host ${isDialOnly ? 'that cannot be dialled ' : ''}for as long as the host runs`, async () => {
       const world = new World(27, {}, { latencyMs: 2 });
       await world.runFor(6 * limits.registrationMs, async () => {
         for (let i = 0; i < sized(3, 6); i++) await world.startHonest(`honest-${i}`);
@@ -391,7 +392,7 @@ describe('a signed group', () => {
     });
   });
 
-  it('leaves a name to its first owner, until it has expired', async () => {
+  it('reserves a name for its first owner until the contact expires', async () => {
     const world = new World(22, { k: 4 }, { latencyMs: 2 });
     await world.runFor(4 * limits.registrationMs, async () => {
       for (let i = 0; i < sized(8, 16); i++) await world.startHonest(`honest-${i}`);
@@ -414,7 +415,7 @@ describe('a signed group', () => {
     });
   });
 
-  it('keeps what a host that moved leaves behind from ending what it moved to, under one key', async () => {
+  it('keeps a moved registration when the old host unregisters it under the same key', async () => {
     const world = new World(23, {}, { latencyMs: 2 });
     await world.run(async () => {
       for (let i = 0; i < 4; i++) await world.startHonest(`other-${i}`.replace('other-0', 'honest-0'));
@@ -434,7 +435,7 @@ describe('a signed group', () => {
     });
   });
 
-  it('lets an owner go on whose clock was set back', async () => {
+  it('accepts a new version from an owner whose clock was set back', async () => {
     const world = new World(24, { k: 3 }, { latencyMs: 2 });
     await world.run(async () => {
       for (let i = 0; i < 12; i++) await world.startHonest(`honest-${i}`);

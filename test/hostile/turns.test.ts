@@ -1,4 +1,4 @@
-// Links that are full of frames: what one of them has sent does not keep the others waiting.
+// A link with many buffered frames does not delay the other links.
 
 import { expect } from 'chai';
 import { limits } from '../../src/base/limits.js';

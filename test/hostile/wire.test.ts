@@ -1,7 +1,6 @@
-// Bad input on the wire, against a node over TCP: a peer that shares no code with it writes the bytes by hand.
-// Rows of TLS ports (3) stand in test/transports/tcp/tls.test.ts, those of secrets, proofs and admission (12, 13, parts of 9 and 28,
-// the ninth frame of 7) in handshake.test.ts, those of WebSocket (33, 34) in ws.test.ts. Left out until the parts exist that they
-// are about: limits of rate and of addresses (30, 31) and UDP (35, 36).
+// Bad bytes against a node over TCP, from a peer that shares no code with it. TLS is in
+// test/transports/tcp/tls.test.ts, secrets, proofs and admission in handshake.test.ts, and WebSocket in
+// ws.test.ts.
 
 import { expect } from 'chai';
 import type { FaultCode } from '../../src/base/errors.js';
@@ -406,7 +405,7 @@ describe('hostile bytes', () => {
       expect(await peer.expectEnd()).to.equal('ID_MISMATCH');
     });
 
-    it('of a frame that is announced too large nothing is read', async () => {
+    it('an oversized frame is refused by its length, before its body is read', async () => {
       const peer = await RawPeer.connect(victim.address);
       peer.write(Buffer.concat([u32(0xffff_ffff), Buffer.alloc(65_536)]));
       await victim.refusal('FRAME_TOO_LARGE');
@@ -419,7 +418,7 @@ describe('hostile bytes', () => {
     for (const ending of afterHello) endsLink(ending, () => RawPeer.greeted(victim.address));
 
     for (const { input, frame, code, detail } of refusable) {
-      it(`${input} is answered ${code}, and the session goes on`, async () => {
+      it(`${input} is answered with ${code}, and the session continues`, async () => {
         const peer = await RawPeer.greeted(victim.address);
         const sent = frame(victim);
         peer.send(sent);
@@ -434,7 +433,7 @@ describe('hostile bytes', () => {
       });
     }
 
-    it('unknown parts are passed over and counted', async () => {
+    it('unknown parts are skipped and counted', async () => {
       const peer = await RawPeer.greeted(victim.address);
       const parts = [u8(2), u8(7), u16(3), Buffer.from('abc'), u8(255), u16(0)];
       peer.send(Buffer.concat([frames.ping(1, victim.node.id).subarray(0, -1), ...parts]));
@@ -445,7 +444,7 @@ describe('hostile bytes', () => {
       await victim.expectSound();
     });
 
-    it('a request id that was used is answered BAD_REQUEST_ID, and not carried out', async () => {
+    it('a reused request id is answered with BAD_REQUEST_ID, and not carried out', async () => {
       const peer = await RawPeer.greeted(victim.address);
       await peer.pinged(victim.node.id);
       peer.findNode({ target: { id: x }, announced: [{ id: x }] }, 1);
@@ -456,7 +455,7 @@ describe('hostile bytes', () => {
       peer.close();
     });
 
-    it('ten replies that nobody asked for are ignored and counted', async () => {
+    it('ten unsolicited replies are ignored and counted', async () => {
       const peer = await RawPeer.greeted(victim.address);
       const replies = [frames.pong(1), frames.nodes(1, { contacts: good }), frames.error(1, 'INTERNAL')];
       for (let i = 0; i < 10; i++) peer.send(replies[i % 3] as Buffer);
@@ -467,7 +466,7 @@ describe('hostile bytes', () => {
       await victim.expectSound();
     });
 
-    it('an announce of an id that is registered here meets it in the arbiter', async () => {
+    it('an announce of a locally registered id goes through the arbiter', async () => {
       const conflicts: unknown[] = [];
       victim.node.on('conflict', ({ candidate, standing }) =>
         conflicts.push([candidate.data, standing.data]),
@@ -539,7 +538,7 @@ describe('hostile bytes', () => {
       });
     }
 
-    it('a reply of another kind is not taken for the answer', async () => {
+    it('a reply of another kind does not settle the request', async () => {
       await know(({ requestId }) => frames.pong(requestId, { id: x, transport: far }));
       const finding = victim.node.find(x);
       await victim.refusal('UNSOLICITED_REPLY');
@@ -548,7 +547,7 @@ describe('hostile bytes', () => {
       await victim.expectSound();
     });
 
-    it('the same reply twice is taken once', async () => {
+    it('a duplicate reply is accepted once', async () => {
       await know(({ requestId }, link) => {
         const reply = frames.nodes(requestId, { exact: { contact: { id: x }, ttlSeconds: 60 } });
         link.send(reply);
@@ -560,7 +559,7 @@ describe('hostile bytes', () => {
       await victim.expectSound();
     });
 
-    it('another id than was dialled stays out of the table', async () => {
+    it('a peer with another id than the dialled one stays out of the routing table', async () => {
       const other = await RawListener.listen();
       try {
         other.serve();
@@ -576,7 +575,7 @@ describe('hostile bytes', () => {
       await victim.expectSound();
     });
 
-    it('an address that turns out to be ours is not dialled again', async () => {
+    it("an address that turns out to be the node's own is not dialled again", async () => {
       // Under another name than we give ourselves.
       const ourselves = `tcp://localhost:${victim.address.port}`;
       await expectCode(victim.node.ping(ourselves), 'ERR_SELF_CONNECT');

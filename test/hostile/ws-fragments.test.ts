@@ -6,7 +6,7 @@ const CONNECTIONS = 20;
 const FRAGMENTS = 60_000;
 const MiB = 1_048_576;
 
-describe('a node that 20 peers send 60,000 fragments of one byte each', () => {
+describe('a node that gets 60,000 one-byte fragments from each of 20 peers', () => {
   let victim: WsVictim;
 
   before(async () => {
@@ -22,7 +22,7 @@ describe('a node that 20 peers send 60,000 fragments of one byte each', () => {
     await Promise.all(peers.map((peer) => peer.ended()));
   };
 
-  it('refuses them all, and takes at most 10 MB more', async () => {
+  it('refuses all these peers, and grows by at most 10 MB', async () => {
     const { port } = await victim.tell();
     // What code and buffers of sockets take is there before: peers that do the same, and less of it.
     for (let round = 0; round < 3; round++) await attack(port, FRAGMENTS / 20);

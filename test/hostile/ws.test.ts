@@ -1,4 +1,4 @@
-// Peers that write WebSocket by hand, against a node that listens on it.
+// Peers that write raw WebSocket frames, against a listening node.
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -26,7 +26,7 @@ const PONG = 0x90;
 const newHello = () => frames.hello({ contact: { id: idOf('attacker') } });
 const hello = newHello();
 
-describe('hostile WebSockets', () => {
+describe('raw WebSocket peers', () => {
   let node: Disgover;
   let port: number;
   let refused: DisgoverEvents['refused'][];
@@ -66,12 +66,12 @@ describe('hostile WebSockets', () => {
     expect((await raw.receive())?.payload[0]).to.equal(PONG);
   };
 
-  it('are told from one that behaves', async () => {
+  it('are served when they follow the protocol', async () => {
     await expectAnswers(await upgraded());
     expect(refused).to.deep.equal([]);
   });
 
-  context('by their frames', () => {
+  context('that send unusual frames', () => {
     const long = Buffer.alloc(limits.frameBeforeHelloBytes + 1, 1);
     // 7 B each: two of head, four of mask, one of message.
     const endless = fragmented(Buffer.alloc(100), 100).subarray(0, 7 * 65);
@@ -111,13 +111,13 @@ describe('hostile WebSockets', () => {
       });
     }
 
-    it('are read in 64 fragments', async () => {
+    it('may send a message in 64 fragments', async () => {
       const raw = await upgraded();
       raw.send(fragmented(hello, 64));
       expect((await raw.receive())?.payload[0]).to.equal(HELLO);
     });
 
-    it('that only trickle in are read', async () => {
+    it('may send a message byte by byte', async () => {
       const raw = await upgraded();
       for (const byte of fragmented(hello, 5)) {
         raw.send(Buffer.of(byte));
@@ -127,11 +127,11 @@ describe('hostile WebSockets', () => {
     });
   });
 
-  context('by their control frames', () => {
+  context('that send control frames', () => {
     const pings = (count: number): WebSocketFrame[] =>
       Array.from({ length: count }, (_, at) => ({ opcode: 'ping', payload: Buffer.of(at) }));
 
-    it('get a pong for each ping, with what it says, 16 of them', async () => {
+    it('get a pong with the same payload for each of 16 pings', async () => {
       const raw = await upgraded();
       raw.send(...pings(16));
       for (let at = 0; at < 16; at++) {
@@ -141,7 +141,7 @@ describe('hostile WebSockets', () => {
       expect(refused).to.deep.equal([]);
     });
 
-    it('have 16 more with each message', async () => {
+    it('may send 16 more pings after each message', async () => {
       const raw = await upgraded();
       await expectAnswers(raw);
       for (let request = 2; request < 6; request++) {
@@ -162,7 +162,7 @@ describe('hostile WebSockets', () => {
       });
     }
 
-    it('do not gain any by fragments', async () => {
+    it('earn no more pings by fragments', async () => {
       const raw = await upgraded();
       for (let at = 0; at < 17; at++) {
         raw.send(
@@ -183,7 +183,7 @@ describe('hostile WebSockets', () => {
     });
   });
 
-  context('by what they offer', () => {
+  context('that offer extensions', () => {
     for (const offer of [
       'permessage-deflate',
       'permessage-deflate; client_max_window_bits, permessage-deflate',
@@ -202,7 +202,7 @@ describe('hostile WebSockets', () => {
     }
   });
 
-  context('by their upgrade', () => {
+  context('that ask for an upgrade', () => {
     const subprotocol = 'BAD_SUBPROTOCOL: want disgover.v1\n';
     const cases: Record<string, [status: number, body: string, fields: UpgradeFields]> = {
       'an origin that is not allowed': [
@@ -249,18 +249,18 @@ describe('hostile WebSockets', () => {
       'an origin of the list': 'https://app.example',
       'an origin of the list in capitals': 'HTTPS://APP.example',
     })) {
-      it(`are let in with ${title}`, async () => {
+      it(`are accepted with ${title}`, async () => {
         await expectAnswers(await upgraded({ headers: { Origin: origin } }));
       });
     }
 
-    it('are let in with the origin of the address that they dial', async () => {
+    it('are accepted with the origin of the address that they dial', async () => {
       for (const host of [`127.0.0.1:${port}`, `localhost:${port}`, '[::1]']) {
         await expectAnswers(await upgraded({ headers: { Host: host, Origin: `http://${host}` } }));
       }
     });
 
-    it('are let in when disgover.v1 is one of several', async () => {
+    it('are accepted when disgover.v1 is one of several subprotocols', async () => {
       await upgraded({ headers: { 'Sec-WebSocket-Protocol': 'chat,disgover.v1' } });
     });
 
@@ -279,21 +279,21 @@ describe('hostile WebSockets', () => {
       expect((await (await connect()).ask(request)).status).to.equal(431);
     });
 
-    it('are told what this is when they ask for a page', async () => {
+    it('get an explanation when they ask for a page', async () => {
       const { status, headers, body } = await (await connect()).ask(`GET / HTTP/1.1\r\nHost: a\r\n\r\n`);
       expect(status).to.equal(426);
       expect(headers.upgrade).to.equal('websocket');
       expect(body).to.contain('disgover');
     });
 
-    it('are answered 400 when they do not speak HTTP, which is noted', async () => {
+    it('are answered 400 and reported when they do not speak HTTP', async () => {
       const raw = await connect();
       expect((await raw.ask('\0\0\0\x10hello, is it me?')).status).to.equal(400);
       expect(refused.map(({ code }) => code)).to.deep.equal(['BAD_MAGIC']);
     });
   });
 
-  it('that are never upgraded: the oldest goes for the 65th', async () => {
+  it('are closed, oldest first, when 65 wait without an upgrade', async () => {
     const silent: RawWebSocket[] = [];
     while (silent.length < limits.unprovedSessions) silent.push(await connect());
     const [oldest, second] = silent as [RawWebSocket, RawWebSocket];
@@ -302,7 +302,7 @@ describe('hostile WebSockets', () => {
     expect(second.socket.destroyed).to.equal(false);
   });
 
-  context('when they are dialled', () => {
+  context('that are dialled', () => {
     let server: Server;
     let info: { type: string; host: string; port: number };
     const transport = ws({ listen: false });
@@ -351,7 +351,7 @@ describe('hostile WebSockets', () => {
       });
     }
 
-    it('do not send us pings without end', async () => {
+    it('cannot send unlimited pings', async () => {
       server.on('upgrade', ({ headers }, socket) => {
         const key = accept(headers['sec-websocket-key'] as string);
         const lines = [

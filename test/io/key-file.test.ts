@@ -49,7 +49,7 @@ describe('key files', () => {
       expect(await readdir(folder)).to.deep.equal(['node.key']);
     });
 
-    it('leaves a file that is there as it is', async () => {
+    it('does not overwrite an existing file', async () => {
       await written('something else');
       const fault = await expectCode(saveIdentity(identity, path), 'ERR_KEY_FILE_UNREADABLE');
       expect(fault.cause).to.include({ code: 'EEXIST' });
@@ -72,7 +72,7 @@ describe('key files', () => {
       expect((await loadIdentity(path)).exportSeed()).to.deep.equal(seed);
     });
 
-    it('reads it in every form that it is saved in, with text around it', async () => {
+    it('reads it in every file encoding, with text around it', async () => {
       for (const [form, bytes] of savedForms(`Key of the node:\n${pem}# end\n`))
         expect((await loadIdentity(await written(bytes))).id, form).to.equal(identity.id);
     });
@@ -126,14 +126,14 @@ describe('key files', () => {
       });
     }
 
-    it('shows nothing of what is in a file that it refuses', async () => {
+    it('does not show the content of a refused file', async () => {
       const fault = await loadIdentity(await written(pemOf(der.subarray(0, 47)))).catch((error) => error);
       const shown = inspect(fault, { showHidden: true, depth: Number.POSITIVE_INFINITY });
       expect(shown).to.contain('node.key');
       expect(shown).not.to.contain(Buffer.from(der).toString('base64').slice(24, 34));
     });
 
-    it('says what is missing or not to be read', async () => {
+    it('reports a missing or unreadable file', async () => {
       const missing = await expectCode(loadIdentity(path), 'ERR_KEY_FILE_UNREADABLE');
       expect(missing.cause).to.include({ code: 'ENOENT' });
       await mkdir(path);
@@ -141,7 +141,7 @@ describe('key files', () => {
       expect(isFolder.cause).to.include({ code: 'EISDIR' });
     });
 
-    it('tells of a file that others can read, and reads it all the same', async () => {
+    it('warns of a file that others can read, and still reads it', async () => {
       for (const mode of [0o604, 0o640, 0o666]) {
         const warnings: DisgoverError[] = [];
         const onWarning = (warning: DisgoverError) => warnings.push(warning);
@@ -159,7 +159,7 @@ describe('key files', () => {
       expect(await loaded.catch((reason) => reason)).to.equal(fault);
     });
 
-    it('tells nothing of one that only its owner can read', async () => {
+    it('does not warn of a file that only its owner can read', async () => {
       for (const mode of [0o600, 0o400]) {
         const onWarning = () => expect.fail('a warning');
         expect((await loadIdentity(await written(pem, mode), { onWarning })).id).to.equal(identity.id);
@@ -168,13 +168,13 @@ describe('key files', () => {
   });
 
   describe('openIdentity', () => {
-    it('makes a key where there is none, and has the same the next time', async () => {
+    it('creates a missing key, and loads the same key the next time', async () => {
       const made = await openIdentity(path);
       expect((await openIdentity(path)).id).to.equal(made.id);
       expect((await loadIdentity(path)).id).to.equal(made.id);
     });
 
-    it('replaces nothing that it cannot read', async () => {
+    it('does not replace a file that it cannot read', async () => {
       await written('no key');
       await expectCode(openIdentity(path), 'ERR_BAD_KEY');
       expect(await readFile(path, 'utf8')).to.equal('no key');
@@ -219,12 +219,12 @@ describe('key files', () => {
       expect(Buffer.from(loaded.publicKey).equals(spki.subarray(-32))).to.equal(true);
     });
 
-    it('agree on a key that was saved here, to the letter', async () => {
+    it('agree on a key that was saved here, byte for byte', async () => {
       await saveIdentity(identity, path);
       expect(execFileSync('openssl', ['pkey', '-in', path], { encoding: 'utf8' })).to.equal(pem);
     });
 
-    it('refuse each other an RSA key', async () => {
+    it('do not share RSA keys: loadIdentity refuses them', async () => {
       execFileSync('openssl', ['genpkey', '-algorithm', 'rsa', '-out', path], { stdio: 'ignore' });
       await expectCode(loadIdentity(path), 'ERR_BAD_KEY');
     });
@@ -239,7 +239,7 @@ describe('key files', () => {
       expect(secrets).to.deep.equal([1, 2].map((fill) => new Uint8Array(32).fill(fill)));
     });
 
-    it('reads them in every form that they are saved in', async () => {
+    it('reads them in every file encoding', async () => {
       for (const [form, bytes] of savedForms(`# Büro\n${secret(1)}\n${secret(2)}\n`)) {
         const secrets = await loadSecrets(await written(bytes));
         expect(
@@ -273,13 +273,13 @@ describe('key files', () => {
       expect(fault.message).to.contain('line 3: need 32 bytes in base64, got 3');
     });
 
-    it('tells of a file that others can read', async () => {
+    it('warns of a file that others can read', async () => {
       const codes: string[] = [];
       await loadSecrets(await written(secret(1), 0o644), { onWarning: ({ code }) => codes.push(code) });
       expect(codes).to.deep.equal(['ERR_KEY_FILE_PERMISSIONS']);
     });
 
-    it('says what is missing', async () => {
+    it('reports a missing file', async () => {
       await expectCode(loadSecrets(path), 'ERR_KEY_FILE_UNREADABLE');
     });
   });

@@ -1,4 +1,4 @@
-// Protocols that ride on the messages of whole nodes, in virtual time.
+// Extension protocols that piggyback on the messages of whole nodes, in virtual time.
 
 import { expect } from 'chai';
 import type { Message } from '../../src/base/wire/messages.js';
@@ -72,7 +72,7 @@ describe('an extension', () => {
       expect([ofA.heard, ofB.heard]).to.deep.equal([['news of b'], ['news of a?']]);
     }));
 
-  it('asks a peer, and hears its answer alone', () =>
+  it('sends a request to a peer, and returns only its answer', () =>
     run(async (nodes) => {
       const [a, b] = await both(nodes);
       const [ofA, ofB] = [new Chatter('a', a), new Chatter('b', b)];
@@ -118,7 +118,7 @@ describe('an extension', () => {
       expect(ofB.heard).to.include('how are you?');
     }));
 
-  it('asks over a new link where that is wanted', () =>
+  it('asks over a new link on request', () =>
     run(async (nodes) => {
       const [a, b] = await both(nodes);
       const host = new Chatter('a', a).host;
@@ -127,7 +127,7 @@ describe('an extension', () => {
       expect([ofB.heard, ofB.sessions]).to.deep.equal([['how are you?'], ['opened: hello of a']]);
     }));
 
-  it('gives up when the time that it allows is over', () =>
+  it('gives up after its timeout', () =>
     run(async (nodes) => {
       const [a, b] = await both(nodes);
       const host = new Chatter('a', a).host;
@@ -137,7 +137,7 @@ describe('an extension', () => {
       expect(nodes.runtime.now() - askedAt).to.be.within(150, 200);
     }));
 
-  it('gets no answer from a node without it, which serves as ever', () =>
+  it('gets no answer from a node without the extension, which keeps serving', () =>
     run(async (nodes) => {
       const [a, b] = await both(nodes);
       const host = new Chatter('a', a).host;
@@ -146,7 +146,7 @@ describe('an extension', () => {
       expect((await a.find(idOf('actor')))?.id).to.equal(idOf('actor'));
     }));
 
-  it('says nothing more once it is detached', () =>
+  it('sends nothing after it is detached', () =>
     run(async (nodes) => {
       const [a, b] = await both(nodes);
       const [ofA, ofB] = [new Chatter('a', a), new Chatter('b', b)];
@@ -167,7 +167,7 @@ describe('an extension', () => {
       expect(ofA.heard).to.include('farewell?');
     }));
 
-  it('keeps a node that closes for a second at most', () =>
+  it('delays the closing of its node by at most a second', () =>
     run(async (nodes) => {
       const [, b] = await both(nodes);
       new Chatter('b', b, { closing: () => new Promise(() => {}) });
@@ -218,7 +218,7 @@ describe('a faulty extension', () => {
 });
 
 describe('a node without extensions', () => {
-  it('adds no part to any message, and passes over those of others', () =>
+  it('adds no part to any message, and skips the parts of other nodes', () =>
     run(async (nodes) => {
       const heard: Message[] = [];
       const inner = memory({ network: nodes.network, host: 'a', port: 1 });
@@ -255,7 +255,7 @@ describe('the registrations of a node', () => {
       expect(changes).to.equal(3);
     }));
 
-  it('go on above the numbers that others remember', () =>
+  it('are numbered above the numbers that other nodes remember', () =>
     run(async (nodes) => {
       const a = await nodes.start('a');
       const { registrations } = new Chatter('a', a).host;

@@ -1,4 +1,4 @@
-// The laws that let replicas agree whatever the order in which contacts reach them, for every arbiter of the package.
+// Every shipped arbiter keeps the laws that let replicas converge in any order of arrival.
 
 import { expect } from 'chai';
 import fc from 'fast-check';
@@ -177,7 +177,7 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('is normal: what comes alone is as it would be after a merge', () => {
+    it('is normal: normalising either input first does not change a merge', () => {
       holds(
         fc.property(contact, contact, (a, b) => {
           expectSame(n(n(a)), n(a));
@@ -200,7 +200,7 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
 
     it('is associative', () => holds(associative(m)));
 
-    it('absorbs what was merged before, and never goes back behind it', () => {
+    it('absorbs contacts that were merged before', () => {
       holds(
         fc.property(contact, contact, (a, b) => {
           const merged = m(a, b);
@@ -211,7 +211,7 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('returns the incumbent itself when it stays as it is', () => {
+    it('returns the incumbent itself when nothing changes', () => {
       holds(
         fc.property(contact, contact, (a, b) => {
           const incumbent = deepFrozen(m(a, b));
@@ -221,7 +221,7 @@ for (const [name, { arbiter: m }] of Object.entries(shipped)) {
       );
     });
 
-    it('converges: replicas that hear all contacts in any order and twice end equal, and within size', () => {
+    it('converges within the size limit, in any order of arrival and with duplicates', () => {
       const heard = fc
         .array(contact, { minLength: 2, maxLength: 8 })
         .chain((contacts) =>
@@ -293,7 +293,7 @@ describe('the order of vectorClock', () => {
   });
 });
 
-describe('the laws', () => {
+describe('the law checks', () => {
   const versions = vectorClock().arbiter;
   const planted: Record<string, [ArbiterFunction, typeof commutative]> = {
     'a tie that the candidate wins': [
@@ -324,7 +324,7 @@ describe('the laws', () => {
     });
   }
 
-  it('are tried on contacts of which some are too large for two', () => {
+  it('use some contacts that are too large to merge whole', () => {
     const sizes = fc
       .sample(contact, { seed: 1, numRuns: 2_000 })
       .map((value) => EncodedContact.from(value).bytes.length);

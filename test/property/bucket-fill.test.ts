@@ -82,19 +82,19 @@ const always = (fact: (ran: ReturnType<typeof run>, bucket: number) => void) =>
   );
 
 describe('BucketFill, with any nodes and any answers', () => {
-  it('ends, with two requests for each entry that is missing and four more at most', () =>
+  it('ends after at most two requests for each missing entry, plus four', () =>
     always(({ fill, known, requests }) => {
       expect(fill.isDone).to.equal(true);
       expect(requests).to.be.at.most(2 * (K - known.length) + 4);
     }));
 
-  it('asks nobody twice, and nobody that is an entry', () =>
+  it('asks no node twice, and no node that is already an entry', () =>
     always(({ asked, known }) => {
       expect(new Set(asked).size).to.equal(asked.length);
       expect(asked.filter((contact) => known.includes(contact))).to.deep.equal([]);
     }));
 
-  it('asks for places in its own bucket only', () =>
+  it('looks up keys in its own bucket only', () =>
     always(({ targets }, bucket) => expect(targets.every((index) => index === bucket)).to.equal(true)));
 
   it('brings no more entries than there is room for', () =>

@@ -22,7 +22,7 @@ function model(target: Key, items: readonly Item[], capacity: number): Item[] {
 }
 
 describe('ClosestList', () => {
-  it('holds what sorting everything would give', () => {
+  it('holds the first items of the fully sorted input', () => {
     fc.assert(
       fc.property(
         key,

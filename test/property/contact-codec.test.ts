@@ -13,7 +13,7 @@ import { contact, encodedContact, idBytes } from '../support/arbitraries.js';
 import { sized } from '../support/size.js';
 
 describe('ContactId', () => {
-  it('is one text for one string of bytes', () => {
+  it('has exactly one spelling for a string of bytes', () => {
     fc.assert(
       fc.property(idBytes, (bytes) => {
         const id = contactIdOfBytes(bytes);
@@ -25,7 +25,7 @@ describe('ContactId', () => {
     );
   });
 
-  it('has no alias: any text is refused, or is what its bytes are spelt as', () => {
+  it('has no alias: it refuses any text but canonical base64', () => {
     const letters = fc.string({ unit: fc.constantFrom(...'ABgw049+/=-_ \n'), maxLength: 12 });
     const edited = fc
       .tuple(idBytes, fc.nat(400), fc.constantFrom('', '=', '==', '-', '_', ' ', '\n', 'B', 'h', '\u0000'))
@@ -53,7 +53,7 @@ describe('ContactId', () => {
 });
 
 describe('EncodedContact', () => {
-  it('gives back what was encoded, field by field', () => {
+  it('decodes to the encoded contact, field by field', () => {
     fc.assert(
       fc.property(contact, (value) => {
         const { bytes } = EncodedContact.from(value);
@@ -91,7 +91,7 @@ describe('EncodedContact', () => {
     );
   });
 
-  it('parses any bytes to a contact, which encodes again unless it grows, or to a refusal', () => {
+  it('parses any bytes to a refusal, or to a contact that encodes again', () => {
     const json = fc.oneof(
       fc.json().map((text) => Buffer.from(text)),
       fc.uint8Array({ maxLength: 64 }),
@@ -108,7 +108,7 @@ describe('EncodedContact', () => {
     );
   });
 
-  it('answers to any value with bytes or a refusal', () => {
+  it('encodes or refuses any value', () => {
     const anything = fc.anything({
       withBigInt: true,
       withDate: true,

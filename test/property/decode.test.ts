@@ -48,7 +48,7 @@ function check(frame: Uint8Array): Message | BadFrame {
 }
 
 describe('decode', () => {
-  it('gives back what was encoded', () => {
+  it('returns the encoded message', () => {
     fc.assert(
       fc.property(message, (each) => {
         const frame = Buffer.from(encode(each));
@@ -60,7 +60,7 @@ describe('decode', () => {
     );
   });
 
-  it('answers to any bytes', () => {
+  it('decodes or refuses any bytes', () => {
     const kind = fc.constantFrom(...Object.values(Kind));
     const bytes = fc.uint8Array({ maxLength: 300 });
     fc.assert(
@@ -77,7 +77,7 @@ describe('decode', () => {
     );
   });
 
-  it('answers to golden frames that were cut, lengthened and changed', () => {
+  it('decodes or refuses golden frames that were cut, lengthened and changed', () => {
     const change = fc.record({ at: fc.nat(), byte: fc.nat(255) });
     fc.assert(
       fc.property(
@@ -174,7 +174,7 @@ describe(`decode, fuzzed with seed ${seed}`, () => {
     },
   ];
 
-  it(`answers to ${frames} mutated frames`, () => {
+  it(`decodes or refuses ${frames} mutated frames`, () => {
     const seen = new Map<string, number>();
     for (let i = 0; i < frames; i++) {
       let frame: Buffer = Buffer.from(one(random(4) === 0 ? bad : golden));

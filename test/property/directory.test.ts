@@ -1,4 +1,4 @@
-// Directories end equal, whatever becomes of the messages between them.
+// Directories converge although messages are lost, repeated and reordered.
 
 import { expect } from 'chai';
 import fc from 'fast-check';
@@ -132,7 +132,7 @@ function compare(from: DirectoryMember, to: DirectoryMember): void {
 
 for (const [name, arbiter] of Object.entries(shipped)) {
   describe(`directories with ${name}`, () => {
-    it('end equal, with what is registered and nothing else, after losses, repetitions and restarts', () => {
+    it('converge on exactly the registered contacts after losses, duplicates and restarts', () => {
       fc.assert(
         fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
           const cluster = new Cluster(arbiter);

@@ -78,7 +78,7 @@ async function make(
   }
 }
 
-describe('Disgover, whatever is called when', () => {
+describe('Disgover, under any sequence of calls', () => {
   it('settles every call once, with a code or the reason of its signal, and leaves nothing after close', async () => {
     await fc.assert(
       fc.asyncProperty(
@@ -113,7 +113,7 @@ describe('Disgover, whatever is called when', () => {
     );
   });
 
-  it('ends as the last call for each name says, for every node that asks', async () => {
+  it('lets every node find the result of the last register or unregister of each id', async () => {
     const step = fc.record({
       what: fc.constantFrom('register', 'register', 'unregister', 'find', 'agree'),
       entity: fc.nat(2),

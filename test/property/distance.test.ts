@@ -31,7 +31,7 @@ describe('compareDistance', () => {
     );
   });
 
-  it('is unidirectional: one key only is at a distance', () => {
+  it('is unidirectional: only one key lies at a given distance', () => {
     fc.assert(
       fc.property(anyKey, fc.bigInt({ min: 0n, max: 2n ** 256n - 1n }), (target, distance) => {
         const there = keyAtDistance(target, distance);

@@ -36,10 +36,10 @@ function pairOf(options: ShakingOptions): { a: Shaking; b: Shaking } {
   };
 }
 
-describe('a handshake that somebody writes in', () => {
+describe('a tampered handshake', () => {
   for (const [kind, options] of kinds) {
     context(`between nodes ${kind}`, () => {
-      it('proves nobody, whichever byte of HELLO or PROOF is another', () => {
+      it('fails when any byte of HELLO or PROOF is changed', () => {
         fc.assert(
           fc.property(mutation, ({ frame: which, at, flipped, haveMet }) => {
             const { a, b } = pairOf(options);
@@ -62,7 +62,7 @@ describe('a handshake that somebody writes in', () => {
     });
   }
 
-  it('proves both when nothing is written in', () => {
+  it('succeeds on both sides when no byte is changed', () => {
     for (const [, options] of kinds) {
       const { a, b } = pairOf(options);
       for (let i = 0; i < 2; i++) {
@@ -73,7 +73,7 @@ describe('a handshake that somebody writes in', () => {
   });
 });
 
-describe('a session whose peer never proves what it says', () => {
+describe('a session whose peer never proves its identity', () => {
   const stranger = new Identity(new Uint8Array(32).fill(9));
   const contact = EncodedContact.from({ id: stranger.id, transport: addressOf('stranger') });
   const noise = fc.uint8Array({ minLength: 1, maxLength: 120 });

@@ -123,13 +123,13 @@ const likeIPv4 = fc
 describe('IP addresses as text', () => {
   const all = spellings();
 
-  it(`are read where the system prints them so, of ${all.length} spellings`, () => {
+  it(`are accepted only in the system's canonical form, among ${all.length} spellings`, () => {
     expect(all.length).to.be.at.least(200);
     for (const text of all)
       expect(parseIp(text) !== undefined, JSON.stringify(text)).to.equal(systemAccepts(text));
   });
 
-  it('that are no canonical literal pass as a host only where no system reads an address in them', () => {
+  it('that are not canonical pass as a host name only if no system reads them as an address', () => {
     const reads = (text: string) =>
       isIP(text) !== 0 || /^(?:0x[\da-f]+|\d+)(?:\.(?:0x[\da-f]+|\d+)){0,3}$/i.test(text);
     for (const text of all.filter((one) => parseIp(one) === undefined && reads(one))) {

@@ -26,7 +26,7 @@ describe('canonicalJson', () => {
     );
   });
 
-  it('says what JSON.stringify says, but for the order of keys', () => {
+  it('matches JSON.stringify, except for the order of keys', () => {
     fc.assert(
       fc.property(json, (value) => {
         const text = canonicalJson(value) as string;
@@ -38,7 +38,7 @@ describe('canonicalJson', () => {
 });
 
 describe('parseJson', () => {
-  it('takes nothing that JSON.parse does not, and gives the same', () => {
+  it('accepts only texts that JSON.parse accepts, with the same result', () => {
     const text = fc.oneof(
       fc.json(),
       fc.string(),
@@ -81,7 +81,7 @@ describe('parseJson', () => {
     );
   });
 
-  it('finds the fault of a text that was cut at its end', () => {
+  it('reports the position of the fault in a truncated text', () => {
     fc.assert(
       fc.property(fc.json(), fc.nat(), (whole, at) => {
         const cut = whole.slice(0, at % whole.length);
@@ -95,7 +95,7 @@ describe('parseJson', () => {
     );
   });
 
-  it('takes any bytes', () => {
+  it('does not throw for any bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         parseJson(bytes);

@@ -118,8 +118,8 @@ function checkOutcome(
   return closest;
 }
 
-describe('Lookup, whatever the network', () => {
-  it('asks nobody twice, awaits alpha at most, and ends with the closest that answered', () => {
+describe('Lookup, in any network', () => {
+  it('asks no node twice, awaits at most alpha, and ends with the closest nodes that answered', () => {
     fc.assert(
       fc.property(scene, (given) => {
         const { k, alpha, maxRequests, maxCandidates, start } = given;
@@ -143,7 +143,7 @@ describe('Lookup, whatever the network', () => {
     );
   });
 
-  it('finds the k closest of all when nobody is dead and everybody knows everybody', () => {
+  it('finds the k closest nodes when all nodes are alive and know each other', () => {
     fc.assert(
       fc.property(scene, fc.integer({ min: 1, max: 24 }), (given, size) => {
         const everybody = Array.from({ length: size }, (_, i) => i);
@@ -160,8 +160,8 @@ describe('Lookup, whatever the network', () => {
   });
 });
 
-describe('DisjointLookup, whatever the network', () => {
-  it('asks nobody twice on all its paths, awaits one at most on each, and ends', () => {
+describe('DisjointLookup, in any network', () => {
+  it('asks no node twice across its paths, awaits at most one on each path, and ends', () => {
     fc.assert(
       fc.property(scene, fc.integer({ min: 2, max: 4 }), (given, paths) => {
         const network = topology(target, given.knows);

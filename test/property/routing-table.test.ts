@@ -50,7 +50,7 @@ interface Entry {
 }
 
 describe('RoutingTable, against a sorted list', () => {
-  it('holds the same nodes, k of a bucket at most, and names the same closest in the same order', () => {
+  it('holds the same nodes, at most k a bucket, and returns the same closest nodes in order', () => {
     fc.assert(
       fc.property(
         fc.array(command, { minLength: 1, maxLength: 120 }),

@@ -60,9 +60,9 @@ async function converge(seed: number): Promise<string[]> {
   return faults.map((fault) => `SEED=${seed} GRAPHS=1: ${fault}`);
 }
 
-describe('nodes that are told of each other in any way that hangs together', function () {
+describe('nodes whose seeds form any connected graph', function () {
   this.timeout(GRAPHS * 30_000);
 
   for (let seed = FIRST; seed < FIRST + GRAPHS; seed++)
-    it(`are one group in the end (${seed})`, async () => expect(await converge(seed)).to.deep.equal([]));
+    it(`converge to one network (seed ${seed})`, async () => expect(await converge(seed)).to.deep.equal([]));
 });

@@ -58,7 +58,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
       );
     });
 
-    it('is commutative and associative among them', () => {
+    it('is commutative and associative among the versions of one history', () => {
       const three = history.chain((versions) =>
         fc.tuple(...[0, 1, 2].map(() => fc.constantFrom(...versions))),
       );
@@ -100,7 +100,7 @@ for (const [name, inner] of Object.entries({ vectorClock, lastWriteWins })) {
       );
     });
 
-    it('lets in each of them that comes after those that it has seen, and none that comes before', () => {
+    it('admits a version unless it has seen a later one', () => {
       fc.assert(
         fc.property(history, fc.array(fc.nat(), { minLength: 1, maxLength: 8 }), (versions, order) => {
           const { arbiterAdmission } = signed({ inner: inner() });

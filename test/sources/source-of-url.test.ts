@@ -37,13 +37,12 @@ describe('seedOfUrl', () => {
     }
   });
 
-  it('knows a source in capitals, with blanks or quotes around it', () => {
+  it('recognises a source in capitals, with blanks or quotes around it', () => {
     const { name } = seedOfUrl(' "DNSSRV://_d._tcp.example" ') as BootstrapSource;
     expect(name).to.equal('dnssrv _d._tcp.example');
   });
 
-  it('refuses a source that is not written as one', () =>
-    expectThrowsCode(() => seedOfUrl('dns://nodes'), 'ERR_BAD_SOURCE'));
+  it('refuses a malformed source', () => expectThrowsCode(() => seedOfUrl('dns://nodes'), 'ERR_BAD_SOURCE'));
 });
 
 describe('seedsOfEnvironment', () => {
@@ -68,7 +67,7 @@ describe('seedsOfEnvironment', () => {
       expect(urlsOfEnvironment({ DISGOVER_SEEDS: text }), text).to.deep.equal(urls);
   });
 
-  it('has none where it is not set, or empty', () => {
+  it('is empty when the variable is unset or empty', () => {
     expect(seedsOfEnvironment({})).to.deep.equal([]);
     expect(seedsOfEnvironment({ DISGOVER_SEEDS: ' ' })).to.deep.equal([]);
   });

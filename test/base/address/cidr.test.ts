@@ -7,7 +7,7 @@ const isIn = (address: string, block: string) =>
   holds(parseCidr(block) ?? expect.fail(`${block} is no block`), bytesOf(address));
 
 describe('a block of addresses', () => {
-  it('holds what begins as it does', () => {
+  it('contains the addresses with its prefix', () => {
     expect(isIn('10.0.0.0', '10.0.0.0/8')).to.equal(true);
     expect(isIn('10.255.255.255', '10.0.0.0/8')).to.equal(true);
     expect(isIn('11.0.0.0', '10.0.0.0/8')).to.equal(false);
@@ -49,10 +49,10 @@ describe('a block of addresses', () => {
     '10.0.0.0/8 ',
     '::/1.0',
   ]) {
-    it(`is not "${text}"`, () => expect(parseCidr(text)).to.equal(undefined));
+    it(`is not parsed from "${text}"`, () => expect(parseCidr(text)).to.equal(undefined));
   }
 
-  it('leaves of an address what is before its length', () => {
+  it('masks an address to its prefix length', () => {
     expect(printIp(masked(bytesOf('192.0.2.77'), 24))).to.equal('192.0.2.0');
     expect(printIp(masked(bytesOf('2001:db8:1:2ff::1'), 56))).to.equal('2001:db8:1:200::');
     expect(printIp(masked(bytesOf('10.1.2.3'), 0))).to.equal('0.0.0.0');

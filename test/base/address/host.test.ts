@@ -23,10 +23,10 @@ describe('checkHost', () => {
     '1a.b',
     longest,
   ]) {
-    it(`takes ${host.slice(0, 40)}`, () => expect(checkHost(host)).to.equal(host));
+    it(`accepts ${host.slice(0, 40)}`, () => expect(checkHost(host)).to.equal(host));
   }
 
-  it('makes IPv4 of an IPv4 address mapped into IPv6', () =>
+  it('converts an IPv4-mapped IPv6 address to IPv4', () =>
     expect(checkHost('::ffff:10.0.0.1')).to.equal('10.0.0.1'));
 
   const spellings = [
@@ -79,13 +79,13 @@ describe('checkHost', () => {
   });
 
   for (const host of [undefined, null, 1, ['::1'], { toString: () => '::1' }]) {
-    it(`refuses what is no text: ${typeof host}`, () =>
+    it(`refuses a host of type ${typeof host}`, () =>
       expectThrowsCode(() => checkHost(host), 'ERR_BAD_HOST'));
   }
 });
 
 describe('checkPort', () => {
-  it('takes 1 to 65535', () => {
+  it('accepts 1 to 65535', () => {
     for (const port of [1, 80, 65_535]) expect(checkPort(port)).to.equal(port);
   });
 
@@ -138,7 +138,7 @@ describe('a host', () => {
     ]);
   });
 
-  it('is unmapped where it is IPv4 in IPv6, and else as it is', () => {
+  it('is unmapped if it is IPv4-mapped, and otherwise unchanged', () => {
     expect(['::ffff:10.0.0.1', '::1', 'a.example', ''].map(unmapped)).to.deep.equal([
       '10.0.0.1',
       '::1',

@@ -40,7 +40,7 @@ describe('the range of an address', () => {
       it(`${address} is ${scope}`, () => expect(scopeOf(address)).to.equal(scope));
   }
 
-  it('is one for loopback in both families, and one for each private network', () => {
+  it('is shared by loopback in both families, and separate for each private network', () => {
     const range = (text: string) => rangeOf(bytesOf(text));
     expect(range('127.0.0.1')).to.equal(range('::1'));
     expect(range('10.0.0.1')).to.equal(range('10.9.9.9'));

@@ -40,7 +40,7 @@ describe('readHost', () => {
 });
 
 describe('checkHost', () => {
-  it('refuses another spelling of an address, which is how others know it, and says the right one', () => {
+  it('refuses a non-canonical address, and names the canonical spelling', () => {
     for (const [host, right] of [
       ['0:0:0:0:0:0:0:1', 'write ::1'],
       ['a.example.', 'write a.example'],

@@ -3,12 +3,12 @@ import fc from 'fast-check';
 import { base64Of, bytesOfBase64 } from '../../../src/base/id/base64.js';
 
 describe('base64', () => {
-  it('is that of RFC 4648, section 10', () => {
+  it('matches the vectors of RFC 4648, section 10', () => {
     const spelled = ['f', 'fo', 'foo', 'foob', 'fooba', 'foobar'].map((text) => base64Of(Buffer.from(text)));
     expect(spelled).to.deep.equal(['Zg==', 'Zm8=', 'Zm9v', 'Zm9vYg==', 'Zm9vYmE=', 'Zm9vYmFy']);
   });
 
-  it('gives back what was spelled, as plain bytes of their own', () => {
+  it('decodes to plain bytes with their own memory', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         const text = base64Of(bytes);
@@ -20,7 +20,7 @@ describe('base64', () => {
     );
   });
 
-  it('spells a view of more', () => {
+  it('encodes a view of a larger buffer', () => {
     expect(base64Of(new Uint8Array([0, 102, 111, 111, 0]).subarray(1, 4))).to.equal('Zm9v');
   });
 });

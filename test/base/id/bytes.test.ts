@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { equalBytes, textOf, utf8 } from '../../../src/base/id/bytes.js';
 
 describe('textOf', () => {
-  it('is the way back from utf8', () => {
+  it('reverses utf8', () => {
     expect(textOf(utf8('Zürich 😀'))).to.equal('Zürich 😀');
   });
 

@@ -31,7 +31,7 @@ describe('ClosestList', () => {
       expect(distances(list.items)).to.deep.equal([1, 2, 3]);
     });
 
-    it('returns the item whose key is there', () => {
+    it('returns an item whose key it already holds', () => {
       const list = filled(3, 1, 2, 3);
       const again = at(3);
       expect(list.add(again)).to.equal(again);
@@ -48,7 +48,7 @@ describe('ClosestList', () => {
     expect(new ClosestList<typeof item>(target, 0).add(item)).to.equal(item);
   });
 
-  it('removes by key, and only what is there', () => {
+  it('removes by key, and ignores an unknown key', () => {
     const list = filled(3, 1, 2, 3);
     expect(list.remove(at(2).key)).to.equal(true);
     expect(list.remove(at(2).key)).to.equal(false);

@@ -50,7 +50,7 @@ describe('checkContactId', () => {
     });
   }
 
-  it('shows what it was given with control characters escaped and cut to 64', () => {
+  it('quotes the input with control characters escaped, cut to 64 characters', () => {
     const { detail } = expectRefusal(checkContactId(`\u001b[31m${'x'.repeat(200)}`), 'BAD_ID');
     expect(detail).to.contain('got "\\u001b[31mxxx').and.to.match(/x…"$/);
     expect(detail.length).to.be.below(200);
@@ -82,7 +82,7 @@ describe('contactIdOf', () => {
     expect(contactIdOf(runInNewContext('Uint8Array.of(102, 111, 111)'))).to.equal('Zm9v');
   });
 
-  it('refuses what is none of them, and runs no getter', () => {
+  it('refuses other values, and runs no getter', () => {
     const getter = Object.defineProperty({}, 'name', { get: () => expect.fail('must not run') });
     for (const input of [
       getter,
@@ -112,13 +112,13 @@ describe('contactIdOfBytes', () => {
       expectThrowsCode(() => contactIdOfBytes(bytes as never), 'ERR_BAD_ID');
   });
 
-  it('spells the bytes of a view, not of what it views', () => {
+  it('encodes the bytes of a view, not of its whole buffer', () => {
     expect(contactIdOfBytes(Buffer.from('xfoox').subarray(1, 4))).to.equal('Zm9v');
   });
 });
 
 describe('idOf', () => {
-  it('spells the UTF-8 of the name', () => {
+  it('encodes the UTF-8 of the name', () => {
     expect(idOf('foo')).to.equal('Zm9v');
     expect(Buffer.from(bytesOfContactId(idOf('Zürich'))).toString()).to.equal('Zürich');
   });
@@ -138,7 +138,7 @@ describe('idOf', () => {
     expectThrowsCode(() => idOf('é'.repeat(128)), 'ERR_BAD_ID');
   });
 
-  it('refuses what is no text', () => {
+  it('refuses a value that is not text', () => {
     for (const name of [undefined, null, 5, {}]) expectThrowsCode(() => idOf(name as never), 'ERR_BAD_ID');
   });
 });

@@ -13,7 +13,7 @@ describe('keyOf', () => {
     expect(key).to.deep.equal(keyOf(utf8('foo')));
   });
 
-  it('is the same with either twin of the digest', () => {
+  it('is the same with the Node and the browser digest', () => {
     for (const length of [0, 1, 20, 63, 64, 65, 255]) {
       const bytes = new Uint8Array(length).fill(length);
       expect(sha256InBrowser(bytes)).to.deep.equal(sha256(bytes));

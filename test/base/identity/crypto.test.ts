@@ -147,7 +147,7 @@ for (const [name, twin] of Object.entries(twins)) {
         });
       }
 
-      it('knows no signature in one with any bit of it, of the message or of the key changed', () => {
+      it('rejects a signature after a bit flip in it, in the message or in the key', () => {
         expect(twin.isSignedBy(key.publicKey, message, signature)).to.equal(true);
         const flipped = (bytes: Uint8Array, bit: number) =>
           bytes.with(bit >> 3, (bytes[bit >> 3] as number) ^ (1 << (bit & 7)));
@@ -161,7 +161,7 @@ for (const [name, twin] of Object.entries(twins)) {
           expect(twin.isSignedBy(key.publicKey, flipped(message, bit), signature)).to.equal(false);
       });
 
-      it('knows none in what has another length', () => {
+      it('rejects a key or a signature of the wrong length', () => {
         for (const length of [0, 31, 33]) {
           expect(twin.isSignedBy(new Uint8Array(length), message, signature)).to.equal(false);
         }
@@ -172,7 +172,7 @@ for (const [name, twin] of Object.entries(twins)) {
         }
       });
 
-      it('takes no second spelling of a signature, its S with the order added', () => {
+      it('rejects a signature with the group order added to its S', () => {
         const s = numberOf(signature.subarray(32));
         for (const added of [L, 2n * L, 4n * L]) {
           const other = Buffer.concat([signature.subarray(0, 32), littleEndian(s + added)]);
@@ -180,7 +180,7 @@ for (const [name, twin] of Object.entries(twins)) {
         }
       });
 
-      it('takes no key of small order, for which one signature fits every message', () => {
+      it('rejects keys of small order, for which one signature fits every message', () => {
         const s = 5n;
         const r = Point.BASE.multiply(s).toBytes();
         for (const publicKey of smallOrder) {
@@ -192,7 +192,7 @@ for (const [name, twin] of Object.entries(twins)) {
         }
       });
 
-      it('takes no second spelling of a key, its y with 2^255 - 19 added', () => {
+      it('rejects a key with 2^255 - 19 added to its y', () => {
         for (let y = 0n; y < 19n; y++) {
           const spelled = littleEndian(P + y);
           expect(twin.isSignedBy(spelled, message, signWith(1n, spelled, message))).to.equal(false);
@@ -218,7 +218,7 @@ for (const [name, twin] of Object.entries(twins)) {
         expect(hexOf(k)).to.equal(iterated);
       });
 
-      it('agrees on nothing with a key that leads everybody to the same secret, or with what is no key', () => {
+      it('derives no secret from a key of small order or of the wrong length', () => {
         const own = twin.exchangeKeyOf(new Uint8Array(32).fill(7));
         const useless = ['00'.repeat(32), `01${'00'.repeat(31)}`, `ec${'ff'.repeat(30)}7f`];
         for (const publicKey of useless) expect(twin.agreeOn(own, bytesOfHex(publicKey))).to.equal(undefined);
@@ -235,7 +235,7 @@ for (const [name, twin] of Object.entries(twins)) {
       });
     }
 
-    it('tells the same secret from another, and from one of another length', () => {
+    it('compares secrets by content and length', () => {
       const secret = new Uint8Array(32).fill(1);
       expect(twin.isSameSecret(secret, secret.slice())).to.equal(true);
       for (let i = 0; i < 32; i++)
@@ -245,7 +245,7 @@ for (const [name, twin] of Object.entries(twins)) {
   });
 }
 
-describe('the twins of crypto', () => {
+describe('the Node and browser versions of crypto', () => {
   const bytes = fc.uint8Array({ maxLength: 200 });
   const seed = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
@@ -264,7 +264,7 @@ describe('the twins of crypto', () => {
     );
   });
 
-  it('say the same of any bytes as key and signature', () => {
+  it('give the same verdict on any bytes as key and signature', () => {
     const short = fc.uint8Array({ minLength: 64, maxLength: 64 });
     fc.assert(
       fc.property(
@@ -279,7 +279,7 @@ describe('the twins of crypto', () => {
     );
   });
 
-  it('say the same of keys that have a part of small order, whose signatures hold for some messages only', () => {
+  it('give the same verdict on keys with a small-order component', () => {
     const scalar = 987_654_321n;
     const answers = new Set<boolean>();
     for (const torsion of smallOrder.filter((hex) => !/^00.*80$|^01.*80$|^ecf+$/.test(hex))) {

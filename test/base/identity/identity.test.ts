@@ -11,13 +11,13 @@ const seed = bytesOfHex('9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac0
 const publicKey = 'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a';
 
 describe('idOfKey', () => {
-  it('refuses what is no bytes', () => {
+  it('refuses a value that is not bytes', () => {
     for (const key of [undefined, null, 'key']) expectThrowsCode(() => idOfKey(key as never), 'ERR_BAD_KEY');
   });
 });
 
 describe('Identity', () => {
-  it('has the public key of its seed, and the id of that', () => {
+  it('has the public key of its seed, and the id of that key', () => {
     const identity = new Identity(seed);
     expect(hexOf(identity.publicKey)).to.equal(publicKey);
     expect(identity.id).to.equal(idOfKey(bytesOfHex(publicKey)));
@@ -25,7 +25,7 @@ describe('Identity', () => {
     expect(hexOf(idBytesOf(identity.id))).to.equal('21fe31dfa154a261626bf854046fd2271b7bed4b');
   });
 
-  it('signs what anybody can check', () => {
+  it('makes signatures that its public key verifies', () => {
     const identity = new Identity(seed);
     const bytes = Uint8Array.of(1, 2, 3);
     const signature = identity.sign(bytes);
@@ -34,13 +34,13 @@ describe('Identity', () => {
     expect(isSigned(identity.publicKey, bytes.with(0, 2), signature)).to.equal(false);
   });
 
-  it('is another one each time it is generated, and itself again from its seed', () => {
+  it('differs each time it is generated, and is restored from its seed', () => {
     const identity = Identity.generate();
     expect(Identity.generate().id).not.to.equal(identity.id);
     expect(new Identity(identity.exportSeed()).id).to.equal(identity.id);
   });
 
-  it('keeps its key when the bytes that it was made of change', () => {
+  it('keeps its key when the caller changes the seed bytes', () => {
     const given = seed.slice();
     const identity = new Identity(given);
     given.fill(0);
@@ -59,7 +59,7 @@ describe('Identity', () => {
     undefined: undefined,
     null: null,
   })) {
-    it(`is not made of ${what}`, () => {
+    it(`refuses ${what} as a seed`, () => {
       expectThrowsCode(() => new Identity(bad as Uint8Array), 'ERR_BAD_KEY');
     });
   }
@@ -78,7 +78,7 @@ describe('Identity', () => {
     for (const secret of spellingsOf(seed)) expect(shown).not.to.contain(secret);
   });
 
-  it('shows nothing of what it was to be made of when it fails', () => {
+  it('does not show the seed in an error', () => {
     const nearly = seed.subarray(0, 31);
     const failures = [nearly, Array.from(seed), hexOf(seed)].map((bad) => {
       try {

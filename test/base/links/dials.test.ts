@@ -15,7 +15,7 @@ function dialling(signal = new AbortController().signal, dials = new Dials()) {
 }
 
 describe('Dials', () => {
-  it('resolve to the connection, and are not given up afterwards', async () => {
+  it('resolve to the connection, and are not aborted afterwards', async () => {
     const abort = new AbortController();
     const { done, dials, end, givenUp } = dialling(abort.signal);
     end?.connected('there');
@@ -24,7 +24,7 @@ describe('Dials', () => {
     expect([await done, givenUp()]).to.deep.equal(['there', 0]);
   });
 
-  it('are given up once, with the reason of the signal', async () => {
+  it('are aborted once, with the reason of the signal', async () => {
     const abort = new AbortController();
     const { done, dials, givenUp } = dialling(abort.signal);
     abort.abort(new Error('enough'));
@@ -32,7 +32,7 @@ describe('Dials', () => {
     expect([(await done.catch((reason) => reason)).message, givenUp()]).to.deep.equal(['enough', 1]);
   });
 
-  it('are given up when the transport closes', async () => {
+  it('are aborted when the transport closes', async () => {
     const { done, dials, givenUp } = dialling();
     dials.close();
     await expectCode(done, 'ERR_CLOSED');

@@ -22,7 +22,7 @@ describe('AbortScope', () => {
     expect([scope.aborted, scope.reason, scope.size]).to.deep.equal([true, 'first', 0]);
   });
 
-  it('does not call a listener that has left, even while it calls the others', () => {
+  it('does not call a removed listener, even if it is removed during the abort', () => {
     const scope = new AbortScope();
     const called: string[] = [];
     const second = { onAbort: () => called.push('b') };
@@ -37,7 +37,7 @@ describe('AbortScope', () => {
     expect(called).to.deep.equal(['a']);
   });
 
-  it('calls a function as often as it waits', () => {
+  it('calls a function once for each time that it was added', () => {
     const scope = new AbortScope();
     let calls = 0;
     const run = () => {
@@ -94,7 +94,7 @@ describe('onAbort', () => {
         expect(calls).to.equal(1);
       });
 
-      it('does not run when it was taken back', () => {
+      it('does not run after it was removed', () => {
         const { signal, abort } = make();
         let calls = 0;
         const remove = onAbort(signal, () => calls++);

@@ -62,7 +62,7 @@ describe('Alarms', () => {
     expect(rung).to.deep.equal([]);
   });
 
-  it('are all cancelled by one that rings with them', async () => {
+  it('do not ring after an alarm with the same deadline calls clear', async () => {
     const { runtime, alarms, rung } = setUp();
     alarms.after(5, () => {
       rung.push('a');
@@ -73,7 +73,7 @@ describe('Alarms', () => {
     expect(rung).to.deep.equal(['a']);
   });
 
-  it('tell when the process was stopped for 10 seconds', async () => {
+  it('report that the process was stopped for 10 seconds', async () => {
     for (const [lateMs, absences] of [
       [9_000, 0],
       [11_000, 1],
@@ -87,7 +87,7 @@ describe('Alarms', () => {
     }
   });
 
-  context('whose timer comes late, since the process stood still', () => {
+  context('whose timer is late because the process stalled', () => {
     /** `lateMs`: of each timer, in turn. What was to be read is, after the timers. */
     function setUpLate(...lateMs: number[]) {
       const runtime = new VirtualRuntime();
@@ -105,7 +105,7 @@ describe('Alarms', () => {
       return { runtime, events };
     }
 
-    it('ring once what has arrived meanwhile is read', async () => {
+    it('ring after the pending input is read', async () => {
       const { runtime, events } = setUpLate(700);
       await runtime.advance(2_000);
       expect(events).to.deep.equal(['read', 'rung', 'read']);
@@ -118,7 +118,7 @@ describe('Alarms', () => {
     });
   });
 
-  it('can be cancelled by one that rings with them', async () => {
+  it('can be cancelled by an alarm with the same deadline', async () => {
     const { runtime, alarms, rung } = setUp();
     const [, second] = [
       alarms.after(100, () => {
@@ -131,7 +131,7 @@ describe('Alarms', () => {
     expect(rung).to.deep.equal(['a']);
   });
 
-  it('can be set anew by one that rings, for the same point', async () => {
+  it('can be set for the same deadline by a ringing alarm', async () => {
     const { runtime, alarms, rung } = setUp();
     alarms.after(0, () => alarms.after(0, () => rung.push('again')));
     await runtime.advance(0);
@@ -161,7 +161,7 @@ describe('Alarms', () => {
     expect(rung).to.deep.equal([]);
   });
 
-  it('ring though one of their point has thrown, which is thrown afterwards', async () => {
+  it('ring although an alarm with the same deadline throws, and rethrow its error afterwards', async () => {
     const runtime = new VirtualRuntime();
     const alarms = new Alarms(runtime);
     const fault = new Error('a bug');

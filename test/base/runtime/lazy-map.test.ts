@@ -33,7 +33,7 @@ describe('LazyMap', () => {
     );
   });
 
-  it('ends the loops that go through it when it is cleared', () => {
+  it('ends its running iterators when it is cleared', () => {
     const lazy = new LazyMap<string, number>();
     for (const [i, key] of ['a', 'b', 'c'].entries()) lazy.set(key, i);
     const seen: string[] = [];

@@ -26,7 +26,7 @@ describe('randomFraction', () => {
 });
 
 describe('jittered', () => {
-  it('is more or less by up to the share', () => {
+  it('deviates by at most the given share', () => {
     expect(jittered(chance(0, 0, 0, 0), 1_000, 0.1)).to.equal(900);
     expect(jittered(chance(0x80, 0, 0, 0), 1_000, 0.1)).to.equal(1_000);
     expect(jittered(chance(255, 255, 255, 255), 1_000, 0.1)).to.be.closeTo(1_100, 0.001);

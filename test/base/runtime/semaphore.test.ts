@@ -18,15 +18,15 @@ function enter(slots: Semaphore, entered: string[], name: string, signal = never
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 describe('Semaphore', () => {
-  context('when there is a place', () => {
-    it('gives it at once', async () => {
+  context('when a permit is free', () => {
+    it('grants it at once', async () => {
       const leave = await new Semaphore(1, 0, 'walks').acquire(never);
       expect(leave).to.be.a('function');
     });
   });
 
-  context('when all places are taken', () => {
-    it('lets in the caller that has waited longest, one for each that leaves', async () => {
+  context('when all permits are taken', () => {
+    it('grants each released permit to the caller that has waited longest', async () => {
       const slots = new Semaphore(1, 2, 'walks');
       const entered: string[] = [];
       const leave = await enter(slots, entered, 'a');
@@ -42,7 +42,7 @@ describe('Semaphore', () => {
       expect(entered).to.deep.equal(['a', 'b', 'c']);
     });
 
-    it('does not count a place that is given back twice', async () => {
+    it('counts a permit that is released twice only once', async () => {
       const slots = new Semaphore(1, 2, 'walks');
       const entered: string[] = [];
       const leave = await enter(slots, entered, 'a');
@@ -54,7 +54,7 @@ describe('Semaphore', () => {
       expect(entered).to.deep.equal(['a', 'b']);
     });
 
-    it('refuses more than may wait', async () => {
+    it('refuses a caller when the queue is full', async () => {
       const slots = new Semaphore(1, 1, 'walks');
       await slots.acquire(never);
       slots.acquire(never).catch(() => {});
@@ -75,7 +75,7 @@ describe('Semaphore', () => {
       expect(entered).to.deep.equal(['c']);
     });
 
-    it('passes on the place of a caller that stops waiting at the moment of its turn', async () => {
+    it('passes on the permit of a caller that aborts at the moment of its turn', async () => {
       const slots = new Semaphore(1, 2, 'walks');
       const entered: string[] = [];
       const leave = await slots.acquire(never);
@@ -89,7 +89,7 @@ describe('Semaphore', () => {
       expect(entered).to.deep.equal(['c']);
     });
 
-    it('keeps the place of a caller that stops waiting before it hears of its turn', async () => {
+    it('keeps the permit of a caller that aborts after the grant, before it resumes', async () => {
       const slots = new Semaphore(1, 2, 'walks');
       const entered: string[] = [];
       const leave = await slots.acquire(never);
@@ -105,7 +105,7 @@ describe('Semaphore', () => {
   });
 
   context('when the signal has aborted', () => {
-    it('rejects with its reason and takes no place', async () => {
+    it('rejects with its reason and takes no permit', async () => {
       const slots = new Semaphore(1, 0, 'walks');
       const scope = new AbortScope();
       scope.abort('gone');

@@ -3,7 +3,7 @@ import { SleepWatch } from '../../../src/base/runtime/sleep-watch.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 
 describe('SleepWatch', () => {
-  it('tells once that the clock has gone on while the runtime stood still', async () => {
+  it('reports once that the wall clock advanced while the runtime was suspended', async () => {
     const runtime = new VirtualRuntime();
     const watch = new SleepWatch(runtime);
     await runtime.advance(3_600_000);
@@ -12,7 +12,7 @@ describe('SleepWatch', () => {
     expect([watch.hasSlept(), watch.hasSlept()]).to.deep.equal([true, false]);
   });
 
-  it('tells nothing of a clock that is set back, or forward by a little', () => {
+  it('ignores a clock that is set back, or slightly forward', () => {
     const runtime = new VirtualRuntime();
     const watch = new SleepWatch(runtime);
     for (const ms of [-3_600_000, 5_000]) {
@@ -21,7 +21,7 @@ describe('SleepWatch', () => {
     }
   });
 
-  it('knows nothing where the runtime has one clock', () => {
+  it('reports nothing when the runtime has only one clock', () => {
     const runtime = new VirtualRuntime();
     const watch = new SleepWatch({
       now: () => runtime.now(),

@@ -14,14 +14,14 @@ describe('SystemRuntime', () => {
 
   afterEach(() => clock.restore());
 
-  it('says the milliseconds since the epoch, and goes on with a clock that never goes back', () => {
+  it('advances now() by the elapsed milliseconds', () => {
     const runtime = new SystemRuntime();
     const before = runtime.now();
     clock.tick(250);
     expect(runtime.now() - before).to.equal(250);
   });
 
-  it("has a wall clock that follows the machine's, and another that does not", () => {
+  it("follows the machine's clock with wallClock(), but not with now()", () => {
     const runtime = new SystemRuntime();
     const before = runtime.now();
     for (const date of [1_000_000 + 3_600_000, 1_000_000 - 3_600_000]) {
@@ -30,7 +30,7 @@ describe('SystemRuntime', () => {
     }
   });
 
-  it('tells apart two moments of one millisecond by its wall clock', () => {
+  it('has a wall clock that is finer than a millisecond', () => {
     clock.restore();
     const runtime = new SystemRuntime();
     const moments = Array.from({ length: 100 }, () => runtime.wallClock());
@@ -38,7 +38,7 @@ describe('SystemRuntime', () => {
     expect(Math.abs(runtime.wallClock() - Date.now())).to.be.lessThan(100);
   });
 
-  it('runs what is due, once', () => {
+  it('runs a due timer once', () => {
     let runs = 0;
     new SystemRuntime().setTimer(100, () => runs++);
     clock.tick(99);
@@ -47,7 +47,7 @@ describe('SystemRuntime', () => {
     expect(runs).to.equal(1);
   });
 
-  it('does not run what was cancelled, and cancels what has run without harm', () => {
+  it('does not run a cancelled timer, and allows cancelling one that has run', () => {
     let runs = 0;
     const runtime = new SystemRuntime();
     const [cancelled, other] = [runtime.setTimer(100, () => runs++), runtime.setTimer(100, () => runs++)];
@@ -67,7 +67,7 @@ describe('SystemRuntime', () => {
     });
   }
 
-  it("waits as long as the platform can where that is longer, and not at all as Node's timers would", () => {
+  it("caps a delay at the platform's maximum, where Node's timers would fire at once", () => {
     let runs = 0;
     new SystemRuntime().setTimer(2 ** 31, () => runs++);
     clock.tick(2 ** 31 - 2);
@@ -76,7 +76,7 @@ describe('SystemRuntime', () => {
     expect(runs).to.equal(1);
   });
 
-  it('keeps no process alive, but for what only lets others have a turn', () => {
+  it('keeps the process alive only for timers of 0 ms', () => {
     const timers: NodeJS.Timeout[] = [];
     const { setTimeout: fake } = globalThis;
     sinon.replace(globalThis, 'setTimeout', ((...args: Parameters<typeof fake>) => {
@@ -89,7 +89,7 @@ describe('SystemRuntime', () => {
     expect(timers.map((timer) => timer.hasRef())).to.deep.equal([false, true]);
   });
 
-  it('gives as many bytes as are wanted, other ones each time', () => {
+  it('returns the requested number of random bytes, different each time', () => {
     const runtime = new SystemRuntime();
     const [a, b] = [runtime.randomBytes(20), runtime.randomBytes(20)];
     expect([a.length, b.length, runtime.randomBytes(0).length]).to.deep.equal([20, 20, 0]);

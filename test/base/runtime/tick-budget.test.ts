@@ -3,7 +3,7 @@ import { TickBudget } from '../../../src/base/runtime/tick-budget.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 
 describe('TickBudget', () => {
-  it('do so many parts in a turn, and the others in their order in those that follow', async () => {
+  it('runs a limited number of parts in a turn, and the rest in order in later turns', async () => {
     const runtime = new VirtualRuntime();
     const shifts = new TickBudget(runtime, 2);
     const done: string[] = [];
@@ -19,13 +19,13 @@ describe('TickBudget', () => {
     expect(done).to.deep.equal(['a1', 'b1', 'c1', 'a2', 'b2', 'c2']);
   });
 
-  it('let a single caller go on at once', () => {
+  it('lets a single caller continue at once', () => {
     const shifts = new TickBudget(new VirtualRuntime(), 2);
     expect([shifts.next(), shifts.next()]).to.deep.equal([undefined, undefined]);
     expect(shifts.next()).to.be.a('promise');
   });
 
-  it('leave no timer when they are closed', () => {
+  it('leaves no timer when it is closed', () => {
     const runtime = new VirtualRuntime();
     const shifts = new TickBudget(runtime, 2);
     void shifts.next();

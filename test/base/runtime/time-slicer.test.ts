@@ -51,7 +51,7 @@ describe('TimeSlicer', () => {
     expect(Math.max(...atOnce)).to.equal(10);
   });
 
-  it('lets calls begin at once that are apart', async () => {
+  it('starts calls at once when they are spaced apart', async () => {
     const calling = new Calling();
     for (let i = 0; i < 50; i++) {
       void calling.call(i);

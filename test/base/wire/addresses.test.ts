@@ -17,7 +17,7 @@ const at = (transport?: unknown) => encodedOf('thing', transport === undefined ?
 const broken = EncodedContact.ofBytes(Uint8Array.of(1, 0x61, 0x7b));
 
 describe('addressesOf', () => {
-  it('gives where the host itself can be dialled, and not where others pass PINGs on', () => {
+  it('returns the direct addresses of a host, and not those of its relays', () => {
     expect(addressesOf(at(direct))).to.deep.equal([direct]);
     expect(addressesOf(at([direct, { ...relay, via }]))).to.deep.equal([direct]);
     expect(addressesOf(at([{ ...relay, via }]))).to.deep.equal([]);
@@ -40,7 +40,7 @@ describe('relaysOf', () => {
 });
 
 describe('isRelayedOnly', () => {
-  it('is so where there are addresses, all of relays', () => {
+  it('is true when there are addresses and all belong to relays', () => {
     expect(
       [[{ ...relay, via }], [direct, { ...relay, via }], direct, [], undefined].map((transport) =>
         isRelayedOnly(at(transport)),
@@ -50,7 +50,7 @@ describe('isRelayedOnly', () => {
 });
 
 describe('addressKey', () => {
-  it('is the same for the same place, whatever else is said of it', () => {
+  it('is the same for the same address, whatever its other fields', () => {
     expect(addressKey({ ...direct })).to.equal(
       addressKey({ note: 1, port: 6742, host: '10.0.0.7', type: 'tcp' }),
     );
@@ -64,7 +64,7 @@ describe('addressKey', () => {
 });
 
 describe('haveSameAddresses', () => {
-  it('tells an address from the same one of a relay, and one relay from another', () => {
+  it('distinguishes a direct address from a relayed one, and one relay from another', () => {
     const contacts = [[relay], [{ ...relay, via }], [{ ...relay, via: idOf('other') }]].map(at);
     const same = contacts.map((a) => contacts.map((b) => haveSameAddresses(a, b)));
     expect(same).to.deep.equal([

@@ -242,7 +242,7 @@ describe('EncodedContact', () => {
       expect(encoded.contact).to.equal(encoded.contact);
     });
 
-    it('gives contacts that differ in their ids alone what they share, each time that it is read', () => {
+    it('parses contacts correctly that differ only in their ids', () => {
       const [a, b, c] = ['a', 'b', 'c'].map((name) =>
         encodedOf(name, { data: { name: name === 'b' ? 1 : 2 } }),
       );
@@ -260,14 +260,14 @@ describe('EncodedContact', () => {
       expect(fromAfar('{}').contact).to.deep.equal({ id });
     });
 
-    it('encodes again whatever it takes', () => {
+    it('can encode every contact that it accepts', () => {
       const fields = Object.fromEntries(Array.from({ length: limits.jsonKeys }, (_, i) => [`k${i}`, i]));
       const parsed = fromAfar(JSON.stringify(fields)).contact;
       expect(EncodedContact.from(parsed).contact).to.deep.equal(parsed);
     });
   });
 
-  it('says the same when it is kept', () => {
+  it('returns the same values after keep() has copied the bytes', () => {
     const contact = encodedOf('kept', { data: { a: 1 } });
     const { id: idBefore, key, bytes } = contact;
     contact.keep();

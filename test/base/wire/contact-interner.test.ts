@@ -38,14 +38,14 @@ describe('contactIn', () => {
     expect(met[2]).to.equal(met[0]);
   });
 
-  it('does not keep long ones', () => {
+  it('does not intern long contacts', () => {
     const contact = contactOf('long', 'x'.repeat(limits.contactMetBytes));
     const met = contactIn(...framed(contact));
     expect(contactIn(...framed(contact))).to.not.equal(met);
     expect(met.equals(contact)).to.equal(true);
   });
 
-  it('is the contact at that place, independent of earlier ones', () => {
+  it('returns the contact at the given offset, independent of earlier ones', () => {
     const arbitrary = fc.array(fc.record({ id: fc.nat(50), data: fc.nat(3) }), { maxLength: 200 });
     fc.assert(
       fc.property(arbitrary, (plan) => {
@@ -60,7 +60,7 @@ describe('contactIn', () => {
 });
 
 describe('ContactInterner', () => {
-  it('are forgotten with the last node', () => {
+  it('forgets its contacts when the last node closes', () => {
     const met = new ContactInterner();
     const contact = framed(contactOf('forgotten'));
     const [first, second] = [met.open(), met.open()];

@@ -68,13 +68,13 @@ function expectBad(frame: Uint8Array, code: FaultCode, detail: string): BadFrame
 describe('decode', () => {
   for (const message of Object.values(messages)) {
     context(`of ${message.type}`, () => {
-      it('gives back what was encoded', () => {
+      it('returns the encoded message', () => {
         const decoded = decode(frameOf(message));
         expect(decoded.type).to.equal(message.type);
         expect(frameOf(decoded as Message)).to.deep.equal(frameOf(message));
       });
 
-      it('keeps nothing of the frame', () => {
+      it('keeps no reference to the frame', () => {
         const frame = frameOf(message);
         const decoded = decode(frame) as Message;
         frame.fill(0xff);
@@ -99,7 +99,7 @@ describe('decode', () => {
         );
       });
 
-      it('passes over unknown parts and counts them', () => {
+      it('skips unknown parts and counts them', () => {
         let passedOver = 0;
         const frame = Buffer.concat([
           frameOf(message).subarray(0, -1),
@@ -112,7 +112,7 @@ describe('decode', () => {
     });
   }
 
-  it('gives back what HELLO says of proofs', () => {
+  it('returns the proof fields of HELLO', () => {
     const hello: Message = {
       ...(messages.hello as Hello),
       key: new Uint8Array(32).fill(1),
@@ -136,13 +136,13 @@ describe('decode', () => {
     ],
     [{ type: 'nodes', requestId: 1, contacts: [], conflicts: [] }, 'beyond', '01'],
   ] as const) {
-    it(`gives back ${part} of ${message.type}, and nothing where it says nothing`, () => {
+    it(`returns ${part} of ${message.type}, and omits it when it is absent`, () => {
       const said = { ...message, [part]: true };
       expect(decode(frameOf(said))).to.deep.equal(said);
       expect(decode(frameOf({ ...message, [part]: false }))).to.deep.equal(message);
     });
 
-    it(`passes over what ${part} of ${message.type} may hold in versions to come`, () => {
+    it(`skips future additions to ${part} of ${message.type}`, () => {
       const frame = Buffer.concat([frameOf(message).subarray(0, -1), frameOfHex('01', `${tag} 0002 aabb`)]);
       expect(decode(frame)).to.deep.equal({ ...message, [part]: true });
     });
@@ -151,7 +151,7 @@ describe('decode', () => {
   context('of an unknown kind', () => {
     for (const kind of [0x00, 0x04, 0x0f, 0x12, 0x7f, 0x80, 0xff]) {
       const name = `0x${kind.toString(16).padStart(2, '0')}`;
-      it(`takes ${name} for a request that is not supported`, () => {
+      it(`treats ${name} as an unsupported request`, () => {
         const frame = Uint8Array.of(kind, 0x01, 0x02, 0x03, 0x04, 9, 9);
         const bad = expectBad(frame, 'UNSUPPORTED', `request kind ${name}`);
         expect(bad.of).to.equal('request');
@@ -159,7 +159,7 @@ describe('decode', () => {
       });
     }
 
-    it('takes PROOF for no request', () => {
+    it('does not treat PROOF as a request', () => {
       const bad = expectBad(Uint8Array.of(Kind.proof, 1, 2, 3, 4), 'BAD_FRAME', 'proof of identity');
       expect(bad.of).to.equal('other');
       expect(bad).to.not.have.property('requestId');
@@ -288,7 +288,7 @@ describe('decode', () => {
     expect(passedOver).to.equal(0);
   });
 
-  it('does not parse contacts: one that is broken costs only itself', () => {
+  it('does not parse contacts, so a broken contact does not spoil the frame', () => {
     const frame = frameOfHex(
       '91 00000002 00 03',
       contact,

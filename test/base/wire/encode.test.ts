@@ -9,7 +9,7 @@ import { idBytesOf, idOf } from '../../support/ids.js';
 const target = { id: idBytesOf(idOf('target')) };
 
 describe('encode', () => {
-  it('uses its buffer again', () => {
+  it('reuses its buffer', () => {
     const first = encode({ type: 'pong', requestId: 1 });
     const second = encode({ type: 'pong', requestId: 2 });
     expect(second.buffer).to.equal(first.buffer);

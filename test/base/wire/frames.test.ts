@@ -33,5 +33,5 @@ describe('framesOf', () => {
     expect(Array.from(framesOf(many), ({ length }) => length)).to.deep.equal([512, 1]);
   });
 
-  it('makes no frame of nothing', () => expect([...framesOf([])]).to.deep.equal([]));
+  it('makes no frame for no contacts', () => expect([...framesOf([])]).to.deep.equal([]));
 });

@@ -13,7 +13,7 @@ describe('canonicalJson', () => {
     expect(canonicalJson(Object.assign(Object.create(null), { a: 1 }))).to.equal('{"a":1}');
   });
 
-  it('takes one value at several places, which is no cycle', () => {
+  it('accepts a repeated value that is not a cycle', () => {
     const shared = { x: 1 };
     expect(canonicalJson({ a: shared, b: [shared, shared] })).to.equal('{"a":{"x":1},"b":[{"x":1},{"x":1}]}');
   });
@@ -164,7 +164,7 @@ describe('parseJson', () => {
     });
   }
 
-  it('does not take a value for a key', () => {
+  it('does not mistake a value for a key', () => {
     expect(parse('[{"a":"a","b":["a","a"],"c":{"a":"b"}}]')).not.to.be.instanceOf(Refusal);
   });
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { copyOf, keptCopyOf } from '../../../src/base/wire/slab.js';
 
 describe('copyOf', () => {
-  it('copies, side by side, what others do not overwrite', () => {
+  it('makes copies that neither the source nor later copies overwrite', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 60 }), (strings) => {
         const copies = strings.map((bytes) => copyOf(bytes));
@@ -14,7 +14,7 @@ describe('copyOf', () => {
     );
   });
 
-  it('takes a part, also of a Buffer', () => {
+  it('copies a range, also of a Buffer', () => {
     const bytes = Buffer.from('abcdef');
     const part = copyOf(bytes, 2, 4);
     expect([...part]).to.deep.equal([...Buffer.from('cd')]);
@@ -29,7 +29,7 @@ describe('copyOf', () => {
 });
 
 describe('keptCopyOf', () => {
-  it('takes no memory of what soon goes', () => {
+  it('packs long-lived copies apart from short-lived ones', () => {
     const copies = Array.from({ length: 100 }, (_, i) => copyOf(new Uint8Array(100).fill(i)));
     const kept = copies.filter((_, i) => i % 20 === 0).map(keptCopyOf);
     expect(kept.map(([first]) => first)).to.deep.equal([0, 20, 40, 60, 80]);

@@ -12,7 +12,7 @@ describe('decodeText', () => {
     });
   }
 
-  it('takes the marks out of files that were joined', () => {
+  it('removes the byte order marks of concatenated files', () => {
     expect(decodeText(Buffer.from('\uFEFFa\r\n\uFEFFb'))).to.deep.equal({ text: 'a\nb' });
   });
 
@@ -41,7 +41,7 @@ describe('decodeText', () => {
     expect([text.split('\n')[0], fault]).to.deep.equal(['10.0.0.7:1', `line 2 ${FAULT}`]);
   });
 
-  it('tells of UTF-16 that was read as UTF-8, and of bytes that are no text', () => {
+  it('reports UTF-16 that was read as UTF-8, and binary data', () => {
     const [misread, binary] = [
       Buffer.from('\uFEFFab', 'utf16le').toString('utf8'),
       Uint8Array.of(1, 0, 0, 2, 0),

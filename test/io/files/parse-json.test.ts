@@ -19,19 +19,19 @@ describe('parseJson', () => {
     );
   });
 
-  it('names a comma too many', () => {
+  it('reports a trailing comma', () => {
     for (const text of ['[1,\n]', '{"a": 1, }'])
       expect(expectThrowsCode(() => parseJson(text, 'x'), 'ERR_BAD_JSON').message).to.contain(
         'remove the comma',
       );
   });
 
-  it('knows the quotes of word processors', () => {
+  it('reports typographic quotes', () => {
     const { message } = expectThrowsCode(() => parseJson('{“a”: 1}', 'x'), 'ERR_BAD_JSON');
     expect(message).to.contain('double quotes');
   });
 
-  it('refuses text in another encoding, which would be changed in silence', () => {
+  it('refuses text in another encoding, which would be changed silently', () => {
     expectThrowsCode(() => parseJson(Buffer.from('"\xfc"', 'latin1'), 'x'), 'ERR_BAD_ENCODING');
   });
 });

@@ -19,7 +19,7 @@ describe('readFileBytes', () => {
     expect(Buffer.from(await read('four')).toString()).to.equal('abcd');
   });
 
-  it('refuses a file that is too long, a folder, and a name that no file has', async () => {
+  it('refuses a file that is too long, a folder, and a missing file', async () => {
     await writeFile(join(folder, 'five'), 'abcde');
     const messages: string[] = [];
     for (const name of ['five', '.', 'none'])

@@ -75,7 +75,7 @@ describe('connectAny', () => {
     expect(hosts()).to.deep.equal(['some.example', 'fd00::1', '10.0.0.2', 'fd00::2']);
   });
 
-  it('fails when all have failed, with what says most of the other end', () => {
+  it('fails with the most informative error when all attempts have failed', () => {
     start('fd00::1', '10.0.0.1');
     sockets[0]?.fail('ENETUNREACH');
     expect(outcome).to.deep.equal([]);
@@ -91,7 +91,7 @@ describe('connectAny', () => {
     expect(sockets).to.have.length(1);
   });
 
-  it('gives up all attempts without a word', async () => {
+  it('aborts all attempts without reporting an error', async () => {
     const giveUp = start('10.0.0.1', 'fd00::1');
     await runtime.advance(250);
     giveUp();

@@ -59,7 +59,7 @@ describe('RpcClient', () => {
     expect([nodes.exact?.contact.id, nodes.contacts]).to.deep.equal([thing.id, []]);
   });
 
-  it('has a node look for an id, for longer than it usually takes, and holds nothing against it', async () => {
+  it('allows a find on behalf more time than usual, and does not report the peer as failed', async () => {
     const seen: unknown[] = [];
     const thing = encodedOf('thing');
     const { world, far, client, failed } = await setUp({
@@ -89,7 +89,7 @@ describe('RpcClient', () => {
       expect([near.pool.size, far.pool.size, failed, far.refusals]).to.deep.equal([0, 0, [], []]);
     });
 
-    it('leaves a session as it is that was there, or that serves others meanwhile', async () => {
+    it('keeps a session that was already open, or that other requests use', async () => {
       const scene = await setUp();
       const { world, near, ping, far } = scene;
       await world.run(Promise.all([pingOnce(scene), ping(far.contact)]));
@@ -106,7 +106,7 @@ describe('RpcClient', () => {
   });
 
   context('when the session has gone since the last request', () => {
-    it('dials again, once, and says so when that fails too', async () => {
+    it('dials again once, and rejects when that fails too', async () => {
       const { world, far, ping, failed } = await setUp();
       await world.run(ping(far.contact));
       await world.runtime.advance(100);
@@ -139,7 +139,7 @@ describe('RpcClient', () => {
       return { ...scene, session: near.pool.get(far.contact) };
     };
 
-    it('gets the answer over a new one, once the time for it has passed', async () => {
+    it('gets the answer over a new link after the request times out', async () => {
       const { world, near, far, ping, failed, session } = await silenced();
       const startMs = world.runtime.now();
       expect((await world.run(ping(far.contact))).contact?.equals(far.contact)).to.equal(true);
@@ -147,13 +147,13 @@ describe('RpcClient', () => {
       expect([session?.endedBy?.code, near.pool.size, failed]).to.deep.equal(['TIMEOUT', 1, []]);
     });
 
-    it('asks all that waited for it over one new link', async () => {
+    it('resends all waiting requests over one new link', async () => {
       const { world, far, ping, failed } = await silenced();
       await world.run(Promise.all(Array.from({ length: 500 }, () => ping(far.contact))));
       expect([world.network.counts.dials, failed]).to.deep.equal([2, []]);
     });
 
-    it('says after 2 s more that there is no answer where the peer is gone, too', async () => {
+    it('rejects after 2 s more when the peer is gone too', async () => {
       const { world, far, ping, failed } = await silenced();
       world.network.partition(['near'], ['far']);
       const startMs = world.runtime.now();
@@ -164,7 +164,7 @@ describe('RpcClient', () => {
       expect(failed).to.deep.equal([[far.contact, 'ERR_DIAL_FAILED']]);
     });
 
-    it('keeps a link whose other end takes its time to let us in', async () => {
+    it('keeps a link whose peer is slow to admit it', async () => {
       let admit = () => {};
       const decision = new Promise<boolean>((resolve) => {
         admit = () => resolve(true);
@@ -182,7 +182,7 @@ describe('RpcClient', () => {
       expect([world.network.counts.dials, codes.at(-1)]).to.deep.equal([1, 'answered']);
     });
 
-    it('keeps a link over which something else comes', async () => {
+    it('keeps a link over which other frames arrive', async () => {
       const { world, near, far, ping, session } = await silenced();
       const asked = expectCode(ping(far.contact), 'ERR_TIMEOUT');
       await world.runtime.advance(100);
@@ -233,7 +233,7 @@ describe('RpcClient', () => {
 
   context('when the target refuses an announced contact', () => {
     for (const code of ['BAD_SIGNATURE', 'ID_KEY_MISMATCH', 'STALE_SEQ', 'RATE_LIMITED'] as const) {
-      it(`rejects with ${code}, and takes it for an answer`, async () => {
+      it(`rejects with ${code}, and counts it as an answer`, async () => {
         const { world, far, client, failed } = await setUp({ announced: () => new Refusal(code, 'no') });
         const query = { target: { id: idBytesOf(idOf('t')) }, announced: [encodedOf('t')] };
         await expectCode(world.run(client.findNode(far.contact, query)), `ERR_${code}`);
@@ -268,8 +268,8 @@ describe('RpcClient', () => {
     });
   });
 
-  context('when more is asked of one peer than may be', () => {
-    it('rejects the rest, which is no fault of the peer', async () => {
+  context('when too many requests go to one peer', () => {
+    it('rejects the excess, and does not blame the peer', async () => {
       const { world, far, ping, failed } = await setUp();
       await world.run(ping(far.contact));
       const most = limits.requestsInFlightPerPeer + limits.requestsInFlight;

@@ -91,7 +91,7 @@ describe('answerFindNode', () => {
     expect(announced.parse()).not.to.equal(parsed);
   });
 
-  it('approaches a bare key, and has no exact contact for it', () => {
+  it('names the nodes closest to a bare key, without an exact contact', () => {
     const asked: unknown[] = [];
     const reply = nodesOf(
       { target: { key: keyOfName('thing') } },
@@ -107,7 +107,7 @@ describe('answerFindNode', () => {
     expect(reply.contacts).to.deep.equal([]);
   });
 
-  it('gives the contact itself where it is known, and the whole seconds for which it will be', () => {
+  it('returns a known contact with its TTL in whole seconds', () => {
     const reply = nodesOf(
       {},
       { exact: (id) => (id === thing.id ? { contact: thing, ttlMs: 1_999 } : undefined) },
@@ -129,7 +129,7 @@ describe('answerFindNode', () => {
     expect(askers).to.deep.equal([session]);
   });
 
-  it('does not name the asker, and still names as many as it may', () => {
+  it('leaves out the asker, and still names k nodes', () => {
     const reply = nodesOf({}, { closest: (_key, count) => [from, ...nodes(30)].slice(0, count) });
     expect(reply.contacts).to.have.length(limits.contactsInReply);
     expect(reply.contacts.map(({ id }) => id)).not.to.include(from.id);
@@ -189,7 +189,7 @@ describe('answerFindNode', () => {
     expect(reply.conflicts).to.deep.equal([before]);
   });
 
-  it('says that it knows nodes which the asker cannot dial, where it does not know the id', () => {
+  it('flags nodes that the asker cannot dial when it does not know the id', () => {
     const asked: unknown[] = [];
     const isBeyond = (...args: readonly unknown[]) => {
       asked.push(args);
@@ -203,7 +203,7 @@ describe('answerFindNode', () => {
     expect(nodesOf({ target: { key: thing.key } }, { isBeyond })).not.to.have.property('beyond');
   });
 
-  context('when the exact contact will do', () => {
+  context('when the exact contact suffices', () => {
     const exactWillDo = { exactWillDo: true };
     const closest = () => nodes(2);
 
@@ -212,14 +212,14 @@ describe('answerFindNode', () => {
       expect([reply.exact?.contact.id, reply.contacts]).to.deep.equal([thing.id, []]);
     });
 
-    it('names them all the same where k others are closer: it may have missed that the entity moved', () => {
+    it('still names nodes when k others are closer, because the entity may have moved', () => {
       const exact = () => ({ contact: thing, ttlMs: 1_000 });
       const [nearest, furthest] = closestOf(thing.key, nodes(2), 2) as [EncodedContact, EncodedContact];
       const others = { k: 1, closest: () => [nearest], exact };
       expect(nodesOf(exactWillDo, { ...others, own: () => furthest }).contacts).to.deep.equal([nearest]);
     });
 
-    it('counts the asker among these', () => {
+    it('counts the asker among the closer nodes', () => {
       const sorted = closestOf(thing.key, [from, ...nodes(60)], 61);
       const [own, next] = sorted.slice(sorted.indexOf(from) + 1) as [EncodedContact, EncodedContact];
       const exact = () => ({ contact: thing, ttlMs: 1_000 });
@@ -227,7 +227,7 @@ describe('answerFindNode', () => {
       expect(reply.contacts).to.deep.equal([next]);
     });
 
-    it('names the closest nodes where it has not', () => {
+    it('names the closest nodes if it lacks the contact', () => {
       expect(nodesOf(exactWillDo, { closest }).contacts).to.have.length(2);
     });
   });

@@ -43,7 +43,7 @@ describe('answerPing', () => {
     expect(asked).to.deep.equal([[idOf('other'), asker]]);
   });
 
-  it('gives nothing where that host has nothing to say, and a refusal where it may not be asked', async () => {
+  it('returns no contact when the relayed host has none, and a refusal when it may not be asked', async () => {
     expect(await answer('other', async () => undefined)).to.deep.equal({ type: 'pong', requestId: 7 });
     const refusal = new Refusal('RATE_LIMITED', 'enough');
     expect(answer('other', () => refusal)).to.equal(refusal);

@@ -49,7 +49,7 @@ const findNode = (requestId: number, fields: Record<string, unknown> = {}): Mess
 
 describe('Receiver', () => {
   context('when a request comes', () => {
-    it('answers it, each by its own id', async () => {
+    it('answers each request under its request id', async () => {
       const { tell } = await greeted();
       const replies = await tell(ping(1), findNode(2), ping(7, 'other'));
       expect(replies.map((reply) => [reply.type, 'requestId' in reply && reply.requestId])).to.deep.equal([
@@ -200,7 +200,7 @@ describe('Receiver', () => {
     });
   });
 
-  it('passes over optional parts that it does not know, and counts them', async () => {
+  it('skips unknown optional parts, and counts them', async () => {
     let unknown = 0;
     const { raw, tell } = await greeted({ onUnknownPart: () => unknown++ });
     const frame = encode(ping(1)).slice();

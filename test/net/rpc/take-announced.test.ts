@@ -45,7 +45,7 @@ class Scene {
 describe('takeAnnounced', () => {
   const part = limits.contactsInPart;
 
-  it('takes a few at once', () => {
+  it('stores a few contacts at once', () => {
     const scene = new Scene();
     expect(scene.take(contacts('a', part))).to.deep.equal([]);
     expect(scene.taken).to.have.length(part);
@@ -63,7 +63,7 @@ describe('takeAnnounced', () => {
     expect(scene.pauses).to.equal(0);
   });
 
-  it('lets a sender with little to say have its turn between the parts of others', async () => {
+  it('serves a small announce between the batches of large ones', async () => {
     const scene = new Scene();
     const many = scene.take(contacts('a', 20 * part)) as Promise<Taken>;
     await scene.runtime.run(scene.take(contacts('b', 1)) as Promise<Taken>);

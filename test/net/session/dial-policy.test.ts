@@ -126,12 +126,12 @@ describe('the dial policy', () => {
     });
 
     for (const host of ['0177.0.0.1', '2130706433', '127.1', 'fe80::1%eth0', '']) {
-      it(`what a resolver may hand over and is no address is refused: "${host}"`, () =>
+      it(`a resolver result that is not an address is refused: "${host}"`, () =>
         void expectThrowsCode(() => new Node().dial(at(host)), 'ERR_BAD_HOST'));
     }
   });
 
-  context('where the node lives', () => {
+  context("for the node's home networks", () => {
     const homes: readonly [own: string, neighbour: string, stranger: string][] = [
       ['127.0.0.1', '127.0.0.9', '10.0.0.1'],
       ['127.0.0.1', '::1', '192.168.0.1'],
@@ -152,7 +152,7 @@ describe('the dial policy', () => {
     it('link-local is denied even there', () =>
       expect(new Node({ own: ['169.254.1.1'] }).refusal(at('169.254.1.2'))).to.contain('link-local'));
 
-    it('is where a seed was dialled, from then on', () => {
+    it('the network of a dialled seed counts as home', () => {
       const seed = at('10.0.0.1');
       const node = new Node({ seeds: [seed] });
       expect(node.refusal(at('10.0.0.2'))).to.contain('private');
@@ -161,14 +161,14 @@ describe('the dial policy', () => {
       expect(node.refusal(at('192.168.0.1'))).to.contain('private');
     });
 
-    it('is where the name of a seed has led', () => {
+    it('the network that a seed name resolves to counts as home', () => {
       const seed = at('seed.example');
       const node = new Node({ seeds: [seed] });
       node.dial(seed, seed, '127.0.0.1');
       expect(node.refusal(at('127.0.0.2'))).to.equal(undefined);
     });
 
-    it('is not where an address led that the application gave', () => {
+    it('the network of another address from the application does not count as home', () => {
       const node = new Node();
       const given = at('10.0.0.1');
       node.policy.trust(given);
@@ -176,10 +176,10 @@ describe('the dial policy', () => {
       expect(node.refusal(at('10.0.0.2'))).to.contain('private');
     });
 
-    it('is nowhere yet for a node that does not listen', () =>
+    it('a node that does not listen has no home at first', () =>
       expect(new Node({ own: [] }).refusal(at('127.0.0.1'))).to.contain('loopback'));
 
-    it('is not told by a name', () =>
+    it('a host name as own address gives no home', () =>
       expect(new Node({ own: ['node.example'] }).refusal(at('10.0.0.1'))).to.contain('private'));
   });
 
@@ -207,13 +207,13 @@ describe('the dial policy', () => {
       expect(node.refusal(at('seed.example', 81), undefined, '10.0.0.1')).to.contain('HOSTNAME_NOT_ALLOWED');
     });
 
-    it('as much as it likes, when it names it', () => {
+    it('a seed is dialled without limit as a seed', () => {
       const seed = at('1.1.1.1');
       const node = new Node({ seeds: [seed] });
       for (let i = 0; i < 100; i++) node.dial(seed, seed);
     });
 
-    it('and twelve times a minute when others name it', () => {
+    it('a seed is dialled twelve times a minute when peers name it', () => {
       const node = new Node({ seeds: [at('1.1.1.1')] });
       for (let i = 0; i < limits.dialsPerAddressPerMinute; i++) node.dial(at('1.1.1.1'));
       expect(node.refusal(at('1.1.1.1'))).to.contain('too many dials to 1.1.1.1');
@@ -221,7 +221,7 @@ describe('the dial policy', () => {
   });
 
   context('with the option', () => {
-    it('allow: forbids nothing there, and limits nothing', () => {
+    it('allow: lifts denials and rate limits in the block', () => {
       const node = new Node({ allow: blocks('169.254.0.0/16', '1.1.1.0/24', 'fd00:ec2::254') });
       expect(node.refusal(at('169.254.169.254'))).to.equal(undefined);
       expect(node.refusal(at('fd00:ec2::254'))).to.equal(undefined);
@@ -229,7 +229,7 @@ describe('the dial policy', () => {
       expect(node.refusal(at('127.0.0.1'))).to.contain('loopback');
     });
 
-    it('allow: still keeps to ports of applications', () =>
+    it('allow: still denies privileged ports', () =>
       expect(new Node({ allow: blocks('10.0.0.0/8') }).refusal(at('10.0.0.1', 22))).to.contain(
         'privileged port',
       ));
@@ -254,14 +254,14 @@ describe('the dial policy', () => {
       expect(node.refusal(at('a.example'), undefined, '127.0.0.1')).to.contain('loopback');
     });
 
-    it('ports: lets these be named', () => {
+    it('ports: lets peers name these ports', () => {
       const node = new Node({ ports: new Set([443]) });
       expect(node.refusal(at('1.1.1.1', 443))).to.equal(undefined);
       expect(node.refusal(at('1.1.1.1', 444))).to.contain('privileged port 444');
     });
   });
 
-  context('when strangers are named again and again', () => {
+  context('when peers name unknown addresses repeatedly', () => {
     const perAddress = limits.dialsPerAddressPerMinute;
     const perPrefix = limits.dialsPerPrefixPerSecond * 10;
 
@@ -321,7 +321,7 @@ describe('the dial policy', () => {
       }
     });
 
-    it('knows so many networks of seeds, wherever the name of one leads', () => {
+    it('remembers a limited number of networks that a seed name resolves to', () => {
       const seed = at('seed.example');
       const node = new Node({ seeds: [seed] });
       const led = (i: number) => `${20 + i}.1.1.1`;
@@ -342,7 +342,7 @@ describe('the dial policy', () => {
       expect(node.refusal(at('1.1.1.1'))).to.equal(undefined);
     });
 
-    it('remembers no more than its tables hold, however many are named', () => {
+    it('keeps its tables bounded, however many addresses are named', () => {
       const node = new Node();
       for (let i = 0; i < 3 * limits.dialPrefixes; i++)
         node.refusal(at(`${11 + (i >> 12)}.${(i >> 4) & 255}.${i & 15}.1`));

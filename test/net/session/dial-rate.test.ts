@@ -9,7 +9,7 @@ function rate(maxDials = 2, windowMs = 1_000): DialRate {
 }
 
 describe('DialRate', () => {
-  it('is spent after so many within any window, and not before', () => {
+  it('is spent exactly when the limit is reached within a window', () => {
     const places = rate();
     places.count('a', 0);
     expect(places.isSpent('a', 500)).to.equal(false);
@@ -21,13 +21,13 @@ describe('DialRate', () => {
     expect(places.isSpent('a', 1_900)).to.equal(false);
   });
 
-  it('counts each place for itself', () => {
+  it('counts each key separately', () => {
     const places = rate(1);
     places.count('a', 0);
     expect([places.isSpent('a', 0), places.isSpent('b', 0)]).to.deep.equal([true, false]);
   });
 
-  it('does not forget a place for the sake of others, however many there are', () => {
+  it('does not evict a key, however many others there are', () => {
     const places = rate(1, 60_000);
     places.count('victim', 0);
     for (let i = 0; i < 3 * limits.dialPrefixes; i++) places.count(`other-${i}`, 1);
@@ -35,7 +35,7 @@ describe('DialRate', () => {
     expect(places.size).to.be.at.most(limits.dialPrefixes);
   });
 
-  it('salts its hash, so that peers cannot predict which places share a slot', () => {
+  it('salts its hash, so that peers cannot predict which keys share a slot', () => {
     const shared = (seed: number) => {
       const runtime = new VirtualRuntime({ seed });
       const places = new DialRate(1, 1, (count) => runtime.randomBytes(count));

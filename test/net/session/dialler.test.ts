@@ -79,7 +79,7 @@ const blue: TransportInfo = { type: 'blue', host: 'them', port: 1 };
 const LINK_MS = 20;
 
 describe('Dialler', () => {
-  context('when the transport overlooks the signal', () => {
+  context('when the transport ignores the signal', () => {
     it('gives up in time, and closes the link that comes too late', async () => {
       const runtime = new VirtualRuntime();
       let isClosed = false;
@@ -105,7 +105,7 @@ describe('Dialler', () => {
   });
 
   context('when a peer has several addresses', () => {
-    it('dials in the order of our own transports, and the others not at all', async () => {
+    it("dials in the order of the node's own transports, and skips the other addresses", async () => {
       const crossroads = new Crossroads('blue', 'red');
       await crossroads.accepts(red, blue);
       expect(await crossroads.dial(red, blue)).to.deep.equal(blue);
@@ -113,14 +113,14 @@ describe('Dialler', () => {
       expect(crossroads.ms).to.equal(LINK_MS);
     });
 
-    it('takes the order of the contact where we speak to several in one way', async () => {
+    it('uses the order of the contact for addresses of one transport', async () => {
       const crossroads = new Crossroads('red');
       const [first, second] = [red, { ...red, host: 'other' }];
       await crossroads.accepts(first, second);
       expect(await crossroads.dial(second, first)).to.deep.equal(second);
     });
 
-    it('loses 250 ms by a silent first one', async () => {
+    it('loses 250 ms on a silent first address', async () => {
       const crossroads = new Crossroads('red', 'blue');
       await crossroads.accepts(blue);
       crossroads.silence(red);
@@ -130,7 +130,7 @@ describe('Dialler', () => {
       expect(crossroads.left).to.deep.equal({ timers: 0, ends: 2 });
     });
 
-    it('loses no time by one that refuses', async () => {
+    it('loses no time on an address that refuses', async () => {
       const crossroads = new Crossroads('red', 'blue');
       await crossroads.accepts(blue);
       expect(await crossroads.dial(red, blue)).to.deep.equal(blue);
@@ -138,19 +138,19 @@ describe('Dialler', () => {
       expect(crossroads.ms).to.equal(2 * LINK_MS);
     });
 
-    it('passes over one that cannot be an address', async () => {
+    it('skips an invalid address', async () => {
       const crossroads = new Crossroads('red', 'blue');
       await crossroads.accepts(blue);
       expect(await crossroads.dial({ type: 'red', port: 'no port' } as never, blue)).to.deep.equal(blue);
     });
 
-    it('passes over those that it has no transport for', async () => {
+    it('skips addresses that it has no transport for', async () => {
       const crossroads = new Crossroads('blue');
       await crossroads.accepts(red, blue);
       expect(await crossroads.dial(red, { type: 'quic' }, blue)).to.deep.equal(blue);
     });
 
-    it('passes over one that is our own', async () => {
+    it("skips the node's own address", async () => {
       const crossroads = new Crossroads('red', 'blue');
       await crossroads.accepts(red, blue);
       crossroads.dialler.rememberOwn(red);
@@ -159,14 +159,14 @@ describe('Dialler', () => {
       await expectCode(crossroads.dial(red), 'ERR_SELF_CONNECT');
     });
 
-    it('says of each why it failed', async () => {
+    it('reports why each address failed', async () => {
       const crossroads = new Crossroads('red', 'blue');
       const fault = await expectCode(crossroads.dial(red, blue), 'ERR_DIAL_FAILED');
       expect(fault.message).to.match(/red: DIAL_FAILED: .*them:1; blue: DIAL_FAILED: .*them:1/);
       expect((fault.cause as AggregateError).errors).to.have.length(2);
     });
 
-    it('has no code of only one of the failures', async () => {
+    it('rejects with a specific code only when all failures share it', async () => {
       const crossroads = new Crossroads('red', 'blue');
       const bad = { type: 'blue', host: '!', port: 1 };
       const fault = await expectCode(crossroads.dial(red, bad), 'ERR_DIAL_FAILED');
@@ -185,7 +185,7 @@ describe('Dialler', () => {
       expect(crossroads.left).to.deep.equal({ timers: 0, ends: 0 });
     });
 
-    it('leaves nothing when it is aborted while two are tried', async () => {
+    it('leaves nothing open when it is aborted during two attempts', async () => {
       const crossroads = new Crossroads('red', 'blue');
       await crossroads.accepts(blue);
       crossroads.silence(red);
@@ -221,7 +221,7 @@ describe('Dialler', () => {
       expect(closed).to.deep.equal(['blue']);
     });
 
-    it('keeps one link when both are there at the same moment', async () => {
+    it('keeps one link when both open at the same moment', async () => {
       const crossroads = new Crossroads('red', 'blue');
       await crossroads.accepts(red, blue);
       // Red takes as long as its head start, and then as long as blue takes.

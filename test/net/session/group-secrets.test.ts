@@ -10,7 +10,7 @@ const message = Uint8Array.of(1, 2, 3);
 const proofOf = (ring: SecretRing) => new GroupSecrets(ring).prover()?.(message);
 
 describe('GroupSecrets', () => {
-  it('is the same of bytes and of their base64, also with a line break behind it', () => {
+  it('reads the same secret from bytes and from base64, also with a trailing line break', () => {
     const text = Buffer.from(A).toString('base64');
     expect(proofOf(text)).to.deep.equal(proofOf(A));
     expect(proofOf(`${text}\n`)).to.deep.equal(proofOf(A));
@@ -43,7 +43,7 @@ describe('GroupSecrets', () => {
     ['none at all, in a list', [null], { proves: false, isRequired: false }],
   ];
   for (const [what, ring, { proves, isRequired }] of rings) {
-    it(`${proves ? 'proves' : 'proves not'} and ${isRequired ? 'requires' : 'does not require'} ${what}`, () => {
+    it(`${proves ? 'proves' : 'does not prove'} and ${isRequired ? 'requires' : 'does not require'} ${what}`, () => {
       const secrets = new GroupSecrets(ring);
       expect([secrets.prover() !== undefined, secrets.isRequired]).to.deep.equal([proves, isRequired]);
       expect(secrets.accepts(undefined, message)).to.equal(!isRequired);
@@ -65,7 +65,7 @@ describe('GroupSecrets', () => {
   });
 
   describe('replace', () => {
-    it('proves and accepts others from then on', () => {
+    it('proves and accepts the new secrets from then on', () => {
       const secrets = new GroupSecrets(A);
       secrets.replace(B);
       expect(secrets.prover()?.(message)).to.deep.equal(proofOf(B));
@@ -79,7 +79,7 @@ describe('GroupSecrets', () => {
       expect(prove?.(message)).to.deep.equal(proofOf(A));
     });
 
-    it('changes nothing where one of the new is none', () => {
+    it('changes nothing when one of the new secrets is invalid', () => {
       const secrets = new GroupSecrets(A);
       expectThrowsCode(() => secrets.replace([B, 'x']), 'ERR_BAD_KEY');
       expect(secrets.accepts(proofOf(A), message)).to.equal(true);

@@ -26,7 +26,7 @@ const calls = {
 
 describe('GuardedLink', () => {
   for (const [name, call] of Object.entries(calls))
-    it(`tells of what ${name} throws, and that the link is lost`, async () => {
+    it(`reports an error thrown by ${name}, and the loss of the link`, async () => {
       const faults: unknown[] = [];
       const ends: (LinkCloseReason | undefined)[] = [];
       const inner = { ...broken(() => expect.fail('open')), open: () => {} };

@@ -72,7 +72,7 @@ describe('vectors of handshakes', () => {
   for (const vector of handshakes) {
     const { name, dialler, dialled, transcript, byId, secret } = vector;
 
-    it(`are what both sides send and believe: ${name}`, () => {
+    it(`match what both sides send and accept: ${name}`, () => {
       const a = new Handshake(
         contextOf(dialler, dialled, vector),
         true,
@@ -95,7 +95,7 @@ describe('vectors of handshakes', () => {
       }
     });
 
-    it(`say how each is come to: ${name}`, () => {
+    it(`give the intermediate values: ${name}`, () => {
       expect(hexOf(transcriptOf(bytesOfHex(dialler.hello), bytesOfHex(dialled.hello)))).to.equal(transcript);
       for (const [own, other, role] of [
         [dialler, dialled, 'dialler'],

@@ -91,7 +91,7 @@ describe('Handshake', () => {
       expect(hows(shake(a, b, { byId: false }))).to.deep.equal(['keyed', 'signed']);
     });
 
-    it('goes back to signatures when one of them has started anew', () => {
+    it('falls back to signatures when one node has restarted', () => {
       const identity = Identity.generate();
       const b = new Shaking('b', { identity: Identity.generate() });
       shake(new Shaking('a', { identity }), b);
@@ -103,7 +103,7 @@ describe('Handshake', () => {
       expect(hows(shake(restarted, b))).to.deep.equal(['keyed', 'keyed']);
     });
 
-    it('does not take the hash of an earlier handshake', () => {
+    it('refuses the hash of an earlier handshake', () => {
       const { a, b } = pair();
       shake(a, b);
       let recorded: Uint8Array | undefined;
@@ -117,7 +117,7 @@ describe('Handshake', () => {
       expectRefusal(dialled.refusal, 'BAD_SIGNATURE', 'a wrong keyed proof');
     });
 
-    it('refuses the id of one that has proved a key, when it comes without', () => {
+    it('refuses a proved id that returns without its key', () => {
       const { a, b } = pair();
       shake(a, b);
       const { dialled } = shake(new Shaking('liar', { id: a.contact.id }), b);
@@ -188,7 +188,7 @@ describe('Handshake', () => {
       ['a secret that was not announced', {}, { proofOfDialler: proof({ secret: A }) }, 'BAD_SECRET'],
     ];
     for (const [what, options, passing, code] of wrong) {
-      it(`refuses ${what}, and remembers nobody`, () => {
+      it(`refuses ${what}, and caches no key`, () => {
         const { a, b } = pair(options);
         const { dialled } = shake(a, b, passing);
         expectRefusal(dialled.refusal, code);
@@ -196,7 +196,7 @@ describe('Handshake', () => {
       });
     }
 
-    it('refuses a hash that comes back as it went, whose secret both know', () => {
+    it('refuses its own keyed hash when it is reflected', () => {
       const { a, b } = pair();
       shake(a, b);
       let proofOfDialled: Uint8Array | undefined;
@@ -210,7 +210,7 @@ describe('Handshake', () => {
       expectRefusal(mirrored.dialled.refusal, 'BAD_SIGNATURE', 'a wrong keyed proof');
     });
 
-    it("refuses the proof of the group's secret that comes back as it went", () => {
+    it('refuses its own proof of the group secret when it is reflected', () => {
       const { a, b } = pair({ identity: undefined, secret: A });
       let proofOfDialled: Uint8Array | undefined;
       const mirrored = shake(a, b, {
@@ -249,7 +249,7 @@ describe('Handshake', () => {
     }
   });
 
-  context('with an exchange key that is no good', () => {
+  context('with an invalid exchange key', () => {
     // RFC 7748 §6.1: points of small order lead to zero for everybody.
     const lowOrder = ['00'.repeat(32), `01${'00'.repeat(31)}`, `ec${'ff'.repeat(30)}7f`].map(
       (hex) => new Uint8Array(Buffer.from(hex, 'hex')),
@@ -265,7 +265,7 @@ describe('Handshake', () => {
       });
     }
 
-    it('takes no hash of a peer that has signed such a key', () => {
+    it('refuses the hash of a peer that has signed such a key', () => {
       const { a, b } = pair();
       b.context.peerKeys.remember(a.contact.id, lowOrder[0] as Uint8Array);
       const { dialled } = shake(a, b, {
@@ -276,7 +276,7 @@ describe('Handshake', () => {
       expectRefusal(dialled.refusal, 'BAD_SIGNATURE');
     });
 
-    it("takes no hash of a peer that shows another's exchange key", () => {
+    it("refuses the hash of a peer that shows another node's exchange key", () => {
       const { a, b } = pair();
       shake(a, b);
       const mallory = new Shaking('m', { identity: Identity.generate() });
@@ -290,7 +290,7 @@ describe('Handshake', () => {
     });
   });
 
-  context('when the HELLO of the peer is one that came before', () => {
+  context('with a replayed HELLO', () => {
     it('refuses it by its nonce', () => {
       const { a, b } = pair();
       let recorded: Uint8Array = new Uint8Array();
@@ -302,7 +302,7 @@ describe('Handshake', () => {
       expectRefusal(hear(new Handshake(b.context, false, undefined), recorded), 'REPLAYED_HELLO');
     });
 
-    it('is of no use where the nonce was forgotten: its proof is over another HELLO of ours', () => {
+    it('refuses its proof when the nonce was forgotten', () => {
       const { a, b } = pair({ secret: A });
       const recorded: Uint8Array[] = [];
       const record = (frame: Uint8Array | undefined) => {
@@ -361,7 +361,7 @@ describe('Handshake', () => {
       }
     });
 
-    it('believes by the secrets of the moment: one that was taken away is no longer one', () => {
+    it('checks against the current secrets, and refuses a removed one', () => {
       const { a, b } = pair({ secret: A });
       const { dialled } = shake(a, b, { between: () => b.context.secrets.replace(B) });
       expectRefusal(dialled.refusal, 'BAD_SECRET');
@@ -369,7 +369,7 @@ describe('Handshake', () => {
   });
 
   describe('receiveProof', () => {
-    it('takes one, and no second', () => {
+    it('accepts one PROOF, and refuses a second', () => {
       const { a, b } = pair();
       let sent: Uint8Array | undefined;
       const passing: Passing = {
@@ -382,7 +382,7 @@ describe('Handshake', () => {
       expectRefusal(dialled.handshake.receiveProof(decode(sent as Uint8Array) as Proof), 'BAD_FRAME');
     });
 
-    it('takes none that HELLO did not announce', () => {
+    it('refuses a PROOF that HELLO did not announce', () => {
       const { a, b } = pair({ identity: undefined }, { identity: undefined });
       const { dialled } = shake(a, b, {
         proofOfDialler: () => encode({ type: 'proof', secret: A }).slice(),
@@ -392,7 +392,7 @@ describe('Handshake', () => {
   });
 
   describe('finish', () => {
-    it('keeps the nonce, by which a node knows itself', () => {
+    it('keeps the nonce, by which a node detects that it dialled itself', () => {
       const { a, b } = pair();
       const { dialler } = shake(a, b);
       expect(dialler.handshake.nonce).to.have.length(16);

@@ -17,7 +17,7 @@ const hello = (fields: Partial<Hello> = {}): Hello => ({
 });
 
 describe('makeHello', () => {
-  it('says our contact, the group, the versions and the nonce', () => {
+  it("contains the node's contact, the group, the versions and the nonce", () => {
     expect(makeHello(side, nonce)).to.deep.equal({
       type: 'hello',
       minVersion: 1,
@@ -28,7 +28,7 @@ describe('makeHello', () => {
     });
   });
 
-  it('says which id was dialled', () => {
+  it('contains the dialled id', () => {
     const made = makeHello({ ...side, dialledId: peer.id }, nonce);
     expect(made.expectedId).to.deep.equal(idBytesOf(peer.id));
   });
@@ -37,13 +37,13 @@ describe('makeHello', () => {
 describe('judgeHello', () => {
   const broken = EncodedContact.ofBytes(Uint8Array.of(1, 0x61, 0x7b));
 
-  it('has nothing against a peer of the same group', () => {
+  it('accepts a peer of the same group', () => {
     expect(judgeHello(hello(), side)).to.equal(undefined);
     expect(judgeHello(hello(), { ...side, dialledId: peer.id })).to.equal(undefined);
     expect(judgeHello(hello({ expectedId: idBytesOf(own.id) }), side)).to.equal(undefined);
   });
 
-  it('has nothing against a range of versions that includes ours', () => {
+  it('accepts a range of versions that includes its own', () => {
     expect(judgeHello(hello({ minVersion: 0, maxVersion: 9 }), side)).to.equal(undefined);
   });
 

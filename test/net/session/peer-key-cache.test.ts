@@ -9,7 +9,7 @@ const make = (byte: number) => new PeerKeyCache(() => seedOf(byte));
 const [a, b] = [idOf('a'), idOf('b')];
 
 describe('PeerKeyCache', () => {
-  it('comes to one secret at both ends, and at no other', () => {
+  it('derives the same secret at both ends, and another one for a third peer', () => {
     const [one, other, third] = [make(1), make(2), make(3)];
     const secret = one.secretWith(b, other.exchangeKey);
     expect(secret).to.have.length(32);
@@ -26,7 +26,7 @@ describe('PeerKeyCache', () => {
     expect(one.secretWith(b, other.exchangeKey)).to.deep.equal(before);
   });
 
-  it('has one key for as long as it lives, whose seed it asks for once and only when it is wanted', () => {
+  it('creates its exchange key once, on first use', () => {
     let asked = 0;
     const one = new PeerKeyCache(() => {
       asked++;
@@ -46,7 +46,7 @@ describe('PeerKeyCache', () => {
     expect(one.size).to.equal(1);
   });
 
-  it('does not reckon with a key that is not the one remembered', () => {
+  it('does not use a key other than the remembered one', () => {
     const [one, other, third] = [make(1), make(2), make(3)];
     one.remember(b, other.exchangeKey);
     expect(one.secretWith(b, third.exchangeKey)).to.deep.equal(third.secretWith(a, one.exchangeKey));
@@ -62,7 +62,7 @@ describe('PeerKeyCache', () => {
     }
   });
 
-  it('forgets the peer not met for longest when it has as many as it may', () => {
+  it('evicts the least recently met peer when it is full', () => {
     const one = make(1);
     const key = make(2).exchangeKey;
     one.remember(a, key);

@@ -61,7 +61,7 @@ const reasonOf = (promise: Promise<unknown>) =>
   );
 
 describe('PendingRequests', () => {
-  it('says which requests need not be sent any more', async () => {
+  it('reports aborted and timed-out requests as abandoned', async () => {
     const requests = new Requests();
     const caller = new AbortController();
     const asked = [requests.ping(), requests.ping(caller.signal), requests.ping()];
@@ -74,7 +74,7 @@ describe('PendingRequests', () => {
   });
 
   context('while they are held', () => {
-    it('lets the time of none run, and then the whole of it', async () => {
+    it('suspends all deadlines, and restarts them in full on release', async () => {
       const requests = new Requests();
       const asked = [requests.ping()];
       await requests.runtime.advance(limits.requestFirstMs - 100);
@@ -90,8 +90,8 @@ describe('PendingRequests', () => {
     });
   });
 
-  context('when the peer has to ask another first', () => {
-    it('waits so much longer, and does not take it for the usual time of the peer', async () => {
+  context('when the peer has to ask another node first', () => {
+    it('extends the deadline, and takes no round-trip sample', async () => {
       const requests = new Requests();
       const asked = requests.ping(undefined, 300);
       await requests.runtime.advance(limits.requestFirstMs + 200);
@@ -126,7 +126,7 @@ describe('PendingRequests', () => {
       expect(requests.runtime.pendingTimers).to.equal(0);
     });
 
-    it('learns how long the peer took, for the peer and for all', async () => {
+    it('records the round trip, for the peer and for all peers', async () => {
       const requests = new Requests();
       requests.ping();
       await requests.runtime.advance(80);
@@ -151,7 +151,7 @@ describe('PendingRequests', () => {
       await expectCode(asked, 'ERR_UNSUPPORTED');
     });
 
-    it('is not taken when it is of another kind, and the request goes on', async () => {
+    it('ignores a reply of another kind, and keeps waiting', async () => {
       const requests = new Requests();
       const asked = requests.ping();
       expect(requests.pending.settle(nodesReply(1))).to.equal(false);
@@ -159,7 +159,7 @@ describe('PendingRequests', () => {
       await asked;
     });
 
-    it('is not taken twice, nor without a request', () => {
+    it('ignores a duplicate or unsolicited reply', () => {
       const requests = new Requests();
       requests.ping();
       expect([1, 1, 2].map((requestId) => requests.pending.settle(pong(requestId)))).to.deep.equal([
@@ -181,7 +181,7 @@ describe('PendingRequests', () => {
       );
     });
 
-    it('waits as long as the peer has taught it to', async () => {
+    it("derives the deadline from the peer's round trips", async () => {
       const requests = new Requests();
       for (let i = 0; i < 100; i++) requests.roundTrip.learn(1_000);
       const startMs = requests.runtime.now();
@@ -189,14 +189,14 @@ describe('PendingRequests', () => {
       expect(requests.runtime.now() - startMs).to.be.within(1_100, 1_132);
     });
 
-    it('waits no longer for the next where the peer had to ask another', async () => {
+    it('does not back off after a request that the peer had to forward', async () => {
       const requests = new Requests();
       requests.roundTrip.learn(20);
       await expectCode(requests.runtime.run(requests.ping(undefined, 1_000)), 'ERR_TIMEOUT');
       expect(requests.roundTrip.deadlineMs).to.equal(limits.requestFloorMs);
     });
 
-    it('waits twice as long for the next, once for all that were in flight together', async () => {
+    it('doubles the next deadline, once for all requests that were in flight together', async () => {
       const requests = new Requests();
       for (let i = 0; i < 100; i++) requests.roundTrip.learn(1_000);
       await Promise.all([
@@ -207,7 +207,7 @@ describe('PendingRequests', () => {
       expect(requests.roundTrip.deadlineMs).to.be.closeTo(2_200, 1);
     });
 
-    it('takes as many late replies for no fault as requests were given up', async () => {
+    it('tolerates one late reply for each abandoned request', async () => {
       const requests = new Requests();
       const caller = new AbortController();
       const count = 10 * most;
@@ -223,7 +223,7 @@ describe('PendingRequests', () => {
       ).to.deep.equal([false, false, false]);
     });
 
-    it('takes a reply that comes too late for no fault, once', async () => {
+    it('tolerates a late reply once', async () => {
       const requests = new Requests();
       await expectCode(requests.runtime.run(requests.ping()), 'ERR_TIMEOUT');
       expect(requests.pending.settle(pong(1))).to.equal(true);
@@ -232,7 +232,7 @@ describe('PendingRequests', () => {
   });
 
   context('when the signal aborts', () => {
-    it('rejects with its reason, and takes the late reply for no fault', async () => {
+    it('rejects with its reason, and tolerates the late reply', async () => {
       const requests = new Requests();
       const controller = new AbortController();
       const asked = requests.ping(controller.signal);
@@ -257,8 +257,8 @@ describe('PendingRequests', () => {
     });
   });
 
-  context('when as many are in flight as may be', () => {
-    it('lets the others wait their turn', () => {
+  context('when the limit of requests in flight is reached', () => {
+    it('queues further requests', () => {
       const requests = new Requests();
       for (let i = 0; i < most + 2; i++) requests.ping();
       expect(requests.sent).to.have.length(most);
@@ -269,7 +269,7 @@ describe('PendingRequests', () => {
       expect(requests.sent).to.have.length(most + 2);
     });
 
-    it('gives each the deadline from when it was sent', async () => {
+    it('starts each deadline when the request is sent', async () => {
       const requests = new Requests();
       for (let i = 0; i < most; i++) requests.ping();
       const waiting = requests.ping();
@@ -281,7 +281,7 @@ describe('PendingRequests', () => {
       expect(await reasonOf(waiting)).to.equal('resolved');
     });
 
-    it('gives none longer than 5 s from the call, and does not blame the peer for the wait', async () => {
+    it('ends each request within 5 s of the call, and does not blame the peer for the queueing', async () => {
       const requests = new Requests();
       for (let i = 0; i < 100; i++) requests.roundTrip.learn(2_000);
       const asked = Array.from({ length: 20 * most }, () => reasonOf(requests.ping()));
@@ -293,7 +293,7 @@ describe('PendingRequests', () => {
       expect(requests.roundTrip.deadlineMs).to.be.closeTo(4_200, 1);
     });
 
-    it('lets one leave at once that waits and is aborted, and sends the next instead', async () => {
+    it('removes an aborted request from the queue at once, and sends the next instead', async () => {
       const requests = new Requests();
       for (let i = 0; i < most; i++) requests.ping();
       const controller = new AbortController();
@@ -307,7 +307,7 @@ describe('PendingRequests', () => {
       expect(await reasonOf(next)).to.equal('resolved');
     });
 
-    it('refuses more than may wait', async () => {
+    it('refuses a request when the queue is full', async () => {
       const requests = new Requests();
       for (let i = 0; i < most + limits.requestsInFlight; i++) requests.ping();
       await expectCode(requests.ping(), 'ERR_BUSY');
@@ -328,7 +328,7 @@ describe('PendingRequests', () => {
       expect(requests.sent).to.have.length(most);
     });
 
-    it('rejects those that come later at once', async () => {
+    it('rejects later requests at once', async () => {
       const requests = new Requests();
       requests.pending.end(ended);
       await expectCode(requests.ping(), 'ERR_LINK_LOST');

@@ -63,7 +63,7 @@ const reasonOf = (promise: Promise<unknown>) =>
   );
 
 describe('race', () => {
-  it('tries the first way alone while its head start lasts', async () => {
+  it('runs only the first attempt during its head start', async () => {
     const course = new Course();
     const won = await course.runtime.run(
       course.run({ name: 'a', afterMs: HEAD_START_MS - 1 }, { name: 'b', afterMs: 1 }),
@@ -71,14 +71,14 @@ describe('race', () => {
     expect([won, course.begun, course.runtime.pendingTimers]).to.deep.equal(['a', { a: 0 }, 0]);
   });
 
-  it('begins the next beside a silent one, which is given up when that wins', async () => {
+  it('starts the next attempt beside a silent one, and aborts the loser', async () => {
     const course = new Course();
     expect(await course.runtime.run(course.run({ name: 'a' }, { name: 'b', afterMs: 10 }))).to.equal('b');
     expect([course.ms, course.aborted]).to.deep.equal([HEAD_START_MS + 10, ['a', 'b']]);
     expect(course.runtime.pendingTimers).to.equal(0);
   });
 
-  it('lets the first win that is only slow', async () => {
+  it('lets a slow first attempt win', async () => {
     const course = new Course();
     const won = course.run({ name: 'a', afterMs: HEAD_START_MS + 10 }, { name: 'b', afterMs: 500 });
     expect(await course.runtime.run(won)).to.equal('a');
@@ -92,7 +92,7 @@ describe('race', () => {
     expect([course.begun, course.ms]).to.deep.equal([{ a: 0, b: 5 }, 15]);
   });
 
-  it('gives each that follows a head start of its own', async () => {
+  it('gives each later attempt its own head start', async () => {
     const course = new Course();
     const ways = [{ name: 'a', afterMs: 32, fails: true }, { name: 'b' }, { name: 'c', afterMs: 8 }];
     expect(await course.runtime.run(course.run(...ways))).to.equal('c');

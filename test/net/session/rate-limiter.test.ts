@@ -48,7 +48,7 @@ class Scene {
 describe('RateLimiter', () => {
   const { requests, contacts, links, claims } = limits.strangerShare;
 
-  it('are one for all strangers at an address, and one each for other peers', () => {
+  it('shares one budget among strangers at an address, and gives other peers one each', () => {
     const scene = new Scene();
     const most = requests.atOnce;
     expect(scene.within(scene.session('stranger', 'a'), find, most)).to.equal(most);
@@ -58,7 +58,7 @@ describe('RateLimiter', () => {
       expect(scene.within(scene.session('10.0.0.1', name), find, 2 * most)).to.equal(2 * most);
   });
 
-  it('come back with time', async () => {
+  it('refills a budget over time', async () => {
     const scene = new Scene();
     const session = scene.session('stranger', 'a');
     scene.within(session, find, requests.atOnce);
@@ -66,7 +66,7 @@ describe('RateLimiter', () => {
     expect(scene.within(session, find, 2 * requests.perSecond)).to.equal(requests.perSecond);
   });
 
-  it('take a PING for less than a FIND-NODE, and a search on behalf for more', () => {
+  it('charges less for a PING than for a FIND-NODE, and more for a find on behalf', () => {
     const count = (request: Request) => {
       const scene = new Scene();
       return scene.within(scene.session('stranger', 'a'), request, 52 * requests.atOnce);
@@ -75,14 +75,14 @@ describe('RateLimiter', () => {
     expect(count({ ...find, onBehalf: true })).to.equal(requests.atOnce / 8);
   });
 
-  it('count the contacts that are announced', () => {
+  it('charges for announced contacts', () => {
     const scene = new Scene();
     const session = scene.session('stranger', 'a');
     expect(scene.within(session, announce(500), 400)).to.equal(contacts.atOnce / 500);
     expect(scene.within(session, find, 10)).to.equal(10);
   });
 
-  it('refuse a request over the limit after a delay, during which the session is paused', async () => {
+  it('refuses a request over the limit after a delay, during which the session is paused', async () => {
     const scene = new Scene();
     const session = scene.session('stranger', 'a');
     scene.within(session, find, requests.atOnce);
@@ -98,7 +98,7 @@ describe('RateLimiter', () => {
     expect(refusal).to.be.instanceOf(Refusal).with.property('code', 'RATE_LIMITED');
   });
 
-  it('limit the connections and claims of strangers only', () => {
+  it('limits the connections and claims of strangers only', () => {
     const scene = new Scene();
     const { rateLimiter } = scene;
     const count = (may: () => boolean) => Array.from({ length: 500 }, may).filter((is) => is).length;
@@ -108,7 +108,7 @@ describe('RateLimiter', () => {
     expect(count(() => rateLimiter.mayClaim(session))).to.equal(claims.atOnce);
   });
 
-  it('are enough for the busiest of honest peers', () => {
+  it('allows enough for the busiest honest peer', () => {
     const scene = new Scene();
     // 100,000 registrations at each of the few nodes of a small network, twice within the hour, beside 100 finds a second.
     const session = scene.session('stranger', 'a');

@@ -30,7 +30,7 @@ describe('RoundTrip', () => {
     expect(roundTrip.deadlineMs).to.be.closeTo(700, 1);
   });
 
-  it('waits twice as long after each request that was not answered, up to the ceiling, until one is', () => {
+  it('doubles the deadline after each unanswered request, up to the ceiling, until a reply comes', () => {
     const roundTrip = learnt(...new Array<number>(100).fill(20));
     const waits = Array.from({ length: 5 }, () => {
       const { deadlineMs } = roundTrip;
@@ -42,7 +42,7 @@ describe('RoundTrip', () => {
     expect(roundTrip.deadlineMs).to.equal(limits.requestFloorMs);
   });
 
-  it('comes to the usual time of a steady peer', () => {
+  it('converges to the round trip of a steady peer', () => {
     const roundTrip = learnt(...new Array<number>(100).fill(300));
     expect(roundTrip.ms).to.equal(300);
     expect(roundTrip.lateMs).to.be.closeTo(300, 1);

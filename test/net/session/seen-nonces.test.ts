@@ -4,7 +4,7 @@ import { SeenNonces } from '../../../src/net/session/seen-nonces.js';
 import { freshNonce } from '../../support/sessions.js';
 
 describe('SeenNonces', () => {
-  it('takes a nonce once', () => {
+  it('accepts a nonce once', () => {
     const seen = new SeenNonces();
     const [one, other] = [freshNonce(), freshNonce()];
     expect([seen.add(one), seen.add(other), seen.add(one), seen.add(one.slice())]).to.deep.equal([
@@ -23,7 +23,7 @@ describe('SeenNonces', () => {
     expect(seen.add(nonce.with(15, 0xfe))).to.equal(true);
   });
 
-  it('forgets the oldest when it has as many as it may', () => {
+  it('forgets the oldest nonce when it is full', () => {
     const seen = new SeenNonces();
     const nonces = Array.from({ length: limits.noncesRemembered + 1 }, freshNonce);
     for (const nonce of nonces) seen.add(nonce);

@@ -109,7 +109,7 @@ describe('SessionPool', () => {
       expect(world.runtime.now() - startMs).to.equal(100);
     });
 
-    it('dials once for all callers of that time', async () => {
+    it('dials once for concurrent callers', async () => {
       const { world, a, b } = await pair();
       const sessions = await world.run(Promise.all(Array.from({ length: 20 }, () => a.pool.dial(b.contact))));
       expect(new Set(sessions).size).to.equal(1);
@@ -189,7 +189,7 @@ describe('SessionPool', () => {
       await expectCode(a.pool.dial(encodedOf('x', { transport: { type: 'quic' } })), 'ERR_NO_TRANSPORT_FOR');
     });
 
-    it('takes the first address that it can speak to', async () => {
+    it('dials the first address that it has a transport for', async () => {
       const { world, a, b } = await pair();
       const contact = encodedOf('b', { transport: [{ type: 'quic' }, addressOf('b')] });
       const session = await world.run(a.pool.dial(contact));
@@ -225,7 +225,7 @@ describe('SessionPool', () => {
       expect(world.runtime.now() - startMs).to.be.at.most(3 * limits.handshakeMs + 100);
     });
 
-    it('does not dial more at once because a caller leaves that waits for a turn', async () => {
+    it('keeps the dial limit when a queued caller aborts', async () => {
       const world = new SessionNetwork();
       const a = await world.peer('a');
       const dial = (i: number, scope?: AbortScope) => a.pool.dial(addressOf(`host-${i}`), scope);
@@ -253,7 +253,7 @@ describe('SessionPool', () => {
       expect(others.map((target) => a.pool.get(target))).to.deep.equal([undefined, undefined, undefined]);
     });
 
-    it('reaches it at another address, which is the session to use from then on', async () => {
+    it('prefers a session that reaches the id at another address', async () => {
       const { world, a, b } = await pair();
       await world.raw('silent');
       const elsewhere = EncodedContact.from({ id: b.contact.id, transport: addressOf('silent') });
@@ -363,7 +363,7 @@ describe('SessionPool', () => {
       expect(b.ends).to.deep.equal(['BAD_MAGIC']);
     });
 
-    it('sends 8 frames at most, and the others once it is', async () => {
+    it('sends at most 8 frames, and the rest after the handshake', async () => {
       const { world, a } = await pair();
       const raw = await world.raw('raw');
       const session = await world.run(a.pool.dial(addressOf('raw')));
@@ -444,7 +444,7 @@ describe('SessionPool', () => {
     });
   });
 
-  it('ends a link at once from where no more may come', async () => {
+  it('closes a link at once when its address is over the connection limit', async () => {
     const asked: string[] = [];
     const world = new SessionNetwork();
     const b = await world.peer('b', { mayConnect: (remote) => asked.push(remote) > 1 });
@@ -456,8 +456,8 @@ describe('SessionPool', () => {
     expect(asked).to.deep.equal(['a:1', 'a:1']);
   });
 
-  context('when there are more sessions than may be', () => {
-    it('closes the one that was not used for longest', async () => {
+  context('when the session limit is exceeded', () => {
+    it('closes the least recently used session', async () => {
       const { world, a } = await pair();
       const links: HandLink[] = [];
       for (let i = 0; i < limits.sessions; i++) {
@@ -505,7 +505,7 @@ describe('SessionPool', () => {
         }
       });
 
-      it('closes the oldest that was accepted where the newcomer is dialled', async () => {
+      it('closes the oldest accepted session when the new one is dialled', async () => {
         const { world, a, links, asked } = await busy();
         await world.run(a.pool.dial(addressOf('b')));
         expect(a.pool.size).to.equal(limits.sessions);
@@ -514,7 +514,7 @@ describe('SessionPool', () => {
       });
     });
 
-    it('is too busy to dial another where all of them were dialled, and wait for an answer', async () => {
+    it('refuses to dial when all sessions were dialled and wait for an answer', async () => {
       const { world, a } = await pair();
       const raw = await world.raw('raw');
       const contacts = Array.from({ length: limits.sessions }, (_, i) =>
@@ -583,7 +583,7 @@ describe('SessionPool', () => {
   });
 
   context('when the peer does not read', () => {
-    it('closes the link once it has been so for 10 s', async () => {
+    it('closes the link after 10 s of congestion', async () => {
       const { world, a } = await pair();
       const link = greeted(a);
       link.isCongested = true;
@@ -630,7 +630,7 @@ describe('SessionPool', () => {
       ['BAD_FRAME', true],
       ['what is this', false],
     ] as const) {
-      it(`${isFault ? 'tells of' : 'takes for no fault'} ${code}, and says nothing more`, async () => {
+      it(`${isFault ? 'reports' : 'does not report'} ${code}, and sends nothing more`, async () => {
         const { a } = await pair();
         const link = greeted(a);
         const { length } = link.sent;
@@ -645,7 +645,7 @@ describe('SessionPool', () => {
   });
 
   context('when a peer claims an id that has answered elsewhere', () => {
-    it('goes on with the session where it answered', async () => {
+    it('keeps using the session over which that id answered', async () => {
       const { world, a, b } = await pair();
       const session = await world.run(a.pool.dial(b.contact));
       await world.runtime.advance(100);
@@ -679,7 +679,7 @@ describe('SessionPool', () => {
     });
   });
 
-  it('shows the sessions that are open, and how a peer usually answers', async () => {
+  it('lists the open sessions and their round trips', async () => {
     const { world, a, b } = await pair({ latencyMs: 30 });
     await world.run(a.ping(b.contact));
     expect([...a.pool.open()].map(({ peer }) => peer?.id)).to.deep.equal([b.contact.id]);

@@ -109,7 +109,7 @@ describe('Session', () => {
       expect([b.opened, [...b.pool.open()]]).to.deep.equal([[], []]);
     });
 
-    it('takes nothing that it announces, until it has', async () => {
+    it('accepts no announce before the proof', async () => {
       const announced: EncodedContact[] = [];
       const { world, b } = await pair(
         {},
@@ -137,7 +137,7 @@ describe('Session', () => {
       expect([announced.length, b.opened.length, stranger.raw.types.at(-1)]).to.deep.equal([1, 1, 'nodes']);
     });
 
-    it('takes 8 frames of it, HELLO among them, and not a ninth', async () => {
+    it('accepts 8 frames, HELLO included, and refuses a ninth', async () => {
       const { world, b } = await pair({}, keyed());
       const stranger = await Stranger.dialling(world, 'b', keyed());
       for (let i = 1; i < limits.framesBeforeHello; i++) stranger.raw.send(ping(i, b.contact.id));
@@ -148,7 +148,7 @@ describe('Session', () => {
       expect([stranger.told, b.ends]).to.deep.equal([['HELLO_EXPECTED'], ['HELLO_EXPECTED']]);
     });
 
-    it('takes its proof as the ninth', async () => {
+    it('accepts the proof as the ninth frame', async () => {
       const { world, b } = await pair({}, keyed());
       const stranger = await Stranger.dialling(world, 'b', keyed());
       for (let i = 1; i < limits.framesBeforeHello; i++) stranger.raw.send(ping(i, b.contact.id));
@@ -201,7 +201,7 @@ describe('Session', () => {
   });
 
   context('with the dialled node', () => {
-    it('takes no frame before its proof', async () => {
+    it('accepts no frame before its proof', async () => {
       const { world, a } = await pair(keyed(), {});
       const stranger = await Stranger.listening(world, keyed());
       const session = await world.run(a.pool.dial(addressOf('stranger')));
@@ -215,7 +215,7 @@ describe('Session', () => {
       expect([stranger.told, a.opened]).to.deep.equal([['PROOF_REQUIRED'], []]);
     });
 
-    it('takes its answers as they come behind its proof', async () => {
+    it('accepts the answers that follow its proof', async () => {
       const { world, a } = await pair(keyed(), {});
       const stranger = await Stranger.listening(world, keyed());
       const session = await world.run(a.pool.dial(addressOf('stranger')));
@@ -230,7 +230,7 @@ describe('Session', () => {
     });
   });
 
-  context('when something is announced as the first thing', () => {
+  context('when the first request is an announce', () => {
     const cases: readonly [string, () => PeerOptions, number][] = [
       ['with a key: behind its proof', keyed, 40],
       ['with a secret that may be missing: behind its proof', () => ({ secret: [secret, null] }), 40],
@@ -272,7 +272,7 @@ describe('Session', () => {
         expect([a.codes, b.codes]).to.deep.equal([[], []]);
       });
 
-      it('says nothing but HELLO to a silent peer', async () => {
+      it('sends only HELLO to a silent peer', async () => {
         const { world, a } = await pair(options(), {});
         const raw = await world.raw('raw');
         const session = await world.run(a.pool.dial(addressOf('raw')));
@@ -300,8 +300,8 @@ describe('Session', () => {
     });
   }
 
-  context('where the secret is switched off while a hasty dialler has asked', () => {
-    it('answers in its order all the same', async () => {
+  context('when the secret becomes optional while an early request waits', () => {
+    it('still answers the requests in order', async () => {
       const { world, b } = await pair({}, { secret });
       const stranger = await Stranger.dialling(world, 'b', { secret });
       stranger.raw.send(ping(1, b.contact.id));
@@ -317,8 +317,8 @@ describe('Session', () => {
     });
   });
 
-  context('when it ends while something waits for the proof', () => {
-    it('fails it with the reason', async () => {
+  context('when it ends while a request waits for the proof', () => {
+    it('fails the request with the reason', async () => {
       const { world, a } = await pair({ secret }, {});
       await world.raw('raw');
       const session = await world.run(a.pool.dial(addressOf('raw')));
@@ -328,7 +328,7 @@ describe('Session', () => {
     });
   });
 
-  context('while it decides whether the peer that it dialled may come in', () => {
+  context('while it decides whether to admit the dialled peer', () => {
     /** `a` has dialled `b`, and decides when it is told to. */
     async function deciding() {
       const pinged: string[] = [];
@@ -346,7 +346,7 @@ describe('Session', () => {
       return { world, session, pinged, decide };
     }
 
-    it('keeps no request whose asker has gone', async () => {
+    it('drops the requests that were aborted', async () => {
       const { world, session, pinged, decide } = await deciding();
       for (let i = 0; i < 2_000; i++) {
         const caller = new AbortController();
@@ -361,7 +361,7 @@ describe('Session', () => {
       expect(pinged).to.deep.equal([idOf('wanted')]);
     });
 
-    it('gives the peer its whole time to answer, from when it is asked', async () => {
+    it('starts the deadline only when the request is sent', async () => {
       const { world, session, pinged, decide } = await deciding();
       const asked = pingOver(session, idOf('x'));
       await world.runtime.advance(limits.admitMs - 100);
@@ -444,7 +444,7 @@ describe('Session', () => {
       expect([decisions.length, b.opened, b.faults]).to.deep.equal([1, [], []]);
     });
 
-    it('is not heard when it fails after the session has ended', async () => {
+    it('is ignored when it fails after the session has ended', async () => {
       const failures: ((fault: Error) => void)[] = [];
       const { world, a, b } = await asked(
         () =>
@@ -461,7 +461,7 @@ describe('Session', () => {
       expect([failures.length, b.opened, b.ends]).to.deep.equal([1, [], ['CLOSED']]);
     });
 
-    it('may end the node that asks it', async () => {
+    it('may close the node that calls it', async () => {
       const { world, b, pong } = await asked(() => {
         b.pool.close();
         return true;
@@ -497,7 +497,7 @@ describe('Session', () => {
       expect([isAsked, b.ends]).to.deep.equal([false, ['BAD_SECRET']]);
     });
 
-    it('decides while nothing is read: a long frame, too, waits for it', async () => {
+    it('pauses reading until it has decided, also for a long frame', async () => {
       let decide: (isWelcome: boolean) => void = () => {};
       const admit = () =>
         new Promise<boolean>((resolve) => {
@@ -532,7 +532,7 @@ describe('Session', () => {
         peer.signatures.filter((what) => what === 'checked').length,
       ]);
 
-    it('costs each a signature and a check at first, and nothing when they meet again', async () => {
+    it('costs each side one signature and one check at first, and none when they meet again', async () => {
       const { world, a, b } = await pair(keyed(), keyed());
       await world.run(a.ping(b.contact));
       await world.runtime.advance(100);

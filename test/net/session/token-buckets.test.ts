@@ -11,7 +11,7 @@ function buckets(): TokenBuckets {
 }
 
 describe('TokenBuckets', () => {
-  it('give as much as an exact count does', () => {
+  it('grant as many tokens as an exact count does', () => {
     const runtime = new VirtualRuntime({ seed: 7 });
     const some = buckets();
     const slot = some.slotOf('a');
@@ -26,14 +26,14 @@ describe('TokenBuckets', () => {
     }
   });
 
-  it('say from when an empty bucket has a token again', () => {
+  it('report when an empty bucket has a token again', () => {
     const some = buckets();
     some.take(0, allowance.atOnce, allowance, 0);
     const at = some.readyAt(0, allowance);
     expect([some.take(0, 1, allowance, at - 1), some.take(0, 1, allowance, at)]).to.deep.equal([false, true]);
   });
 
-  it('take nothing where there is not enough', () => {
+  it('take no tokens when there are too few', () => {
     const some = buckets();
     const slot = some.slotOf('a');
     expect(some.take(slot, 11, allowance, 0)).to.equal(false);
@@ -48,7 +48,7 @@ describe('TokenBuckets', () => {
     expect([some.take(0, 1, allowance, at - 1), some.take(0, 1, allowance, at)]).to.deep.equal([false, true]);
   });
 
-  it('take nothing where nothing is allowed', () => {
+  it('grant nothing when the allowance is zero', () => {
     const some = buckets();
     expect(some.take(some.slotOf('a'), 1, { atOnce: 0, perSecond: 0 }, 0)).to.equal(false);
   });

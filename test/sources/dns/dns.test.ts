@@ -55,7 +55,7 @@ describe('dnsSrv', () => {
     expect(seeds).to.have.members(['tcp://10.0.0.1:6742', 'tcp://[fd00::1]:6742', 'tcp://10.0.0.2:6743']);
   });
 
-  it('takes addresses that come along, and asks for no others', async () => {
+  it('uses the addresses in the additional section, and sends no other query', async () => {
     const server = await serve(({ name }) => ({
       answers: [srv(name, 'n1.example.net', 6742)],
       additionals: [address('N1.example.net', '10.0.0.1')],
@@ -64,7 +64,7 @@ describe('dnsSrv', () => {
     expect(server.asked).to.deep.equal(['SRV udp']);
   });
 
-  it('asks over TCP what is cut short over UDP', async () => {
+  it('retries over TCP when the UDP answer is truncated', async () => {
     const targets = Array.from({ length: 40 }, (_, i) => `n${i}.example.net`);
     const server = await serve(({ name }, over) =>
       over === 'udp'
@@ -108,13 +108,13 @@ describe('dnsSrv', () => {
     }
   });
 
-  it('spells addresses as seeds are to be spelt', async () => {
+  it('writes addresses in the canonical form of seeds', async () => {
     const hosts = ['2001:db8:0:1:0:0:0:5', '::ffff:10.0.0.7'];
     const server = await serve(zone({ 'n1.example.net': hosts }));
     expect(await ask(server).next()).to.have.members(['tcp://[2001:db8:0:1::5]:6742', 'tcp://10.0.0.7:6742']);
   });
 
-  it('tells of targets that are no hosts, and takes the others', async () => {
+  it('reports invalid targets, and yields the others', async () => {
     const server = await serve(({ name, type }) =>
       type === 'SRV'
         ? {
@@ -130,7 +130,7 @@ describe('dnsSrv', () => {
     expect(await ask(server).next()).to.deep.equal(['tcp://10.0.0.1:7']);
   });
 
-  it('takes what it can of a list', async () => {
+  it('skips a target without an address', async () => {
     const server = await serve(zone({ 'n1.example.net': ['10.0.0.1'], 'n2.example.net': [] }));
     expect(await ask(server).next()).to.deep.equal(['tcp://10.0.0.1:6742']);
   });
@@ -147,7 +147,7 @@ describe('dnsSrv', () => {
     expect(await ask(server).next()).to.deep.equal(['tcp://10.0.0.1:6742']);
   });
 
-  it('leaves names as they are for wss, whose certificates are made out to them', async () => {
+  it('keeps host names for wss, because certificates are issued for them', async () => {
     const server = await serve(({ name }) => ({ answers: [srv(name, 'n1.example.net', 443)] }));
     expect(await ask(server, '&scheme=wss').next()).to.deep.equal(['wss://n1.example.net:443']);
   });
@@ -175,7 +175,7 @@ describe('dnsSrv', () => {
     expect(reading.waiting).to.equal(0);
   });
 
-  it('asks from other ports with other ids each time', async () => {
+  it('uses a new source port and id for each query', async () => {
     const server = await serve(zone({ 'a.example.net': ['10.0.0.1'], 'b.example.net': ['10.0.0.2'] }));
     await ask(server).next();
     expect(new Set(server.askers.map(({ port }) => port)).size).to.equal(5);
@@ -183,7 +183,7 @@ describe('dnsSrv', () => {
   });
 
   context('when answers are forged', () => {
-    it('waits for the one with its id and its question', async () => {
+    it('waits for the answer with its id and its question', async () => {
       const good = {
         answers: [srv(SERVICE, 'good.example.net', 6742)],
         additionals: [address('good.example.net', '10.0.0.1')],
@@ -204,7 +204,7 @@ describe('dnsSrv', () => {
     });
   });
 
-  context('when a server does not serve', () => {
+  context('when a server fails', () => {
     const fails: [what: string, respond: Respond, code: Parameters<typeof expectCode>[1]][] = [
       ['there is no such name', () => ({ rcode: NXDOMAIN }), 'ERR_DNS_NOT_FOUND'],
       ['there are no records of the type', () => ({}), 'ERR_DNS_NO_RECORDS'],
@@ -240,20 +240,20 @@ describe('dnsSrv', () => {
       });
     }
 
-    it('ends with ERR_DNS_UNREACHABLE where nobody listens', async () => {
+    it('ends with ERR_DNS_UNREACHABLE when no server listens', async () => {
       const server = await DnsServer.start(() => ({}));
       await server.stop();
       await expectCode(ask(server).next(), 'ERR_DNS_UNREACHABLE');
     });
 
-    it('asks the next one when there is no route to it', async () => {
+    it('asks the next server when there is no route', async () => {
       const good = await serve(zone({ 'n1.example.net': ['10.0.0.1'] }));
       // The broadcast address of the loopback: the system refuses to connect a socket to it.
       const reading = read({ name: SERVICE, servers: ['127.255.255.255', good.address], timeoutMs: 50 });
       expect(await reading.next()).to.deep.equal(['tcp://10.0.0.1:6742']);
     });
 
-    it('asks the next one', async () => {
+    it('asks the next server', async () => {
       const silent = await serve(() => undefined);
       const failing = await serve(() => ({ rcode: SERVFAIL }));
       const good = await serve(zone({ 'n1.example.net': ['10.0.0.1'] }));
@@ -266,7 +266,7 @@ describe('dnsSrv', () => {
     });
   });
 
-  it('ends without a fault when it is told to in the middle of a question', async () => {
+  it('ends without an error when it is aborted during a query', async () => {
     const reading = ask(await serve(() => undefined));
     await reading.stop();
     const ended = await reading.next().then(
@@ -317,7 +317,7 @@ describe('dnsNames', () => {
     expect(seeds).to.have.members(['tcp://10.0.0.1:6742', 'tcp://10.0.0.2:6742', 'tcp://[fd00::1]:6742']);
   });
 
-  it('does with one family where the other fails', async () => {
+  it('uses one address family when the other fails', async () => {
     const server = await serve(({ type, name }) =>
       type === 'A' ? { answers: [address(name, '10.0.0.1')] } : { rcode: SERVFAIL },
     );
@@ -352,7 +352,7 @@ describe('dnsNames', () => {
     );
   });
 
-  it('wants a port', () => {
+  it('requires a port', () => {
     const { message } = expectThrowsCode(() => dnsNames('dns://nodes.example.net'), 'ERR_BAD_SOURCE');
     expect(message).to.contain('expected dns://name.example.net:port');
     expectThrowsCode(() => dnsNames('dns://nodes.example.net:0'), 'ERR_BAD_SOURCE');
@@ -392,7 +392,7 @@ describe('inSrvOrder', () => {
     expect(order.map(({ priority }) => priority)).to.deep.equal([0, 10, 20]);
   });
 
-  it('has the heavier first as often as it is heavier, and those of weight 0 seldom', () => {
+  it('picks records in proportion to their weight, and those of weight 0 seldom', () => {
     const runtime = new VirtualRuntime();
     const first: Record<string, number> = {};
     for (let i = 0; i < 4_000; i++) {

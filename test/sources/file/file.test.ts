@@ -34,7 +34,7 @@ describe('seedFile', () => {
   const next = async (): Promise<SeedUpdate> => (await updates.next()).value;
   const codes = ({ faults = [] }: SeedUpdate) => faults.map(({ code }) => code);
 
-  it('is read anew when it is written', async () => {
+  it('is reread when it is written', async () => {
     await writeFile(path, '10.0.0.1:1\n');
     read();
     expect((await next()).seeds).to.deep.equal(['10.0.0.1:1']);
@@ -42,7 +42,7 @@ describe('seedFile', () => {
     expect((await next()).seeds).to.deep.equal(['10.0.0.1:1', '10.0.0.2:2']);
   });
 
-  it('is read anew when another is moved into its place', async () => {
+  it('is reread when another file is moved into its place', async () => {
     await writeFile(path, '10.0.0.1:1\n');
     read();
     await next();
@@ -51,7 +51,7 @@ describe('seedFile', () => {
     expect((await next()).seeds).to.deep.equal(['10.0.0.9:9']);
   });
 
-  it('says that it is missing, and is read once it is there', async () => {
+  it('reports a missing file, and reads it once it exists', async () => {
     read();
     const missing = await next();
     expect([missing.seeds, codes(missing)]).to.deep.equal([[], ['ERR_SEED_FILE_UNREADABLE']]);
@@ -59,7 +59,7 @@ describe('seedFile', () => {
     expect((await next()).seeds).to.deep.equal(['10.0.0.1:1']);
   });
 
-  it('leaves standing what it said when it goes, or is too long', async () => {
+  it('keeps its last seeds when the file is removed or too long', async () => {
     await writeFile(path, '10.0.0.1:1\n');
     read();
     await next();
@@ -76,7 +76,7 @@ describe('seedFile', () => {
       expect(seedFile(source).name).to.equal(`file ${path}`);
   });
 
-  it('refuses what names no file', () => {
+  it('refuses a value that names no file', () => {
     for (const source of ['file://elsewhere/seeds', `${pathToFileURL(path).href}?poll=1`, { path: '' }])
       expectThrowsCode(() => seedFile(source), 'ERR_BAD_SOURCE');
     expectThrowsCode(() => seedFile({ path, pollMs: 1 }), 'ERR_BAD_SOURCE');

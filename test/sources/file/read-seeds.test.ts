@@ -21,7 +21,7 @@ describe('readSeeds', () => {
     expect(read(JSON.stringify(contact)).seeds).to.deep.equal([contact]);
   });
 
-  it('names the line of each that is no seed, and takes the others', () => {
+  it('reports the line of each invalid seed, and reads the others', () => {
     const text = 'what\n10.0.0.7:6742\n# fine\n{"id":\n10.0.0.7:99999\nhttp://a.example:80';
     expect(read(text).seeds).to.deep.equal(['10.0.0.7:6742']);
     expect(told(text)).to.deep.equal([
@@ -53,13 +53,13 @@ describe('readSeeds', () => {
     ['an array after a comment', `# Büro\n\n# seeds\n${JSON.stringify([contact], null, 2)}`, [contact]],
     ["a registry's answer", JSON.stringify({ contacts: [contact] }), [contact]],
   ] as const) {
-    it(`takes ${what} in every form that they are saved in`, () => {
+    it(`reads ${what} in every file encoding`, () => {
       for (const [form, bytes] of savedForms(text))
         expect(read(bytes), form).to.deep.equal({ seeds, faults: [] });
     });
   }
 
-  it('reads addresses beside a comment in another encoding, and refuses what that changes', () => {
+  it('reads addresses beside a comment in another encoding, and refuses lines that it garbles', () => {
     const bytes = Buffer.from('10.0.0.7:6742 # B\xfcro\nb\xfcro.example:1\n', 'latin1');
     expect(read(bytes).seeds).to.deep.equal(['10.0.0.7:6742']);
     expect(told(bytes)).to.deep.equal(['BAD_ENCODING: line 2: not UTF-8: save the file as UTF-8']);
@@ -70,7 +70,7 @@ describe('readSeeds', () => {
       expectThrowsCode(() => read(text), 'ERR_BAD_JSON');
   });
 
-  it('takes IPv6 in brackets for an address, and not for an array', () => {
+  it('reads IPv6 in brackets as an address, not as an array', () => {
     expect(read('[::1]:6742\n').seeds).to.deep.equal(['[::1]:6742']);
   });
 

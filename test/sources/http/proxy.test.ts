@@ -58,7 +58,7 @@ describe('a source over HTTP, where the environment names a proxy', () => {
     await rm(folder, { recursive: true });
   });
 
-  it('asks the proxy where Node itself does', async () => {
+  it('uses the proxy when Node itself does', async () => {
     const url = await start(false);
     const [answer] = await once(http.get(url), 'response');
     answer.resume();
@@ -68,12 +68,12 @@ describe('a source over HTTP, where the environment names a proxy', () => {
     expect(proxy.asked).to.deep.equal([...asked, ...asked]);
   });
 
-  it('asks the server itself where NO_PROXY names it', async () => {
+  it('connects directly when NO_PROXY names the server', async () => {
     await read({ url: await start(false, '127.0.0.1') });
     expect(proxy.asked).to.deep.equal([]);
   });
 
-  it('shows its token to the server alone: encrypted through the proxy, else without it', async () => {
+  it('hides its token from the proxy, by TLS or by a direct connection', async () => {
     const [tokenFile, caFile] = [join(folder, 'token'), join(folder, 'ca.crt')];
     const url = await start(true);
     await read({ url, tokenFile, caFile });
@@ -87,7 +87,7 @@ describe('a source over HTTP, where the environment names a proxy', () => {
     expect(shown).to.deep.equal(['Bearer secret', 'Bearer secret']);
   });
 
-  it('names the variables when the proxy does not let it through', async () => {
+  it('names the variables when the proxy refuses', async () => {
     const url = await start(true);
     proxy.status = 407;
     if (!useEnvironment) return read({ url, caFile: join(folder, 'ca.crt') });

@@ -58,7 +58,7 @@ describe('kubernetes', () => {
     expect(await follow('&selector=app%3Dx', 'default').next()).to.deep.equal([seed(1)]);
   });
 
-  it('follows what comes, goes and changes, over one connection and one list', async () => {
+  it('follows added, removed and changed endpoints, over one connection and one list', async () => {
     server.put('a', { endpoints: ['10.0.0.1'] });
     const reading = follow();
     await reading.until(are(seed(1)));
@@ -75,7 +75,7 @@ describe('kubernetes', () => {
     expect(server.connections).to.equal(1);
   });
 
-  it('says nothing when nothing has changed', async () => {
+  it('yields no update when nothing has changed', async () => {
     server.put('a', { endpoints: ['10.0.0.1', '10.0.0.2'] });
     const reading = follow();
     await reading.next();
@@ -87,8 +87,8 @@ describe('kubernetes', () => {
     expect(reading.waiting).to.equal(0);
   });
 
-  context('when none is ready', () => {
-    it('names those that are not, until one is', async () => {
+  context('when no endpoint is ready', () => {
+    it('yields the unready endpoints until one is ready', async () => {
       server.put('a', { endpoints: ['!10.0.0.1', '!10.0.0.2'] });
       const reading = follow();
       await reading.until(are(seed(1), seed(2)));
@@ -98,12 +98,12 @@ describe('kubernetes', () => {
     });
   });
 
-  it('names those that are not ready, too, after the others, where that is wanted', async () => {
+  it('yields unready endpoints after the ready ones with notReady=true', async () => {
     server.put('a', { endpoints: ['!10.0.0.1', '10.0.0.2'] });
     expect(await follow('&notReady=true').next()).to.deep.equal([seed(2), seed(1)]);
   });
 
-  it('names nobody where the service has no slices', async () => {
+  it('yields no seeds when the service has no slices', async () => {
     const reading = follow();
     expect(await reading.next()).to.deep.equal([]);
     expect(reading.hint).to.match(/namespace default has no EndpointSlices/);
@@ -151,7 +151,7 @@ describe('kubernetes', () => {
       await isWatched();
     });
 
-    it('goes on after connections broke, from where it was', async () => {
+    it('resumes from its last version after the connection breaks', async () => {
       server.drop();
       server.put('b', { endpoints: ['10.0.0.2'] });
       await reading.until(are(seed(1), seed(2)));
@@ -187,14 +187,14 @@ describe('kubernetes', () => {
       expect(server.asked.filter((one) => one === 'list')).to.have.length(2);
     });
 
-    it('is opened anew when it falls silent', async () => {
+    it('is reopened when it falls silent', async () => {
       server.isSilent = true;
       server.put('b', { endpoints: ['10.0.0.2'] });
       server.isSilent = false;
       await reading.until(are(seed(1), seed(2)));
     });
 
-    it('is not opened more often than with a backoff', async () => {
+    it('is reopened with a backoff', async () => {
       const runtime = new HastyRuntime();
       follow('', undefined, sourceContext({ runtime }));
       const count = () => server.asked.filter((one) => one.startsWith('watch')).length;
@@ -205,13 +205,13 @@ describe('kubernetes', () => {
       expect(count()).to.be.within(2, 9);
     });
 
-    it('ends with a code when what comes is no event', async () => {
+    it('ends with a code when it receives an invalid event', async () => {
       server.tellNonsense();
       await expectCode(reading.next(), 'ERR_SOURCE_BAD_ANSWER');
     });
   });
 
-  describe('what it fails with', () => {
+  describe('its error code', () => {
     const cases: [what: string, code: ErrorCode, set: () => void, words: RegExp][] = [
       [
         'RBAC forbids it',
@@ -237,7 +237,7 @@ describe('kubernetes', () => {
       });
     }
 
-    it('is ERR_SOURCE_UNREACHABLE when nobody listens', async () => {
+    it('is ERR_SOURCE_UNREACHABLE when no server listens', async () => {
       const fault = expectCode(
         new Reading(kubernetes('k8s://a/b?server=http://127.0.0.1:1')).next(),
         'ERR_SOURCE_UNREACHABLE',
@@ -292,7 +292,7 @@ describe('accessTo', () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  it('is by the service account of the pod, whose token is read anew each time', async () => {
+  it('uses the service account of the pod, and rereads its token each time', async () => {
     const server = await ApiServer.start(pair('server'));
     server.token = 'first';
     await writeFile(join(folder, 'ca.crt'), pem('ca.crt'));
@@ -313,7 +313,7 @@ describe('accessTo', () => {
     await server.stop();
   });
 
-  it('is not waited for without end', async () => {
+  it('times out when the credentials never come', async () => {
     const runtime = new VirtualRuntime();
     const access = {
       server: new URL('http://127.0.0.1:1'),
@@ -367,7 +367,7 @@ describe('accessTo', () => {
         'current-context': 'main',
       });
 
-    it('trusts its authority, and shows its token', async () => {
+    it('trusts its authority, and sends its token', async () => {
       const server = await ApiServer.start(pair('server'));
       server.token = 'mine';
       server.put('a', { endpoints: ['10.0.0.1'] });
@@ -434,7 +434,7 @@ describe('accessTo', () => {
       await server.stop();
     });
 
-    it('tells what its credential plugin says', async () => {
+    it('reports the error of its credential plugin', async () => {
       const args = ['-c', 'echo "session expired: run login" >&2; exit 1'];
       const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: 'sh', args };
       const failing = await readWith(kubeconfig('https://127.0.0.1:1', {}, { token: undefined, exec }));

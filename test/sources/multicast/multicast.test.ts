@@ -55,11 +55,11 @@ describe('multicast', () => {
     readings = [];
   });
 
-  it('says soon that nobody is there', async () => {
+  it('soon yields an empty list when it is alone', async () => {
     expect(await join('a').next()).to.deep.equal([]);
   });
 
-  it('yields the contacts of those that are there, at once, and its own never', async () => {
+  it('yields the contacts of the other nodes at once, and never its own', async () => {
     const a = join('a', { port: 7001 });
     await a.next();
     const b = join('b', { port: 7002 });
@@ -72,14 +72,14 @@ describe('multicast', () => {
     await Promise.all([a.until(knows('b', 'c')), b.until(knows('a', 'c'))]);
   });
 
-  it('takes a goodbye at its word', async () => {
+  it('removes a node that says goodbye', async () => {
     const [a, b] = [join('a'), join('b')];
     await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
     await b.stop();
     await a.until(knows());
   });
 
-  it('keeps groups on one wire apart', async () => {
+  it('keeps groups on one network apart', async () => {
     const [a, b] = [join('a', { group: 'red' }), join('b', { group: 'red' })];
     const other = join('c', { group: 'blue' });
     await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
@@ -87,7 +87,7 @@ describe('multicast', () => {
     expect([a.waiting, b.waiting, other.waiting]).to.deep.equal([0, 0, 0]);
   });
 
-  it('keeps those with another secret apart, and those without', async () => {
+  it('ignores nodes with another secret or none', async () => {
     const [a, b] = [join('a', { secret: 'x' }), join('b', { secret: 'x' })];
     const others = [join('c', { secret: 'y' }), join('d')];
     await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
@@ -95,7 +95,7 @@ describe('multicast', () => {
     expect([a.waiting, b.waiting]).to.deep.equal([0, 0]);
   });
 
-  it('hears in a group with a secret those whose process has slept', async () => {
+  it('hears a node whose process has slept, in a group with a secret', async () => {
     const a = join('a', { secret: 'x' });
     const b = join('b', { secret: 'x', runtime: new SleptRuntime() });
     await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
@@ -110,7 +110,7 @@ describe('multicast', () => {
     await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
   });
 
-  it('hears a node that nobody can dial ask, and does not name it', async () => {
+  it('answers a node that cannot be dialled, and does not yield it', async () => {
     const a = join('a');
     const asking = new Reading(multicast(`multicast://${GROUP}:${port}?interface=127.0.0.1`), {
       ...sourceContext(),
@@ -122,7 +122,7 @@ describe('multicast', () => {
     expect(a.waiting).to.equal(0);
   });
 
-  it('tells a new address at once', async () => {
+  it('announces a new address at once', async () => {
     const context = sourceContext({ id: idOf('b') });
     let contact = context.contact();
     const a = join('a');
@@ -146,7 +146,7 @@ describe('multicast', () => {
     await Promise.all([a.until(knows('b')), b.until(knows('a'))]);
   });
 
-  context('when anybody sends anything', () => {
+  context('with untrusted packets', () => {
     let socket: Socket;
 
     beforeEach(async () => {
@@ -179,7 +179,7 @@ describe('multicast', () => {
       for (let length = 0; length < good.length; length++) expect(read(length)?.body).to.equal(undefined);
     });
 
-    it('ignores what holds no contact that may be dialled', async () => {
+    it('ignores a packet without a contact that may be dialled', async () => {
       const a = join('a');
       expect(await a.next()).to.deep.equal([]);
       for (const wrong of [
@@ -203,7 +203,7 @@ describe('multicast', () => {
       expect(a.waiting).to.equal(0);
     });
 
-    it('believes in a group with a secret neither old packets nor those of a past that it knows', async () => {
+    it('ignores old and replayed packets in a group with a secret', async () => {
       const options = { secret: 'x' };
       const a = join('a', options);
       expect(await a.next()).to.deep.equal([]);
@@ -227,7 +227,7 @@ describe('multicast', () => {
       await a.until(knows());
     });
 
-    it('answers nobody with more than was asked with', async () => {
+    it('never sends an answer that is longer than the question', async () => {
       const answers: number[] = [];
       socket.on('message', (bytes) => answers.push(bytes.length));
       const a = join('a');
@@ -242,7 +242,7 @@ describe('multicast', () => {
       expect(answers).to.have.length(1);
     });
 
-    it('remembers at most 256, whatever comes', async () => {
+    it('remembers at most 256 nodes', async () => {
       const a = join('a');
       await a.next();
       const sockets = Array.from({ length: 20 }, () => createSocket('udp4'));
@@ -285,17 +285,17 @@ describe('multicast', () => {
     expect(where('255.255.255.255')).to.have.length(3);
   });
 
-  it('says which networks there are where the address is of broadcast in none', async () => {
+  it('lists the networks when the address is the broadcast address of none', async () => {
     const reading = new Reading(multicast(`multicast://127.0.0.255:${port}?interface=127.0.0.1`));
     expect((await expectCode(reading.next(), 'ERR_MULTICAST_FAILED')).message).to.contain('127.0.0.1/8');
   });
 
-  it('names the interfaces that there are where one does not exist', async () => {
+  it('lists the interfaces when the given one does not exist', async () => {
     const fault = await expectCode(join('a', {}, 'interface=nowhere0').next(), 'ERR_MULTICAST_FAILED');
     expect(fault.message).to.match(/nowhere0 for IPv4; there are: .*lo/);
   });
 
-  it('says so where another program keeps the port to itself', async () => {
+  it('reports a port that another program holds exclusively', async () => {
     const other = createSocket('udp4').bind(port);
     await once(other, 'listening');
     await expectCode(join('a').next(), 'ERR_MULTICAST_FAILED');

@@ -66,7 +66,7 @@ describe('registry', () => {
     expect(await read(await serve(json(seeds))).next()).to.have.deep.members(seeds);
   });
 
-  it('reads an answer in every form that a file is saved in', async () => {
+  it('reads an answer in every file encoding', async () => {
     const forms = savedForms(JSON.stringify(seeds, null, 2));
     const url = await serve(({ url: path = '' }, response) => {
       response.end(forms.get(decodeURIComponent(path.slice('/contacts?'.length))));
@@ -75,12 +75,12 @@ describe('registry', () => {
       expect(await read(`${url}?${encodeURIComponent(form)}`).next(), form).to.have.deep.members(seeds);
   });
 
-  it('takes null for an empty list', async () => {
+  it('reads null as an empty list', async () => {
     expect(await read(await serve(json('null'))).next()).to.deep.equal([]);
     expect(await read(await serve(json({ contacts: null }))).next()).to.deep.equal([]);
   });
 
-  it('asks again, yields what has changed, and takes 304 for an answer', async () => {
+  it('polls, yields changes, and accepts 304', async () => {
     let list = [seeds[0]];
     const statuses: number[] = [];
     const url = await serve((request, response) => {
@@ -104,7 +104,7 @@ describe('registry', () => {
     expect(await read(await serve(json(many))).next()).to.have.length(64);
   });
 
-  it('shows the token of a file, and trusts the authority of another', async () => {
+  it('sends the token of one file, and trusts the authority of another', async () => {
     const [tokenFile, caFile] = [join(folder, 'token'), join(folder, 'ca.crt')];
     await writeFile(tokenFile, '\uFEFFsecret\r\n');
     await writeFile(caFile, `\uFEFF${pem('ca.crt')}`);
@@ -145,7 +145,7 @@ describe('registry', () => {
     });
   }
 
-  it('does not go where an answer sends it: ERR_SOURCE_BAD_ANSWER', async () => {
+  it('does not follow a redirect: ERR_SOURCE_BAD_ANSWER', async () => {
     let asked = 0;
     const elsewhere = await serve((...exchange) => {
       asked++;
@@ -164,7 +164,7 @@ describe('registry', () => {
     expect(ofHttp.message).to.contain('wants https://');
   });
 
-  it('ends with ERR_SOURCE_UNREACHABLE when nobody listens', async () => {
+  it('ends with ERR_SOURCE_UNREACHABLE when no server listens', async () => {
     await expectCode(read('http://127.0.0.1:1/').next(), 'ERR_SOURCE_UNREACHABLE');
   });
 
@@ -175,7 +175,7 @@ describe('registry', () => {
     });
   }
 
-  it('refuses times that are none', () => {
+  it('refuses invalid durations', () => {
     expectThrowsCode(() => registry({ url: 'http://a/', intervalMs: 1 }), 'ERR_BAD_SOURCE');
     expectThrowsCode(() => registry({ url: 'http://a/', timeoutMs: 0 }), 'ERR_BAD_SOURCE');
   });

@@ -86,7 +86,7 @@ describe('serf', () => {
     ]);
   });
 
-  it('asks anew after an event, also one that comes along with another answer', async () => {
+  it('asks again after an event, also one that arrives with another answer', async () => {
     const event = Buffer.concat([reply(2), encode({ Event: 'member-join' })]);
     const [one, two] = [member([10, 0, 0, 1], { disgover: '1' }), member([10, 0, 0, 2], { disgover: '2' })];
     answers = [
@@ -154,7 +154,7 @@ describe('serf', () => {
     await expectCode(reading.next(), 'ERR_SOURCE_UNREACHABLE');
   });
 
-  it('ends with ERR_SOURCE_UNREACHABLE when nobody listens', async () => {
+  it('ends with ERR_SOURCE_UNREACHABLE when no agent listens', async () => {
     await expectCode(new Reading(serf('serf://127.0.0.1:1')).next(), 'ERR_SOURCE_UNREACHABLE');
   });
 

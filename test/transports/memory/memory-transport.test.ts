@@ -16,12 +16,12 @@ describe('the memory transport', () => {
   });
 
   describe('its addresses', () => {
-    it('are what it was given', async () => {
+    it('are the configured ones', async () => {
       const info = await memory({ network: hub, host: '10.0.0.1', port: 80 }).listen(ignore);
       expect(info).to.deep.equal({ type: 'memory', host: '10.0.0.1', port: 80 });
     });
 
-    it('are free ones of 127.0.0.1 where none was given', async () => {
+    it('default to free ports of 127.0.0.1', async () => {
       const infos = await Promise.all(
         Array.from({ length: 100 }, () => memory({ network: hub }).listen(ignore)),
       );
@@ -29,14 +29,14 @@ describe('the memory transport', () => {
       expect(infos.every((info) => info?.host === '127.0.0.1')).to.equal(true);
     });
 
-    it('are found free also where others took what comes next', async () => {
+    it('skip ports that are taken', async () => {
       const [, second] = [1_024, 1_025].map((port) => memory({ network: hub, port }));
       await second?.listen(ignore);
       expect((await memory({ network: hub }).listen(ignore))?.port).to.equal(1_026);
       expect((await memory({ network: hub }).listen(ignore))?.port).to.equal(1_027);
     });
 
-    it('are in use by one at a time, on one network', async () => {
+    it('have one listener at a time on a network', async () => {
       const first = memory({ network: hub, port: 80 });
       await first.listen(ignore);
       await expectCode(memory({ network: hub, port: 80 }).listen(ignore), 'ERR_ADDRESS_IN_USE');
@@ -53,7 +53,7 @@ describe('the memory transport', () => {
       expect(error.message).to.contain('every port of 127.0.0.1');
     });
 
-    it('are refused where they cannot be', async () => {
+    it('are refused when they are invalid', async () => {
       const transport = memory({ network: hub });
       for (const host of ['', 'two words', 'a\r\n', 'x'.repeat(254), 'a@b', 5 as unknown as string]) {
         expectThrowsCode(() => memory({ network: hub, host }), 'ERR_BAD_HOST');
@@ -123,7 +123,7 @@ describe('the memory transport', () => {
       expect(far.attests?.({ type: 'memory', host: '10.0.0.1', port: 1 })).to.equal(false);
     });
 
-    it('delivers neither within send, nor tells the end within close', async () => {
+    it('calls no handler synchronously from send or close', async () => {
       const { near, far } = await pair();
       const [atNear, atFar] = [record(near), record(far)];
       near.send(bytes('x'));
@@ -134,7 +134,7 @@ describe('the memory transport', () => {
       expect(atNear.closes).to.deep.equal([{ code: 'IDLE' }]);
     });
 
-    it('spoils the bytes of a frame once it was handed over, against receivers that keep them uncopied', async () => {
+    it('overwrites a delivered frame, to expose receivers that keep it without a copy', async () => {
       const { near, far } = await pair();
       const kept: Uint8Array[] = [];
       far.open({ onFrame: (frame) => kept.push(frame), onPartialFrame: ignore, onClose: ignore });
@@ -151,7 +151,7 @@ describe('the memory transport', () => {
       expect(atFar).to.deep.include({ frames: [], closes: [{ code: 'FRAME_EMPTY' }] });
     });
 
-    it('tells its end also when it is opened after it', async () => {
+    it('reports its end when it is opened afterwards', async () => {
       const { near, far } = await pair();
       far.close({ code: 'IDLE' });
       await new Promise((resolve) => setImmediate(resolve));
@@ -175,7 +175,7 @@ describe('the memory transport', () => {
       expect(atNear.closes).to.deep.equal([]);
     });
 
-    it('ends with SLOW_READER when that is more than its ceiling', async () => {
+    it('ends with SLOW_READER when the unread bytes exceed the limit', async () => {
       const { near, far } = await pair();
       const atNear = record(near);
       const half = new Uint8Array(limits.linkCloseBytes / 2);
@@ -201,7 +201,7 @@ describe('the memory transport', () => {
       expect(ends.map(({ closes }) => closes.length)).to.deep.equal([1, 1, 1, 1, 1]);
     });
 
-    it('refuses what is asked of it afterwards', async () => {
+    it('refuses later calls', async () => {
       const transport = memory({ network: hub, port: 1 });
       await transport.close();
       await expectCode(transport.listen(ignore), 'ERR_CLOSED');

@@ -7,7 +7,7 @@ import { savedForms } from '../../support/saved-forms.js';
 describe('pems', () => {
   const authority = pem('ca.crt');
 
-  it('reads a file in every form that it is saved in', () => {
+  it('reads a file in every encoding', () => {
     for (const [form, bytes] of savedForms(`Büro\n${authority}`))
       expect(pems('tls.ca', bytes), form).to.deep.equal([authority]);
   });

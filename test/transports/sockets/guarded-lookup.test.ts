@@ -62,19 +62,19 @@ describe('a guarded lookup', () => {
     { address: '10.0.0.2', family: 4 },
   ];
 
-  it('hands over what the guard allows, each asked with the port', async () => {
+  it('returns the addresses that the guard allows for the port', async () => {
     const guard = new NotingGuard('10.0.0.9');
     const lookup = guardedLookup(guard, 80, resolver(['10.0.0.1', '10.0.0.9', '10.0.0.2']).resolve);
     expect(await lookedUp(lookup, true)).to.deep.equal(both);
     expect(guard.asked).to.deep.equal(['10.0.0.1 80', '10.0.0.9 80', '10.0.0.2 80']);
   });
 
-  it('hands over the first of them where one is wanted', async () => {
+  it('returns the first allowed address when only one is requested', async () => {
     const lookup = guardedLookup(new NotingGuard('10.0.0.9'), 80, resolver(['10.0.0.9', '10.0.0.1']).resolve);
     expect(await lookedUp(lookup, false)).to.deep.equal(both[0]);
   });
 
-  it('fails with what the guard threw when nothing is left', async () => {
+  it("fails with the guard's error when no address is allowed", async () => {
     const lookup = guardedLookup(
       new NotingGuard('10.0.0.8', '10.0.0.9'),
       80,
@@ -84,7 +84,7 @@ describe('a guarded lookup', () => {
     expect(fault.message).to.contain('10.0.0.8');
   });
 
-  it('fails when a name leads nowhere', () =>
+  it('fails when a name has no address', () =>
     expectCode(
       lookedUp(guardedLookup(new NotingGuard(), 80, resolver([]).resolve), true),
       'ERR_DIAL_FAILED',
@@ -96,7 +96,7 @@ describe('a guarded lookup', () => {
     expect(fault).to.equal('Error: no such name');
   });
 
-  it('makes IPv4 of what is mapped, for the guard and for the connection', async () => {
+  it('unmaps IPv4-mapped addresses, for the guard and for the connection', async () => {
     const guard = new NotingGuard();
     expect(
       await lookedUp(guardedLookup(guard, 80, resolver(['::ffff:10.0.0.1']).resolve), true),
@@ -125,14 +125,14 @@ describe('a connection with a guard', () => {
   const dial = (host: string, guard: DialGuard) =>
     connect({ host, port }, { signal: new AbortController().signal, guard }, (socket) => socket.destroy());
 
-  it('to a literal asks before it connects', async () => {
+  it('checks an IP literal before it connects', async () => {
     const guard = new NotingGuard('127.0.0.1');
     await expectCode(dial('127.0.0.1', guard), 'ERR_DIAL_DENIED');
     expect(guard.asked).to.deep.equal([`127.0.0.1 ${port}`]);
     expect(connections).to.equal(0);
   });
 
-  it('to a name asks for the name before it resolves, and for what it leads to before it connects', async () => {
+  it('checks a name before it resolves, and the address before it connects', async () => {
     const guard = new NotingGuard('127.0.0.1', '::1');
     await expectCode(dial('localhost', guard), 'ERR_DIAL_DENIED');
     expect(guard.asked[0]).to.equal('localhost');
@@ -140,13 +140,13 @@ describe('a connection with a guard', () => {
     expect(connections).to.equal(0);
   });
 
-  it('goes where the guard lets it go', async () => {
+  it('connects to an allowed address', async () => {
     await dial('localhost', new NotingGuard('::1'));
     await dial('127.0.0.1', new NotingGuard());
     expect(connections).to.equal(2);
   });
 
-  it('goes to the address that was asked about, though the name leads elsewhere a moment later', async () => {
+  it('connects to the checked address, although the name resolves differently a moment later', async () => {
     const rebinding = resolver(['127.0.0.2'], ['127.0.0.1']);
     const lookup = guardedLookup(new NotingGuard('127.0.0.1'), port, rebinding.resolve);
     const socket = connectPlain({ host: 'rebinds.example', port, lookup });

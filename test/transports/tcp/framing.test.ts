@@ -71,7 +71,7 @@ describe('FrameReader', () => {
     expect((frame as Uint8Array).buffer).to.equal(stream.buffer);
   });
 
-  it('keeps what is not taken', () => {
+  it('keeps the frames that are not consumed', () => {
     const reader = new FrameReader();
     reader.push(stream);
     expect(reader.next(4_096)).to.have.length(1);
@@ -80,7 +80,7 @@ describe('FrameReader', () => {
     expect(reader.next(4_096)).to.equal(undefined);
   });
 
-  it('keeps it when others wait, too, and lets go of the chunk', () => {
+  it('keeps them while other readers wait too, and releases the chunk', () => {
     const chunks = ['a', 'b'].map((letter) =>
       framed(...Array.from({ length: 100 }, (_, i) => Buffer.alloc(200 + i, letter))),
     );
@@ -104,14 +104,14 @@ describe('FrameReader', () => {
     expect(readers.map((reader) => reader.next(4_096))).to.deep.equal([undefined, undefined]);
   });
 
-  it('holds each frame against the limit of its moment', () => {
+  it('checks each frame against the current limit', () => {
     const reader = new FrameReader();
     reader.push(framed(Buffer.alloc(10), Buffer.alloc(20)));
     expect(reader.next(10)).to.have.length(10);
     expect(reader.next(20)).to.have.length(20);
   });
 
-  it('allocates for what arrived and not for what is announced', () => {
+  it('allocates for the received bytes, not for the announced length', () => {
     const readers = Array.from({ length: 500 }, () => new FrameReader());
     const before = process.memoryUsage().arrayBuffers;
     for (const reader of readers)
@@ -136,7 +136,7 @@ describe('FrameReader', () => {
     }
   });
 
-  context('when something else than a node speaks', () => {
+  context('when the peer speaks another protocol', () => {
     const http = 'BAD_MAGIC: looks like HTTP, which nodes do not speak at this port';
     for (const method of [
       'GET',
@@ -168,7 +168,7 @@ describe('FrameReader', () => {
       expect(read(chunks)).to.deep.equal(['61', 'FRAME_TOO_LARGE: 1195725856 B > 4096 B']);
     });
 
-    it('recognises it however long a frame may be', () => {
+    it('recognises the protocol under any frame limit', () => {
       expect(read([Buffer.from('GET / HTTP/1.1\r\n')], 0xffffffff)).to.deep.equal([http]);
     });
   });

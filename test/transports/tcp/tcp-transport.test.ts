@@ -48,7 +48,7 @@ describe('tcp', () => {
 
   afterEach(() => Promise.all(open.splice(0).map((one) => one.close())));
 
-  context('when made', () => {
+  context('when it is created', () => {
     it('needs no options', () => expect(tcp().name).to.equal('tcp'));
 
     const badOptions: Record<string, unknown> = {
@@ -79,7 +79,7 @@ describe('tcp', () => {
       });
     }
 
-    it('listens at an address in any spelling, and tells others the canonical one', async () => {
+    it('listens at an address in any spelling, and advertises the canonical one', async () => {
       for (const [host, canonical] of [
         ['::ffff:7f00:1', '127.0.0.1'],
         ['[0:0:0:0:0:0:0:1]', '::1'],
@@ -107,11 +107,11 @@ describe('tcp', () => {
       expect((await listen({ host: '::1' }))?.host).to.equal('::1');
     });
 
-    it('gives the address behind a name', async () => {
+    it('gives the resolved address of a name', async () => {
       expect((await listen({ host: 'localhost' }))?.host).to.be.oneOf(['127.0.0.1', '::1']);
     });
 
-    it('gives what is advertised instead', async () => {
+    it('gives the advertised address instead', async () => {
       const info = await listen({ host: '0.0.0.0', advertise: { host: 'node.example', port: 7 } });
       expect(info).to.deep.equal({ type: 'tcp', host: 'node.example', port: 7 });
       const half = await listen({ host: '::', advertise: { host: '192.0.2.1' } });
@@ -164,7 +164,7 @@ describe('tcp', () => {
       }
     });
 
-    it('says what it got as a port', async () => {
+    it('quotes the bad port in the error', async () => {
       const { message } = await expectCode(dial({ host: '127.0.0.1', port: '0x50' }), 'ERR_BAD_PORT');
       expect(message).to.equal('BAD_PORT: integer 1..65535, got string "0x50"');
     });
@@ -213,7 +213,7 @@ describe('tcp', () => {
       peer.on('error', () => undefined);
     });
 
-    it('puts before each frame its length, in four bytes', async () => {
+    it('prefixes each frame with its length in four bytes', async () => {
       link.send(Buffer.from('abc'));
       link.send(Buffer.from('d'));
       expect(Buffer.concat(await received(peer, 12)).toString('latin1')).to.equal('\0\0\0\x03abc\0\0\0\x01d');
@@ -228,7 +228,7 @@ describe('tcp', () => {
       expect(bytes.subarray(16_387).equals(frame)).to.equal(true);
     });
 
-    it('tells of a frame that has begun and not ended, once for each time it has read', async () => {
+    it('reports a partial frame once for each read', async () => {
       const { frames, closed, partialFrames } = listenTo(link);
       peer.write('\0\0\0\x03abc\0\0\0\x02d');
       peer.end();

@@ -50,7 +50,7 @@ describe('tcp with tls', () => {
 
   afterEach(() => Promise.all(open.splice(0).map((one) => one.close())));
 
-  context('when made', () => {
+  context('when it is created', () => {
     const refused: Record<string, [code: 'BAD_OPTION' | 'TLS_KEY_MISMATCH' | 'TLS_EXPIRED', tls: unknown]> = {
       'an unknown option, such as one to switch verification off': [
         'BAD_OPTION',
@@ -139,7 +139,7 @@ describe('tcp with tls', () => {
   });
 
   context('when it listens', () => {
-    it('tells others that it wants TLS', async () => {
+    it('advertises TLS in its address', async () => {
       const { info } = await listen();
       expect(info).to.include({ type: 'tcp', host: '127.0.0.1', tls: true });
     });
@@ -231,7 +231,7 @@ describe('tcp with tls', () => {
       await expectCode(dial({ ...info, ...lies, tls: true }), 'ERR_TLS_FAILED');
     });
 
-    it('lets the environment not switch verification off', async () => {
+    it('does not let the environment switch verification off', async () => {
       const { info } = await listen();
       const before = process.env.NODE_TLS_REJECT_UNAUTHORIZED;
       process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
@@ -249,7 +249,7 @@ describe('tcp with tls', () => {
       expect(message).to.contain('not trusted');
     });
 
-    it('takes the name that all certificates of a cluster carry', async () => {
+    it('accepts a name that all certificates of a cluster share', async () => {
       const { info, ended } = await listen(pair('cluster'));
       (await dial(info, { ca, servername: 'cluster.disgover.test' })).close();
       expect(await ended()).to.deep.equal([{ code: 'LINK_LOST', detail: 'closed by the other end' }]);
@@ -277,7 +277,7 @@ describe('tcp with tls', () => {
       expect(await ends[0]).to.deep.equal({ code: 'BAD_MAGIC', detail: 'looks like TLS' });
     });
 
-    it('rejects with ERR_TLS_FAILED at what answers in another protocol', async () => {
+    it('rejects with ERR_TLS_FAILED at a server of another protocol', async () => {
       const server = await rawServer();
       open.push(server);
       const dialling = expectCode(dial(server.info, trusting), 'ERR_TLS_FAILED');
@@ -313,13 +313,13 @@ describe('tcp with tls', () => {
   });
 
   context('when it asks for certificates', () => {
-    it('lets in a peer with one of its authority', async () => {
+    it('accepts a peer with a certificate of its authority', async () => {
       const { info, ended } = await listen(mutualTls);
       (await dial(info, { ...pair('client'), ca })).close();
       expect(await ended()).to.deep.equal([{ code: 'LINK_LOST', detail: 'closed by the other end' }]);
     });
 
-    it('refuses a peer without one, and tells it', async () => {
+    it('refuses a peer without a certificate, and notifies it', async () => {
       const { info, ended } = await listen(mutualTls);
       const link = await dial(info, trusting);
       expect(await listenTo(link).closed).to.deep.equal({
@@ -331,7 +331,7 @@ describe('tcp with tls', () => {
       ]);
     });
 
-    it('refuses a peer with one of another authority', async () => {
+    it('refuses a peer with a certificate of another authority', async () => {
       const { info, links, ended } = await listen(mutualTls);
       const link = await dial(info, { ...pair('other'), ca });
       expect(await listenTo(link).closed).to.have.property('code', 'LINK_LOST');
@@ -355,18 +355,18 @@ describe('tcp with tls', () => {
       return Buffer.concat(chunks).toString('latin1');
     };
 
-    it('tells CLOSE TLS_REQUIRED to a node that speaks without TLS', async () => {
+    it('sends CLOSE TLS_REQUIRED to a node without TLS', async () => {
       const { info, ended } = await listen();
       expect(await answerTo(info.port, plainHello)).to.equal('\0\0\0\x0f\x03\x0cTLS_REQUIRED\0');
       expect(await ended()).to.deep.equal([{ code: 'TLS_REQUIRED', detail: 'a frame without TLS' }]);
     });
 
-    it('tells it as well when a single byte comes first', async () => {
+    it('sends TLS_REQUIRED also when a single byte arrives first', async () => {
       const { info } = await listen();
       expect(await answerTo(info.port, plainHello.subarray(0, 1))).to.contain('TLS_REQUIRED');
     });
 
-    it('tells the dialler without TLS a frame that it can read', async () => {
+    it('sends the dialler without TLS a frame that it can read', async () => {
       const { info } = await listen();
       const link = await dial({ ...info, tls: false });
       link.send(plainHello.subarray(4));
@@ -394,19 +394,19 @@ describe('tcp with tls', () => {
       expect((await ended())[0]).to.include({ code: 'BAD_MAGIC' });
     });
 
-    it('says nothing to anything else', async () => {
+    it('sends nothing for other protocols', async () => {
       const { info, ended } = await listen();
       expect(await answerTo(info.port, 'SSH-2.0-x\r\n')).to.equal('');
       expect(await ended()).to.deep.equal([{ code: 'BAD_MAGIC', detail: 'neither TLS nor a frame' }]);
     });
 
-    it('ends what begins like TLS and goes on as something else', async () => {
+    it('closes a connection that only begins like TLS', async () => {
       const { info, ended } = await listen();
       await answerTo(info.port, Buffer.from(`160301002a${'00'.repeat(42)}`, 'hex'));
       expect((await ended())[0]).to.have.property('code', 'TLS_FAILED');
     });
 
-    it('counts no connection that ends without a word', async () => {
+    it('does not count a connection that ends without data', async () => {
       const { info, links, ended } = await listen();
       const socket = connect(info.port, '127.0.0.1');
       socket.end();
@@ -444,7 +444,7 @@ describe('tcp with tls', () => {
       ]);
     });
 
-    it('keeps no more than 64 that are not encrypted, and lets in others meanwhile', async () => {
+    it('keeps at most 64 connections before the TLS handshake, and accepts others meanwhile', async () => {
       const { info, ended } = await listen();
       const strangers: Socket[] = [];
       for (let count = 0; count < limits.unprovedSessions; count++) {
@@ -464,7 +464,7 @@ describe('tcp with tls', () => {
       for (const socket of strangers) socket.destroy();
     });
 
-    it('ends all of them when it is closed', async () => {
+    it('ends all these connections when it is closed', async () => {
       const { info } = await listen();
       const silent = connect(info.port, '127.0.0.1');
       const hesitant = connect(info.port, '127.0.0.1');
@@ -565,7 +565,7 @@ describe('tcp with tls', () => {
         }
       };
 
-      it('ends with SLOW_READER above 128 KiB that wait', async () => {
+      it('ends with SLOW_READER when more than 128 KiB are queued', async () => {
         const { closed } = listenTo(link);
         await fill();
         for (let queued = 0; queued <= limits.linkCloseBytes; queued += 1_000) link.send(Buffer.alloc(1_000));

@@ -67,8 +67,8 @@ describe('ws in a browser', () => {
     return { link: await dialling, socket };
   };
 
-  context('when made', () => {
-    it('takes the option that says what is so anyway', () => {
+  context('when it is created', () => {
+    it('accepts an option that repeats the default', () => {
       expect(browserWs().name).to.equal('ws');
       expect(browserWs({ listen: false }).name).to.equal('ws');
     });
@@ -122,14 +122,14 @@ describe('ws in a browser', () => {
       });
     }
 
-    it('refuses what is no address', async () => {
+    it('refuses an invalid address', async () => {
       const dial = (info: TransportInfo) => browserWs().dial(info, { signal });
       await expectCode(dial({ ...at, host: '0x7f.1' }), 'ERR_BAD_HOST');
       await expectCode(dial({ ...at, path: '/a#b' }), 'ERR_BAD_URL');
       expect(StubSocket.made).to.deep.equal([]);
     });
 
-    it('asks the guard, of names by their name only', async () => {
+    it('passes a host name to the guard unresolved', async () => {
       const asked: unknown[] = [];
       const guard = {
         checkName: (name: string) => asked.push(name),
@@ -198,7 +198,7 @@ describe('ws in a browser', () => {
       expect(socket.closes).to.deep.equal([[1_000, 'SLOW_READER']]);
     });
 
-    it('ends with RATE_LIMITED when more than 128 KiB come during a pause, which nothing slows down', async () => {
+    it('ends with RATE_LIMITED when more than 128 KiB arrive during a pause', async () => {
       const { link, socket } = await linked();
       link.maxFrameBytes = limits.frameBytes;
       const { frames, closed } = listenTo(link);
@@ -208,7 +208,7 @@ describe('ws in a browser', () => {
       expect(frames).to.deep.equal([]);
     });
 
-    it('ends with BAD_FRAME_TYPE for text, and with FRAME_EMPTY for nothing', async () => {
+    it('ends with BAD_FRAME_TYPE for text, and with FRAME_EMPTY for an empty message', async () => {
       const text = await linked();
       const { closed } = listenTo(text.link);
       text.socket.onmessage?.({ data: 'text' });
@@ -220,7 +220,7 @@ describe('ws in a browser', () => {
       expect((await closedEmpty)?.code).to.equal('FRAME_EMPTY');
     });
 
-    it('tells of its end at once when it is closed, whatever the other end does', async () => {
+    it('reports its end at once when it is closed, whatever the peer does', async () => {
       const { link, socket } = await linked();
       const { closed } = listenTo(link);
       link.close({ code: 'IDLE' });
@@ -231,7 +231,7 @@ describe('ws in a browser', () => {
       expect(socket.sent).to.deep.equal([]);
     });
 
-    it('tells with what the other end has closed', async () => {
+    it('reports the close reason of the peer', async () => {
       const { link, socket } = await linked();
       const { closed } = listenTo(link);
       socket.onclose?.({ code: 1_008, reason: 'RATE_LIMITED' });
@@ -240,7 +240,7 @@ describe('ws in a browser', () => {
     });
   });
 
-  it('is let in by a node with its origin only where that is allowed', async () => {
+  it('is accepted only by a node that allows its origin', async () => {
     // As a page does it, which cannot leave its origin out.
     platform.WebSocket = class extends WebSocket {
       constructor(url: string, subprotocol: string) {

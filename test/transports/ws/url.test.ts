@@ -6,7 +6,7 @@ import { expectThrowsCode } from '../../support/expect-code.js';
 const at = { type: 'ws', host: '127.0.0.1', port: 8_080 };
 
 describe('leadsTo', () => {
-  it('passes over a slash at the end', () => {
+  it('ignores a trailing slash', () => {
     for (const [path, asked] of [
       ['/a', '/a/'],
       ['/a/', '/a'],
@@ -42,7 +42,7 @@ describe('addressOf', () => {
     'ws://node.example:1/disgover': { ...at, host: 'node.example', port: 1, tls: false },
   };
   for (const [url, info] of Object.entries(urls)) {
-    it(`dials ${url}, and tells no more than is needed`, () => {
+    it(`dials ${url}, and advertises only the needed fields`, () => {
       const address = addressOf(info);
       expect(urlOf(address)).to.equal(url);
       expect(new URL(url).pathname).to.equal(address.path);
@@ -50,7 +50,7 @@ describe('addressOf', () => {
     });
   }
 
-  it('leaves out of an info what others assume', () => {
+  it('leaves default values out of an address', () => {
     expect(infoOf(addressOf(at))).to.deep.equal(at);
     expect(infoOf(addressOf({ ...at, path: '/disgover', tls: false }))).to.deep.equal(at);
   });
@@ -85,7 +85,7 @@ describe('addressOf', () => {
     for (const tls of ['true', 1, null, {}]) expectThrowsCode(() => addressOf({ ...at, tls }), 'ERR_BAD_URL');
   });
 
-  it('refuses what is no host, and what is no port', () => {
+  it('refuses an invalid host or port', () => {
     expectThrowsCode(() => addressOf({ ...at, host: 'user@host' }), 'ERR_BAD_HOST');
     expectThrowsCode(() => addressOf({ ...at, host: '127.1' }), 'ERR_BAD_HOST');
     expectThrowsCode(() => addressOf({ ...at, port: 0 }), 'ERR_BAD_PORT');

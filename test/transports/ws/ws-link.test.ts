@@ -19,7 +19,7 @@ describe('a link over WebSocket', () => {
 
   afterEach(() => pair.close());
 
-  it('attests nothing of its other end but the host', () => {
+  it('attests only the host of its peer', () => {
     const info = { type: 'ws', host: '127.0.0.1', port: 9 };
     expect(link.attests?.(info)).to.equal(true);
     for (const other of [{ host: '127.0.0.2' }, { type: 'tcp' }, { host: 'localhost' }, { port: 0 }]) {
@@ -27,7 +27,7 @@ describe('a link over WebSocket', () => {
     }
   });
 
-  it('ends with LINK_LOST, behind what came before, when the other end closes, leaves or is cut off', async () => {
+  it('ends with LINK_LOST after the earlier frames when the peer closes, leaves or is cut off', async () => {
     const { frames, closed } = listenTo(link);
     peer.write(wsFrame('a'));
     peer.write(
@@ -55,7 +55,7 @@ describe('a link over WebSocket', () => {
     INTERNAL: 1_011,
   } as const;
   for (const [code, status] of Object.entries(goodbyes)) {
-    it(`says ${status} and ${code} behind what it has sent, and ends the connection`, async () => {
+    it(`sends ${status} and ${code} after its last frame, and ends the connection`, async () => {
       link.send(Buffer.from('bye'));
       link.close({ code: code as keyof typeof goodbyes });
       const bytes = Buffer.concat(await received(peer, 9 + 8 + code.length));
@@ -67,7 +67,7 @@ describe('a link over WebSocket', () => {
     });
   }
 
-  it('is closed at once, and not when its peer pleases, when that says goodbye and stays', async () => {
+  it('closes at once when the peer sends a close frame but keeps the connection', async () => {
     const { closed } = listenTo(link);
     peer.write(webSocketFrame({ opcode: 'close', isMasked: false }));
     await closed;

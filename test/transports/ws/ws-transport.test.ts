@@ -43,7 +43,7 @@ describe('ws', () => {
     for (const one of open.splice(0).reverse()) await one.close();
   });
 
-  context('when made', () => {
+  context('when it is created', () => {
     it('needs no options', () => expect(ws().name).to.equal('ws'));
 
     const badOptions: Record<string, unknown> = {
@@ -95,14 +95,14 @@ describe('ws', () => {
       expect(await listen({ path: '/disgover' })).to.have.all.keys('type', 'host', 'port');
     });
 
-    it('gives its path where it is another, and that it speaks TLS', async () => {
+    it('includes a non-default path and TLS in its address', async () => {
       expect(await listen({ path: '/nodes', tls: pair('server') })).to.deep.include({
         path: '/nodes',
         tls: true,
       });
     });
 
-    it('gives what is advertised instead', async () => {
+    it('gives the advertised address instead', async () => {
       const advertise = { host: 'node.example', port: 443, path: '/a', tls: true };
       expect(await listen({ host: '0.0.0.0', advertise })).to.deep.equal({ type: 'ws', ...advertise });
       const { port, ...rest } = await listen({ path: '/b', advertise: { path: '/disgover' } });
@@ -171,7 +171,7 @@ describe('ws', () => {
       expect(server.eventNames().map((name) => [name, server.listenerCount(name)])).to.deep.equal(before);
     });
 
-    it('rejects with what keeps the server from listening', async () => {
+    it('rejects with the listen error of the server', async () => {
       const { port } = (await listen()) as { port: number };
       const server = createServer();
       const listening = listen({ server });
@@ -240,7 +240,7 @@ describe('ws', () => {
   });
 
   context('when it dials', () => {
-    it('refuses what is no address', async () => {
+    it('refuses an invalid address', async () => {
       const at = { type: 'ws', host: '127.0.0.1', port: 1 };
       await expectCode(dial({ ...at, host: 'user@127.0.0.1' }), 'ERR_BAD_HOST');
       await expectCode(dial({ ...at, port: 65_536 }), 'ERR_BAD_PORT');
@@ -253,7 +253,7 @@ describe('ws', () => {
       (await dial(info)).close();
     });
 
-    it('says so where the node listens at another path', async () => {
+    it('reports that the node listens at another path', async () => {
       const { path: _, ...info } = await listen({ path: '/nodes' });
       const { message } = await expectCode(dial(info), 'ERR_DIAL_FAILED');
       expect(message).to.contain('no node at the path /disgover');
@@ -344,7 +344,7 @@ describe('ws', () => {
       expect(await ends[0]).to.deep.equal({ code: 'BAD_MAGIC', detail: 'looks like TLS' });
     });
 
-    it('does not dial without it where it is on, whatever an address says', async () => {
+    it('does not dial without TLS when TLS is on, whatever an address says', async () => {
       const { info } = await listening();
       const { tls: _, ...silent } = info;
       expect((await dial(silent, { tls: serverTls })).remote).to.equal(`127.0.0.1:${info.port}`);
