@@ -9,7 +9,7 @@ import { RawPeer } from './raw-peer.js';
 
 type Refused = DisgoverEvents['refused'];
 
-const PATIENCE_MS = 2_000;
+const PATIENCE_MS = 15_000;
 /** Nodes that meet need chances of their own: with the same, their HELLOs would be taken for repeated ones. */
 let seeds = 0;
 

@@ -35,7 +35,8 @@ describe('SystemRuntime', () => {
     const runtime = new SystemRuntime();
     const moments = Array.from({ length: 100 }, () => runtime.wallClock());
     expect(new Set(moments).size).to.be.greaterThan(10);
-    expect(Math.abs(runtime.wallClock() - Date.now())).to.be.lessThan(100);
+    const [before, moment, after] = [Date.now(), runtime.wallClock(), Date.now()];
+    expect(moment).to.be.within(before - 100, after + 100);
   });
 
   it('runs a due timer once', () => {

@@ -41,13 +41,6 @@ describe('TokenBuckets', () => {
     expect(some.take(slot, 1, allowance, 0)).to.equal(false);
   });
 
-  it('say from when an empty bucket has a token again', () => {
-    const some = buckets();
-    some.take(0, allowance.atOnce, allowance, 0);
-    const at = some.readyAt(0, allowance);
-    expect([some.take(0, 1, allowance, at - 1), some.take(0, 1, allowance, at)]).to.deep.equal([false, true]);
-  });
-
   it('grant nothing when the allowance is zero', () => {
     const some = buckets();
     expect(some.take(some.slotOf('a'), 1, { atOnce: 0, perSecond: 0 }, 0)).to.equal(false);

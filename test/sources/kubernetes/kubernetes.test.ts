@@ -15,6 +15,7 @@ import { pair, pem } from '../../support/certificates.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
 import { HttpProxy } from '../../support/http-proxy.js';
 import { HastyRuntime, Reading, sourceContext } from '../../support/sources.js';
+import { until } from '../../support/until.js';
 
 const seed = (i: number, port = 6742) => `tcp://10.0.0.${i}:${port}`;
 const are =
@@ -41,9 +42,7 @@ describe('kubernetes', () => {
     readings.push(reading);
     return reading;
   };
-  const isWatched = async () => {
-    while (server.watchers === 0) await new Promise((resolve) => setTimeout(resolve, 5));
-  };
+  const isWatched = () => until(() => server.watchers > 0);
 
   it('yields the addresses in all slices of the service, with their port', async () => {
     server.put('a', { endpoints: ['10.0.0.1', '10.0.0.2'] });
@@ -160,13 +159,16 @@ describe('kubernetes', () => {
 
     it('starts at the last bookmark', async () => {
       server.put('x', { service: 'other', endpoints: [] });
-      server.bookmark();
-      // Nothing shows that a bookmark has come.
-      await new Promise((resolve) => setTimeout(resolve, 50));
-      server.drop();
+      // The watch falls silent and is reopened. A bookmark that was sent just then is lost, and sent again.
+      await until(async () => {
+        const asked = server.asked.length;
+        server.bookmark();
+        await until(() => server.asked.length > asked);
+        return server.asked.at(-1) === 'watch 102';
+      });
       server.put('b', { endpoints: ['10.0.0.2'] });
       await reading.until(are(seed(1), seed(2)));
-      expect(server.asked.at(-1)).to.equal('watch 102');
+      expect(server.asked.filter((one) => one === 'list')).to.have.length(1);
     });
 
     it('lists again after 410 as a status', async () => {
@@ -195,14 +197,17 @@ describe('kubernetes', () => {
     });
 
     it('is reopened with a backoff', async () => {
-      const runtime = new HastyRuntime();
-      follow('', undefined, sourceContext({ runtime }));
-      const count = () => server.asked.filter((one) => one.startsWith('watch')).length;
       await reading.stop();
-      const timer = setInterval(() => server.watchers > 0 && server.drop(), 2);
-      await new Promise((resolve) => setTimeout(resolve, 300));
-      clearInterval(timer);
-      expect(count()).to.be.within(2, 9);
+      await until(() => server.watchers === 0);
+      const count = () => server.asked.filter((one) => one.startsWith('watch')).length;
+      const [before, startMs] = [count(), performance.now()];
+      follow('', undefined, sourceContext({ runtime: new HastyRuntime() }));
+      await until(() => {
+        if (server.watchers > 0) server.drop();
+        return count() >= before + 7;
+      });
+      // Pauses double from at least 10 ms, so five take 310 ms. One watch may be of the stopped reading.
+      expect(performance.now() - startMs).to.be.above(300);
     });
 
     it('ends with a code when it receives an invalid event', async () => {
