@@ -13,7 +13,7 @@ describe('a removed member', () => {
     ['dead', 'dead'],
     [undefined, 'dead'],
   ] as const) {
-    it(`is claimed to be ${claim} by a member whose leader is ${leader ?? 'unknown'}`, () => {
+    it(`is declared ${claim} by a member whose leader is ${leader ?? 'unknown'}`, () => {
       const end = sinon.spy();
       const members = { end, list: new Map(leader && [[idOf('leader'), { state: leader }]]) };
       new AdmissionFilter({

@@ -1,4 +1,4 @@
-// Members that were off get what they have missed of a host from each other, in virtual time.
+// A member that was off gets the missed rows of a host from other members, in virtual time.
 
 import { expect } from 'chai';
 import type { StoredRows } from '../../src/cluster/index.js';
@@ -22,7 +22,7 @@ class NotingStore extends StoreInMemory {
   }
 }
 
-describe('a dns node that was off while a host made 100 updates, and comes back when the host is dead', () => {
+describe('a dns node that missed 100 updates of a host, and returns when the host is dead', () => {
   it('gets exactly these 100 from another dns node', async () => {
     const world = new SimulatedClusters(1);
     await world.run(async () => {

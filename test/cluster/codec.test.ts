@@ -71,7 +71,7 @@ describe('items of a cluster', () => {
     );
   });
 
-  it('are passed over where they are malformed or of a kind to come', () => {
+  it('are skipped if they are malformed or of an unknown kind', () => {
     const known = itemBytes({ type: 'digest', digest: new Uint8Array(32) });
     const others = {
       'a kind to come': Uint8Array.of(200, 0, 2, 7, 7),
@@ -88,7 +88,7 @@ describe('items of a cluster', () => {
     }
   });
 
-  it('are read of any bytes without a fault', () => {
+  it('are decoded from random bytes without an exception', () => {
     const changed = fc.tuple(item, fc.nat(), fc.nat(255)).map(([each, at, value]) => {
       const bytes = itemBytes(each);
       bytes[at % bytes.length] = value;
@@ -103,7 +103,7 @@ describe('items of a cluster', () => {
     );
   });
 
-  it('fill a message as far as there is room', () => {
+  it('fill a message up to its size limit', () => {
     fc.assert(
       fc.property(fc.array(item, { maxLength: 10 }), fc.nat(2_000), (items, budget) => {
         const message = new MessageBuilder(budget);
@@ -117,7 +117,7 @@ describe('items of a cluster', () => {
   });
 
   for (const { name, hex, item } of readVectors<{ name: string; hex: string; item: unknown }[]>('cluster'))
-    it(`are as docs/PROTOCOL.md says: ${name}`, () => {
+    it(`match the vector of docs/PROTOCOL.md: ${name}`, () => {
       const [read] = readItems(bytesOfHex(hex));
       expect(JSON.parse(plainVector(read))).to.deep.equal(item);
       expect(hexOf(itemBytes(read as Item))).to.equal(hex);

@@ -12,7 +12,7 @@ describe('jsonOf', () => {
     ['with blanks and line ends', ' {\n "data" : [ 1,\r\n2 ] }\n'],
   ];
   for (const [what, fields] of forms) {
-    it(`is one line that says the same, of a contact ${what}`, () => {
+    it(`writes one line of equivalent JSON for a contact ${what}`, () => {
       const encoded = EncodedContact.ofBytes(Uint8Array.of(...id, ...utf8(fields)));
       expect(JSON.parse(jsonOf(encoded))).to.deep.equal(encoded.contact);
       expect(jsonOf(encoded)).not.to.match(/[\r\n]/);

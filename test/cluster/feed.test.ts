@@ -15,7 +15,7 @@ const read = async (reader: Reader<string>, count: number) => {
 };
 
 describe('Reader', () => {
-  it('begins with the list, and goes on with each change, once and in order', async () => {
+  it('yields the list, and then each change once and in order', async () => {
     const feed = feedOf(1, 2);
     const reader = new Reader(feed, () => 'list', {});
     expect(await read(reader, 1)).to.deep.equal(['list']);
@@ -31,7 +31,7 @@ describe('Reader', () => {
     expect(await read(reader, 2)).to.deep.equal(['+2', '+3']);
   });
 
-  it('has the whole list for a reader that is too far behind, or comes from another feed', async () => {
+  it('yields the whole list if its number is too old, or comes from another feed', async () => {
     for (const after of [10, 99]) {
       const feed = feedOf(1, 2, 3, 4);
       const reader = new Reader(feed, () => 'list', { after });
@@ -41,7 +41,7 @@ describe('Reader', () => {
     }
   });
 
-  it('ends quietly when the signal aborts, when it is left, and with the feed', async () => {
+  it('ends without an error when the signal aborts, when its loop is left, and when the feed ends', async () => {
     const stop = new AbortController();
     const feeds = [feedOf(), feedOf(), feedOf()] as const;
     let ended = 0;

@@ -1,4 +1,4 @@
-// What a cluster promises, in virtual time: each test on one to three seeds.
+// The guarantees of a cluster, in virtual time. Each test runs on one to three seeds.
 
 import { expect } from 'chai';
 import { joinCluster } from '../../src/cluster/index.js';
@@ -31,7 +31,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'has one list when two have joined',
+    'has the same list at both members when two have joined',
     run(async (world) => {
       await world.joinMany(2);
       const [a, b] = world.clusters();
@@ -46,7 +46,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'tells a newcomer what was registered before',
+    'sends a newcomer the earlier registrations',
     run(async (world) => {
       await world.joinMany(1);
       for (const name of ['one', 'two']) await world.get('node-0').register({ id: idOf(name) });
@@ -56,7 +56,7 @@ describe('a cluster', () => {
 
   for (const members of [2, 3, 5])
     it(
-      `of ${members} has lost a killed process after 3 seconds, with all it had registered`,
+      `of ${members} drops a killed process and its registrations within 3 seconds`,
       run(async (world) => {
         await world.joinMany(members);
         await world.get('node-1').register({ id: idOf('printer') });
@@ -70,12 +70,12 @@ describe('a cluster', () => {
     );
 
   it(
-    'has a member that nobody can dial, for as long as it lives',
+    'lists a member that cannot be dialled as alive until it crashes',
     run(async (world) => {
       await world.joinMany(5);
       await joinCluster(await world.start('page', ['node-0'], { listen: false }));
       const states = new Set<string | undefined>();
-      for (let second = 0; second < 180; second++) {
+      for (let second = 0; second < sized(60, 180); second++) {
         await world.runtime.sleep(1_000);
         for (const cluster of world.clusters()) states.add(stateOf(cluster, 'page'));
       }
@@ -87,7 +87,7 @@ describe('a cluster', () => {
 
   for (const seed of [1, 2, 3])
     it(
-      `takes a silent host for dead within 8 seconds, and back within 5 (seed ${seed})`,
+      `declares a silent host dead within 8 seconds, and alive within 5 of its return (seed ${seed})`,
       run(async (world) => {
         await world.joinMany(5);
         await world.runtime.sleep(10_000);
@@ -102,7 +102,7 @@ describe('a cluster', () => {
     );
 
   it(
-    'goes on where most are killed at once',
+    'keeps working when most members are killed at once',
     run(async (world) => {
       await world.joinMany(5);
       await world.runtime.sleep(10_000);
@@ -115,7 +115,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'hears at once of a member that leaves',
+    'learns at once that a member has left',
     run(async (world) => {
       await world.joinMany(5);
       await world.get('node-1').register({ id: idOf('printer') });
@@ -139,7 +139,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'that gossips only when it is asked to is equal after five steps of each member',
+    'with manual gossip converges after five steps of each member',
     run(async (world) => {
       for (const name of names(5))
         await world.join(name, name === 'node-0' ? [] : ['node-0'], { automatic: false });
@@ -154,7 +154,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'has the same list as the other one after a step of gossip, and says how much was new to either',
+    'of two converges in one step of gossip, which counts the news for each member',
     run(async (world) => {
       const [first, second] = [
         await world.join('node-0', [], { automatic: false }),
@@ -172,7 +172,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'finds out as late that a member is silent as it is told to ask',
+    'detects a silent member later if probeMs is longer',
     run(async (world) => {
       const silentMs = async (probeMs: number) => {
         const all = names(3).map((name) => `${name}-${probeMs}`);
@@ -188,7 +188,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'is found through nodes that are no members',
+    'is found through nodes that are not members',
     run(async (world) => {
       await world.start('seed');
       for (const name of names(3)) await world.join(name, ['seed']);
@@ -197,12 +197,12 @@ describe('a cluster', () => {
   );
 
   it(
-    'keeps a member that nobody can dial',
+    'never suspects a member that cannot be dialled, and is not suspected by it',
     run(async (world) => {
       await world.joinMany(4);
       const guest = await joinCluster(await world.start('guest', ['node-0'], { listen: false }));
       const states = new Set<string>();
-      for (let second = 0; second < 120; second++) {
+      for (let second = 0; second < sized(60, 120); second++) {
         await world.runtime.sleep(1_000);
         for (const cluster of [guest, ...world.clusters()])
           for (const { state } of cluster.members()) states.add(state);
@@ -212,7 +212,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'has one list again after two halves were partitioned for minutes',
+    'converges after two halves were partitioned for minutes',
     run(async (world) => {
       await world.joinMany(10);
       await world.runtime.sleep(30_000);
@@ -229,7 +229,7 @@ describe('a cluster', () => {
   );
 
   it(
-    'forgets what a host had registered that restarts with its id, also where its clock was set back',
+    'drops the old registrations of a host that restarts with its id, even if its clock was set back',
     run(async (world) => {
       await world.joinMany(3);
       await world.get('node-2').register({ id: idOf('old') });
@@ -246,7 +246,7 @@ describe('a cluster', () => {
     }),
   );
 
-  it('refuses options that are none', async () => {
+  it('refuses invalid options', async () => {
     const world = new SimulatedClusters(1);
     await world.run(async () => {
       const node = await world.start('a');

@@ -32,7 +32,7 @@ describe('joinCluster', () => {
     );
 
   it(
-    'is called once for each node, until it has left',
+    'refuses a second call for a node until the node has left',
     run(async (world) => {
       const cluster = await world.join('a');
       for (const again of [joinCluster, observeCluster]) {
@@ -45,7 +45,7 @@ describe('joinCluster', () => {
   );
 
   it(
-    'rejects where the node closes meanwhile',
+    'rejects if the node closes meanwhile',
     run(async (world) => {
       await world.joinMany(2);
       const node = await world.start('late', ['node-0']);
@@ -58,7 +58,7 @@ describe('joinCluster', () => {
 
 describe('a cluster that was left', () => {
   it(
-    'takes no services',
+    'refuses to register services',
     run(async (world) => {
       const cluster = await world.join('a');
       await cluster.leave();
@@ -69,7 +69,7 @@ describe('a cluster that was left', () => {
 
 describe('services.waitFor and cluster.list', () => {
   it(
-    'refuse what they do not know',
+    'refuse invalid arguments',
     run(async (world) => {
       const { services, ...cluster } = await world.join('a').then((joined) => ({
         services: joined.services,

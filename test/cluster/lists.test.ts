@@ -1,4 +1,4 @@
-// What applications read of a cluster, in virtual time.
+// The lists that applications read from a cluster, in virtual time.
 
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
@@ -63,7 +63,7 @@ describe('the lists of a cluster', () => {
   );
 
   it(
-    'never hide the last instances, and forgive rare failures',
+    'never hide the last instances, and tolerate rare failures',
     inCluster(async (nodes, [a]) => {
       const first = await a.services.register(printing, { data: 1, id: { name: '1' } });
       const second = await a.services.register(printing, { data: 2, id: { name: '2' } });
@@ -79,7 +79,7 @@ describe('the lists of a cluster', () => {
   );
 
   it(
-    'tell of members and entities, first all and then each change, and go on after a number',
+    'stream all members and entities, then each change, and resume after a number',
     inCluster(async (nodes, [a]) => {
       const stop = new AbortController();
       const read = async (after?: number) => {
@@ -106,7 +106,7 @@ describe('the lists of a cluster', () => {
   );
 
   it(
-    'answer finds before the network does, and with `fresh` meet what it says',
+    'answer finds without a lookup, and are merged with a lookup if `fresh` is set',
     inCluster(async (nodes) => {
       const find = (name: string, fresh = false) => nodes.get(name).find<number>(idOf('x'), { fresh });
       await nodes.get('b').register({ id: idOf('x'), data: 1 });
@@ -166,7 +166,7 @@ describe('the lists of a cluster', () => {
   });
 
   for (const leases of [false, true])
-    it(`leave a set ${leases ? 'with' : 'without'} leases to the lookups of others when one of its hosts has died`, async () => {
+    it(`keep a set ${leases ? 'with' : 'without'} leases findable for other nodes when one of its hosts has died`, async () => {
       const hosts = ['a', 'b', 'c'];
       for (const dying of hosts) {
         const nodes = new SimulatedNodes(1, gSet({ path: 'workers', leases }));

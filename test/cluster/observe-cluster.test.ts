@@ -16,7 +16,7 @@ const read = (cluster: Pick<Awaited<ReturnType<SimulatedClusters['join']>>, 'mem
 
 describe('observeCluster', () => {
   it(
-    'has the list of the members, and is in none of them',
+    'has the list of the members, and is not listed as a member',
     run(async (world) => {
       await world.joinMany(3);
       for (let i = 0; i < 50; i++)
@@ -67,7 +67,7 @@ describe('observeCluster', () => {
   );
 
   it(
-    'finds no cluster where no node is a member',
+    'finds no cluster if no node is a member',
     run(async (world) => {
       await world.start('node-0');
       expect(await observeCluster(await world.start('observer', ['node-0']))).to.equal(undefined);

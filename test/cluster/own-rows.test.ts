@@ -28,7 +28,7 @@ function started(isHeld = false) {
 }
 
 describe('OwnRows', () => {
-  it('lists what is registered, in its last form, until it ends or has moved to another host', () => {
+  it('lists the latest version of a registration until it ends or moves to another host', () => {
     const { registrations, own, register, data } = started();
     for (const name of ['x', 'y', 'z']) register(name);
     register('x', 2);
@@ -39,14 +39,14 @@ describe('OwnRows', () => {
     expect(data('z')).to.equal(3);
   });
 
-  it('lists all anew above a number that others remember', () => {
+  it('renumbers all rows above a number that other members remember', () => {
     const { directory, own, register, data } = started();
     register('x');
     own.listAll(1_000_000);
     expect([directory.upTo(origin) > 1_000_000, data('x')]).to.deep.equal([true, 1]);
   });
 
-  it('lists nothing while it is held, and then all above the number that others remember', () => {
+  it('lists nothing while it is held, and then all rows above the number that other members remember', () => {
     const { registrations, directory, own, register, data } = started(true);
     for (const name of ['x', 'y', 'z']) register(name);
     registrations.delete(idOf('z'));

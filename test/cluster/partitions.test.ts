@@ -18,7 +18,7 @@ describe('members that return from a partition', () => {
       expect(outcome.healedMs).to.be.below(15_000);
     });
 
-  it('do no harm through a newcomer that has only their word of the others', () => {
+  it('end no registration through a newcomer that has learned from them that the others are dead', () => {
     const world = new SimulatedClusters(1);
     return world.run(async () => {
       await world.joinMany(4);

@@ -72,7 +72,7 @@ describe('a set with leases', () => {
 
 describe('a member that returns from a partition', () => {
   it(
-    'does not make the others take each other for dead',
+    'does not make the other members declare each other dead',
     story(async ({ world, a, b, c, sleep }) => {
       const others = [b, c, await world.add(), await world.add()];
       for (const other of others) await put(other, `at-${other.slot}`, {});

@@ -198,7 +198,7 @@ describe('a node whose only seed is a contact', () => {
   );
 });
 
-describe('a member that starts without a seed that answers', () => {
+describe('a member whose seeds do not answer at its start', () => {
   it(
     'finds its cluster through the members of its last run',
     scene(async ({ mover, seed, sleep }) => {

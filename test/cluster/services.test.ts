@@ -54,7 +54,7 @@ const urls = (instances: readonly { readonly data?: { url: string } }[]) =>
   instances.map(({ data }) => data?.url);
 
 describe('Services', () => {
-  it('finds what is registered, in the order of the ids, until it ends or its host dies', async () => {
+  it('finds instances in the order of their ids, until they end or their host dies', async () => {
     const { services, end, die } = started();
     await services.register(printing, { id: { name: 'b' }, data: { url: 'http://b' } });
     await services.register(printing, { id: { name: 'a' }, data: { url: 'http://a' } });
@@ -74,7 +74,7 @@ describe('Services', () => {
     await expectCode(services.register(printing, { name: '' }), 'ERR_BAD_ID');
   });
 
-  it('tells subscribers of each change, with all instances, until the signal aborts', async () => {
+  it('notifies subscribers of each change, with all instances, until the signal aborts', async () => {
     const { services, end } = started();
     const stop = new AbortController();
     const told: unknown[] = [];
@@ -97,7 +97,7 @@ describe('Services', () => {
     ]);
   });
 
-  it('numbers the changes of each service, and never goes back', async () => {
+  it('numbers the changes of each service in rising order', async () => {
     const { services, end } = started();
     const numbers = () => [services.number('printing'), services.number('billing'), services.number()];
     expect(numbers()).to.deep.equal([1_000, 1_000, 1_000]);
@@ -108,7 +108,7 @@ describe('Services', () => {
     expect(numbers()).to.deep.equal([1_003, 1_002, 1_003]);
   });
 
-  it('tells of a change of one service, and not of others', async () => {
+  it('notifies only the subscribers of the changed service', async () => {
     const { services } = started();
     const stop = new AbortController();
     const told: string[] = [];
@@ -127,7 +127,7 @@ describe('Services', () => {
     await services.changed(1_000, { name: 'billing' });
   });
 
-  it('tells once of instances that have changed together', () => {
+  it('notifies once of instances that have changed together', () => {
     const list = new ServiceList();
     const { feed } = list.feed('printing');
     const instance = (name: string, service = 'printing') => EncodedContact.from({ id: idOf(name), service });
@@ -173,7 +173,7 @@ describe('Services', () => {
     await waiting;
   });
 
-  it('says what was missing when the time is over', async () => {
+  it('names the missing services at the timeout', async () => {
     const { services, runtime } = started();
     await services.register('printing');
     const waiting = services.waitFor(['printing', 'billing'], { min: 1, timeoutMs: 1_000 });
@@ -194,7 +194,7 @@ describe('Services', () => {
     await left;
   });
 
-  it('refuses names that are none, and options that it does not know', async () => {
+  it('refuses invalid names and unknown options', async () => {
     const { services } = started();
     expectThrowsCode(() => services.find(''), 'ERR_BAD_OPTION');
     await expectCode(services.register('printing', { ttl: 5 } as object), 'ERR_BAD_OPTION');

@@ -1,4 +1,4 @@
-// What a member knows after a restart, in virtual time.
+// The state of a member after a restart, in virtual time.
 
 import { expect } from 'chai';
 import { listed, SimulatedClusters } from '../support/clusters.js';
@@ -20,7 +20,7 @@ const end = (world: SimulatedClusters, name: string) => world.get(name).close({ 
 
 describe('a member with a store', () => {
   it(
-    'has the list of the others as soon as one answers, and is sent only what is new',
+    'has the whole list as soon as a member answers, and receives only the new rows',
     run(async (world) => {
       const store = new StoreInMemory();
       await world.join('a');
@@ -41,7 +41,7 @@ describe('a member with a store', () => {
   );
 
   it(
-    'shows nothing of members that do not live',
+    'lists no stored rows of members that are not alive',
     run(async (world) => {
       const store = new StoreInMemory();
       await world.join('a');
@@ -57,7 +57,7 @@ describe('a member with a store', () => {
   );
 
   it(
-    'has registered what it registers now, not what it had before',
+    'lists the registrations of its new process, and not those of the previous one',
     run(async (world) => {
       const store = new StoreInMemory();
       await world.join('a');
@@ -72,7 +72,7 @@ describe('a member with a store', () => {
   );
 
   it(
-    'refuses a store that is none',
+    'refuses an invalid store',
     run(async (world) => {
       await expectCode(world.join('a', [], { store: { load() {} } as never }), 'ERR_BAD_OPTION');
     }),
@@ -106,7 +106,7 @@ describe('joinCluster with `restore`', () => {
   );
 
   it(
-    'leaves where that fails',
+    'leaves the cluster if `restore` rejects',
     run(async (world) => {
       await world.join('a');
       const fault = new Error('the file is gone');

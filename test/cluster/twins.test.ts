@@ -99,7 +99,7 @@ describe('a second process with the key of a member', () => {
   );
 
   it(
-    'ends without a trace',
+    'closes without a change at the other members',
     scene(async ({ a, first, second, sleep }) => {
       const changes = record(a);
       await second.start();
@@ -198,7 +198,7 @@ describe('a second process with the key of a member', () => {
   );
 
   it(
-    'leaves the place to the first through a quick restart',
+    'stays outside while the first restarts quickly',
     scene(async (given) => {
       const { first, second, sleep } = given;
       await second.start();
@@ -211,7 +211,7 @@ describe('a second process with the key of a member', () => {
   );
 
   it(
-    'gives the place back to a first that was cut off, whose side notices nothing',
+    'gives way to a first that was cut off, and no registration changes on that side',
     scene(async (given) => {
       const { world, a, b, first, second, sleep } = given;
       const heal = world.partition([a, second], [b, first]);
@@ -229,7 +229,7 @@ describe('a second process with the key of a member', () => {
   );
 
   it(
-    'gives way to a first that nobody can dial, and takes over when it ends',
+    'gives way to a first that cannot be dialled, and takes over when it ends',
     scene(
       async (given) => {
         const { a, first, second, sleep } = given;

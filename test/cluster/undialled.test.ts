@@ -4,7 +4,7 @@ import { listed, SimulatedClusters } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 
 describe('members that cannot be dialled', () => {
-  it('know each other and what they register through one that can be, and nobody suspects them', async () => {
+  it('learn of each other and their registrations through a dialable member, and are never suspected', async () => {
     const world = new SimulatedClusters(1);
     await world.run(async () => {
       const clusters = [await world.join('node-0')];

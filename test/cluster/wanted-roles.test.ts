@@ -20,7 +20,7 @@ const waits = (cluster: Cluster, name: string) =>
 
 describe('a member that requires a role', () => {
   it(
-    'says to all that it waits, until another member performs it, and again when that one is gone',
+    'is listed as waiting whenever no other member performs the role',
     run(async (world) => {
       await world.join('other');
       const host = await world.join('host', ['other'], { performs: ['host'], requires: ['dns', 'host'] });
@@ -35,7 +35,7 @@ describe('a member that requires a role', () => {
   );
 
   it(
-    'hears by watch that it goes on',
+    'sees the end of its wait in a watch',
     run(async (world) => {
       const host = await world.join('host', [], { requires: ['dns'] });
       const told: (string | undefined)[] = [];
@@ -55,7 +55,7 @@ describe('a member that requires a role', () => {
 
 describe('a member that needs a role', () => {
   it(
-    'joins when another member performs it that has started itself',
+    'joins only after a member that performs the role has finished its own start',
     run(async (world) => {
       await world.join('first');
       const started: string[] = [];

@@ -9,7 +9,7 @@ import { sized } from '../support/size.js';
 
 describe('a cluster with a control plane', () => {
   it(
-    'lets in a node that asks',
+    'admits a node that asks to join',
     controlled(async (world) => {
       await world.begin();
       const b = await world.join('b', ['a'], { performs: ['printer'] });
@@ -20,7 +20,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'keeps a node as a guest until it may come in',
+    'keeps a node as a guest until the rule admits it',
     controlled(async (world) => {
       let isOpen = false;
       await world.begin({ control: world.controller({ admit: () => isOpen || 'guest' }) });
@@ -35,7 +35,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'refuses a node that may not come in',
+    'refuses a node that the rule rejects',
     controlled(async (world) => {
       await world.begin({ control: world.controller({ admit: () => false }) });
       await expectCode(world.join('b', ['a']), 'ERR_NOT_ADMITTED');
@@ -43,7 +43,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'is joined through a member that is no controller',
+    'is joined through a member that is not a controller',
     controlled(async (world) => {
       await world.begin();
       await world.join('b', ['a']);
@@ -53,7 +53,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'has one member of a node that asks through three others at once',
+    'admits a node only once if it asks through three members at once',
     controlled(async (world) => {
       const control = world.controller();
       await world.begin({ control });
@@ -66,7 +66,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'lets nodes in while another controller leads than the first',
+    'admits nodes after a change of leader',
     controlled(async (world) => {
       await world.begin();
       await world.join('b', ['a'], { control: world.controller() });
@@ -81,7 +81,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'has as members all that were here when the control plane began',
+    'admits all members that were present when the control plane began',
     controlled(async (world) => {
       await world.join('x');
       await world.join('y', ['x']);
@@ -96,7 +96,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'lets a member in again that was restarted, and ends one that has left',
+    'admits a restarted member again, and ends the membership of one that has left',
     controlled(async (world) => {
       const a = await world.begin();
       await world.join('b', ['a']);
@@ -111,7 +111,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'shows a member that closes as dead, and as one that has left when the log has it',
+    'shows a closed member as dead, and as left once the log records it',
     controlled(async (world) => {
       const a = await world.begin();
       const { me } = await world.join('b', ['a']);
@@ -130,7 +130,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'that is degraded shows nobody as one that has left',
+    'that is degraded shows no member as left',
     controlled(async (world) => {
       await world.begin();
       for (const name of ['b', 'c', 'd']) await world.join(name, ['a']);
@@ -150,7 +150,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'keeps out a node without a key, and one that does not ask',
+    'refuses a node without a key, and a node that has not asked to join',
     controlled(async (world) => {
       await world.begin();
       const bare = await world.start('bare', ['a'], { id: 'YmFyZQ==', identity: undefined });
@@ -161,7 +161,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'takes back a member that has slept through a change of epoch, and nothing that has ended meanwhile',
+    'takes back a member that missed a change of epoch, and revives no ended registration',
     controlled(async (world) => {
       const control = world.controller();
       await world.begin({ control });
@@ -183,13 +183,14 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'lets in anew a member that was away for so long that it is none any more',
+    'admits a node again whose membership ended during a partition',
     controlled(async (world) => {
       const a = await world.begin();
       for (const name of ['b', 'c']) await world.join(name, ['a']);
       const before = world.clusters(['c'])[0]?.control?.member;
       const back = world.network.partition(['c'], ['a', 'b']);
-      await world.until(['a'], ({ control }) => control?.members === 2, 1_000_000);
+      await world.runtime.sleep(600_000);
+      await world.until(['a'], ({ control }) => control?.members === 2, 400_000);
       back();
       await world.until(['a', 'b', 'c'], (cluster) => count(cluster, 'alive') === 3);
       await world.until(['c'], ({ control }) => (control?.member ?? 0) > (before as number));
@@ -198,7 +199,7 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
-    'lists nobody who is not let in, also where a member of it knows that node',
+    'lists no node that is not admitted, even if a member knows that node',
     controlled(async (world) => {
       const a = world.controller({ admit: () => 'guest' });
       await world.begin({ control: a });

@@ -10,7 +10,7 @@ import { MANUAL, recovering } from '../support/recovering-clusters.js';
 
 describe('a member with requireControl', () => {
   it(
-    'lets no removed node in after a restart without a store, and is a member again',
+    'admits no removed node after a restart without a store, and becomes a member again',
     recovering(async (world) => {
       const control = await world.begin('abx', {}, (name) => [name === 'b' ? 'a' : 'b']);
       world.get('a').setSeeds(['memory://b:1']);
@@ -44,14 +44,14 @@ describe('a member with requireControl', () => {
   );
 
   it(
-    'must give true or false',
+    'refuses a value that is not a boolean',
     recovering(async (world) => {
       await expectCode(world.join('a', [], { requireControl: 'yes' as never }), 'ERR_BAD_OPTION');
     }),
   );
 });
 
-describe('a copy that a member has held since before its admission', () => {
+describe('a replica that a member has held since before its admission', () => {
   it(
     'is not found if its host is not admitted',
     recovering(async (world) => {
@@ -114,7 +114,7 @@ describe('a control plane with readers', () => {
   );
 
   it(
-    'must be asked for with true or false',
+    'refuses a value of `readers` that is not a boolean',
     recovering(async (world) => {
       const make = async () => controller(world.store.connect('a', world.runtime), { readers: 1 as never });
       await expectCode(make(), 'ERR_BAD_OPTION');

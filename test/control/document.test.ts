@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { linesOf, readInRoot } from '../support/programs.js';
 
 describe('docs/CONTROL.md', () => {
-  it('begins with a program that prints what is said', async () => {
+  it('begins with a program that prints the documented output', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'disgover-control-'));
     const [, program = ''] = /^```js\n(.*?)^```$/ms.exec(readInRoot('docs/CONTROL.md')) ?? [];
     const inFolder = program.replace("'control.db'", JSON.stringify(join(folder, 'control.db')));

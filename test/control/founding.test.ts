@@ -1,4 +1,5 @@
-// Where several controllers start together, there must be one control plane. `npm run bench -- control --runs founding` tries a thousand seeds.
+// Controllers that start together must found one control plane.
+// `npm run bench -- control --runs founding` tries a thousand seeds.
 
 import { expect } from 'chai';
 import { DisgoverError } from '../../src/base/errors.js';
@@ -18,7 +19,7 @@ function expectOne(founders: readonly Founder[], seed: number): void {
   expect(members, `seed ${seed}`).to.deep.equal(founders.map(() => founders.length));
 }
 
-describe('controllers with a store each that name each other and start together', () => {
+describe("controllers with separate stores that are each other's seeds and start together", () => {
   it('found one control plane if they are two', async () => {
     for (let seed = 1; seed <= sized(4, 20); seed++)
       expectOne(await foundersOf(seed, { names: ['a', 'b'] }), seed);
@@ -29,7 +30,7 @@ describe('controllers with a store each that name each other and start together'
       expectOne(await foundersOf(seed, { names: ['a', 'b', 'c'] }), seed);
   });
 
-  it('have one also where the one that should begin it fails before', async () => {
+  it('found one control plane if the chosen founder fails first', async () => {
     for (let seed = 1; seed <= sized(2, 5); seed++) {
       const founders = await foundersOf(seed, { names: ['a', 'b', 'c'], firstFailsAfterMs: 1_500 });
       expect(founders).to.have.length(2);
@@ -37,7 +38,7 @@ describe('controllers with a store each that name each other and start together'
     }
   });
 
-  it('say whose store is not used', async () => {
+  it('report ERR_NOT_CONTROLLER if their store is not used', async () => {
     const founders = await foundersOf(1, { names: ['a', 'b', 'c'], settledMs: 15_000 });
     const used = founders.filter(({ controller }) => controller.log?.cluster !== '');
     expect(used.map(({ faults }) => faults)).to.deep.equal([[]]);
@@ -48,7 +49,7 @@ describe('controllers with a store each that name each other and start together'
 
 describe('a controller with a slow store that begins among running members', () => {
   it(
-    'is a member before they hear of the control plane',
+    'is a member before they learn of the control plane',
     controlled(async (world) => {
       const commit = world.store.commit.bind(world.store);
       world.store.commit = (change) => world.runtime.sleep(300).then(() => commit(change));
@@ -63,7 +64,7 @@ describe('a controller with a slow store that begins among running members', () 
   );
 });
 
-describe('controllers with one store that name each other and start together', () => {
+describe("controllers with one store that are each other's seeds and start together", () => {
   it(
     'have one control plane, of which each is a controller',
     controlled(async (world) => {
@@ -101,7 +102,7 @@ describe('a controller whose store', () => {
     });
   });
 
-  it('cannot be reached joins, says so once, and begins the control plane later', async () => {
+  it('cannot be reached joins, reports the fault once, and founds the control plane later', async () => {
     const world = new SimulatedClusters(1);
     const store = sqlite(':memory:', { runtime: world.runtime });
     await store.read('');

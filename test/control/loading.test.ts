@@ -12,7 +12,7 @@ const nativeModulesOf = (...paths: readonly string[]) =>
   ]);
 
 describe('SQLite', () => {
-  it('is loaded by the control plane that uses it, and by nothing before', async () => {
+  it('is loaded only when a control plane uses it', async () => {
     expect(await nativeModulesOf('disgover', 'disgover/testing', 'disgover/control')).to.deep.equal(['']);
     expect((await nativeModulesOf('libsql')).join()).to.include('libsql');
   });

@@ -22,7 +22,7 @@ async function withoutSeedController(world: Recovering) {
 
 describe('a controller that returns with a new key', () => {
   it(
-    'is a member within 15 s, although it is no seed and joins are manual',
+    'is a member within 15 s, although it is not a seed and joins are manual',
     recovering(async (world) => {
       await withoutSeedController(world);
       await world.stop('a');
@@ -104,7 +104,7 @@ describe('a controller whose membership has ended', () => {
 
 describe('a member that returns with stored decisions', () => {
   it(
-    'lists at once what the members that were admitted meanwhile have registered',
+    'lists at once the registrations of members that were admitted meanwhile',
     recovering(async (world) => {
       const store = new StoreInMemory();
       await world.begin('a');
@@ -141,7 +141,7 @@ describe('an approval', () => {
   );
 
   it(
-    'is had by the members that were present when the control plane began',
+    'is given to the members that were present when the control plane began',
     recovering(async (world) => {
       await world.join('b');
       await world.lead('a', ['b'], MANUAL);
@@ -154,7 +154,7 @@ describe('an approval', () => {
   );
 
   it(
-    'is not had by a member that a rule has admitted',
+    'is not given to a member that a rule has admitted',
     recovering(async (world) => {
       let isAllowed = true;
       await world.lead('a', [], { admit: () => isAllowed });
@@ -170,7 +170,7 @@ describe('an approval', () => {
 
 describe('members that never return from a stop of the whole cluster', () => {
   it(
-    'are no heralds after a minute, and no members after ten',
+    'are replaced as heralds after a minute, and lose their membership after ten',
     recovering(async (world) => {
       await world.begin('abcdef');
       await world.stop('abcdef');
@@ -182,7 +182,8 @@ describe('members that never return from a stop of the whole cluster', () => {
       const orders = world.member('b').orders();
       expect(running).to.include.members(orders.map(({ herald }) => herald?.id));
       expect(orders.flatMap(({ shards }) => shards)).to.have.length(64);
-      await world.until([...'abc'], ({ control }) => control.members === 3, 600_000);
+      await world.runtime.sleep(540_000);
+      await world.until([...'abc'], ({ control }) => control.members === 3, 60_000);
     }),
   );
 });
@@ -449,7 +450,7 @@ describe('a lost store', () => {
 
   for (const seeds of [[], ['b']])
     it(
-      `with the key of the controller is mended by a controller at a seed's address, whose seeds are [${seeds}]`,
+      `and a lost controller key are repaired by a controller at a seed's address, with the seeds [${seeds}]`,
       recovering(async (world) => {
         await world.begin('abc');
         await world.stop('a');
@@ -463,7 +464,7 @@ describe('a lost store', () => {
     );
 
   it(
-    'with the key of the controller needs an operator if the new controller is no seed',
+    'and a lost controller key need an operator if the new controller is not a seed',
     recovering(async (world) => {
       await withoutSeedController(world);
       await world.stop('a');

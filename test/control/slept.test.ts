@@ -12,7 +12,7 @@ describe('a member that was off while another epoch began, and has kept its list
   // After ten minutes it is no member any more.
   for (const minutes of [2, sized(11, 20)])
     it(
-      `comes back by itself after ${minutes} minutes, and nothing that was deleted returns`,
+      `rejoins by itself after ${minutes} minutes, and revives no deleted registration`,
       controlled(async (world) => {
         const control = world.controller();
         await world.begin({ control });
@@ -42,7 +42,7 @@ describe('a member that was off while another epoch began, and has kept its list
 });
 
 describe('a controller whose file is lost, when it starts before all others', () => {
-  it('begins another control plane, which members of the former one join', async () => {
+  it('founds a new control plane, which the members of the old one join', async () => {
     const world = new Controlled(1);
     const files = [0, 1].map(() => sqlite(':memory:', { runtime: world.runtime }));
     // Opening a store takes real time.

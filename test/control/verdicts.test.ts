@@ -1,13 +1,13 @@
-// What people decide about nodes, in virtual time.
+// The decisions of operators about nodes, in virtual time.
 
 import { expect } from 'chai';
 import { controller, sqlite } from '../../src/control/index.js';
 import { controlled, identityOf } from '../support/controlled-clusters.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 
-describe('people who decide which nodes are members', () => {
+describe("an operator's decisions about members", () => {
   it(
-    'can tell any controller',
+    'are accepted by any controller',
     controlled(async (world) => {
       const first = world.controller({ admit: () => 'guest' });
       await world.begin({ control: first });
@@ -28,7 +28,7 @@ describe('people who decide which nodes are members', () => {
   );
 
   it(
-    'take the entities of a removed member out of finds, although it goes on running',
+    'take the entities of a removed member out of finds, although it keeps running',
     controlled(async (world) => {
       const first = world.controller();
       await world.begin({ control: first });
@@ -46,7 +46,7 @@ describe('people who decide which nodes are members', () => {
   );
 
   it(
-    'cannot put out the controller that leads, and one that was put out does not lead',
+    'cannot remove the leader, and keep a removed controller from leading',
     controlled(async (world) => {
       const first = world.controller();
       await world.begin({ control: first });
@@ -62,7 +62,7 @@ describe('people who decide which nodes are members', () => {
   );
 
   it(
-    'hear that nothing is decided while no controller leads',
+    'are rejected while no controller leads',
     controlled(async (world) => {
       const first = world.controller();
       await world.begin({ control: first });
@@ -81,7 +81,7 @@ describe('permissions for roles', () => {
   const permissions = { dns: [identityOf('b').id] };
 
   it(
-    'keep a role for the nodes that may take it',
+    'reserve a role for the permitted nodes',
     controlled(async (world) => {
       const faults: string[] = [];
       const onFault = ({ code }: { code: string }) => faults.push(code);
@@ -98,7 +98,7 @@ describe('permissions for roles', () => {
   );
 
   it(
-    'put out a member that takes such a role later',
+    'remove a member that takes a reserved role later',
     controlled(async (world) => {
       const a = await world.begin({ control: world.controller({ permissions, onFault: () => {} }) });
       await world.join('c', ['a']);
@@ -109,7 +109,7 @@ describe('permissions for roles', () => {
     }),
   );
 
-  it('are ids by roles', () => {
+  it('must map each role to a list of ids', () => {
     const store = sqlite(':memory:');
     for (const [given, code] of [
       [{ dns: 'b' }, 'ERR_BAD_OPTION'],

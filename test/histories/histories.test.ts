@@ -23,7 +23,7 @@ describe('agents and programs under faults', function () {
 });
 
 describe('a history with a control plane', () => {
-  it('is right without steps, and tells the control state of each member', async () => {
+  it('agrees with the model without steps, and logs the control state of each member', async () => {
     const lines: string[] = [];
     const history = historyOf(1, 0, true);
     expect(await run(history, (line) => lines.push(line))).to.equal(undefined);

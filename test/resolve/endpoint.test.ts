@@ -58,7 +58,7 @@ describe('endpointOf', () => {
     expect(endpointOf(relayed)).to.equal(undefined);
   });
 
-  it('takes no host that is no text', () => {
+  it('refuses a host that is not a string', () => {
     const host = { toString: 1, valueOf: 1 };
     expect(endpointOf({ id: 'YQ==', transport: { type: 'tcp', host } } as object as Contact)).to.equal(
       undefined,

@@ -20,12 +20,12 @@ const hosts = (count: number, slotOf: (i: number) => Slot) =>
 const sorted = (names: string[]) => names.sort().join('');
 
 describe('the pool of a name', () => {
-  it('takes endpoints in turn, by weight', () => {
+  it('chooses endpoints by weighted round robin', () => {
     const pool = poolOf({ a: 1, b: 2, c: 3 });
     for (let round = 0; round < 3; round++) expect(sorted(hosts(6, () => choose(pool)))).to.equal('abbccc');
   });
 
-  it('keeps the turn when the list is read again', () => {
+  it('keeps its round-robin position when the list is read again', () => {
     const pool = new Pool();
     expect(sorted(hosts(3, (i) => choose(poolOf({ a: 1, b: 1, c: 1 }, pool, i))))).to.equal('abc');
   });
@@ -44,7 +44,7 @@ describe('the pool of a name', () => {
     expect(new Set(before.filter((host, i) => host !== after[i]))).to.deep.equal(new Set('b'));
   });
 
-  it('takes a failed endpoint last, and never hides the last one', () => {
+  it('chooses a failed endpoint last, and never hides the last one', () => {
     const pool = poolOf({ a: 1, b: 1 });
     const failed = choose(pool);
     markFailed(failed, 0);

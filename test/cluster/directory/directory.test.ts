@@ -52,7 +52,7 @@ const read = (directory: Directory) =>
   );
 
 describe('Directory', () => {
-  it('takes changes that follow what it knows, and asks for what is missing before others', () => {
+  it('applies consecutive changes, and reports a gap before later ones', () => {
     const directory = directoryOf();
     expect(directory.apply(table([rowOf(1, 'x', 1), rowOf(2, 'y', 2)]))).to.equal('applied');
     expect(directory.apply(changes(5, [rowOf(6, 'y')]))).to.equal('missing');
@@ -62,7 +62,7 @@ describe('Directory', () => {
     expect(directory.upTo(host)).to.equal(6);
   });
 
-  it('shows nothing of a table that comes in parts before the last of them', () => {
+  it('hides a table that comes in parts until its last part arrives', () => {
     const [from, to] = [directoryOf(), directoryOf()];
     to.apply(table([rowOf(1, 'old', 1), rowOf(2, 'moved', 1)]));
     from.apply(table([rowOf(3, 'x', 1), rowOf(4, 'y', 1), rowOf(5, 'moved', 2)]));
@@ -78,7 +78,7 @@ describe('Directory', () => {
     expect(read(to)).to.deep.equal({ x: 1, y: 1, moved: 2 });
   });
 
-  it('drops a table that was begun and never finished where others need the room', () => {
+  it('drops an unfinished table when other origins need the room', () => {
     const directory = directoryOf();
     const id = idOf('x');
     const half = Array.from({ length: limits.rowsMost / 2 }, (_, i) => ({ number: i + 1, id }));
@@ -90,7 +90,7 @@ describe('Directory', () => {
     expect([finish(host), finish(third)]).to.deep.equal(['missing', 'applied']);
   });
 
-  it('sends what has changed, and the whole table once deletions may be forgotten', () => {
+  it('sends only the changes, and the whole table once deletions may be forgotten', () => {
     let now = 0;
     const directory = directoryOf({ now: () => now });
     directory.apply(table([rowOf(1, 'x', 1), rowOf(2, 'y', 2)]));
@@ -102,7 +102,7 @@ describe('Directory', () => {
     expect(directory.batch(host, 3, 4_000)?.rows.map(({ number }) => number)).to.deep.equal([4]);
   });
 
-  it('merges what several origins say of an id, in the order of the ids of the origins', () => {
+  it("merges the rows of several origins for one id, in the order of the origins' ids", () => {
     for (const origins of [
       [host, other],
       [other, host],
@@ -114,7 +114,7 @@ describe('Directory', () => {
     }
   });
 
-  it('hides the rows of an origin for as long as it is told, and says what has changed for readers', () => {
+  it('hides the rows of a hidden origin, and reports the changes that readers see', () => {
     const told: (readonly Change[])[] = [];
     const hidden = new Set<ContactId>();
     const directory = directoryOf({
@@ -146,7 +146,7 @@ describe('Directory', () => {
     expect(read(directory)).to.deep.equal({ x: 'ho', y: 'h' });
   });
 
-  it('forgets an origin with all that it had', () => {
+  it('forgets an origin with all its rows', () => {
     const directory = directoryOf();
     directory.apply(table([rowOf(1, 'x', 'o')], other));
     const before = directory.digest.slice();
@@ -156,7 +156,7 @@ describe('Directory', () => {
     expect(directory.digest).to.deep.equal(before);
   });
 
-  it('has after a restart what its store has kept', () => {
+  it('restores its rows from the store after a restart', () => {
     const store = new StoreInMemory();
     const before = directoryOf({ store });
     before.apply(table([rowOf(1, 'x', 1), rowOf(2, 'y', 2)]));
@@ -169,7 +169,7 @@ describe('Directory', () => {
     expect(after.digest).to.deep.equal(before.digest);
   });
 
-  it('forgets what its store had of nodes that turn out to be no members', () => {
+  it('forgets the stored rows of nodes that are no longer members', () => {
     const store = new StoreInMemory();
     const before = directoryOf({ store });
     for (const origin of [host, other]) before.apply(table([rowOf(1, 'x', origin)], origin));
@@ -180,7 +180,7 @@ describe('Directory', () => {
     expect([...store.load()].map(({ origin }) => origin)).to.deep.equal([host]);
   });
 
-  it('says that it is not complete when there is no room, and takes no more than twice as much', () => {
+  it('is incomplete at its row limit, and accepts at most twice that many rows', () => {
     const directory = directoryOf();
     const contact = encodedOf('x');
     const rows = (count: number): Row[] =>

@@ -104,12 +104,12 @@ describe('tombstones of rows', () => {
     expect([set.of(db.id), set.digest, changed]).to.deep.equal([[], 0, [db.id, db.id]]);
   });
 
-  it('are not taken once they have expired', () => {
+  it('are refused once they have expired', () => {
     const { set, changed } = setOf([{ ...db, at: NOW - 30 * DAY - 1 }]);
     expect([set.of(db.id), changed]).to.deep.equal([[], []]);
   });
 
-  it('lose the same oldest ones beyond the limit at each member, and do not take them back', () => {
+  it('beyond the limit are evicted oldest first, alike at each member, and are not accepted again', () => {
     const all = many(limits.rowTombstones + 15);
     const oldest = all.slice(0, 30);
     const { set, changed } = setOf(all);
@@ -147,7 +147,7 @@ describe('tombstones of rows', () => {
     );
   });
 
-  it('go on behind a cursor whose tombstone was replaced', () => {
+  it('continue after a cursor whose tombstone was replaced', () => {
     const [older, last] = [
       { ...db, id: idOf('older'), at: NOW - 2 },
       { ...db, at: NOW - 1 },

@@ -16,7 +16,7 @@ function tell(spread: BroadcastQueue, peers: number): number {
 }
 
 describe('BroadcastQueue', () => {
-  it('tells news that was heard 4 times for each power of ten of the members', () => {
+  it('retransmits a received claim 4 times for each power of ten of the members', () => {
     for (const [living, sends] of [
       [50, 8],
       [1_000, 16],
@@ -28,14 +28,14 @@ describe('BroadcastQueue', () => {
     }
   });
 
-  it('tells its own news to each member of a small cluster', () => {
+  it('sends its own claim to each member of a small cluster', () => {
     const spread = new BroadcastQueue(() => 50);
     spread.add(claimOn('one', 'dead', 1));
     expect(tell(spread, 49)).to.equal(49);
     expect(spread.isEmpty).to.equal(true);
   });
 
-  it('tells no member what it has told, was told before, or says of itself', () => {
+  it('sends a claim neither to its subject nor to members that are known to have it', () => {
     const spread = new BroadcastQueue(() => 50);
     const claim = claimOn('one', 'alive', 1);
     spread.add(claim, idOf('teller'));
@@ -45,14 +45,14 @@ describe('BroadcastQueue', () => {
       expect(spread.take(id, PLENTY)).to.deep.equal([]);
   });
 
-  it('forgets what all others know', () => {
+  it('drops a claim that all other members have', () => {
     const spread = new BroadcastQueue(() => 3);
     spread.add(claimOn('one', 'dead', 1), idOf('teller'));
     spread.take(idOf('other'), PLENTY);
     expect(spread.isEmpty).to.equal(true);
   });
 
-  it('puts newer news of a member in the place of older', () => {
+  it('replaces an older claim about a member with a newer one', () => {
     const spread = new BroadcastQueue(() => 50);
     const newer = claimOn('one', 'alive', 2);
     spread.add(claimOn('one', 'suspect', 1));
@@ -60,7 +60,7 @@ describe('BroadcastQueue', () => {
     expect(spread.take(peer(0), PLENTY)).to.deep.equal([newer]);
   });
 
-  it('fills the budget with what was sent least often', () => {
+  it('fills the budget with the least sent claims', () => {
     const spread = new BroadcastQueue(() => 1_000);
     const [old, fresh] = [claimOn('one', 'dead', 1), claimOn('two', 'dead', 1)];
     spread.add(old);
@@ -70,7 +70,7 @@ describe('BroadcastQueue', () => {
     expect(spread.take(peer(2), claimBytes(fresh) - 1)).to.deep.equal([]);
   });
 
-  it('answers a member that is behind, once', () => {
+  it('sends one correction to a member with an outdated claim', () => {
     const spread = new BroadcastQueue(() => 50);
     const claim = claimOn('one', 'alive', 2);
     spread.correct(peer(0), claim);
@@ -80,7 +80,7 @@ describe('BroadcastQueue', () => {
     expect(spread.take(peer(0), PLENTY)).to.deep.equal([]);
   });
 
-  it('keeps a bounded number of items, and lets go of what was sent most often', () => {
+  it('keeps a bounded number of claims, and evicts the most sent ones', () => {
     const spread = new BroadcastQueue(() => 5_000);
     const first = claimOn('first', 'dead', 1);
     spread.add(first);

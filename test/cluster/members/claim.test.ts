@@ -33,7 +33,7 @@ describe('joined', () => {
     expect(joined(alive, dead)).to.equal(alive);
   });
 
-  it('takes, of one incarnation, left over dead over suspect over alive', () => {
+  it('ranks left over dead over suspect over alive within one incarnation', () => {
     const states: MemberState[] = ['alive', 'suspect', 'dead', 'left'];
     for (const [rank, lower] of states.entries()) {
       for (const higher of states.slice(rank + 1)) {
@@ -43,17 +43,17 @@ describe('joined', () => {
     }
   });
 
-  it('counts up to three members that suspect', () => {
+  it('counts up to three suspecting members', () => {
     const by = (...suspectedBy: string[]) => claimOn('one', 'suspect', 1, { suspectedBy });
     expect(joined(by('a'), by('b', 'a')).suspectedBy).to.have.length(2);
     expect(joined(by('a', 'b'), by('c', 'd')).suspectedBy).to.have.length(3);
   });
 
-  it('returns what is known where the other claim adds nothing', () => {
+  it('returns the known claim if the other one adds nothing', () => {
     fc.assert(fc.property(anyClaim, (claim) => joined(claim, { ...claim }) === claim));
   });
 
-  it('comes to the same in any order, however often a claim is heard', () => {
+  it('is commutative and idempotent', () => {
     const heard = fc
       .array(anyClaim, { minLength: 1, maxLength: 6 })
       .chain((claims) =>
@@ -72,7 +72,7 @@ describe('joined', () => {
 });
 
 describe('claimBytes', () => {
-  it('counts the ids of members that suspect', () => {
+  it('counts the ids of suspecting members', () => {
     const one = claimBytes(claimOn('one', 'suspect', 1, { suspectedBy: ['abc'] }));
     expect(claimBytes(claimOn('one', 'suspect', 1, { suspectedBy: ['abc', 'def'] }))).to.equal(one + 4);
   });

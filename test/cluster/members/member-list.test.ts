@@ -27,14 +27,14 @@ function compare(one: MemberList, other: MemberList): void {
 }
 
 describe('MemberList', () => {
-  it('returns what is known after a claim, and nothing for one that is no news', () => {
+  it('returns the merged claim, or nothing if the claim is no news', () => {
     const { list } = setUp();
     const claim = claimOn('one', 'alive', 1);
     expect(list.take(claim)).to.include({ state: 'alive', incarnation: 1 });
     expect(list.take(claim)).to.equal(undefined);
   });
 
-  it('counts the living, those that are suspected among them', () => {
+  it('counts suspect members as living', () => {
     const { list } = setUp([
       claimOn('a', 'alive', 1),
       claimOn('b', 'suspect', 1),
@@ -45,7 +45,7 @@ describe('MemberList', () => {
     expect(list.living).to.equal(3);
   });
 
-  it('knows since when a member is in its state', async () => {
+  it('records when a member entered its state', async () => {
     const { runtime, list } = setUp([claimOn('one', 'alive', 1)]);
     const start = runtime.now();
     await runtime.advance(1_000);
@@ -53,7 +53,7 @@ describe('MemberList', () => {
     expect(list.take(claimOn('one', 'suspect', 2))?.since).to.equal(start + 1_000);
   });
 
-  it('forgets the dead after a day, and does not take them in again', async () => {
+  it('forgets dead members after a day, and does not add them again', async () => {
     const { runtime, list } = setUp();
     const dead = claimOn('one', 'dead', 1, { endedAt: runtime.now() / 1_000 });
     list.take(dead);
@@ -81,7 +81,7 @@ describe('MemberList', () => {
     expect(list.hashes(2)).to.deep.equal(setUp(last).list.hashes(2));
   });
 
-  it('is equal to another one after a comparison, whatever each of them has missed', () => {
+  it('equals another list after a comparison, whichever claims each has missed', () => {
     const claim = fc.record({
       name: fc.integer({ min: 0, max: 60 }).map((number) => `member-${number}`),
       state: fc.constantFrom<MemberState>('alive', 'suspect', 'dead', 'left'),

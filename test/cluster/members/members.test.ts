@@ -1,4 +1,4 @@
-// One member among others that are only named: what it says and asks, by a network that a test answers for.
+// The claims and probes of one member. The other members are only names, and the test answers for them.
 
 import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
@@ -57,7 +57,7 @@ describe('Members', () => {
     expect(members.me).to.include({ state: 'alive', incarnation: runtime.now() });
   });
 
-  it('refute each claim that this member is anything but alive', () => {
+  it('refute each claim that this member is not alive', () => {
     for (const state of ['suspect', 'dead', 'left'] satisfies MemberState[]) {
       const { members, publisher } = setUp(['a']);
       const { incarnation, contact } = members.me;
@@ -67,7 +67,7 @@ describe('Members', () => {
     }
   });
 
-  it('take no notice of what was said of an earlier process', () => {
+  it('ignore claims about an earlier process', () => {
     const { members, publisher } = setUp(['a']);
     const { incarnation } = members.me;
     members.heard(claimOn('me', 'dead', incarnation - 1), publisher);
@@ -83,7 +83,7 @@ describe('Members', () => {
     expect(members.me.incarnation).to.equal(incarnation + 2);
   });
 
-  it('take no notice of claims that nobody could refute', () => {
+  it('ignore claims whose incarnation is too high to refute', () => {
     const { members, publisher, stateOf } = setUp(['a', 'b']);
     const { me } = members;
     for (const name of ['me', 'b']) members.heard(claimOn(name, 'dead', 2 ** 48 - 1), publisher);
@@ -92,7 +92,7 @@ describe('Members', () => {
     expect(members.me.incarnation).to.equal(2 ** 48 - 1);
   });
 
-  it('stay gone once they have left', () => {
+  it('do not refute a claim after they have left', () => {
     const { members, publisher } = setUp(['a']);
     members.leave();
     members.heard({ ...members.me, state: 'suspect', incarnation: members.me.incarnation + 1 }, publisher);
@@ -100,7 +100,7 @@ describe('Members', () => {
     expect(members.claimsFor(publisher, 4_096).map(({ state }) => state)).to.include('left');
   });
 
-  it('tell a member first what is said of it', () => {
+  it('send a member the claim about itself first', () => {
     const { members, publisher } = setUp(['a', 'b']);
     const dead = claimOn('b', 'dead', 1, { endedAt: 2e9 });
     members.heard(dead, publisher);
@@ -110,7 +110,7 @@ describe('Members', () => {
     }
   });
 
-  it('answer what is outdated with what is known', () => {
+  it('answer an outdated claim with the current one', () => {
     const { members, publisher } = setUp(['a', 'b']);
     members.heard(claimOn('b', 'alive', 3), publisher);
     members.heard(claimOn('b', 'suspect', 2), idOf('c'));
@@ -118,7 +118,7 @@ describe('Members', () => {
     expect(claims[0]).to.include({ state: 'alive', incarnation: 3 });
   });
 
-  it('suspect a member that answers by no way, and take it for dead when it does not refute that', async () => {
+  it('suspect a member that fails direct and indirect probes, and declare it dead unless it refutes', async () => {
     const { runtime, members, changes, asked } = setUp(['a', 'b', 'c', 'd'], { b: 'silent' });
     members.start();
     await runtime.advance(6_000);
@@ -128,7 +128,7 @@ describe('Members', () => {
     expect(changes).to.deep.equal(['b suspect', 'b dead']);
   });
 
-  it('do not suspect a member that another one reaches', async () => {
+  it('do not suspect a member that answers an indirect probe', async () => {
     const { runtime, members, changes, asked } = setUp(['a', 'b', 'c'], { b: 'silent' }, ['b']);
     members.start();
     await runtime.advance(30_000);
@@ -136,7 +136,7 @@ describe('Members', () => {
     expect(asked).to.include('a');
   });
 
-  it('take a member whose address refuses for dead after 2 s, once others confirm it', async () => {
+  it('declare a member dead after 2 s if its address refuses connections and others confirm it', async () => {
     const { runtime, members, publisher, stateOf } = setUp(['a', 'b', 'c', 'd'], { b: 'refused' });
     members.lost(idOf('b'));
     await runtime.advance(100);
@@ -175,7 +175,7 @@ describe('Members', () => {
     expect(pinged).to.deep.equal(['b']);
   });
 
-  it('try the dead again, and compare lists with those that come back', async () => {
+  it('retry dead members, and compare lists with those that return', async () => {
     const { runtime, members, publisher, pinged, compared, stateOf } = setUp(['a', 'b']);
     members.heard(claimOn('b', 'dead', 1, { endedAt: runtime.now() / 1_000 }), publisher);
     members.start();
@@ -193,7 +193,7 @@ describe('Members', () => {
     expect(said).to.deep.equal([false, true, false]);
   });
 
-  it('repeat to others nothing that was there long before they came', () => {
+  it('do not gossip claims that are much older than their own start', () => {
     const { runtime, members, publisher } = setUp([]);
     members.claimsFor(publisher, 4_096);
     members.heard(claimOn('old', 'alive', runtime.now() - 60_000), publisher);

@@ -14,7 +14,7 @@ function setUp(all: ContactId[] = ids) {
 }
 
 describe('ProbeOrder', () => {
-  it('names each member once a round, in another order each time', () => {
+  it('yields each member once a round, in another order each time', () => {
     const { take } = setUp();
     const [first, second] = [take(20), take(20)];
     expect(new Set(first)).to.have.property('size', 20);
@@ -22,14 +22,14 @@ describe('ProbeOrder', () => {
     expect(second).not.to.deep.equal(first);
   });
 
-  it('has a newcomer in the round that is under way', () => {
+  it('adds a newcomer to the current round', () => {
     const { order, take } = setUp();
     take(10);
     order.add(idOf('newcomer'));
     expect(take(11)).to.include(idOf('newcomer'));
   });
 
-  it('puts one that is in a hurry first, once', () => {
+  it('moves an urgent member to the front, once', () => {
     const { order, take } = setUp();
     const [first] = take(1);
     const hurried = ids.find((id) => id !== first) as ContactId;
@@ -39,7 +39,7 @@ describe('ProbeOrder', () => {
     expect(rest).not.to.include(hurried);
   });
 
-  it('passes over those that are not to be probed', () => {
+  it('skips members that must not be probed', () => {
     const { take } = setUp();
     expect(take(2, (id) => id === ids[3])).to.deep.equal([ids[3], ids[3]]);
     expect(take(1, () => false)).to.deep.equal([undefined]);

@@ -1,4 +1,4 @@
-// Whole clusters in virtual time: what `npm run bench -- members` measures, in small.
+// Whole clusters in virtual time: small versions of the scenarios of `npm run bench -- members`.
 
 import { expect } from 'chai';
 import {
@@ -17,7 +17,7 @@ const seeds = Array.from({ length: sized(2, 10) }, (_, i) => i + 1);
 
 describe('members of a cluster', () => {
   for (const members of [2, 3, 5]) {
-    it(`take one of ${members} for dead within 3 s of its end`, () => {
+    it(`declare one of ${members} dead within 3 s after it is killed`, () => {
       for (const seed of seeds) {
         const { seenAfter, falseDeaths } = measureDeath(parts, { members, seed }, 'kill');
         expect([seenAfter.length, falseDeaths]).to.deep.equal([members - 1, 0]);
@@ -26,7 +26,7 @@ describe('members of a cluster', () => {
     });
   }
 
-  it('take one of 5 whose host is silent for dead within 8 s', () => {
+  it('declare one of 5 dead within 8 s if its host is silent', () => {
     for (const seed of seeds) {
       const { seenAfter, falseDeaths } = measureDeath(parts, { members: 5, seed }, 'stop');
       expect([seenAfter.length, falseDeaths]).to.deep.equal([4, 0]);
@@ -34,7 +34,7 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('take a member back that stood still, and are taken for dead by none', () => {
+  it('take back a member that was paused, and declare no other member dead', () => {
     for (const members of [2, 5, sized(20, 50)]) {
       const { doubts, backMs, falseDeaths } = measureReturn(parts, { members, seed: 1 }, 15_000);
       expect([doubts, falseDeaths]).to.deep.equal([members - 1, 0]);
@@ -42,7 +42,7 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('know a newcomer at once, and it knows them', () => {
+  it('and a newcomer list each other within a second', () => {
     for (const members of [1, 5, 100]) {
       const { joinedMs, listed, bytes } = measureJoin(parts, { members, seed: 1 });
       expect(listed).to.equal(members + 1);
@@ -51,28 +51,28 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('hear of a change in a few rounds, all of them', () => {
+  it('all receive a change within a few gossip rounds', () => {
     const rounds = measureUpdate(parts, { members: 100, seed: 1 });
     expect(rounds).to.have.length(99);
     expect(Math.max(...rounds)).to.be.below(7.5);
   });
 
   for (const seed of seeds) {
-    it(`take nobody for dead that lives, where 30 % of all frames are lost (seed ${seed})`, () => {
-      const { suspicions, falseDeaths } = measureLoss(parts, { members: 50, seed }, 0.3, 2);
+    it(`declare no living member dead if 30 % of all frames are lost (seed ${seed})`, () => {
+      const { suspicions, falseDeaths } = measureLoss(parts, { members: sized(30, 50), seed }, 0.3, 2);
       expect(suspicions).to.be.above(100);
       expect(falseDeaths).to.equal(0);
     });
   }
 
-  it('are in one list again soon after a partition of 5 minutes', () => {
+  it('converge soon after a partition of 5 minutes', () => {
     const half = sized(10, 25);
     const { doubts, healedMs } = measurePartition(parts, { members: 2 * half, seed: 1 }, 5);
     expect(doubts).to.equal(2 * half * half);
     expect(healedMs).to.be.below(15_000);
   });
 
-  it('have as much to do in a large cluster as in a small one', () => {
+  it('have about the same traffic in a large cluster as in a small one', () => {
     const [small, large] = [100, sized(400, 1_000)].map((members) =>
       measureLoad(parts, { members, seed: 1 }),
     ) as [number, number];

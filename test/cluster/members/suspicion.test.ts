@@ -24,7 +24,7 @@ describe('suspicionMs', () => {
     expect(msOf({ others: 1 })).to.equal(18_000);
   });
 
-  it('is 2 s where the address refuses and all confirm it', () => {
+  it('is 2 s if the address refuses connections and all members confirm it', () => {
     expect(msOf({ isRefused: true, confirmations: 2, members: 1_000 })).to.equal(2_000);
     expect(msOf({ isRefused: true, others: 0, members: 2 })).to.equal(2_000);
     expect(msOf({ isRefused: true, confirmations: 1 })).to.be.above(3_000);

@@ -5,7 +5,7 @@ import { etcdOptionsOf, resolvePaths, withoutPassword } from '../../../src/contr
 import { expectThrowsCode } from '../../support/expect-code.js';
 
 describe('backendOfUrl', () => {
-  it('knows a file by its path, and etcd by its servers', () => {
+  it('opens a file by its path, and etcd by its servers', () => {
     for (const [url, name] of [
       ['sqlite:control.db', 'sqlite'],
       ['sqlite:/var/lib/disgover/control.db', 'sqlite'],
@@ -15,7 +15,7 @@ describe('backendOfUrl', () => {
       expect(backendOfUrl(url).name).to.equal(name);
   });
 
-  it('refuses others', () => {
+  it('refuses other URLs', () => {
     for (const url of [
       '',
       'control.db',
@@ -53,7 +53,7 @@ describe('backendOfUrl', () => {
       expect(resolvePaths(url, '/etc')).to.equal(url);
   });
 
-  it('shows a URL whole but for its password', () => {
+  it('shows a URL without its password', () => {
     expect(withoutPassword('etcds://u:secret@a:1/p?key=/a@b')).to.equal('etcds://u:***@a:1/p?key=/a@b');
     for (const url of ['etcd://u@a:1?password-file=/a@b', 'sqlite:/a@b'])
       expect(withoutPassword(url)).to.equal(url);

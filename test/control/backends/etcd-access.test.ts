@@ -94,7 +94,7 @@ describe('access to etcd', () => {
       await reader.has('1');
     });
 
-    it('says which certificate is missing or not trusted, and when the scheme is wrong', async () => {
+    it('names a missing or untrusted certificate, and a wrong scheme', async () => {
       const [plain = ''] = servers.endpoints;
       const messages = await Promise.all([
         refusalOf(pair('client'), 'UNAVAILABLE'),
@@ -113,7 +113,7 @@ describe('access to etcd', () => {
         expect(messages[i]).to.include(words);
     });
 
-    it('takes up a renewed certificate', async () => {
+    it('reloads a renewed certificate', async () => {
       const files = { certFile: join(servers.folder, 'own.crt'), keyFile: join(servers.folder, 'own.key') };
       const install = (name: string) => {
         copyFileSync(pair(name).certFile, files.certFile);
@@ -139,7 +139,7 @@ describe('access to etcd', () => {
     context('and users', () => {
       const access = { caFile, ...pair('nameless') };
 
-      it('does all that a controller does with a role for its prefix, given in a URL', async () => {
+      it('needs only a role for its prefix, with the user given in a URL', async () => {
         const passwordFile = join(servers.folder, 'password');
         writeFileSync(passwordFile, 'secret\r\n');
         const files = `cacert=${caFile}&cert=${access.certFile}&key=${access.keyFile}&password-file=${passwordFile}`;
@@ -183,7 +183,7 @@ describe('access to etcd', () => {
         await store.commit(put('2'));
       });
 
-      it('goes on watching after a restart, which loses all tokens', async () => {
+      it('resumes a watch after a restart, which loses all tokens', async () => {
         const store = open({ ...access, ...user });
         const reader = new Reader(store);
         await reader.until((changes) => changes.length > 0);
@@ -197,7 +197,7 @@ describe('access to etcd', () => {
         await reader.has('restarted');
       });
 
-      it('takes up a changed password from its file', async () => {
+      it('reloads a changed password from its file', async () => {
         const passwordFile = join(servers.folder, 'changing');
         writeFileSync(passwordFile, 'former');
         const store = open({ ...access, user: user.user, passwordFile });

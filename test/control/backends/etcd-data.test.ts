@@ -107,7 +107,7 @@ describe('the data in etcd', () => {
     expect(await store.read('')).to.deep.equal(await direct.read(''));
   });
 
-  it('is given whole to watches after a snapshot is restored, also to one that was away meanwhile', async () => {
+  it('is sent whole to watches after a snapshot is restored, also to a watch that was disconnected', async () => {
     await servers.addUsers();
     const login = { user: 'disgover', password: 'secret', prefix: 'disgover/restored' };
     const store = open(login);

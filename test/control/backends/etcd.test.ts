@@ -7,7 +7,7 @@ import { needs } from '../../support/needs.js';
 import { put, Reader } from './reader.js';
 
 describe('etcd', () => {
-  it('refuses addresses and prefixes that are none', () => {
+  it('refuses invalid addresses and prefixes', () => {
     for (const endpoint of [
       '10.0.0.1:2379',
       'etcd://10.0.0.1:2379',
@@ -61,7 +61,7 @@ describe('etcd', () => {
       for (const proxy of proxies) proxy.close();
     });
 
-    it('never writes what it has said is not written, though a server takes it up later', async () => {
+    it('never applies a commit that it has reported as failed, even if the request arrives late', async () => {
       let isFirst = true;
       const fateOf = (_path: string, body: string): Fate => {
         const isMeant = isFirst && body.includes(Buffer.from('late').toString('base64'));
@@ -81,7 +81,7 @@ describe('etcd', () => {
       proxy.close();
     });
 
-    it('has a watch that goes on when its server is killed, stopped or cut off', async () => {
+    it('resumes a watch when its server is killed, stopped or cut off', async () => {
       const backend = open();
       const reader = new Reader(backend);
       await backend.commit(put('0'));
@@ -105,7 +105,7 @@ describe('etcd', () => {
       await backend.close();
     });
 
-    it('has a watch that begins anew where etcd has deleted its history', async () => {
+    it('restarts a watch if etcd has compacted its history', async () => {
       const backend = open();
       const first = await backend.commit(put('1'));
       await backend.commit(put('2'));
@@ -124,7 +124,7 @@ describe('etcd', () => {
       await backend.close();
     });
 
-    it('says within seconds that there is no majority, and how many servers are up', async () => {
+    it('reports a lost majority, and how many servers are up', async () => {
       const backend = open();
       await Promise.all([servers.kill(0), servers.kill(1)]);
       await expectCode(backend.read(''), 'ERR_CONTROL_UNAVAILABLE');

@@ -49,13 +49,13 @@ describe('sqlite', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('refuses what is no path, and unknown options', () => {
+  it('refuses invalid paths and unknown options', () => {
     expectThrowsCode(() => sqlite(''), 'ERR_BAD_OPTION');
     expectThrowsCode(() => sqlite(5 as never), 'ERR_BAD_OPTION');
     expectThrowsCode(() => sqlite(file, { path: '' } as never), 'ERR_BAD_OPTION');
   });
 
-  it('makes no file before it is used, and keeps what was written', async () => {
+  it('creates its file at the first use, and keeps the written data', async () => {
     expect(existsSync(file)).to.equal(false);
     await backend.commit({ puts: [{ key: 'a', value: '1' }] });
     await backend.close();
@@ -144,7 +144,7 @@ describe('sqlite', () => {
     await expectCode(backend.read(''), 'ERR_CONTROL_UNAVAILABLE');
   });
 
-  it('tells a watch when sqlite3 restores a backup, whether it is earlier or later', async function () {
+  it('notifies a watch when sqlite3 restores an earlier or a later backup', async function () {
     needs(this, 'sqlite3');
     const run = (command: string) =>
       execute('sqlite3', ['-cmd', '.timeout 5000', file, command], { cwd: folder });
@@ -183,7 +183,7 @@ describe('sqlite', () => {
     expect(message).to.include(join('none', 'control.db'));
   });
 
-  it('leaves a file as it is that is no database', async () => {
+  it('does not change a file that is not a database', async () => {
     const text = 'no database\n'.repeat(100);
     writeFileSync(file, text);
     await expectCode(backend.read(''), 'ERR_CONTROL_FILE_UNREADABLE');
@@ -198,7 +198,7 @@ describe('sqlite', () => {
     expect(message).to.include('version 1000');
   });
 
-  it('waits while another process writes, and says so after 3 s', async () => {
+  it('waits while another process writes, and reports the lock after 3 s', async () => {
     const { revision } = await backend.read('');
     const other = new Database(file);
     const commit = () => backend.commit({ puts: [{ key: 'a', value: '1' }] });
@@ -227,7 +227,7 @@ describe('sqlite', () => {
     expect(await linesOf(['--input-type=module', '--eval', script, file])).to.deep.equal(['2']);
   });
 
-  it('has no answer for readers while a lease has run out that it cannot end', async () => {
+  it('refuses reads while it cannot delete an expired lease', async () => {
     const lease = await backend.lease(200);
     await backend.commit({ puts: [{ key: 'office', value: 'taken', lease }] });
     const other = new Database(file);
@@ -239,7 +239,7 @@ describe('sqlite', () => {
     expect((await backend.read('')).entries).to.deep.equal([]);
   });
 
-  it('has a watch that begins anew for a reader that was away for too long', async () => {
+  it('restarts the watch of a reader that is too far behind', async () => {
     const runtime = new VirtualRuntime();
     const memory = sqlite(':memory:', { runtime });
     const first = await memory.commit({ puts: [{ key: 'a', value: '0' }] });

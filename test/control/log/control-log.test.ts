@@ -22,7 +22,7 @@ describe('ControlLog', () => {
       await controllers.close();
     });
 
-  it('is founded once, by whoever comes first', () =>
+  it('is founded once, by the first controller', () =>
     run(async () => {
       const [one, other] = [await controllers.open('a'), await controllers.open('b')];
       expect(await Promise.all([one.log.found(), other.log.found()])).to.have.members([true, false]);
@@ -51,7 +51,7 @@ describe('ControlLog', () => {
       }
     }));
 
-  it('takes entries from its leader only', () =>
+  it('accepts entries from its leader only', () =>
     run(async () => {
       const three = await controllers.openThree();
       const other = three.find(({ log }) => !log.isLeader);
@@ -59,7 +59,7 @@ describe('ControlLog', () => {
       expect(told(await three[0].log.entries())).to.deep.equal(['1 found', '2 lead']);
     }));
 
-  it('has another leader, of a higher term, within 5 s after one is gone', () =>
+  it('elects a leader with a higher term within 5 s after the leader is gone', () =>
     run(async () => {
       const three = await controllers.openThree();
       const first = await controllers.leader();
@@ -71,7 +71,7 @@ describe('ControlLog', () => {
       expect((await controllers.leader(rest)).log.leader?.term).to.be.greaterThan(term);
     }));
 
-  it('takes nothing from a leader that was cut off until another led', () =>
+  it('accepts no entry from a leader that was replaced while it was cut off', () =>
     run(async () => {
       const three = await controllers.openThree();
       const first = await controllers.leader();
@@ -87,7 +87,7 @@ describe('ControlLog', () => {
       expect(told(await first.log.entries())).to.deep.equal(['1 found', '2 lead', '3 lead', '4 join']);
     }));
 
-  it('is degraded 3 s after its store is gone, tells what it knew, and is normal again by itself', () =>
+  it('is degraded within 3 s after its store is gone, keeps its last state, and recovers by itself', () =>
     run(async () => {
       const three = await controllers.openThree();
       const [{ log }] = three;
@@ -105,7 +105,7 @@ describe('ControlLog', () => {
       expect(states).to.deep.equal(['degraded', 'normal']);
     }));
 
-  it('has another leader at once when one closes', () =>
+  it('elects another leader at once when the leader closes', () =>
     run(async () => {
       const three = await controllers.openThree();
       const first = await controllers.leader();
@@ -114,7 +114,7 @@ describe('ControlLog', () => {
       expect(await controllers.until(() => rest.some(({ log }) => log.isLeader))).to.be.lessThan(100);
     }));
 
-  it('is degraded, and closes, where its back end was closed before', () =>
+  it('is degraded and can close if its back end was closed first', () =>
     run(async () => {
       const [{ log }] = await controllers.openThree();
       await controllers.backend.close();
@@ -122,7 +122,7 @@ describe('ControlLog', () => {
       await log.close();
     }));
 
-  it('lets a leader decide by all that was decided before, one append after the other', () =>
+  it('runs appends one after the other, each on the state after the previous one', () =>
     run(async () => {
       await controllers.openThree();
       const { log } = await controllers.leader();
@@ -134,7 +134,7 @@ describe('ControlLog', () => {
       expect(found.map((entry) => entry?.number)).to.deep.equal([3, 4, ...Array(8).fill(undefined)]);
     }));
 
-  it('reads the log anew where a change is missing', () =>
+  it('reads the log again if a change is missing', () =>
     run(async () => {
       const three = await controllers.openThree();
       const { log } = await controllers.leader();
@@ -145,7 +145,7 @@ describe('ControlLog', () => {
       expect(other?.log.known()).to.deep.equal(log.known());
     }));
 
-  it('refuses entries that are none, and writes nothing', () =>
+  it('refuses invalid entries, and writes nothing', () =>
     run(async () => {
       await controllers.openThree();
       const { log } = await controllers.leader();
@@ -180,7 +180,7 @@ describe('ControlLog', () => {
     }));
 
   describe('compact', () => {
-    it('keeps the last entries, and those that members and the leader come from', () =>
+    it('keeps the last entries, and those that define the members and the leader', () =>
       run(async () => {
         const three = await controllers.openThree();
         const { log } = await controllers.leader();
@@ -199,7 +199,7 @@ describe('ControlLog', () => {
         expect((await log.append(join('w')))?.number).to.equal(8);
       }));
 
-    it('lets a reader go on that knows all that is gone, and begins again for one that does not', () =>
+    it('lets a reader resume if it has all compacted entries, and otherwise restarts it', () =>
       run(async () => {
         await controllers.openThree();
         const { log } = await controllers.leader();
@@ -216,7 +216,7 @@ describe('ControlLog', () => {
   });
 
   describe('watch', () => {
-    it('has each entry once and in order, and ends with its signal', () =>
+    it('yields each entry once and in order, and ends with its signal', () =>
       run(async () => {
         const three = await controllers.openThree();
         const { log } = await controllers.leader();

@@ -8,7 +8,7 @@ import { suiteNeeds } from '../../support/needs.js';
 describe('a log whose store was restored from a backup', () => {
   suiteNeeds('etcd');
 
-  it('begins another epoch, and has its readers begin anew', async () => {
+  it('begins another epoch, and restarts its readers', async () => {
     const servers = await EtcdServers.start(1);
     const backend = etcd({ endpoints: servers.endpoints });
     const log = await ControlLog.open(backend, { node: idOf('a') });

@@ -73,7 +73,7 @@ describe('the fold of a log', () => {
     });
   });
 
-  it('has the nodes that are denied and were not let in since', () => {
+  it('has the nodes that were denied and not admitted since', () => {
     const state = StateMachine.of(
       logOf([
         { type: 'deny', node: idOf('x') },
@@ -94,7 +94,7 @@ describe('the fold of a log', () => {
     );
   });
 
-  it('is the same after a compaction, after each step of it, and with what comes later', () => {
+  it('is the same after each step of a compaction, and with later entries', () => {
     fc.assert(
       fc.property(log, fc.nat(30), fc.nat(30), (entries, length, keep) => {
         const known = entries.slice(0, Math.max(1, length));

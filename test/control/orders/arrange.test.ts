@@ -39,7 +39,7 @@ describe('arrange', () => {
     expect(after[0]?.members).to.deep.equal(before[0]?.members);
   });
 
-  it('comes to the same when members join one at a time', () => {
+  it('gives the same result when members join one at a time', () => {
     let orders: Orders = [];
     for (let count = 1; count <= 40; count++) {
       orders = arrange(orders, upTo(count), defaultSizes);
@@ -60,7 +60,7 @@ describe('arrange', () => {
     }
   });
 
-  it('lets orders grow beyond the most that there may be', () => {
+  it('makes orders larger once their number has reached its limit', () => {
     expect(sizesOf(arrange([], upTo(100), { ...defaultSizes, most: 4 }), 'members')).to.deep.equal([
       25, 25, 25, 25,
     ]);
@@ -72,7 +72,7 @@ describe('arrange', () => {
     expect(blue?.members).to.deep.equal([1, 2, 9]);
   });
 
-  it('has each member and each shard once, in orders that differ by one, and moves no more than needed, whoever comes and goes', () => {
+  it('assigns each member and shard once, keeps orders balanced, and moves the minimum, under any churn', () => {
     const sizes = fc.record({
       size: fc.integer({ min: 1, max: 5 }),
       most: fc.integer({ min: 1, max: 20 }),

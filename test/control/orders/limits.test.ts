@@ -53,7 +53,7 @@ describe('orders', () => {
   });
 
   it(
-    'get a higher term when they lose a shard, so that a herald that has not heard of it is refused',
+    'get a higher term when they lose a shard, so that an outdated herald is refused',
     recovering(async (world) => {
       await world.begin('abc');
       const { office } = world.member('a');

@@ -34,7 +34,7 @@ async function nine(world: Controlled): Promise<readonly string[]> {
 
 describe('orders', () => {
   it(
-    'of nine members are three, and every member says the same of them',
+    'of nine members are three, and all members agree on them',
     controlled(async (world) => {
       await nine(world);
       await world.runtime.sleep(5_000);
@@ -61,7 +61,7 @@ describe('orders', () => {
   );
 
   it(
-    'have another herald within 5 s when theirs is killed, which all know within 6 s',
+    'replace a killed herald within 5 s, and all members know the new one within 6 s',
     controlled(async (world) => {
       const appointed: Office[] = [];
       const names = await nine(world);
@@ -86,7 +86,7 @@ describe('orders', () => {
   );
 
   it(
-    'stay as they are at every member while nothing can be decided',
+    'stay unchanged at every member while the control plane is degraded',
     controlled(async (world) => {
       const names = await nine(world);
       await world.runtime.sleep(5_000);
