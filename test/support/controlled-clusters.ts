@@ -5,7 +5,14 @@ import type { ClusterOptions } from '../../src/cluster/index.js';
 import { type ControllerOptions, controller, sqlite } from '../../src/control/index.js';
 import { SimulatedClusters } from './clusters.js';
 
-export const identityOf = (name: string) => new Identity(Buffer.from(name.padEnd(32, '.')));
+/** By name. Deriving a key is costly, and tests ask for the same few names. */
+const identities = new Map<string, Identity>();
+
+export function identityOf(name: string): Identity {
+  const identity = identities.get(name) ?? new Identity(Buffer.from(name.padEnd(32, '.')));
+  identities.set(name, identity);
+  return identity;
+}
 
 export class Controlled extends SimulatedClusters {
   readonly store = sqlite(':memory:', { runtime: this.runtime });
