@@ -4,7 +4,7 @@ import { timed } from '../../bench/lib/phase.js';
 const enough = { ms: 60_000, patienceMs: 60_000 };
 
 describe('timed', () => {
-  it('does each task once, so many at a time, and has the answers in the order of the tasks', async () => {
+  it('runs each task once, with limited concurrency, and returns the answers in the order of the tasks', async () => {
     let [now, most] = [0, 0];
     const act = async (task: number) => {
       most = Math.max(most, ++now);
@@ -28,7 +28,7 @@ describe('timed', () => {
     });
   });
 
-  context('when a task takes longer than its patience', () => {
+  context('when a task takes longer than patienceMs', () => {
     it('has no answer for it', async () => {
       const act = () => new Promise<never>(() => undefined);
       const { answers } = await timed({ tasks: [1], act, inFlight: 1, ms: 60_000, patienceMs: 1 });

@@ -35,14 +35,14 @@ describe('resolveOptions', () => {
       expect(options.runtime).to.be.instanceOf(SystemRuntime);
     });
 
-    it('takes 20 bytes of chance for an id, other ones each time', () => {
+    it('makes a different random id of 20 bytes each time', () => {
       const runtime = new VirtualRuntime();
       const [a, b] = [resolve({ runtime }).id, resolve({ runtime }).id];
       expect(Buffer.from(a, 'base64')).to.have.length(20);
       expect(a).not.to.equal(b);
     });
 
-    it('has a key pair of its own, and the id of that', () => {
+    it('makes a key pair, and derives the id from it', () => {
       const { id, identity, requireIdentity, admit } = resolve();
       expect([identity?.id, requireIdentity, admit]).to.deep.equal([id, false, undefined]);
     });
@@ -66,7 +66,7 @@ describe('resolveOptions', () => {
     });
   });
 
-  it('asks as many at once as there are entries in a bucket, where those are fewer than three', () => {
+  it('limits alpha to k', () => {
     expect(resolve({ k: 2 }).alpha).to.equal(2);
     expect(resolve({ k: 2, concurrency: 1 }).alpha).to.equal(1);
   });
@@ -95,14 +95,14 @@ describe('resolveOptions', () => {
     expect(resolve(options)).to.deep.include({ k: 20, alpha: 3, group: 'default' });
   });
 
-  it('fills in nothing beside an arbiter of your own', () => {
+  it('fills in no fields for a custom arbiter', () => {
     const arbiter = (incumbent: Contact | undefined, candidate: Contact) => incumbent ?? candidate;
     const options = resolve({ arbiter });
     expect(options.arbiter).to.equal(arbiter);
     expect(options.arbiterDefaults(contactOf('a'), context5)).to.deep.equal(contactOf('a'));
   });
 
-  it('takes defaults of your own beside the default arbiter', () => {
+  it('takes custom arbiterDefaults with the default arbiter', () => {
     const arbiterDefaults = (contact: Contact) => ({ ...contact, vectorClock: 7 });
     const filled = resolve({ arbiterDefaults }).arbiterDefaults(contactOf('a'), context5);
     expect(filled).to.deep.equal(contactOf('a', { vectorClock: 7 }));
@@ -201,7 +201,7 @@ describe('resolveOptions', () => {
     expect(resolve({ id: idOf('a') })).to.include({ id: idOf('a'), identity: undefined });
   });
 
-  it('lets no fault of a logger or of metrics out, whether they fail at once or later', async () => {
+  it('swallows exceptions and rejections of a logger or of metrics', async () => {
     for (const fail of [() => Promise.reject(new Error('later')), () => expect.fail('at once')]) {
       const { logger, metrics } = resolve({
         logger: { debug: fail, info: fail, warn: fail, error: fail },

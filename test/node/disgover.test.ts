@@ -121,7 +121,7 @@ describe('Disgover', () => {
         expect(node?.state).to.equal('alone');
       }));
 
-    it('resolves to one that is isolated where no seed answers, and that joins when one is there', async () => {
+    it('resolves to an isolated node if no seed answers, and joins when a seed starts', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         const node = await nodes.start('late', ['seed']);
@@ -155,7 +155,7 @@ describe('Disgover', () => {
       });
     });
 
-    it('keeps to its group', async () => {
+    it('does not join a seed of another group', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         const first = await nodes.start('a', [], { group: 'one' });
@@ -164,7 +164,7 @@ describe('Disgover', () => {
       });
     });
 
-    it('can dial and not be dialled, and then finds, and is in no table', async () => {
+    it('resolves to a dial-only node that finds entities and is in no routing table', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         const server = await nodes.start('server');
@@ -200,7 +200,7 @@ describe('Disgover', () => {
       });
     });
 
-    it('is the only way to a node', () => {
+    it('is the only way to create a node', () => {
       const { message } = expectThrowsCode(
         () => new (Disgover as unknown as new () => Disgover)(),
         'ERR_BAD_OPTION',
@@ -410,14 +410,14 @@ describe('Disgover', () => {
         expect(sizeOf(first as Disgover, 'registrations')).to.equal(0);
       }));
 
-    it('takes the id for whatever is registered under it', () =>
+    it('takes an id for the contact that is registered under it', () =>
       withNodes(3, async (_nodes, a, b) => {
         await a?.register({ id, vectorClock: 7 });
         expect(await a?.unregister(id)).to.equal(true);
         expect(await b?.find(id)).to.equal(undefined);
       }));
 
-    it('takes the contact as it was written for registering', () =>
+    it('takes the same input as register', () =>
       withNodes(2, async (_nodes, a, b) => {
         await a?.register({ id, data: 'x' });
         expect(await a?.unregister({ id, data: 'x' })).to.equal(true);
@@ -503,7 +503,7 @@ describe('Disgover', () => {
         expect(nodes.network.counts.frames).to.be.above(frames);
       }));
 
-    it('walks once for a thousand callers at the same time, each of which can leave', () =>
+    it('runs one lookup for a thousand concurrent callers, each of which can abort', () =>
       withNodes(sized(12, 30), async (nodes, node) => {
         const last = nodes.all.at(-1);
         await last?.register({ id });
@@ -588,7 +588,7 @@ describe('Disgover', () => {
         expect(nodes.runtime.now() - startMs).to.be.within(300, 320);
       }));
 
-    it('refuses the 577th at once', () =>
+    it('rejects with ERR_BUSY when the queue of lookups is full', () =>
       withNodes(3, async (nodes, node) => {
         nodes.network.partition(['node-0'], ['node-1', 'node-2']);
         const most = limits.lookups + limits.lookupsQueued;
@@ -643,7 +643,7 @@ describe('Disgover', () => {
   });
 
   describe('unreachable', () => {
-    it('keeps the contact from being found for a while, and not for ever', () =>
+    it('hides the contact from finds until its quarantine ends', () =>
       withNodes(3, async (nodes, a, b) => {
         const registered = await a?.register({ id });
         await b?.find(id);
@@ -732,7 +732,7 @@ describe('Disgover', () => {
         });
       });
 
-      it('dials it also once it says something new of itself', async () => {
+      it('still dials it after its contact has changed', async () => {
         const nodes = new SimulatedNodes(1);
         await nodes.run(async () => {
           const { a, b } = await apart(nodes, { arbiter: (_incumbent, candidate) => candidate });
@@ -804,7 +804,7 @@ describe('Disgover', () => {
   });
 
   describe('the arguments of the application', () => {
-    it('is refused by its name in every call, before anything else', () =>
+    it('are checked first in every call, and an unknown option is named', () =>
       withNodes(1, async (_nodes, node) => {
         const a = node as Disgover;
         const wrong = { timeout: 3 } as never;
@@ -825,7 +825,7 @@ describe('Disgover', () => {
         expect(await reasonOf(a.find(id))).to.include({ code: 'ERR_NO_NODES' });
       }));
 
-    it('is refused as a secret when it is none, and nothing changes', () =>
+    it('are refused if setSecret gets no secret', () =>
       withNodes(1, async (_nodes, node) => {
         const { message } = expectThrowsCode(() => node?.setSecret(undefined as never), 'ERR_BAD_OPTION');
         expect(message).to.contain(
@@ -833,7 +833,7 @@ describe('Disgover', () => {
         );
       }));
 
-    it('logger and metrics may throw without harm', () => {
+    it('may include a logger and metrics that throw', () => {
       const thrower = () => {
         throw new Error('not today');
       };
@@ -848,12 +848,12 @@ describe('Disgover', () => {
       );
     });
 
-    it('is refused as an entity when its id is that of the node', () =>
+    it('are refused if an entity has the id of the node', () =>
       withNodes(1, async (_nodes, a) => {
         await expectCode(a?.register({ id: a.id, data: 1 }) as Promise<unknown>, 'ERR_BAD_CONTACT');
       }));
 
-    it('returns the locally known contact, although fewer holders agree than were wanted', () =>
+    it('may ask more holders to agree than exist, and find returns the local contact', () =>
       withNodes(1, async (_nodes, a) => {
         const registered = await a?.register({ id, data: 1 });
         expect(await a?.find(id, { agree: 2 })).to.deep.equal(registered);
@@ -957,7 +957,7 @@ describe('Disgover', () => {
         expect(asked()).to.equal(before);
       }));
 
-    it('give their place back, however many there are', () =>
+    it('release their slot in the lookup limit', () =>
       withNodes(4, async (_nodes, a, b) => {
         await a?.register({ id });
         for (let i = 0; i < limits.lookups + 10; i++) await b?.trace(id);
@@ -974,7 +974,7 @@ describe('Disgover', () => {
   });
 
   describe('on', () => {
-    it('refuses a fact that there is not, and a listener that is none', () =>
+    it('refuses an unknown event, and a listener that is no function', () =>
       withNodes(1, async (_nodes, node) => {
         const on = (...args: unknown[]) => (node as Disgover).on(...(args as Parameters<Disgover['on']>));
         const { message } = expectThrowsCode(() => on('refuse', () => {}), 'ERR_BAD_OPTION');

@@ -53,7 +53,7 @@ const atTheDoor = async (
 };
 
 describe('an extension that admits peers', () => {
-  it('keeps a guest out of the table, and answers it nothing', () =>
+  it('keeps a guest out of the table, and refuses its requests', () =>
     atTheDoor(async (inside, outside) => {
       expect(outside.state).to.equal('isolated');
       expect(inside.routing.size).to.equal(0);
@@ -81,7 +81,7 @@ describe('an extension that admits peers', () => {
       expect((await outside.find('eA=='))?.data).to.equal(1);
     }));
 
-  it('ends the session of a member that is none any more', () =>
+  it('ends the session of a peer that is no longer a member', () =>
     atTheDoor(async (inside, outside, door) => {
       door.members.add(outside.id);
       door.host.judge();

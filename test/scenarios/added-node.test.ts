@@ -4,8 +4,8 @@ import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 import { guarded } from '../support/spying-transport.js';
 
-describe('a node that is known by its own word, at an address that is not dialled for strangers', () => {
-  it('is dialled there once the application has added it', async () => {
+describe('a node that has dialled in from a private address', () => {
+  it('is dialled at that address once the application has added it', async () => {
     const nodes = new SimulatedNodes(1);
     await nodes.run(async () => {
       const at = (host: string) => guarded(memory({ network: nodes.network, host, port: 5_000 }));

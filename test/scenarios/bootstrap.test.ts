@@ -76,14 +76,14 @@ const faultAt = (node: Disgover, host: string) =>
   node.bootstrap.explain().seeds.find(({ transport }) => transport[0]?.host === host)?.fault?.code;
 
 describe('a group', () => {
-  it('is one when everybody is new and starts at once', () =>
+  it('forms when all nodes start at once', () =>
     world(1, async (nodes) => {
       await nodes.startCrowd('n', CROWD, 0, ['n0', 'n1', 'n2']);
       await nodes.runtime.sleep(MINUTE);
       await nodes.expectOneGroup();
     }));
 
-  it('is one when many new nodes join it', () =>
+  it('stays connected when many new nodes join it', () =>
     world(2, async (nodes) => {
       await nodes.startCrowd('old', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
@@ -92,7 +92,7 @@ describe('a group', () => {
       await nodes.expectOneGroup();
     }));
 
-  it('is one when one joins it', () =>
+  it('stays connected when one node joins it', () =>
     world(3, async (nodes) => {
       await nodes.startCrowd('old', CROWD / 2, SECOND, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
@@ -101,7 +101,7 @@ describe('a group', () => {
       await nodes.expectOneGroup();
     }));
 
-  it('is one when newcomers outnumber its members', () =>
+  it('stays connected when newcomers outnumber its members', () =>
     world(4, async (nodes) => {
       await nodes.startCrowd('old', 3, 0, ['old0', 'old1']);
       await nodes.runtime.sleep(MINUTE);
@@ -110,7 +110,7 @@ describe('a group', () => {
       await nodes.expectOneGroup();
     }));
 
-  it('is one when two were founded and one node is told of both', () =>
+  it('merges with another group when one node has seeds in both', () =>
     world(5, async (nodes) => {
       await nodes.startCrowd('a', sized(4, 8), SECOND, ['a0']);
       await nodes.startCrowd('b', sized(4, 8), SECOND, ['b0']);
@@ -121,7 +121,7 @@ describe('a group', () => {
       await nodes.expectOneGroup();
     }));
 
-  it('is one at once of two nodes that are only told of each other', () =>
+  it('forms at once when two nodes have only each other as seeds', () =>
     world(6, async (nodes) => {
       const [a, b] = await Promise.all([nodes.start('a', ['b']), nodes.start('b', ['a'])]);
       expect(await nodes.joined(a, 2 * SECOND)).to.be.below(2 * SECOND);
@@ -179,7 +179,7 @@ describe('a node that joins', () => {
       await nodes.joined(node, 65 * SECOND);
     }));
 
-  it('asks newly named nodes at once, and tears nothing down when the names change later', () =>
+  it('asks a new seed at once, and keeps its routing table when the seeds change later', () =>
     world(13, async (nodes) => {
       await nodes.startCrowd('old', 4, 0, ['old0']);
       const source = new ScriptedSource([addressOf('dead')]);
@@ -197,7 +197,7 @@ describe('a node that joins', () => {
       expect([node.routing.size, left]).to.deep.equal([size, []]);
     }));
 
-  it('passes over a seed of another group, and says so', () =>
+  it('skips a seed of another group, and reports the mismatch', () =>
     world(14, async (nodes) => {
       await nodes.start('foreign', [], { group: 'foreign' });
       await nodes.start('good');
@@ -208,7 +208,7 @@ describe('a node that joins', () => {
       expect(node.snapshot().nodes).to.have.lengthOf(1);
     }));
 
-  it('asks the seeds that it is given while it runs, and no others', () =>
+  it('replaces its seeds when setSeeds is called', () =>
     world(17, async (nodes) => {
       await nodes.start('good');
       const node = await nodes.startWith('n', addressOf('gone'));
@@ -219,7 +219,7 @@ describe('a node that joins', () => {
       expect(node.bootstrap.explain().seeds.map(({ state }) => state)).to.deep.equal(['known']);
     }));
 
-  it('knows itself among its seeds', () =>
+  it('recognises itself among its seeds', () =>
     world(15, async (nodes) => {
       const node = await nodes.start('n', ['n']);
       expect(node.state).to.equal('alone');
@@ -240,7 +240,7 @@ describe('a node that joins', () => {
       await nodes.expectOneGroup();
     }));
 
-  it('is joining until as many are named as are expected', () =>
+  it('stays joining until its sources list the expected number of nodes', () =>
     world(17, async (nodes) => {
       const source = new ScriptedSource([addressOf('dead')]);
       const node = await nodes.start('n', [], { seeds: [source], expect: 3 });
@@ -254,7 +254,7 @@ describe('a node that joins', () => {
       expect(node.state).to.equal('joined');
     }));
 
-  it('warns of a group of one, unless it was asked for', () =>
+  it('warns that it is alone, unless it expects one node', () =>
     world(18, async (nodes) => {
       const warned: string[] = [];
       const logger = {
@@ -272,7 +272,7 @@ describe('a node that joins', () => {
 });
 
 describe('a source of seeds', () => {
-  it('that fails at first is read again, and what it names then is joined', () =>
+  it('that fails at first is read again, and the node joins its seeds', () =>
     world(20, async (nodes) => {
       await nodes.start('old');
       const source = new ScriptedSource().fail('DNS_TIMEOUT');
@@ -285,7 +285,7 @@ describe('a source of seeds', () => {
       expect(node.bootstrap.explain().sources[0]).to.include({ name: 'scripted', seeds: 1 });
     }));
 
-  it('that fails for good is read once a second at most, and once a minute at least; others go on', () =>
+  it('that keeps failing is read between once a second and once a minute, and blocks no other source', () =>
     world(21, async (nodes) => {
       await nodes.start('old');
       const bad = new ScriptedSource().fail('DNS_NOT_FOUND');
@@ -297,7 +297,7 @@ describe('a source of seeds', () => {
       expect(bad.reads).to.be.within(60, 200);
     }));
 
-  it('that fails after it has named seeds leaves them standing', () =>
+  it('that fails later keeps the seeds that it has listed', () =>
     world(22, async (nodes) => {
       const source = new ScriptedSource([addressOf('later')]);
       const node = await nodes.startWith('n', source);
@@ -307,7 +307,7 @@ describe('a source of seeds', () => {
       await nodes.joined(node, 65 * SECOND);
     }));
 
-  it('that says nothing holds up nobody for longer than five seconds', () =>
+  it('that stays silent delays the start by five seconds', () =>
     world(23, async (nodes) => {
       const startMs = nodes.runtime.now();
       const node = await nodes.startWith('n', new ScriptedSource());
@@ -315,7 +315,7 @@ describe('a source of seeds', () => {
       expect(node.state).to.equal('isolated');
     }));
 
-  it('costs no more than itself when it lies, floods or names what is no seed', () =>
+  it('that floods or lists invalid seeds does not affect other sources', () =>
     world(24, async (nodes) => {
       await nodes.start('old');
       const flood = Array.from({ length: 5_000 }, (_, i) => addressOf(`nobody-${i}`));
@@ -342,7 +342,7 @@ describe('a source of seeds', () => {
       expect(sources[2]?.faults?.map(({ code }) => code)).to.deep.equal(['ERR_BAD_SEED']);
     }));
 
-  it('is held by nobody once the node is closed', () =>
+  it('has no reader left once the node is closed', () =>
     world(25, async (nodes) => {
       const source = new ScriptedSource([addressOf('nobody')]);
       const node = await nodes.startWith('n', source);

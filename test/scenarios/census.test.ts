@@ -10,7 +10,7 @@ const LONG_MS = 4_000_000;
 /** These keep what has expired until they are full: they are bounded by a count. */
 const KEEPS_EXPIRED = /seen-nonces|quarantine|held-contacts|address-owners|ended-registrations/;
 
-it('a node keeps no more of 12 guests that are gone than of 6', () =>
+it('the collections of a node do not grow with the number of peers that have come and gone', () =>
   withCensus(async (count) => {
     const nodes = new SimulatedNodes(3, { k: 4 });
     const counts: ReadonlyMap<string, number>[] = [];

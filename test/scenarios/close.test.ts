@@ -7,8 +7,8 @@ import { sized } from '../support/size.js';
 
 /** What a node may be doing when it is closed. Each is done again and again, until it is refused. */
 const calls: Record<string, (node: Disgover) => Promise<unknown>> = {
-  'a find of what is there': (node) => node.find(idOf('entity'), { fresh: true }),
-  'a find of what is not': (node) => node.find(idOf('nobody'), { fresh: true }),
+  'a find of an entity': (node) => node.find(idOf('entity'), { fresh: true }),
+  'a find of an unknown id': (node) => node.find(idOf('nobody'), { fresh: true }),
   'a find over disjoint paths': (node) => node.find(idOf('nobody'), { fresh: true, paths: 3 }),
   'a lookup that is iterated': async (node) => {
     for await (const _step of node.lookup(idOf('nobody')));
@@ -95,7 +95,7 @@ describe('closing a node', () => {
     });
   }
 
-  it('is done once, however often it is asked for, and refuses all later calls', async () => {
+  it('returns the same promise each time, and rejects all later calls', async () => {
     const nodes = make(1);
     await nodes.run(async () => {
       await grown(nodes);
@@ -110,7 +110,7 @@ describe('closing a node', () => {
     });
   });
 
-  it('leaves the others able to find', async () => {
+  it('does not disturb the finds of other nodes', async () => {
     const nodes = make(2);
     await nodes.run(async () => {
       await grown(nodes);

@@ -3,7 +3,7 @@ import { memory } from '../../transports/memory/index.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 import { hostAttested } from '../support/unattested.js';
 
-describe('nodes that join one of them in the same moment', () => {
+describe('nodes that join one seed at the same time', () => {
   /** Resolves to how many others each knows once all have joined, and to the dials that this took. */
   async function join(count: number): Promise<{ known: readonly number[]; dials: number }> {
     const nodes = new SimulatedNodes(1, {}, { latencyMs: 1 });
@@ -29,7 +29,7 @@ describe('nodes that join one of them in the same moment', () => {
       expect(dials).to.be.at.most(count * (count - 1) + 1);
     });
 
-  it('know nearly all others where there are 24', async () => {
+  it('each know at least 16 others in a group of 24', async () => {
     const { known, dials } = await join(24);
     expect(Math.min(...known)).to.be.at.least(16);
     expect(dials).to.be.at.most(24 * 26);

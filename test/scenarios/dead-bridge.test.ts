@@ -7,8 +7,8 @@ import { sized } from '../support/size.js';
 
 const [NODES, K] = sized([24, 8], [60, 20]);
 
-describe('a bridge that is gone, and that others still name', () => {
-  it('is dialled a few times by a joining node, and not each time that it is named', async () => {
+describe('a crashed bridge that other nodes still list', () => {
+  it('is dialled at most five times by a joining node', async () => {
     const nodes = new SimulatedNodes(1, { k: K });
     let dials = 0;
     const speaking = (host: string, types: readonly string[]): Transport[] =>

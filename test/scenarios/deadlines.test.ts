@@ -133,7 +133,7 @@ describe('a call of a node', () => {
         });
 
       for (const [name, call] of Object.entries(withSignal))
-        it(`${name} ends at its signal, and at once if that has aborted`, async () => {
+        it(`${name} ends when its signal aborts, and at once if it has already aborted`, async () => {
           const ms = await durationOf(prepare, async (scene) => {
             const controller = new AbortController();
             const timer = scene.nodes.runtime.setTimer(LIMIT_MS, () => controller.abort());

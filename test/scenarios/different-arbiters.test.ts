@@ -1,4 +1,4 @@
-// Nodes of one group that decide by different arbiters: they find each other, and say what is wrong.
+// Nodes of one group that use different arbiters find each other, and warn of the mismatch.
 
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';
@@ -46,13 +46,13 @@ describe('nodes with different arbiters', () => {
     );
   });
 
-  it('warn where only one of them has sets whose members end', async () => {
+  it('warn if only some of them use sets with leases', async () => {
     const [grown, leased] = [false, true].map((leases) => gSet({ path: 'set', leases }));
     const warned = await warningsOf({ a: { ...grown }, b: { ...leased }, c: { ...leased } });
     expect(Object.values(warned).map(({ length }) => length)).to.deep.equal([1, 1, 1]);
   });
 
-  it('say nothing where the arbiters are the same, or the other cannot be dialled', async () => {
+  it('do not warn of the same arbiter, or of a peer that cannot be dialled', async () => {
     const own: NodeOptions = { arbiter: (_, candidate) => candidate };
     expect(await warningsOf({ a: own, b: { ...own, arbiterName: 'latest' } })).to.deep.equal({
       a: [],

@@ -64,7 +64,7 @@ class Judge {
 }
 
 describe(`${EACH * (NODES - 1)} honest nodes behind one public address`, () => {
-  it('never ask more of another than their share', async () => {
+  it('stay within the rate limit for that address', async () => {
     const nodes = new SimulatedNodes(1, {}, { latencyMs: { min: 5, max: 50 } });
     const judges = Array.from({ length: NODES }, () => new Judge(nodes));
     const start = (i: number) => {

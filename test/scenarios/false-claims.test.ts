@@ -17,8 +17,8 @@ function elsewhere(inner: Transport, host: string): Transport {
   };
 }
 
-describe('a node whose visitors say that they are where dials hang', () => {
-  it('finds as quickly as before', async () => {
+describe('a node whose peers claim addresses at which dials hang', () => {
+  it('still finds another node within half a second', async () => {
     const nodes = new SimulatedNodes(1);
     const { runtime, network } = nodes;
     await nodes.run(async () => {

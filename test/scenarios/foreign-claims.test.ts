@@ -40,7 +40,7 @@ describe('an address that a node claims', () => {
 
   const found = (nodes: SimulatedNodes) => nodes.get('finder').find(id, { fresh: true });
 
-  it('counts once the node has answered there: what it registers is found at once', () =>
+  it('is accepted once the node has answered there, and its entities are found at once', () =>
     world(async (nodes, join) => {
       const host = await join('host');
       const registered = await host.register({ id });
@@ -49,7 +49,7 @@ describe('an address that a node claims', () => {
       expect(await found(nodes)).to.equal(undefined);
     }));
 
-  it('has nothing registered at it where nobody answers', () =>
+  it('gets no registration if no node answers there', () =>
     world(async (nodes, join) => {
       const liar = await join('liar', { claims: 'nowhere' });
       await liar.register({ id });
@@ -58,7 +58,7 @@ describe('an address that a node claims', () => {
       expect(nodes.get('holder').routing.size).to.equal(1);
     }));
 
-  it('has nothing withdrawn from it by a node that answers elsewhere', () =>
+  it('does not let the node withdraw the contacts of the real host', () =>
     world(async (nodes, join) => {
       const host = await join('host');
       const registered = await host.register({ id });
@@ -69,7 +69,7 @@ describe('an address that a node claims', () => {
       expect(await found(nodes)).to.deep.equal(registered);
     }));
 
-  it('keeps what is registered behind relays from nodes that others cannot dial either', () =>
+  it('does not let a dial-only node withdraw the relayed contact of another one', () =>
     world(async (nodes, join) => {
       const host = await join('host', { listen: false });
       const registered = await host.register({ id, data: 'here' });
@@ -83,7 +83,7 @@ describe('an address that a node claims', () => {
       expect(await found(nodes)).to.equal(undefined);
     }));
 
-  it('lets a host that is started anew under another id withdraw what it has registered', () =>
+  it('lets a host that has restarted under another id withdraw its contact', () =>
     world(async (nodes, join) => {
       const first = await join('host');
       await first.register({ id, data: 'first' });

@@ -4,8 +4,8 @@ import { SimulatedNodes } from '../support/simulated-nodes.js';
 const NODES = 40;
 const MINUTE = 60_000;
 
-describe('a node that stood still for half a minute', () => {
-  it('knows as many as before once those that it could not reach may be asked again', async () => {
+describe('a node that was frozen for half a minute', () => {
+  it('refills its routing table within five minutes', async () => {
     const nodes = new SimulatedNodes(7, {}, { latencyMs: { min: 5, max: 50 } });
     await nodes.run(async () => {
       await nodes.startMany(NODES);

@@ -1,4 +1,4 @@
-// What the other nodes keep of a node that has closed.
+// A node that closes says goodbye, and its peers remove it from their routing tables.
 
 import { expect } from 'chai';
 import { limits } from '../../src/base/limits.js';
@@ -23,7 +23,7 @@ const namedBy = (nodes: SimulatedNodes, id: string) =>
 
 describe('a node that closes', () => {
   for (const [kind, options] of Object.entries({ 'with a key': WITH_KEY, 'without a key': {} }))
-    it(`${kind} is named no more by the nodes that it has sessions with`, async () => {
+    it(`${kind} leaves the routing tables of its connected peers`, async () => {
       const nodes = grown(options);
       await nodes.run(async () => {
         for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
@@ -38,7 +38,7 @@ describe('a node that closes', () => {
       });
     });
 
-  it('is named no more when it has only joined, and asked nothing', async () => {
+  it('leaves the routing tables also if it has only joined', async () => {
     const nodes = grown();
     await nodes.run(async () => {
       for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
@@ -53,7 +53,7 @@ describe('a node that closes', () => {
     });
   });
 
-  it('is named on when only its sessions have ended', async () => {
+  it('differs from an idle node, which stays in the routing tables when its sessions end', async () => {
     const nodes = grown(WITH_KEY);
     await nodes.run(async () => {
       for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);
@@ -62,7 +62,7 @@ describe('a node that closes', () => {
     });
   });
 
-  it('does not take another node of its id with it', async () => {
+  it('does not remove another node that has the same id', async () => {
     const nodes = grown();
     await nodes.run(async () => {
       for (const name of FIRST) await nodes.start(name, name === 'seed' ? [] : ['seed']);

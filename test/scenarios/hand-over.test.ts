@@ -1,4 +1,4 @@
-// What holders hand to each other when nodes join and go.
+// Holders hand replicas over when nodes join and leave.
 
 import { expect } from 'chai';
 import { closestOf } from '../../src/base/id/closest-list.js';
@@ -74,7 +74,7 @@ describe('a contact whose holders change', () => {
     nodes.byName.delete(name);
   };
 
-  it('is handed to a node that joins, by one of them', () =>
+  it('is handed to a joining node by exactly one holder', () =>
     world(async (nodes) => {
       const name = nameNear(nodes);
       const handedOver: HandedOver[] = [];
@@ -87,7 +87,7 @@ describe('a contact whose holders change', () => {
       expect(holdersOf(nodes)[0]).to.equal(name);
     }));
 
-  it('is handed to the next closest node when one of them closes', () =>
+  it('is handed to the next closest node when a holder closes', () =>
     world(async (nodes) => {
       const [first] = holdersOf(nodes);
       await stop(nodes, first as string);
@@ -95,7 +95,7 @@ describe('a contact whose holders change', () => {
       expect(holdersOf(nodes)).to.deep.equal(closest(nodes.byName.keys()));
     }));
 
-  it('expires at a new holder when it would have expired at the former ones', () =>
+  it('keeps its expiry time at a new holder', () =>
     world(async (nodes) => {
       await nodes.runtime.sleep(10 * MINUTE);
       const name = nameNear(nodes);
@@ -108,7 +108,7 @@ describe('a contact whose holders change', () => {
       expect(isHolding(nodes.get(name))).to.equal(false);
     }));
 
-  it('is not handed on once it is unregistered, though a holder has not heard of that', () =>
+  it('is not handed over by a holder that has missed its withdrawal', () =>
     world(async (nodes) => {
       const [first, ...others] = holdersOf(nodes) as [string, ...string[]];
       const heal = nodes.network.partition(
@@ -124,7 +124,7 @@ describe('a contact whose holders change', () => {
       expect(holdersOf(nodes)).to.deep.equal([first]);
     }));
 
-  it('is not found once it is unregistered, though nodes have it that held it before closer ones came', () =>
+  it('is not found after its withdrawal, although former holders still have replicas', () =>
     world(async (nodes) => {
       const former = holdersOf(nodes);
       for (let i = 0; i < 2 * K; i++) {
@@ -137,7 +137,7 @@ describe('a contact whose holders change', () => {
       expect(found.filter((contact) => contact !== undefined)).to.deep.equal([]);
     }));
 
-  it('is not found either once these are among the closest again', () =>
+  it('is not found after its withdrawal when former holders are the closest nodes again', () =>
     world(async (nodes) => {
       const closer = Array.from({ length: 2 * K }, () => '');
       for (const i of closer.keys()) {
@@ -154,7 +154,7 @@ describe('a contact whose holders change', () => {
       expect(found.filter((contact) => contact !== undefined)).to.deep.equal([]);
     }));
 
-  context('in the moment after closer nodes have left, before the former holders have asked its host', () => {
+  context('just after closer nodes have left, before the former holders have asked its host', () => {
     const changes = [
       ['is not found if it was unregistered', (host: Disgover) => host.unregister(id), undefined],
       ['is found as it was changed', (host: Disgover) => host.register({ id, data: 'changed' }), 'changed'],
@@ -179,7 +179,7 @@ describe('a contact whose holders change', () => {
       );
   });
 
-  it('is found when all other nodes have been started anew within a minute, while its host stood still', () =>
+  it('is found after all other nodes were replaced within a minute while its host was frozen', () =>
     world(async (nodes) => {
       nodes.network.freeze('host');
       for (let i = 0; i < NODES; i++) {

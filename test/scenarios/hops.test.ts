@@ -36,12 +36,12 @@ describe(`lookups among ${NODES} nodes that joined one after the other`, () => {
   it('find every entity', () => expect(found).to.equal(LOOKUPS));
 
   // A holder that asks counts as at least one hop here; with tables as ideal as they can be it would be 1.00.
-  it('take 1.1 hops on average, and 2 at most of 99 in 100', () => {
+  it('take at most 1.1 hops on average, and 2 at the 99th percentile', () => {
     expect(hops.reduce((sum, hop) => sum + hop, 0) / LOOKUPS).to.be.at.most(1.1);
     expect(hops[Math.ceil(0.99 * LOOKUPS) - 1]).to.be.at.most(2);
   });
 
-  it('take 4 requests on average', () => expect(requests / LOOKUPS).to.be.at.most(4));
+  it('take at most 4 requests on average', () => expect(requests / LOOKUPS).to.be.at.most(4));
 
   it(`use routing tables of at least ${MIN_TABLE} nodes`, () =>
     expect(Math.min(...tables)).to.be.at.least(MIN_TABLE));

@@ -61,7 +61,7 @@ async function missing(nodes: SimulatedNodes): Promise<string[]> {
 }
 
 describe('a network of nodes with keys', () => {
-  it('joins, registers and finds; nodes that have met sign no more', async () => {
+  it('joins, registers and finds, and needs no signatures between nodes that have met', async () => {
     const counted = new Counted();
     const nodes = new SimulatedNodes(1, {
       ...BY_KEY,
@@ -96,7 +96,7 @@ describe('a network of nodes with keys', () => {
     expect(later).to.deep.equal([0, 0]);
   });
 
-  it('has ids that are those of the keys, and no two the same', async () => {
+  it('derives a distinct id from each key', async () => {
     const nodes = new SimulatedNodes(2, BY_KEY);
     const identity = new Identity(new Uint8Array(32).fill(5));
     await nodes.run(async () => {
@@ -143,7 +143,7 @@ describe('two nodes with keys', () => {
     });
   });
 
-  it('sign at one end when one dials by an address alone, which does not name the dialled node', async () => {
+  it('sign at one end when the dialling node knows only an address', async () => {
     const nodes = new SimulatedNodes(5);
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
@@ -163,7 +163,7 @@ describe('two nodes with keys', () => {
     ['it', ['a']],
     ['the other', []],
   ] as const) {
-    it(`go back to signatures when one was started anew, and nobody is refused: ${dialler} dials`, async () => {
+    it(`sign again after one has restarted, without a refusal: ${dialler} dials`, async () => {
       const nodes = new SimulatedNodes(7);
       await nodes.run(async () => {
         const identity = Identity.generate();

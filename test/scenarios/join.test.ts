@@ -43,18 +43,18 @@ describe('a node that joins 60 others', () => {
     expect(table.joined).to.be.at.least(20);
   });
 
-  it('sends one request to each, beside HELLO and PROOF', () => {
+  it('sends one request on each link, besides HELLO and PROOF', () => {
     expect(join.frames).to.be.at.most(7 * join.dials);
   });
 
-  it('keeps hardly any of them open for more than some minutes', () => expect(sessions).to.be.at.most(5));
+  it('has at most five open sessions after five minutes', () => expect(sessions).to.be.at.most(5));
 
-  it('fills its table within a minute, for little more than a link an entry', () => {
+  it('fills its table within a minute, with little more than one link for each entry', () => {
     expect(table.filled).to.be.at.least(40);
     expect(fill.dials).to.be.at.most(1.5 * (table.filled - table.joined) + 10);
   });
 
-  it('has others ask for little, once that is done', () => {
+  it('leaves an idle network with at most 30 frames for each node and minute', () => {
     // Four or five checks a minute, of six frames each.
     expect(idle.frames / NODES / 5).to.be.at.most(30);
   });

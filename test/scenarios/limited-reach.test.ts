@@ -167,7 +167,7 @@ describe('a browser tab that can dial only 3 bridges of a network', () => {
 describe('a node of limited reach', () => {
   const few = { k: 4 };
 
-  it('is found though it can be dialled, by those that cannot dial it, and finds what is theirs', async () => {
+  it('finds the entities of nodes with another transport, and they find its entities', async () => {
     const world = new MixedNetworks(few);
     await world.nodes.run(async () => {
       const { bridges, red } = await world.joinAll(2, SIDE);
@@ -187,7 +187,7 @@ describe('a node of limited reach', () => {
     });
   });
 
-  it('costs nothing among nodes that can all dial each other', async () => {
+  it('causes no find on its behalf if all nodes share a transport', async () => {
     const world = new MixedNetworks(few);
     await world.nodes.run(async () => {
       const first = await world.join('first', BLUE);
@@ -201,7 +201,7 @@ describe('a node of limited reach', () => {
     });
   });
 
-  it('is told that nobody has it once three have looked, and asks no more of them for a while', () =>
+  it('reports a miss after three bridges have searched, and caches the miss', () =>
     withTab(
       4,
       SIDE,
@@ -221,7 +221,7 @@ describe('a node of limited reach', () => {
       few,
     ));
 
-  it('is known to holders that it cannot dial for as long as it is there, and an hour longer', () =>
+  it('has its entity found while it runs, and not an hour after it has closed', () =>
     withTab(
       2,
       SIDE,
@@ -237,7 +237,7 @@ describe('a node of limited reach', () => {
       few,
     ));
 
-  it('is known as it is now, and no longer once it has withdrawn', () =>
+  it('has its updates and its withdrawal forwarded to the holders', () =>
     withTab(
       2,
       SIDE,
@@ -255,7 +255,7 @@ describe('a node of limited reach', () => {
       few,
     ));
 
-  it('is known for as long as it is there where contacts are signed, too', () =>
+  it('has its signed entity found for longer than a replica lives', () =>
     withTab(
       2,
       SIDE,
@@ -272,7 +272,7 @@ describe('a node of limited reach', () => {
       () => signed(),
     ));
 
-  it('is told onward once by each of its relays, and by nobody else', () =>
+  it('has its announce forwarded once by each of its relays, and by no other node', () =>
     withTab(
       5,
       SIDE,
@@ -295,7 +295,7 @@ describe('a node of limited reach', () => {
       few,
     ));
 
-  it('has relays that others can dial, though most that it can dial itself are none such', async () => {
+  it('chooses bridges as relays, although most of its peers are no bridges', async () => {
     const world = new MixedNetworks(few);
     await world.nodes.run(async () => {
       const { bridges, red } = await world.joinAll(2, SIDE);
@@ -309,7 +309,7 @@ describe('a node of limited reach', () => {
     });
   });
 
-  it('is known again after its relays have lost it for a while', () =>
+  it('has its entity found again after its relays have lost it for a while', () =>
     withTab(
       2,
       SIDE,
@@ -325,7 +325,7 @@ describe('a node of limited reach', () => {
       few,
     ));
 
-  it('is looked for one step far: nobody has others look in turn for somebody else', async () => {
+  it('gets one find on its behalf, which the bridge does not delegate again', async () => {
     const world = new MixedNetworks();
     await world.nodes.run(async () => {
       const middle = await world.join('middle', RED);

@@ -30,8 +30,8 @@ async function run(nodes: SimulatedNodes, scenario: () => Promise<void>): Promis
   }
 }
 
-describe('the current contact at a host that has met contacts of others', () => {
-  it('is the whole set, hour after hour, and not its own part in between', async () => {
+describe('the current contact at a host that has seen contacts of other hosts', () => {
+  it('stays the whole set for hours, and never shrinks to its own part', async () => {
     const nodes = new SimulatedNodes(1, gSet({ path: 'workers' }));
     await run(nodes, async () => {
       await nodes.startMany(5);
@@ -45,7 +45,7 @@ describe('the current contact at a host that has met contacts of others', () => 
     });
   });
 
-  it('is the newer one as long as its host lives, and its own within an hour after', async () => {
+  it('is the newer contact while that host lives, and its own an hour after that host crashes', async () => {
     const nodes = new SimulatedNodes(1);
     await run(nodes, async () => {
       await nodes.startMany(5);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 
-describe('a find while the network is away', () => {
+describe('a find during a network outage', () => {
   it('succeeds when the network comes back within a second, though all of its dials are lost', async () => {
     const nodes = new SimulatedNodes(1, { k: 4 });
     await nodes.run(async () => {

@@ -5,7 +5,7 @@ import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 describe('a link that is lost before HELLO is answered', () => {
-  it('is one failure, which costs nobody its place', async () => {
+  it('counts as one failure, and the peer stays in the routing table', async () => {
     const nodes = new SimulatedNodes(1);
     let lost = 0;
     let toLose = 0;

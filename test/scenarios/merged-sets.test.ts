@@ -1,4 +1,4 @@
-// Sets as applications write their arbiters first: by changing what they are given.
+// Sets whose arbiters change their arguments, as the first arbiter of an application often does.
 
 import { expect } from 'chai';
 import type { ArbiterFunction } from '../../src/base/contracts/arbiter.js';

@@ -58,8 +58,8 @@ describe('a network of two transports in virtual time', () => {
     });
   }
 
-  context('when a third of the nodes speaks both', () => {
-    it('finds everything from everywhere', () =>
+  context('when a third of the nodes have both transports', () => {
+    it('finds every entity from every node', () =>
       findsAll(
         [
           [RED, FEW],
@@ -70,8 +70,8 @@ describe('a network of two transports in virtual time', () => {
       ));
   });
 
-  context('when one node speaks both, and no side has more than k', () => {
-    it('finds everything from everywhere', () =>
+  context('when one node has both transports, and no side has more than k nodes', () => {
+    it('finds every entity from every node', () =>
       findsAll(
         [
           [RED, FEW],
@@ -82,8 +82,8 @@ describe('a network of two transports in virtual time', () => {
       ));
   });
 
-  context('when few nodes speak both, and each side has several times k', () => {
-    it('finds all of the own side, and all of the nodes with both transports', () =>
+  context('when few nodes have both transports, and each side has several times k nodes', () => {
+    it('finds every entity whose host shares a transport with the asking node', () =>
       withMixed(
         3,
         [

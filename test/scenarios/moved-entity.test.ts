@@ -3,8 +3,8 @@ import { vectorClock } from '../../arbiters/vector-clock.js';
 import { idOf } from '../support/ids.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 
-describe('an entity that has moved while its one known holder was not reached', () => {
-  it('is found, once its old contact is said not to work', async () => {
+describe('an entity that has moved while the only known holder was cut off', () => {
+  it('is found once the application reports its old contact as unreachable', async () => {
     const nodes = new SimulatedNodes(1, vectorClock());
     await nodes.run(async () => {
       await nodes.start('a');

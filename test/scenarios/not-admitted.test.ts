@@ -8,7 +8,7 @@ describe('a node that its seed does not admit', () => {
     ['says no', () => false],
     ['throws', () => expect.fail('a fault of the hook')],
   ] as const) {
-    it(`is isolated, and asks less and less often, when the hook ${what}`, async () => {
+    it(`is isolated, and retries with backoff, when the hook ${what}`, async () => {
       const world = new SimulatedNodes(1);
       await world.run(async () => {
         let asked = 0;
@@ -30,7 +30,7 @@ describe('a node that its seed does not admit', () => {
     });
   }
 
-  it('is told so by a ping, and is in nobody’s table afterwards', async () => {
+  it('gets ERR_NOT_ADMITTED from a ping, and does not add the seed to its table', async () => {
     const world = new SimulatedNodes(2);
     await world.run(async () => {
       await world.start('gate', [], { admit: () => false });

@@ -39,8 +39,8 @@ const isAt = (host: string) => (contact: Contact | undefined) =>
 describe(`a network of ${NODES} nodes`, () => {
   const make = (seed: number) => new SimulatedNodes(seed, { k: K }, { latencyMs: { min: 5, max: 50 } });
 
-  context('when it was split in halves and is whole again', () => {
-    it('finds on both sides what was registered on either side meanwhile', async () => {
+  context('when a partition into halves has healed', () => {
+    it('finds on both sides the entities that were registered during the partition', async () => {
       const nodes = make(8);
       const wrong: string[] = [];
       await nodes.run(async () => {
@@ -69,7 +69,7 @@ describe(`a network of ${NODES} nodes`, () => {
   });
 
   context('when a node comes back at another address under its id', () => {
-    it('is found there by all within ten seconds', async () => {
+    it('finds the node at its new address within ten seconds', async () => {
       const nodes = make(9);
       const wrong: string[] = [];
       await nodes.run(async () => {
@@ -87,7 +87,7 @@ describe(`a network of ${NODES} nodes`, () => {
   });
 
   context('when an entity moves from one node to another', () => {
-    it('is found at its new host by all, also by those that had cached the old one and found it unreachable', async () => {
+    it('finds it at its new host after the cached contact was reported as unreachable', async () => {
       const nodes = make(10);
       const wrong: string[] = [];
       await nodes.run(async () => {
@@ -101,7 +101,7 @@ describe(`a network of ${NODES} nodes`, () => {
       expect(wrong).to.deep.equal([]);
     });
 
-    it('is found at its new host by all, though the old one crashed', async () => {
+    it('finds it at its new host after the old host has crashed', async () => {
       const nodes = make(11);
       const wrong: string[] = [];
       await nodes.run(async () => {

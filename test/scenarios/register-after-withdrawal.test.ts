@@ -178,7 +178,7 @@ describe('a contact that its host withdraws and registers again', () => {
       expect((await asker.trace(id)).end).not.to.equal('found');
     }));
 
-  it('stays buried under the withdrawal of a better contact of another host', () =>
+  it('is refused while a tombstone of a better contact of another host exists', () =>
     world(byPriority, async (nodes) => {
       await nodes.get('node-1').register({ id, data: { priority: 9 } });
       await nodes.get('node-1').unregister(id);

@@ -18,7 +18,7 @@ describe('an id that is registered again without a clock', () => {
         return [...new Set(contacts.map((contact) => JSON.stringify(contact?.data)))];
       };
 
-      it('has the newer data everywhere, whatever it says', async () => {
+      it('is found with the latest data, whatever the content', async () => {
         const nodes = world();
         await nodes.run(async () => {
           await nodes.startMany(count);
@@ -27,7 +27,7 @@ describe('an id that is registered again without a clock', () => {
         });
       });
 
-      it('is where it was registered last', async () => {
+      it('is found at its latest host', async () => {
         const nodes = world();
         await nodes.run(async () => {
           await nodes.startMany(count);
@@ -37,7 +37,7 @@ describe('an id that is registered again without a clock', () => {
         });
       });
 
-      it('is back after it was unregistered, at the same host and at another', async () => {
+      it('is found again after a withdrawal, at the same host and at another', async () => {
         const nodes = world();
         await nodes.run(async () => {
           await nodes.startMany(count);
@@ -70,7 +70,7 @@ describe('an id that is registered again without a clock', () => {
         });
       });
 
-      it('is not moved by a clock that is given and older', async () => {
+      it('is not moved by a registration with an older clock', async () => {
         const nodes = world();
         await nodes.run(async () => {
           await nodes.startMany(count);
@@ -88,7 +88,7 @@ describe('an id that is registered again without a clock', () => {
     ['a', 'b'],
     ['b', 'a'],
   ] as const) {
-    it(`tells the old host alone, and once, that "${from}" has moved as "${to}" to a node that did not know it`, async () => {
+    it(`emits displaced once, at the old host only, when "${from}" moves as "${to}" to a new node`, async () => {
       const nodes = new SimulatedNodes(SEED, {}, { latencyMs: { min: 1, max: 20 } });
       await nodes.run(async () => {
         await nodes.startMany(3);
@@ -104,7 +104,7 @@ describe('an id that is registered again without a clock', () => {
     });
   }
 
-  it('tells its old host that it has moved, and nobody of a conflict', async () => {
+  it('emits displaced at its old host, and no conflict at any node', async () => {
     const nodes = new SimulatedNodes(SEED);
     await nodes.run(async () => {
       await nodes.startMany(5);

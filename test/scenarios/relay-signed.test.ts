@@ -77,15 +77,15 @@ const passages = (nodes: SimulatedNodes): number =>
     .flatMap((node) => node.snapshot().collections.filter(({ name }) => name === 'relayed'))
     .reduce((sum, { size }) => sum + size, 0);
 
-describe('an entity at a node that nobody can dial, signed by another key than the node’s', () => {
-  it('is there for as long as its host is', () =>
+describe('an entity at a dial-only node, signed by another key than the node’s', () => {
+  it('is found and pinged for longer than a replica lives', () =>
     withBrowser(async (nodes, browser) => {
       await browser.register({ id, data: 'here' });
       await nodes.runtime.sleep(sized(1.1, 2) * limits.registrationMs);
       expect(await pinged(nodes)).to.deep.equal(everywhere);
     }));
 
-  it('is asked for over the new sessions of a host whose old ones were lost', () =>
+  it('is pinged over new sessions after its host has lost the old ones', () =>
     withBrowser(async (nodes, browser) => {
       await browser.register({ id, data: 'here' });
       await nodes.runtime.sleep(limits.relayKeepAliveMs);
@@ -95,7 +95,7 @@ describe('an entity at a node that nobody can dial, signed by another key than t
       expect(await pinged(nodes)).to.deep.equal(everywhere);
     }));
 
-  it("is asked for at its host, and at no node that repeats the host's announce", () =>
+  it('is pinged at its host, and not at a node that replays the announce', () =>
     withBrowser(async (nodes, browser) => {
       const registered = await browser.register({ id, data: 'here' });
       const repeater = await repeat(nodes, registered);

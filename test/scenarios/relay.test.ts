@@ -39,7 +39,7 @@ async function pingedFromAll(nodes: SimulatedNodes, entity = id): Promise<Record
 const forAll = (nodes: SimulatedNodes, outcome: unknown) =>
   Object.fromEntries([...nodes.byName.keys()].map((name) => [name, outcome]));
 
-describe('an entity at a node that nobody can dial', () => {
+describe('an entity at a dial-only node', () => {
   for (const count of [1, 4, 39]) {
     it(`is found and pinged from each of ${count + 1} nodes`, () =>
       withBrowser(count, async (nodes, browser) => {
@@ -51,7 +51,7 @@ describe('an entity at a node that nobody can dial', () => {
       }));
   }
 
-  it('is no node in anybody’s table', () =>
+  it('is in no routing table, nor is its host', () =>
     withBrowser(4, async (nodes, browser) => {
       await browser.register({ id });
       await nodes.runtime.sleep(120_000);
@@ -61,7 +61,7 @@ describe('an entity at a node that nobody can dial', () => {
       }
     }));
 
-  it('is pinged where it was registered before anybody was there', async () => {
+  it('is pinged although it was registered before any other node had started', async () => {
     const nodes = new SimulatedNodes(1);
     await nodes.run(async () => {
       const browser = await nodes.start('browser', ['late'], { listen: false });
@@ -72,21 +72,21 @@ describe('an entity at a node that nobody can dial', () => {
     });
   });
 
-  it('is asked for as it is now, not as it was when it was found', () =>
+  it('answers a ping of its old contact with the current one', () =>
     withBrowser(4, async (nodes, browser) => {
       const old = await browser.register({ id, data: 'old' });
       await browser.register({ id, data: 'new' });
       expect((await nodes.get('node-0').ping(old))?.data).to.equal('new');
     }));
 
-  it('is still there after half an hour, over sessions that are used for nothing else', () =>
+  it('is pinged after half an hour over otherwise idle sessions', () =>
     withBrowser(4, async (nodes, browser) => {
       await browser.register({ id, data: 'here' });
       await nodes.runtime.sleep(1_900_000);
       expect(await pingedFromAll(nodes)).to.deep.equal(forAll(nodes, 'here'));
     }));
 
-  it('is pinged by another such node', () =>
+  it('is pinged by another dial-only node', () =>
     withBrowser(5, async (nodes, browser) => {
       const other = await nodes.start('other', ['node-0'], { listen: false });
       const mine = await browser.register({ id, data: 'mine' });
@@ -95,7 +95,7 @@ describe('an entity at a node that nobody can dial', () => {
       expect((await browser.ping(yours))?.data).to.equal('yours');
     }));
 
-  it('leaves nothing behind where it could not be registered, nor takes the place of what was', () =>
+  it('leaves no state if it is too large, and does not replace the registered contact', () =>
     withBrowser(3, async (nodes, browser) => {
       const kept = () => browser.snapshot().collections.find(({ name }) => name === 'relayedEntities')?.size;
       // Too large once the relays are in it.
@@ -166,7 +166,7 @@ describe('a relay', () => {
       nodes.network.thaw(lost);
     }));
 
-  it('is asked after another that is gone', () =>
+  it('that has crashed is skipped by a ping, which uses the next relay', () =>
     withBrowser(8, async (nodes, browser) => {
       const registered = await browser.register({ id, data: 'here' });
       const [first = '', second = ''] = hostsIn(registered);
@@ -178,7 +178,7 @@ describe('a relay', () => {
       expect((await nodes.any().ping(registered))?.data).to.equal('here');
     }));
 
-  it('that has only lost the session is told again, and the contact stays as it is', () =>
+  it('that has lost only the session gets the announce again, and the contact is unchanged', () =>
     withBrowser(1, async (nodes, browser) => {
       const registered = await browser.register({ id, data: 'here' });
       nodes.network.crash('browser');
@@ -188,7 +188,7 @@ describe('a relay', () => {
       expect((await nodes.get('node-0').ping(registered))?.data).to.equal('here');
     }));
 
-  it('that comes back as the only node there is relays again', () =>
+  it('that restarts as the only other node relays again', () =>
     withBrowser(1, async (nodes, browser) => {
       await browser.register({ id, data: 'here' });
       nodes.network.crash('node-0');
@@ -200,7 +200,7 @@ describe('a relay', () => {
       expect(await pingedFromAll(nodes)).to.deep.equal(forAll(nodes, 'here'));
     }));
 
-  it('does not take back an entity that has moved', () =>
+  it('that is replaced does not bring back an entity that has moved', () =>
     withBrowser(8, async (nodes, browser) => {
       const registered = await browser.register({ id, data: 'old home' });
       await nodes.get('node-3').register({ ...advance(registered), data: 'new home' });
@@ -213,7 +213,7 @@ describe('a relay', () => {
     }));
 });
 
-describe('a node that nobody can dial', () => {
+describe('a dial-only node', () => {
   /** Frames that the network carries in ten minutes in which nobody does anything. */
   async function idleFrames(prepare: (browser: Disgover) => Promise<unknown>): Promise<number> {
     let frames = 0;
@@ -227,7 +227,7 @@ describe('a node that nobody can dial', () => {
     return frames;
   }
 
-  it('keeps no sessions open where it has nothing registered, or nothing any more', async () => {
+  it('sends keep-alives only while it has a registration', async () => {
     const nothing = await idleFrames(async () => {});
     const kept = await idleFrames((browser) => browser.register({ id }));
     const noLonger = await idleFrames(async (browser) => {

@@ -6,7 +6,7 @@ import { SimulatedNodes } from '../support/simulated-nodes.js';
 const SEED = 5;
 const OTHERS = ['a', 'b', 'c'];
 
-describe('a node that is started anew at its address', () => {
+describe('a node that restarts at its address', () => {
   const world = () => new SimulatedNodes(SEED, {}, { latencyMs: 5 });
 
   const start = async (nodes: SimulatedNodes) => {

@@ -10,7 +10,7 @@ const truth = ids.map((_, i) => [undefined, 'moved', 'first'][i % 3]);
 
 describe('a network that grows to three times its size, while entities move and end', () => {
   for (const how of ['close', 'crash'])
-    it(`gives the truth after the new nodes ${how}`, async () => {
+    it(`finds the current contacts after the new nodes ${how}`, async () => {
       const nodes = new SimulatedNodes(1, { k: K }, { latencyMs: { min: 2, max: 30 } });
       await nodes.run(async () => {
         await nodes.startMany(NODES);

@@ -54,7 +54,7 @@ describe('a set with leases', () => {
           expect(await foundBy(nodes, nodes.all)).to.equal('ada,linus');
         }));
 
-      it('loses them when the lease of a host ends that has crashed', () =>
+      it('loses the members of a crashed host when its lease ends', () =>
         withWorkers(async (nodes) => {
           nodes.network.crash('node-2');
           const others = nodes.all.filter((node) => node !== nodes.get('node-2'));
@@ -64,7 +64,7 @@ describe('a set with leases', () => {
           expect(await foundBy(nodes, others)).to.equal('ada,linus');
         }));
 
-      it('has of each host what it has registered last', () =>
+      it('has the members that each host has registered last', () =>
         withWorkers(async (nodes) => {
           await nodes.get('node-1').register(set('ada', 'barbara'));
           expect(await foundBy(nodes, nodes.all)).to.equal('ada,barbara,grace,linus');
@@ -74,7 +74,7 @@ describe('a set with leases', () => {
           expect(await foundBy(nodes, nodes.all)).to.equal('grace,linus');
         }));
 
-      it('has the members of a host again that has unregistered them before', () =>
+      it('regains the members of a host that unregisters and registers again', () =>
         withWorkers(async (nodes) => {
           for (let i = 0; i < 3; i++) {
             await nodes.get('node-2').unregister(id);
@@ -96,7 +96,7 @@ describe('a set with leases', () => {
           expect(await foundBy(nodes, nodes.all)).to.equal('ada,edsger,linus');
         }));
 
-      it('has the members of a host that nobody can dial, which finds the others, too', () =>
+      it('has the members of a dial-only host, which also finds the other members', () =>
         withWorkers(async (nodes) => {
           const browser = await nodes.start('browser', ['node-0'], { listen: false });
           await browser.register(set('edsger'));
@@ -108,7 +108,7 @@ describe('a set with leases', () => {
           expect(await foundBy(nodes, nodes.all)).to.equal('ada,grace');
         }));
 
-      it('displaces nobody, while an entity that moves does', () =>
+      it('emits no displaced event, unlike an entity that moves', () =>
         withWorkers(async (nodes) => {
           const displaced: string[] = [];
           for (const [host, node] of nodes.byName)

@@ -1,4 +1,4 @@
-// Sets whose holders are all killed and started anew, one after the other.
+// Sets whose holders are all killed and restarted, one after the other.
 
 import { expect } from 'chai';
 import { gSet } from '../../arbiters/g-set.js';

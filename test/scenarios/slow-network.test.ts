@@ -4,7 +4,7 @@ import { SimulatedNodes } from '../support/simulated-nodes.js';
 const MINUTE = 60_000;
 
 describe('a slow network', () => {
-  it('answers every ping, though it takes more than the least deadline, always the same', async () => {
+  it('answers every ping, although its constant round trip exceeds the minimum timeout', async () => {
     const nodes = new SimulatedNodes(1, {}, { latencyMs: 300 });
     await nodes.run(async () => {
       const first = await nodes.start('first');
@@ -14,7 +14,7 @@ describe('a slow network', () => {
   });
 
   for (const count of [2, 20])
-    it(`keeps ${count} nodes together when it has become slow all of a sudden`, async () => {
+    it(`keeps ${count} nodes connected when the latency suddenly rises`, async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         await nodes.startMany(count);

@@ -108,7 +108,7 @@ describe('a network of few nodes', () => {
         it(`finds them when all start at once, seeded ${how}`, () => checkEveryPair(plan, atOnce(plan)));
       }
 
-      it('does the same again in a second run', async () => {
+      it('has the same trace hash in a second run', async () => {
         const plans = joinPlans(count);
         for (const plan of [plans[0], plans[plans.length >> 1], plans.at(-1)] as Plan[]) {
           const first = await checkEveryPair(plan, oneByOne(plan));
@@ -120,7 +120,7 @@ describe('a network of few nodes', () => {
 });
 
 describe('nodes whose links show no address', () => {
-  it('verify each other by a dial of their own, and then leave each other in peace', async () => {
+  it('verify each other with at most one dial in each direction', async () => {
     const nodes = new SimulatedNodes(1, { k: 2 });
     const count = 12;
     await nodes.run(async () => {

@@ -3,7 +3,7 @@ import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 describe('a network with small tables', () => {
   for (const seed of [1, 8])
-    it(`isolates no node while all others are started anew at other addresses, seed ${seed}`, async () => {
+    it(`isolates no node while all nodes are replaced by new ones, seed ${seed}`, async () => {
       const nodes = new SimulatedNodes(seed, { k: 3 });
       const { runtime, byName } = nodes;
       await nodes.run(async () => {

@@ -64,18 +64,17 @@ describe(`a sweep among ${NODES} nodes`, () => {
     );
   });
 
-  it('tells 99 in 100 of all holders', () => expect(held).to.be.within(0.99 * wanted, 1.02 * wanted));
+  it('reaches 99 % of the holders', () => expect(held).to.be.within(0.99 * wanted, 1.02 * wanted));
 
   it('is done in seconds', () => expect(ms).to.be.below(5_000));
 
-  it('lets everything be found', () => expect(found).to.equal(ids.length));
+  it('makes every entity findable', () => expect(found).to.equal(ids.length));
 
-  it('walks region by region', () => expect(sweptFirst).to.be.within(2, 16));
+  it('proceeds region by region', () => expect(sweptFirst).to.be.within(2, 16));
 
-  it('is repeated before what it has told expires', () =>
-    expect(heldAfterAnHour).to.be.at.least(0.99 * wanted));
+  it('is repeated before the replicas expire', () => expect(heldAfterAnHour).to.be.at.least(0.99 * wanted));
 
-  it('tells all of them when it has ended', () => expect(heldAtTheEnd).to.equal(0));
+  it('withdraws every replica when the entities are unregistered', () => expect(heldAtTheEnd).to.equal(0));
 });
 
 describe('a node that sweeps', () => {
@@ -103,7 +102,7 @@ describe('a node that sweeps', () => {
     });
   }
 
-  it('finds a host that has come back elsewhere, and whose entities stood where it was', async () => {
+  it('replaces the contacts of a host that has come back at another address', async () => {
     const nodes = new SimulatedNodes(5, { k: 4 }, { latencyMs: { min: 5, max: 50 } });
     let hosts = new Set<unknown>();
     await nodes.run(async () => {

@@ -21,7 +21,7 @@ describe('a name that another node takes over', () => {
     }
   };
 
-  it('is found at neither once both have ended it, though the second had found it at the first', () =>
+  it('is not found once both hosts have unregistered it, although the new host had cached it', () =>
     run(async (before, after) => {
       await before.register({ id });
       await after.find(id);
@@ -32,7 +32,7 @@ describe('a name that another node takes over', () => {
       expect(await before.find(id)).to.equal(undefined);
     }));
 
-  it('is found at neither, whichever of many names it is', async () => {
+  it('is not found once both hosts have unregistered it, for each of 12 names', async () => {
     const nodes = new SimulatedNodes(1, { k: 2 });
     await nodes.run(async () => {
       await nodes.startMany(8);
@@ -49,7 +49,7 @@ describe('a name that another node takes over', () => {
     });
   });
 
-  it('stays at the second when the first ends it', () =>
+  it('stays at the new host when the old host unregisters it', () =>
     run(async (before, after) => {
       await before.register({ id, data: 'before' });
       await after.register({ id, data: 'after' });
@@ -57,7 +57,7 @@ describe('a name that another node takes over', () => {
       for (const node of [before, after])
         expect((await node.find(id, { fresh: true }))?.data).to.equal('after');
     }));
-  it('is found there by all nodes half a minute later', async () => {
+  it('is found at the new host by all nodes half a minute later', async () => {
     const nodes = new SimulatedNodes(1, { k: 2 });
     await nodes.run(async () => {
       await nodes.startMany(8);
@@ -71,7 +71,7 @@ describe('a name that another node takes over', () => {
     });
   });
 
-  it('is found there at once by nodes that had found it at the first and know that node, when that is killed', async () => {
+  it('is found at the new host at once by peers of the old host, when that is killed', async () => {
     const nodes = new SimulatedNodes(1, { k: 2 });
     await nodes.run(async () => {
       await nodes.startMany(8);
@@ -92,8 +92,8 @@ describe('a name that another node takes over', () => {
   });
 });
 
-describe('a name that is registered again before its holders have heard of its end', () => {
-  it('is found at them when they can be reached again', async () => {
+describe('a name that is registered again before its holders have received its withdrawal', () => {
+  it('is found at the holders once the partition heals', async () => {
     const nodes = new SimulatedNodes(1);
     await nodes.run(async () => {
       await nodes.startMany(3);

@@ -18,10 +18,10 @@ function closestTo(name: string, hosts: readonly string[]): string[] {
 const answeredIn = ({ steps }: LookupTrace) =>
   steps.filter(({ type }) => type === 'answered').map(({ id }) => id);
 
-describe('the lookup of an id that nobody knows', () => {
+describe('the lookup of an unknown id', () => {
   for (const count of [2, 21, NODES]) {
     context(`among ${count} nodes`, () => {
-      it('finds nothing, once the k closest have said so, with at most 64 requests', async () => {
+      it('finds nothing once the k closest nodes have answered, with at most 64 requests', async () => {
         const nodes = new SimulatedNodes(3, {}, { latencyMs: { min: 5, max: 50 } });
         await nodes.run(async () => {
           await nodes.startMany(count);
@@ -59,7 +59,7 @@ describe('the lookup of an id that nobody knows', () => {
     });
   });
 
-  it('fails, and does not come back empty, where there is nobody to ask', async () => {
+  it('rejects with ERR_NO_NODES if no other node is known', async () => {
     const nodes = new SimulatedNodes(5);
     let code: unknown;
     await nodes.run(async () => {

@@ -13,8 +13,8 @@ const sizeOf = (node: Disgover, wanted: string) =>
   node.snapshot().collections.find(({ name }) => name === wanted)?.size;
 
 for (const hours of [5, -5]) {
-  describe(`a group whose clocks are set by ${hours} hours`, () => {
-    it('keeps its sessions, registrations and caches, and forgets them in their time', async () => {
+  describe(`a group whose wall clocks jump by ${hours} hours`, () => {
+    it('keeps its sessions, registrations and caches, and expires them on time', async () => {
       const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });
       await nodes.run(async () => {
         await nodes.startMany(3);
@@ -32,7 +32,7 @@ for (const hours of [5, -5]) {
       });
     });
 
-    it('stamps what is written by the clocks as they are', async () => {
+    it('takes timestamps from the new wall clock', async () => {
       const nodes = new SimulatedNodes(1, { ...lastWriteWins() });
       await nodes.run(async () => {
         const node = await nodes.start('node');
@@ -42,7 +42,7 @@ for (const hours of [5, -5]) {
       });
     });
 
-    it('goes on to check signatures', async () => {
+    it('still verifies signatures', async () => {
       const nodes = new SimulatedNodes(1);
       const start = (name: string, seeds: string[] = []) => {
         const identity = Identity.generate();
@@ -58,7 +58,7 @@ for (const hours of [5, -5]) {
       });
     });
 
-    it('tells the times of its report by the clocks as they are', async () => {
+    it('reports times by the new wall clock', async () => {
       const nodes = new SimulatedNodes(1);
       await nodes.run(async () => {
         await nodes.start('other');
@@ -74,8 +74,8 @@ for (const hours of [5, -5]) {
 describe('a node whose process was suspended', () => {
   // Holders keep the contact for 15 minutes after each announce, and hear it again every 5 minutes.
   for (const [what, sleptMs, isFound] of [
-    ['announces again at once what it hosts', HOUR_MS, true],
-    ['does not for a clock that is merely corrected', 1_000, false],
+    ['republishes its entities at once', HOUR_MS, true],
+    ['does not republish after a small correction of the clock', 1_000, false],
   ] as const) {
     it(what, async () => {
       const nodes = new SimulatedNodes(1, {}, { latencyMs: 10 });

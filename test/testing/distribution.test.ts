@@ -36,7 +36,7 @@ const any: fc.Arbitrary<Distribution> = fc.oneof(
 const edges = [0, 2 ** -53, 0.5, 1 - 2 ** -53];
 
 describe('samplerOf', () => {
-  it('draws milliseconds of the grid, and never NaN, whatever chance gives', () => {
+  it('draws milliseconds on the grid, and never NaN, for any random input', () => {
     fc.assert(
       fc.property(any, fc.array(fc.constantFrom(...edges), { minLength: 2 }), (distribution, given) => {
         let at = 0;
@@ -49,7 +49,7 @@ describe('samplerOf', () => {
     );
   });
 
-  it('has the means that mathematics says, within five standard errors', () => {
+  it('has the theoretical means, within five standard errors', () => {
     const cases: [Distribution, mean: number, deviation: number][] = [
       [{ type: 'uniform', minMs: 10, maxMs: 50 }, 30, 40 / Math.sqrt(12)],
       [{ type: 'exponential', meanMs: 80 }, 80, 80],
@@ -65,7 +65,7 @@ describe('samplerOf', () => {
     }
   });
 
-  it('has the medians that mathematics says, within two per cent', () => {
+  it('has the theoretical medians, within two per cent', () => {
     const cases: [Distribution, median: number][] = [
       [{ type: 'constant', ms: 7 }, 7],
       [{ type: 'lognormal', medianMs: 25, sigma: 0.5 }, 25],
@@ -76,7 +76,7 @@ describe('samplerOf', () => {
       expect(median(drawn(distribution)) / wanted, JSON.stringify(distribution)).to.be.within(0.96, 1.04);
   });
 
-  it('draws the same of the same seed, and something else of another', () => {
+  it('draws the same values for the same seed, and others for another seed', () => {
     const weibull = { type: 'weibull', shape: 0.7, scaleMs: 50 } as const;
     expect(drawn(weibull, 20, 3)).to.deep.equal(drawn(weibull, 20, 3));
     expect(drawn(weibull, 20, 3)).not.to.deep.equal(drawn(weibull, 20, 4));
@@ -84,7 +84,7 @@ describe('samplerOf', () => {
 });
 
 describe('checkDistribution', () => {
-  it('refuses what is none, and says what was meant', () => {
+  it('refuses an invalid distribution, and suggests a correction', () => {
     const check = (value: unknown) => () => checkDistribution('latency', value);
     for (const value of [
       undefined,

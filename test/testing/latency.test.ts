@@ -47,7 +47,7 @@ describe('latencyOf', () => {
     expect(inEurope(1)).not.to.deep.equal(inEurope(2));
   });
 
-  it('spreads around what a way takes', () => {
+  it('varies around the latency of the route', () => {
     const ms = between({ ...regions, sigma: 0.3 });
     const drawn = Array.from({ length: 2_000 }, () => ms('eu-1', 'us-1')).sort((a, b) => a - b);
     expect(drawn[1_000]).to.be.within(43, 47);
@@ -56,7 +56,7 @@ describe('latencyOf', () => {
 });
 
 describe('checkLatency', () => {
-  it('refuses what is none, by its path', () => {
+  it('refuses an invalid latency, and names the field', () => {
     const wrong: [unknown, RegExp][] = [
       [-1, /^BAD_OPTION: latency must be a number/],
       ['5', /latency must be a number 0\.\.3600000, got string "5"/],

@@ -50,7 +50,7 @@ const lost = [{ code: 'LINK_LOST' }];
 
 describe('SimulatedNetwork', () => {
   describe('its latency', () => {
-    it('is met once by a frame, and twice by a dial', async () => {
+    it('applies once to a frame, and twice to a dial', async () => {
       const world = new World({ latencyMs: 25 });
       const { near, atFar } = await world.pair();
       expect(world.elapsedMs).to.equal(50);
@@ -61,7 +61,7 @@ describe('SimulatedNetwork', () => {
       expect(atFar.frames).to.deep.equal(['frame']);
     });
 
-    it('lets the other end know the link before the dialler does', async () => {
+    it('lets the listener accept a link before the dial resolves', async () => {
       const world = new World({ latencyMs: 10 });
       let acceptedMs = 0;
       const info = await world.listen('b', () => {
@@ -110,7 +110,7 @@ describe('SimulatedNetwork', () => {
       expect(atNear.frames).to.deep.equal(names.slice(0, atNear.frames.length));
     });
 
-    it('of zero still gives every arrival an event of its own', async () => {
+    it('of zero still delivers each frame in a later event', async () => {
       const world = new World({ latencyMs: 0 });
       const { near, atFar } = await world.pair();
       near.send(bytes('x'));
@@ -133,7 +133,7 @@ describe('SimulatedNetwork', () => {
       expect(world.network.counts.lost).to.equal(1_000 - atFar.frames.length);
     });
 
-    it('spares dials, and the news that a link has ended', async () => {
+    it('affects neither dials nor the close of a link', async () => {
       const world = new World({ loss: 1 });
       const { near, atFar } = await world.pair();
       near.send(bytes('x'));
@@ -205,7 +205,7 @@ describe('SimulatedNetwork', () => {
       expect(atNear.frames).to.deep.equal(['arrives']);
     });
 
-    it('hides that an end is gone until the other end says something', async () => {
+    it('hides a closed end until the other end sends a frame', async () => {
       const world = new World();
       const { near, far, atFar } = await world.pair();
       world.network.partition(['a'], ['b']);
@@ -271,7 +271,7 @@ describe('SimulatedNetwork', () => {
   });
 
   describe('a crashed host', () => {
-    it('ends its links for the others after the latency, behind what is under way', async () => {
+    it('closes its links at the peers after the latency, behind the frames in flight', async () => {
       const world = new World({ latencyMs: 40 });
       const { far, near, atNear, atFar } = await world.pair();
       near.send(bytes('x'));
@@ -325,8 +325,8 @@ describe('SimulatedNetwork', () => {
     });
   });
 
-  describe('what it counts', () => {
-    it('is dials, links, and what was sent', async () => {
+  describe('its counts', () => {
+    it('cover dials, links, frames and bytes', async () => {
       const world = new World();
       const { near, far } = await world.pair();
       near.send(bytes('12345'));

@@ -144,7 +144,7 @@ describe('transportSuite', () => {
     });
   }
 
-  it('skips what needs somebody to dial where listen gives no address', async () => {
+  it('skips the tests that dial if listen returns no address', async () => {
     const network = new Hub();
     let skipped = 0;
     const context = { skip: () => skipped++ };
@@ -153,7 +153,7 @@ describe('transportSuite', () => {
     expect(skipped).to.be.above(20);
   });
 
-  it('holds a transport that only dials against one that listens', async () => {
+  it('tests a dial-only transport against one that listens', async () => {
     const network = new Hub();
     const facts = factsOf(
       () => memory({ network, listen: false }),

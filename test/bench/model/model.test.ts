@@ -110,7 +110,7 @@ describe('runModel', () => {
       outcomes = run(dead);
     });
 
-    it('finds all, in more time, and reaches fewer of the closest', () => {
+    it('finds every target, more slowly, and reaches fewer of the closest nodes', () => {
       expect(successOf(outcomes)).to.equal(1);
       expect(timeOf(outcomes)).to.be.above(2);
       expect(mean(outcomes.map(({ recall }) => recall))).to.be.within(0.85, 0.95);
@@ -125,18 +125,18 @@ describe('runModel', () => {
   context('when three in ten nodes lie', () => {
     const lying = { adversaries: 0.3, nodes: 10_000, networks: 1, lookups: 600 };
 
-    it('is lost with the first forged contacts on one path, and rarely on four', () => {
+    it('often fails on one path with forged contacts, and rarely on four paths', () => {
       const fabricating = { ...lying, attack: 'fabricating' as const };
       expect(successOf(run({ ...fabricating, alpha: 1 }))).to.be.closeTo(0.596, 0.06);
       expect(successOf(run({ ...fabricating, paths: 4 }))).to.be.closeTo(0.938, 0.035);
     });
 
-    it('is hardly disturbed by those that have ids of their own', () => {
+    it('mostly succeeds if the liars have real ids', () => {
       expect(successOf(run(lying))).to.be.closeTo(0.963, 0.025);
       expect(successOf(run({ ...lying, alpha: 1, attack: 'fresh' }))).to.be.closeTo(0.751, 0.055);
     });
 
-    it('finds by four paths in 45 requests, whatever they hand out', () => {
+    it('succeeds on four paths in 45 requests against fresh forged contacts', () => {
       const outcomes = run({ ...lying, attack: 'fresh', paths: 4 });
       expect(successOf(outcomes)).to.be.closeTo(0.991, 0.012);
       expect(mean(outcomes.map(({ requestsToEnd }) => requestsToEnd))).to.be.closeTo(45, 2);
@@ -148,7 +148,7 @@ describe('runModel', () => {
     expect(() => run({ nodes: 10, adversaries: 0.99 })).to.throw('fewer than two');
   });
 
-  it('gives the same for the same seed, and something else for another', () => {
+  it('gives the same outcomes for the same seed, and others for another seed', () => {
     const small = { nodes: 200, networks: 1, lookups: 50 };
     expect(run(small)).to.deep.equal(run(small));
     expect(run(small)).to.not.deep.equal(run({ ...small, seed: 2 }));

@@ -42,7 +42,7 @@ describe('node.bootstrap.explain', () => {
     expect(seeds[0]?.fault).to.equal(undefined);
   });
 
-  it('says of a seed that fails why, what to do, and when it is asked again', async () => {
+  it('gives the fault, a hint and the next retry of a failing seed', async () => {
     const { state, hint, seeds } = await told(() => ['memory://nowhere:1']);
     expect(state).to.equal('isolated');
     expect(hint).to.equal('no seed lets this node in: see why each of them fails');
@@ -89,7 +89,7 @@ describe('node.bootstrap.explain', () => {
     expect(seeds[0]?.fault?.message).to.match(/option `group`/);
   });
 
-  it('says of a source what it names, and which of that is no seed', async () => {
+  it('counts the seeds of a source, and reports its invalid entries', async () => {
     const { sources, seeds } = await told(() => [new ScriptedSource(['memory://nowhere:1', 'what'], 'list')]);
     expect(sources[0]).to.include({ name: 'list', seeds: 1 });
     expect(sources[0]?.faults?.map(({ code }) => code)).to.deep.equal(['ERR_BAD_SEED']);
@@ -108,7 +108,7 @@ describe('node.bootstrap.explain', () => {
     expect(hint).to.contain('no source names another node');
   });
 
-  it('leaves the remedy to the source where it fails as a seed may', async () => {
+  it('adds no hint for seeds to the fault of a source', async () => {
     const { sources } = await told(() => [new ScriptedSource().fail('TLS_FAILED')]);
     expect(sources[0]?.fault).to.deep.equal({
       code: 'ERR_TLS_FAILED',

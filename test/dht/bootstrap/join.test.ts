@@ -123,7 +123,7 @@ describe('Join', () => {
       expect(joining.states).to.deep.equal(['joined']);
     });
 
-    it('tells of those that failed', async () => {
+    it('reports the seeds that failed', async () => {
       const joining = new Joining(['dead', 'a']).fail('dead');
       await joining.run();
       expect([joining.states, joining.failed]).to.deep.equal([['joined'], ['ERR_DIAL_FAILED']]);
@@ -140,7 +140,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('asks again after a time that doubles to a minute, with jitter', async () => {
+    it('retries with a jittered backoff that doubles up to a minute', async () => {
       const joining = new Joining(['a']).fail('a');
       await joining.run();
       await joining.runtime.advance(600 * SECOND);
@@ -162,7 +162,7 @@ describe('Join', () => {
       expect(joining.states).to.deep.equal(['isolated', 'joined']);
     });
 
-    it('begins with short times again after it had joined', async () => {
+    it('resets the backoff after it has joined', async () => {
       const joining = new Joining(['a']).fail('a');
       await joining.run();
       await joining.runtime.advance(300 * SECOND);
@@ -177,7 +177,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('has joined all the same when others came meanwhile', async () => {
+    it('has joined if other nodes have connected meanwhile', async () => {
       const joining = new Joining(['a']).fail('a');
       joining.hasNodes = true;
       await joining.run();
@@ -205,7 +205,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('goes on with those that fail, after a time that doubles to a minute', async () => {
+    it('retries failing seeds with a backoff that doubles up to a minute', async () => {
       const joining = new Joining(['a', 'b']).fail('b');
       await joining.run();
       await joining.runtime.advance(600 * SECOND);
@@ -253,7 +253,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('has joined all the same when a node comes', async () => {
+    it('joins when another node connects', async () => {
       const joining = new Joining(['silent']);
       joining.silent.add('silent');
       const joined = joining.join.join();
@@ -270,7 +270,7 @@ describe('Join', () => {
   context('when the seeds change', () => {
     const other = { name: 'other' };
 
-    it('asks new ones at once where it is isolated', async () => {
+    it('asks new seeds at once if it is isolated', async () => {
       const joining = new Joining(['a']).fail('a');
       await joining.run();
       joining.join.offer(other, [addressOf('b')]);
@@ -316,7 +316,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('tears nothing down where it is joined', async () => {
+    it('stays joined when the list is emptied', async () => {
       const joining = new Joining(['a']);
       await joining.run();
       joining.join.offer(OPTION, []);
@@ -338,7 +338,7 @@ describe('Join', () => {
     });
   });
 
-  context('while a source has said nothing yet', () => {
+  context('while a source has not answered yet', () => {
     it('waits for it five seconds, and is isolated then', async () => {
       const joining = new Joining([]);
       joining.sources = { waitedFor: 1, areHealthy: true };
@@ -362,8 +362,8 @@ describe('Join', () => {
     });
   });
 
-  context('when so many nodes are expected', () => {
-    it('goes on joining until so many are named, and the list has been the same for five seconds', async () => {
+  context('when several nodes are expected', () => {
+    it('stays joining until that many are listed, and the list has been stable for five seconds', async () => {
       const joining = new Joining(['a'], { expected: 3 }).fail('a').fail('b');
       await joining.run();
       await joining.runtime.advance(60 * SECOND);
@@ -400,7 +400,7 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('is isolated when all go that it had joined', async () => {
+    it('is isolated when all of its peers are gone', async () => {
       const joining = new Joining(['a'], { expected: 3 });
       await joining.run();
       joining.hasNodes = false;
@@ -411,14 +411,14 @@ describe('Join', () => {
   });
 
   context('when one node is expected', () => {
-    it('is a group of its own at once where it has no seeds', async () => {
+    it('is alone at once if it has no seeds', async () => {
       const joining = new Joining([], { expected: 1 });
       await joining.run();
       expect(joining.states).to.deep.equal(['alone']);
       joining.join.close();
     });
 
-    it('is a group of its own when its seeds do not answer for five seconds', async () => {
+    it('is alone when its seeds do not answer for five seconds', async () => {
       const joining = new Joining(['a'], { expected: 1 }).fail('a');
       await joining.run();
       expect(joining.join.state).to.equal('joining');
@@ -479,7 +479,7 @@ describe('Join', () => {
   });
 
   context('when it is closed', () => {
-    it('sets no timer and tells of nothing', async () => {
+    it('sets no timer and emits no event', async () => {
       const joining = new Joining(['a']).fail('a');
       const joined = joining.join.join();
       joining.join.close();

@@ -24,7 +24,7 @@ class Read {
 }
 
 describe('Sources', () => {
-  it('waits for those that have neither named seeds nor failed', async () => {
+  it('waits for sources that have neither listed seeds nor failed', async () => {
     const read = new Read(
       new ScriptedSource(['a:1']),
       new ScriptedSource().fail('DNS_TIMEOUT'),
@@ -37,7 +37,7 @@ describe('Sources', () => {
     void read.sources.close();
   });
 
-  it('is well again when the source that failed names seeds', async () => {
+  it('is healthy again when a failed source lists seeds', async () => {
     const source = new ScriptedSource().fail('DNS_TIMEOUT');
     const read = new Read(source);
     read.sources.start();
@@ -49,7 +49,7 @@ describe('Sources', () => {
     void read.sources.close();
   });
 
-  it('is not healthy where no node is named for what could not be read', async () => {
+  it('is not healthy if a source lists only invalid seeds', async () => {
     const read = new Read(new ScriptedSource(['what']));
     read.sources.start();
     await read.runtime.advance(10);
@@ -57,7 +57,7 @@ describe('Sources', () => {
     void read.sources.close();
   });
 
-  it('listens ten times a second at most to a source that never stops', async () => {
+  it('reads at most ten updates a second from an endless source', async () => {
     let updates = 0;
     const read = new Read({
       name: 'endless',
@@ -73,7 +73,7 @@ describe('Sources', () => {
     expect([updates <= 12, read.runtime.pendingTimers]).to.deep.equal([true, 0]);
   });
 
-  it('takes the word of a source that ends by itself as its last', async () => {
+  it('does not read a source again that has ended normally', async () => {
     let reads = 0;
     const read = new Read({
       name: 'once',
@@ -124,7 +124,7 @@ describe('Sources', () => {
       });
     }
 
-    it('waits for nothing where there are none', async () => {
+    it('resolves at once if there is no source', async () => {
       await new Read().sources.close();
     });
   });

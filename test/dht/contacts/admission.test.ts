@@ -74,7 +74,7 @@ describe('Admission', () => {
     'an isEcho that is null': { isVouched: true, isEcho: null },
     'a promise': Promise.resolve({ isVouched: true }),
   })) {
-    it(`keeps out what it has ${what} to say of, and tells`, () => {
+    it(`refuses and reports a contact for which it returns ${what}`, () => {
       const { verdict, faults } = ask(() => result);
       expectRefusal(verdict, 'ARBITER_BAD_RESULT');
       expect(faults.map(({ code }) => code)).to.deep.equal(['ARBITER_BAD_RESULT']);
@@ -96,7 +96,7 @@ describe('Admission', () => {
     expectRefusal(ask(() => new Proxy({}, { get: trap })).verdict, 'ARBITER_THREW');
   });
 
-  it('shows copies: whatever it changes in them, the contacts stay as they are', () => {
+  it('passes copies, so that the hook cannot change the contacts', () => {
     const { verdict, faults } = ask(
       (contact: { data: { a: number } }, context: { known: { data?: unknown } }) => {
         contact.data.a = 2;

@@ -1,4 +1,4 @@
-// What becomes of contacts from elsewhere where an arbiter has to admit them.
+// Contacts from other nodes, in a group whose arbiter has an admission hook.
 
 import { expect } from 'chai';
 import { signed } from '../../../arbiters/signed.js';
@@ -76,7 +76,7 @@ class Node {
 }
 
 describe('Contacts, with an admission', () => {
-  it('asks it about whatever comes from elsewhere, and how it came', () => {
+  it('passes every contact from another node to the hook, with its origin', () => {
     const node = new Node();
     for (const how of elsewhere) node.observe(version(1), how);
     const asked = node.asked.map(({ isWithdrawal, isAnnounced, isFromHost, from, now }) => [

@@ -53,19 +53,19 @@ describe('Arbitration', () => {
       expect(faults).to.deep.equal([]);
     });
 
-    it('knows the incumbent or the candidate again in a copy of it', () => {
+    it('recognises a copy of the incumbent or the candidate', () => {
       const copy = guard((stored) => ({ ...stored }));
       expect(copy.arbitration.decide(incumbent, candidate)).to.equal(incumbent);
       const other = guard((_stored, arrived) => ({ ...arrived }));
       expect(other.arbitration.decide(incumbent, candidate)).to.equal(candidate);
     });
 
-    it('returns the incumbent when the winning candidate says the same', () => {
+    it('returns the incumbent when the winning candidate has the same content', () => {
       const { arbitration } = guard((_stored, arrived) => arrived);
       expect(arbitration.decide(incumbent, encodedOf('a', { data: 1 }))).to.equal(incumbent);
     });
 
-    it('asks about a contact that is alone, with no incumbent', () => {
+    it('calls the arbiter also for a contact without an incumbent', () => {
       const seen: unknown[] = [];
       const { arbitration } = guard((stored, arrived) => {
         seen.push(stored);
@@ -191,7 +191,7 @@ describe('Arbitration', () => {
       expect(asked.count).to.equal(101);
     });
 
-    it('asks on when it was right in between', () => {
+    it('keeps calling it if a valid result interrupts the faults', () => {
       let calls = 0;
       const { arbitration, asked } = guard((stored) => (++calls % 100 === 0 ? stored : undefined));
       for (let i = 0; i < 250; i++) arbitration.decide(incumbent, candidate);

@@ -85,7 +85,7 @@ class Node {
 
 describe('Contacts', () => {
   context('when an older contact is announced than the one in the cache', () => {
-    it('keeps the newer, however often it is announced, and calls nothing withdrawn', () => {
+    it('keeps the newer contact, and reports no withdrawal', () => {
       const node = new Node();
       const newer = version(2, encodedNodeOf('elsewhere'));
       node.observe(newer, { type: 'found', ttlMs: HOUR });
@@ -104,7 +104,7 @@ describe('Contacts', () => {
       expect(node.contacts.exact(id)).to.deep.equal({ contact: version(1), ttlMs: HOUR });
     });
 
-    it('asks whether others should hold it, of those that the host can dial', () => {
+    it('passes the reach of the host to the check for closer holders', () => {
       const node = new Node();
       const reach = new Set(['ws']);
       node.observe(version(1), { type: 'announced', from: host, isAddressProved: true, reach });
@@ -141,7 +141,7 @@ describe('Contacts', () => {
         return observed instanceof Refusal ? observed.code : node.known?.contact.transport;
       };
 
-      it('takes it from a node that cannot be dialled, whatever its relays', () => {
+      it('accepts it from a dial-only node, whatever its relays', () => {
         expect(outcome(at(relay), encodedOf('dial-only'))).to.deep.equal([relay]);
         const node = new Node();
         node.announce(at(relay), encodedOf('dial-only'));
@@ -152,7 +152,7 @@ describe('Contacts', () => {
         expect([withdrawn, node.known]).to.deep.equal([{}, undefined]);
       });
 
-      it('takes it from one of these relays, and from no other node that can be dialled', () => {
+      it('accepts it from one of its relays, and from no other listening node', () => {
         const other = { ...relay, host: 'other', via: idOf('other') };
         for (const from of ['relay', 'other'])
           expect(outcome(at(relay, other), encodedNodeOf(from))).to.deep.equal([relay, other]);
@@ -164,20 +164,20 @@ describe('Contacts', () => {
         expect([observe(node.contacts, at(relay), how), node.known]).to.deep.equal([{}, undefined]);
       });
 
-      it('refuses it from a relay where another address is no relay’s', () => {
+      it('refuses it from a relay if it also has a direct address', () => {
         const direct = { type: 'memory', host: 'elsewhere', port: 1 };
         for (const from of [encodedNodeOf('relay'), encodedNodeOf('elsewhere')])
           expect(outcome(at(relay, direct), from)).to.equal('FOREIGN_TRANSPORT');
       });
 
-      it('refuses it where one address is of the host itself, or there is none at all', () => {
+      it('refuses it from a dial-only node if it has a direct address, or no address', () => {
         const direct = { type: 'memory', host: 'elsewhere', port: 1 };
         for (const contact of [at(relay, direct), at(direct), at()])
           expect(outcome(contact, encodedOf('dial-only'))).to.equal('FOREIGN_TRANSPORT');
       });
     });
 
-    it('knows an address again whatever the order of its keys', () => {
+    it('recognises an address whatever the order of its keys', () => {
       const node = new Node();
       const from = EncodedContact.from({ id: idOf('h'), transport: { port: 1, host: 'x', type: 'memory' } });
       const contact = EncodedContact.from({ id, transport: { type: 'memory', host: 'x', port: 1 } });
@@ -197,7 +197,7 @@ describe('Contacts', () => {
       expect(node.known).to.equal(undefined);
     });
 
-    it('asks others once nodes nearer to the key have come, which hear of changes in its stead', () => {
+    it('stops answering finds locally once closer nodes have joined', () => {
       const node = new Node();
       node.announce(version(1));
       expect(node.contacts.findLocally(id)?.equals(version(1))).to.equal(true);
@@ -205,7 +205,7 @@ describe('Contacts', () => {
       expect(node.contacts.findLocally(id)).to.equal(undefined);
     });
 
-    it('keeps a copy of its own no older than that, all the same', () => {
+    it('updates its cached copy of a contact that is too far to hold', () => {
       const node = new Node();
       node.observe(version(1), { type: 'found', ttlMs: 20_000 });
       node.isTooFar = true;
@@ -274,7 +274,7 @@ describe('Contacts', () => {
       { type: 'registered' },
       { type: 'unregistered' },
     ] as const) {
-      it(`is not changed by what is ${how.type} (steal-own-id)`, () => {
+      it(`is not changed by a contact that is ${how.type} (steal-own-id)`, () => {
         const node = new Node();
         const claim = encodedNodeOf('own', { vectorClock: Number.MAX_SAFE_INTEGER, data: 'mine' });
         expect(node.observe(claim, how).current).to.equal(own);
@@ -284,7 +284,7 @@ describe('Contacts', () => {
       });
     }
 
-    it('is no conflict when it says the same', () => {
+    it('is no conflict if the content is the same', () => {
       const node = new Node();
       expect(node.announce(encodedNodeOf('own'), own)).to.deep.equal({ current: own });
       expect(node.conflicts).to.deep.equal([]);
@@ -360,7 +360,7 @@ describe('Contacts', () => {
       expect(node.displaced).to.have.length(1);
     });
 
-    it('is displaced by a newer one that has the same in its lists, and more', () => {
+    it('is displaced by a newer contact whose lists contain its own', () => {
       const node = new Node();
       node.register(version(1, own, { data: { topics: ['a'] } }));
       node.observe(version(2, host, { data: { topics: ['a', 'b'] } }), { type: 'found', ttlMs: HOUR });
@@ -380,7 +380,7 @@ describe('Contacts', () => {
       }
     });
 
-    it('vouches for the newer one no longer than was vouched for it', () => {
+    it('keeps the newer contact only for the time that its holder has reported', () => {
       const node = new Node();
       node.register(version(1, own));
       node.observe(version(2), { type: 'reported', ttlMs: 90_000 });
@@ -390,7 +390,7 @@ describe('Contacts', () => {
       expect(node.contacts.exact(id)?.ttlMs).to.equal(30_000);
     });
 
-    it('counts again after an hour, even if a holder vouches for the newer one for longer', () => {
+    it('is current again after an hour, even if a holder reports a longer time for the newer contact', () => {
       for (const type of ['reported', 'found'] as const) {
         const node = new Node();
         node.register(version(1, own));
@@ -410,14 +410,14 @@ describe('Contacts', () => {
       expect(node.conflicts).to.have.length(1);
     });
 
-    it('is silent about an echo of its own', () => {
+    it('reports nothing for an echo of its own contact', () => {
       const node = new Node();
       node.register(version(2, own));
       node.observe(version(2, own), { type: 'found', ttlMs: HOUR });
       expect([node.claimsRefused, node.conflicts]).to.deep.equal([[], []]);
     });
 
-    it('is no conflict that a holder had an older one', () => {
+    it('reports no conflict if a holder had an older contact', () => {
       const node = new Node();
       node.register(version(2, own));
       expect(
@@ -426,7 +426,7 @@ describe('Contacts', () => {
       expect([node.conflicts, node.claimsRefused]).to.deep.equal([[], []]);
     });
 
-    it('is not changed by a withdrawal of others, but for one that it had given way to', () => {
+    it('ignores withdrawals of other hosts, except that of the contact that displaced it', () => {
       const node = new Node();
       node.register(version(1, own));
       node.observe(version(3), { type: 'withdrawn', from: host, isAddressProved: true });
@@ -536,7 +536,7 @@ describe('Contacts', () => {
       ['same', 2],
       ['older', 1],
     ] as const) {
-      it(`is not brought back by a late announce of the ${what} one, which is told of it`, () => {
+      it(`is not restored by a late announce of the ${what} version, whose sender gets the tombstone`, () => {
         const node = withdrawn();
         const observed = node.announce(version(clock));
         expect(observed.current).to.equal(undefined);
@@ -583,7 +583,7 @@ describe('Contacts', () => {
       expect(node.known?.equals(version(3))).to.equal(true);
     });
 
-    it('is brought back by the same one after the hour that it could have lived', () => {
+    it('is restored by the same version once the tombstone has expired', () => {
       const node = withdrawn();
       node.now = START + HOUR;
       node.announce(version(2));
@@ -597,7 +597,7 @@ describe('Contacts', () => {
       expect(node.known?.equals(version(3))).to.equal(true);
     });
 
-    it('is in the way of our own that is older', () => {
+    it('displaces an older local registration', () => {
       const node = new Node();
       node.register(version(1, own));
       expect(node.contacts.displacerOf(version(1, own))).to.equal(undefined);
@@ -605,14 +605,14 @@ describe('Contacts', () => {
       expect(node.contacts.displacerOf(version(1, own))?.equals(version(2))).to.equal(true);
     });
 
-    it('is not in the way of our own that is newer', () => {
+    it('does not displace a newer local registration', () => {
       const node = new Node();
       node.register(version(3, own));
       node.observe(version(2), { type: 'buried' });
       expect(node.contacts.displacerOf(version(3, own))).to.equal(undefined);
     });
 
-    it('is in the way though another holder remembers an older one, or still has it', () => {
+    it('displaces by the newest tombstone, although another holder reports an older version', () => {
       const node = new Node();
       node.register(version(1, own));
       node.observe(version(3), { type: 'buried' });
@@ -639,7 +639,7 @@ describe('Contacts', () => {
       ['that cannot be dialled either', relayed, encodedOf('host'), stranger],
       ['that has announced the same', relayed, encodedOf('host'), stranger],
     ] as const) {
-      it(`keeps it from a node ${what}`, () => {
+      it(`ignores the withdrawal of a node ${what}`, () => {
         const node = new Node();
         node.announce(contact, announcer);
         if (what.includes('the same')) node.announce(contact, from);
@@ -665,7 +665,7 @@ describe('Contacts', () => {
     expect(observe(contacts, version(1), isTaken)).to.deep.equal({ current: version(1) });
   });
 
-  it('gives way to a contact from elsewhere for no longer than that lives', () => {
+  it('yields to a contact of another host only for the lifetime of that contact', () => {
     const node = new Node();
     node.register(version(1, own));
     const brief = version(2);
@@ -694,7 +694,7 @@ describe('Contacts', () => {
       );
     });
 
-    it('believes its own memory of a withdrawal before an older contact', () => {
+    it('prefers its own tombstone to an older contact', () => {
       const node = new Node();
       node.observe(version(2), { type: 'unregistered' });
       expect(node.observe(version(1), { type: 'found', ttlMs: HOUR })).to.deep.equal({});

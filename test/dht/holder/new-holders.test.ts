@@ -48,36 +48,36 @@ describe('newHoldersOf', () => {
     expect(handedBy({ live: [1, 2, 3, 4], gone: [7] })).to.deep.equal([]);
   });
 
-  it('has one holder serve a newcomer: the closest to it', () => {
+  it('lets only the closest holder hand over to a newcomer', () => {
     expect(handedBy({ live: [1, 2, 4, 5], joined: [5] })).to.deep.equal([]);
     expect(handedBy({ live: [1, 4, 5, 6], joined: [5] })).to.deep.equal(['4>5']);
     expect(handedBy({ live: [1, 2, 3, 7], joined: [3] })).to.deep.equal(['2>3']);
   });
 
-  it('has one holder serve the node that takes the place of one that is gone', () => {
+  it('lets one holder hand over to the node that replaces a lost holder', () => {
     expect(handedBy({ live: [1, 3, 4, 5], gone: [2] }))
       .to.include('1>4')
       .and.not.include('3>4');
     expect(handedBy({ live: [1, 6, 7], gone: [2, 3] })).to.include.members(['1>6', '1>7']);
   });
 
-  it('serves a newcomer alone where it takes the place of a node that is gone', () => {
+  it('hands over only to the newcomer if it replaces a lost holder', () => {
     expect(handedBy({ live: [1, 2, 3, 6], joined: [3], gone: [5] })).to.deep.equal(['2>3']);
   });
 
-  it('leaves a newcomer to nodes that have had the time to take over what they hold', () => {
+  it('does not choose a sender that has only just joined', () => {
     expect(handedBy({ live: [1, 4, 5, 6], joined: [5], settling: [4] })).to.deep.equal(['1>5']);
   });
 
-  it('has another holder serve where the closest one is the host', () => {
+  it('chooses another sender if the closest holder is the host', () => {
     expect(handedBy({ live: [1, 4, 5, 6], joined: [5], host: 4 })).to.deep.equal(['1>5']);
   });
 
-  it('has several holders serve where that is asked for', () => {
+  it('chooses several senders on request', () => {
     expect(handedBy({ live: [1, 4, 5, 6], joined: [5], servers: 3 })).to.deep.equal(['1>5', '4>5']);
   });
 
-  it('serves all nodes where there are fewer than k', () => {
+  it('hands over to every newcomer if there are fewer than k nodes', () => {
     expect(handedBy({ live: [1, 6], joined: [6] })).to.deep.equal(['1>6']);
   });
 });

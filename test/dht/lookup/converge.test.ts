@@ -8,7 +8,7 @@ import { LookupNetwork } from '../../support/lookup-network.js';
 import { nodesReply } from '../../support/sessions.js';
 
 describe('converge', () => {
-  it('tells a node where it has answered, though another named it at a former address first', async () => {
+  it('announces to the address at which a node has answered, although its former address was listed first', async () => {
     const target = keyOfName('thing');
     const moved = contactAtDistance(target, 1, { transport: { type: 'memory', host: 'former', port: 1 } });
     const told: unknown[] = [];

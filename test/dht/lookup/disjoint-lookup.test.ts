@@ -79,7 +79,7 @@ describe('DisjointLookup', () => {
     });
   });
 
-  context('when two paths are told of the same node', () => {
+  context('when two paths learn of the same node', () => {
     const knows = { 8: [1, 2], 9: [1, 2] };
 
     it('asks it on one of them only', () => {
@@ -96,7 +96,7 @@ describe('DisjointLookup', () => {
     });
   });
 
-  context('when a path is told lies only', () => {
+  context('when one path gets only false replies', () => {
     it('is not led astray on the others', () => {
       // 9 names its accomplices, which answer and name nobody; 8 knows the way to 1.
       const manual = new ManualLookup(2, [8, 9], { 8: [5], 9: [20, 21, 22], 5: [1] });
@@ -105,7 +105,7 @@ describe('DisjointLookup', () => {
     });
   });
 
-  context('when paths are told of one node at different addresses', () => {
+  context('when paths learn of one node at different addresses', () => {
     const at = (host: string) =>
       contactAtDistance(target, 1, { transport: { type: 'memory', host, port: 1 } });
     const hostOf = ({ contact }: LookupPeer) => addressesOf(contact)[0]?.host;
@@ -130,7 +130,7 @@ describe('DisjointLookup', () => {
       return { asked: asked.slice(2), closest: lookup.closest.map(hostOf) };
     };
 
-    it('asks it where the second says when it fails where the first does', () => {
+    it('asks it at the second address when it fails at the first', () => {
       const { asked, closest } = lookUp(['false', 'true'], 'true');
       expect([asked, closest[0]]).to.deep.equal([['false', 'true'], 'true']);
     });
@@ -152,7 +152,7 @@ describe('DisjointLookup', () => {
   });
 
   context('when a node is late', () => {
-    it('says until when to wait for the first of all paths', () => {
+    it('waits until the earliest deadline of all paths', () => {
       const manual = new ManualLookup(2, [1, 2], {});
       manual.ask();
       manual.answer(2);

@@ -34,7 +34,7 @@ describe('Finder', () => {
         expect(await finding.find()).to.include({ clock: 2 });
       });
 
-      it('is content with the registration when no node answers', async () => {
+      it('returns the registration when no node answers', async () => {
         const finding = new Finding({ start: [1] });
         const registered = EncodedContact.from(finding.thing());
         finding.contacts.register(registered);
@@ -44,7 +44,7 @@ describe('Finder', () => {
     });
 
     context('when a node holds it', () => {
-      it('stops at the first that has it, and ends the other requests', async () => {
+      it('stops at the first holder, and aborts the other requests', async () => {
         const finding = new Finding({ start: [8, 9, 10], knows: { 8: [1] } });
         finding.holds.set(8, finding.thing({ data: 'there' }));
         finding.silent.add(9);
@@ -78,7 +78,7 @@ describe('Finder', () => {
         expect(await finding.find({ fresh: true })).to.include({ clock: 2 });
       });
 
-      it('lets the arbiter choose between what is cached and what is said', async () => {
+      it('lets the arbiter choose between the cached contact and the reply', async () => {
         const finding = new Finding({ start: [1] });
         finding.holds.set(1, finding.thing({ clock: 5 }));
         await finding.find();
@@ -86,7 +86,7 @@ describe('Finder', () => {
         expect(await finding.find({ fresh: true })).to.include({ clock: 5 });
       });
 
-      it('asks its host where the holder vouches for no time', async () => {
+      it('asks the host if the holder reports no remaining lifetime', async () => {
         const finding = new Finding({ start: [1] });
         finding.holds.set(1, finding.thing());
         finding.ttlSeconds = 0;
@@ -97,7 +97,7 @@ describe('Finder', () => {
       });
     });
 
-    context('when a node has it that is none of the k closest any more', () => {
+    context('when a node has a stale replica, and is no longer among the k closest', () => {
       const former = () => {
         const finding = new Finding({ start: [9], knows: { 9: [1, 2, 3] } });
         finding.holds.set(9, finding.thing({ data: 'old' }));
@@ -111,7 +111,7 @@ describe('Finder', () => {
         expect(finding.hostsAsked).to.equal(0);
       });
 
-      it('returns what the host says where no holder has it', async () => {
+      it('returns the answer of the host if no holder has the contact', async () => {
         const finding = former();
         finding.host = finding.thing({ data: 'now' });
         expect(await finding.find()).to.include({ data: 'now' });
@@ -125,7 +125,7 @@ describe('Finder', () => {
           expect(await finding.find()).to.equal(undefined);
         });
 
-      it('believes the node where that is the host itself', async () => {
+      it('accepts the replica if that node is the host', async () => {
         const finding = former();
         const { transport } = finding.network.at(9).contact;
         finding.holds.set(9, finding.thing({ transport }));
@@ -134,7 +134,7 @@ describe('Finder', () => {
       });
     });
 
-    context('when two closer nodes deny what a holder has', () => {
+    context('when two closer nodes lack the contact of a holder', () => {
       const disputed = (holder = 3) => {
         const finding = new Finding({ start: [1, 2, 3] });
         finding.holds.set(holder, finding.thing({ data: 'old' }));
@@ -147,7 +147,7 @@ describe('Finder', () => {
         expect([await finding.find(), await finding.find()]).to.deep.equal([undefined, undefined]);
       });
 
-      it('returns what the host says', async () => {
+      it('returns the answer of the host', async () => {
         const finding = disputed();
         finding.host = finding.thing({ data: 'now', clock: 5 });
         expect(await finding.find()).to.include({ data: 'now' });
@@ -173,7 +173,7 @@ describe('Finder', () => {
     context('when holders have a set', () => {
       const isPart: ArbiterParts = ({ data }) => Array.isArray(data);
 
-      it('merges what three of them say, and asks no more', async () => {
+      it('merges the replies of three holders, and caches the result', async () => {
         const finding = new Finding({ start: [1, 2, 3, 4] }, union, isPart);
         for (const [distance, members] of [['a'], ['a', 'b'], ['a', 'c'], ['d']].entries())
           finding.holds.set(distance + 1, finding.thing({ data: members }));
@@ -183,7 +183,7 @@ describe('Finder', () => {
         expect(finding.requests).to.equal(requests);
       });
 
-      it('is content with fewer where no more have it', async () => {
+      it('returns the set also if fewer holders have it', async () => {
         const finding = new Finding({ start: [1, 2, 3] }, union, isPart);
         finding.holds.set(2, finding.thing({ data: ['a'] }));
         expect((await finding.find())?.data).to.deep.equal(['a']);
@@ -206,7 +206,7 @@ describe('Finder', () => {
         expect(finding.requests).to.equal(8 + 12);
       });
 
-      it('remembers that for 5 seconds', async () => {
+      it('caches the miss for 5 seconds', async () => {
         const finding = new Finding({ start: [1] });
         await finding.find();
         await finding.find();
@@ -216,7 +216,7 @@ describe('Finder', () => {
         expect(finding.requests).to.equal(2);
       });
 
-      it('does not take that for an answer when a fresh one is wanted', async () => {
+      it('ignores the cached miss in a fresh find', async () => {
         const finding = new Finding({ start: [1] });
         await finding.find();
         finding.holds.set(1, finding.thing());
@@ -254,7 +254,7 @@ describe('Finder', () => {
       });
     });
 
-    context('when what is found was called unreachable', () => {
+    context('when the found contact was reported as unreachable', () => {
       it('goes on to a node that has another', async () => {
         const finding = new Finding({ start: [1, 2] });
         const [bad, good] = [finding.thing({ data: 'bad' }), finding.thing({ data: 'good', clock: 1 })];
@@ -275,20 +275,20 @@ describe('Finder', () => {
     });
 
     context('when several holders are to agree', () => {
-      it('asks until so many have answered, and returns what the arbiter makes of them', async () => {
+      it('asks until that many holders have answered, and arbitrates their contacts', async () => {
         const finding = new Finding({ start: [1, 2, 3, 4], k: 4 } as LookupNetworkOptions, union);
         for (const [at, item] of [...'abcd'].entries())
           finding.holds.set(at + 1, finding.thing({ data: [item] }));
         expect(await finding.find({ agree: 3 })).to.deep.equal(finding.thing({ data: ['a', 'b', 'c'] }));
       });
 
-      it('returns what the fewer say that have it', async () => {
+      it('returns the contact also if fewer holders have it', async () => {
         const finding = new Finding({ start: [1, 2, 3] }, union);
         finding.holds.set(2, finding.thing({ data: ['b'] }));
         expect(await finding.find({ agree: 3 })).to.deep.equal(finding.thing({ data: ['b'] }));
       });
 
-      it('counts what is held here', async () => {
+      it('counts the local replica', async () => {
         const finding = new Finding({ start: [1, 2] }, union);
         const held = EncodedContact.from(finding.thing({ data: ['a'] }));
         finding.contacts.announced(held, { from: encodedNodeOf('host') });
@@ -359,7 +359,7 @@ describe('Finder', () => {
       ]);
     });
 
-    it('asks the network for what is known here', async () => {
+    it('asks the network also for a local registration', async () => {
       const finding = new Finding({ start: [1] });
       finding.contacts.register(EncodedContact.from(finding.thing()));
       await finding.runtime.run(async () => {

@@ -8,7 +8,7 @@ const nodes = Array.from({ length: 1_000 }, (_, i) => encodedOf(`node-${i}`));
 const targets = Array.from({ length: 200 }, (_, i) => encodedOf(`target-${i}`).key);
 
 describe('likelyHolders', () => {
-  it('are among the k closest, of 100 hardly one excepted', () => {
+  it('are among the k closest in 99 % of cases', () => {
     const likely = targets.flatMap((target) => {
       const holders = new Set(closestOf(target, nodes, K));
       return nodes.filter(likelyHolders(target, K, nodes.length)).map((node) => holders.has(node));
@@ -16,7 +16,7 @@ describe('likelyHolders', () => {
     expect(likely.filter((isHolder) => !isHolder).length / likely.length).to.be.below(0.01);
   });
 
-  it('are half of k, about', () => {
+  it('are about half of k', () => {
     const counts = targets.map((target) => nodes.filter(likelyHolders(target, K, nodes.length)).length);
     expect(counts.reduce((sum, count) => sum + count) / targets.length).to.be.within(9.5, 10.5);
   });

@@ -116,7 +116,7 @@ describe('Lookup', () => {
       expect(holdersAmong([1, 3, 5])).to.deep.equal([2, 4]);
     });
 
-    it('counts the node that looks', () => {
+    it('counts the local node among the closer nodes', () => {
       const own = contactAtDistance(target, 3).key;
       expect(holdersAmong([], { own })).to.deep.equal([2, 4]);
     });
@@ -138,7 +138,7 @@ describe('Lookup', () => {
   });
 
   context('where one holder will do', () => {
-    it('asks one that is likely, alone', () => {
+    it('asks only one likely holder', () => {
       const manual = new ManualLookup([7, 3, 9, 5], {}, { likelyUntil: 5 });
       expect(manual.ask()).to.deep.equal([3]);
       expect(manual.move).to.deep.equal({ type: 'wait', until: 100 });
@@ -149,7 +149,7 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([5]);
     });
 
-    it('asks alpha at once as long as no node is likely', () => {
+    it('asks alpha nodes at once while no likely holder is known', () => {
       const manual = new ManualLookup([7, 9, 8], { 7: [2, 3] }, { likelyUntil: 5 });
       expect(manual.ask()).to.deep.equal([7, 8]);
       manual.answer(7);
@@ -158,14 +158,14 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([]);
     });
 
-    it('asks alpha at once when one that was likely has denied it', () => {
+    it('asks alpha nodes at once when a likely holder lacks the target', () => {
       const manual = new ManualLookup([3, 4, 5], {}, { likelyUntil: 5, connected: [4] });
       expect(manual.ask()).to.deep.equal([4]);
       manual.answer(4);
       expect(manual.ask()).to.deep.equal([3, 5]);
     });
 
-    it('asks another that is likely when the first has failed, or is late', () => {
+    it('asks another likely holder when the first has failed or is late', () => {
       const manual = new ManualLookup([3, 4, 5], {}, { likelyUntil: 5 });
       manual.ask();
       manual.fail(3);
@@ -174,7 +174,7 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([5]);
     });
 
-    it('wants the exact contact alone of a node that it asks alone, unless others have named that node', () => {
+    it('requests only the exact contact from a single likely holder of its own table', () => {
       const willDo = (manual: ManualLookup, distance: number) => manual.peers.get(distance)?.exactWillDo;
       const manual = new ManualLookup([3, 4, 5], {}, { likelyUntil: 4 });
       manual.ask();
@@ -188,7 +188,7 @@ describe('Lookup', () => {
       expect([7, 3].map((distance) => willDo(further, distance))).to.deep.equal([false, false]);
     });
 
-    it('asks a node again whose exact contact will not do, then for the nodes that it knows', () => {
+    it('asks a node again for its closest nodes if its exact contact is rejected', () => {
       const manual = new ManualLookup([3], {}, { likelyUntil: 4 });
       manual.ask();
       manual.answer(3);
@@ -207,10 +207,10 @@ describe('Lookup', () => {
     });
   });
 
-  context('where a few that deny the target are enough', () => {
+  context('where a few misses are enough', () => {
     const options = { k: 6, alpha: 2, burst: true, likelyUntil: 0, denials: 4 };
 
-    it('ends with so many of the k closest, the alpha closest among them', () => {
+    it('ends after that many of the k closest have answered, the alpha closest among them', () => {
       const manual = new ManualLookup([1, 2, 3, 4, 5, 6, 7], {}, options);
       expect(manual.ask()).to.deep.equal([1, 2]);
       manual.answer(1, 2);
@@ -258,7 +258,7 @@ describe('Lookup', () => {
       expect(manual.move).to.deep.equal(ended('closest'));
     });
 
-    it('ends with all that there are where these are fewer', () => {
+    it('ends after all nodes have answered if there are fewer', () => {
       const manual = new ManualLookup([1, 2, 3], {}, options);
       for (let asked = manual.ask(); asked.length > 0; asked = manual.ask()) manual.answer(...asked);
       expect([manual.move, manual.closest]).to.deep.equal([ended('closest'), [1, 2, 3]]);
@@ -382,7 +382,7 @@ describe('Lookup', () => {
     });
   });
 
-  context('when a node is slower than its usual', () => {
+  context('when a node is late', () => {
     it('asks the next one without waiting for it', () => {
       const manual = new ManualLookup([1, 2, 3, 4]);
       manual.ask(100);
@@ -400,7 +400,7 @@ describe('Lookup', () => {
       expect(manual.move).to.deep.equal({ type: 'wait', until: 60 });
     });
 
-    it('still takes what it says', () => {
+    it('still accepts its reply', () => {
       const manual = new ManualLookup([4, 5], { 4: [1] });
       manual.ask();
       manual.now = 200;
@@ -409,7 +409,7 @@ describe('Lookup', () => {
       expect(manual.ask()).to.deep.equal([1]);
     });
 
-    it('waits for it at the end, without a moment of its own', () => {
+    it('waits for it at the end, without a further deadline', () => {
       const manual = new ManualLookup([1, 2]);
       manual.ask(100);
       manual.answer(2);
@@ -497,7 +497,7 @@ describe('Lookup', () => {
       expect(lookup.closest[0]).to.equal(at('old'));
     });
 
-    it('asks once at each address, and takes one other from each teller', () => {
+    it('asks once at each address, and takes one other address from each referrer', () => {
       const { lookup, ask, at, tellers } = named('old', 'old');
       lookup.answered(tellers[2] as LookupPeer, ['old', 'false 1', 'false 2', 'false 3'].map(moved));
       for (const host of ['old', 'false 1']) {
@@ -538,7 +538,7 @@ describe('Lookup', () => {
       expect(manual.move).to.deep.equal(ended('closest'));
     });
 
-    it('spends requests on them as on others once there are as many as may be asked', () => {
+    it('counts denied dials as requests once they reach the request limit', () => {
       const manual = new ManualLookup([1, 2, 3, 4, 5, 6], {}, { maxRequests: 2 });
       for (const asked of [
         [1, 2],
@@ -599,7 +599,7 @@ describe('Lookup', () => {
     });
   });
 
-  context('when it is told what was never asked', () => {
+  context('when it gets a reply or failure without a request', () => {
     it('changes nothing', () => {
       const manual = new ManualLookup([1, 2, 3], { 3: [0] });
       const move = manual.lookup.next(0);
@@ -630,7 +630,7 @@ describe('Lookup', () => {
       expect(manual.move).to.deep.equal({ type: 'end', reason: 'closest' });
     });
 
-    it('goes on with the one when it has done with the other', () => {
+    it('continues with one kind when the other has converged', () => {
       const manual = manualOf([1, 3, 10, 12], { 10: [8], 8: [6] });
       expect(manual.ask()).to.deep.equal([1, 3, 10, 12]);
       manual.answer(1, 3, 10);

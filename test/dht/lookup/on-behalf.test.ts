@@ -6,8 +6,8 @@ import { expectCode } from '../../support/expect-code.js';
 import { Finding } from '../../support/finding.js';
 
 describe('a find among nodes of which some cannot be dialled', () => {
-  context('when no node says that there are such', () => {
-    it('asks no node to look for it', async () => {
+  context('when no reply reports such nodes', () => {
+    it('asks no bridge to search', async () => {
       const finding = new Finding({ start: [1, 2, 3] });
       finding.findsFor.set(1, finding.thing());
       expect(await finding.find()).to.equal(undefined);
@@ -15,8 +15,8 @@ describe('a find among nodes of which some cannot be dialled', () => {
     });
   });
 
-  context('when some of those that answered say so', () => {
-    it('has them look for it once no other node has it, the closest first', async () => {
+  context('when some replies report such nodes', () => {
+    it('asks those bridges to search after a miss, the closest first', async () => {
       const finding = new Finding({ start: [5, 4, 3], knows: { 5: [2, 1] } });
       for (const distance of [5, 2, 3]) finding.beyond.add(distance);
       finding.findsFor.set(3, finding.thing({ data: 'beyond' }));
@@ -25,7 +25,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       expect(finding.askedOnBehalf).to.deep.equal([2, 3]);
     });
 
-    it('asks none of them where a node has it', async () => {
+    it('asks no bridge if a holder has the contact', async () => {
       const finding = new Finding({ start: [1, 2] });
       finding.beyond.add(1);
       finding.holds.set(2, finding.thing());
@@ -33,7 +33,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       expect(finding.askedOnBehalf).to.deep.equal([]);
     });
 
-    it('asks three and no more, and remembers that they did not find it', async () => {
+    it('asks at most three bridges, and caches the miss', async () => {
       const finding = new Finding({ start: [1, 2, 3, 4, 5] });
       for (const distance of [1, 2, 3, 4, 5]) finding.beyond.add(distance);
       expect(await finding.find()).to.equal(undefined);
@@ -61,8 +61,8 @@ describe('a find among nodes of which some cannot be dialled', () => {
     });
   });
 
-  context('when one of them is no help', () => {
-    it('goes on to the next after one that never comes back, and takes no silence for an answer', async () => {
+  context('when a bridge fails', () => {
+    it('asks the next bridge after a timeout, and caches no miss', async () => {
       const finding = new Finding({ start: [1, 2] });
       for (const distance of [1, 2]) finding.beyond.add(distance);
       finding.lostFor.add(1);
@@ -81,7 +81,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       expect(finding.refusals.map(({ code }) => code)).to.deep.equal(['ID_MISMATCH']);
     });
 
-    it('ends within the time of a lookup, though all of them stay away', async () => {
+    it('ends at its timeout if all bridges are silent', async () => {
       const finding = new Finding({ start: [1, 2, 3] });
       for (const distance of [1, 2, 3]) {
         finding.beyond.add(distance);
@@ -97,8 +97,8 @@ describe('a find among nodes of which some cannot be dialled', () => {
     });
   });
 
-  context('when no node was asked that could know of such nodes', () => {
-    it('has one look for it that could, and was met', async () => {
+  context('when the lookup has asked no bridge', () => {
+    it('asks one known bridge to search', async () => {
       const finding: Finding = new Finding({
         start: [1, 2],
         bridging: [9],
@@ -109,7 +109,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       expect(finding.askedOnBehalf).to.deep.equal([9]);
     });
 
-    it('does not, where one was asked and knew of no such nodes', async () => {
+    it('asks none if a bridge has answered and reported no such nodes', async () => {
       const finding: Finding = new Finding({
         start: [1, 2],
         bridging: [2],
@@ -120,7 +120,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
     });
   });
 
-  context('when it is for another', () => {
+  context('when it runs on behalf of another node', () => {
     const finding = () => {
       const world = new Finding({ start: [1] });
       world.beyond.add(1);
@@ -128,14 +128,14 @@ describe('a find among nodes of which some cannot be dialled', () => {
       return world;
     };
 
-    it('has no node look for it in turn, and does not take that for the last word', async () => {
+    it('does not delegate it again, and caches no miss', async () => {
       const world = finding();
       const found = await world.runtime.run(world.finder.findFor(world.id, new AbortScope()));
       expect([found, world.askedOnBehalf, world.contacts.cache.misses]).to.deep.equal([undefined, [], 0]);
       expect(await world.find()).to.deep.equal(world.thing());
     });
 
-    it('does so in the time that the other will wait, and while one of our own goes on', async () => {
+    it('has its own shorter timeout, independent of a local find of the same id', async () => {
       const world = finding();
       world.silent.add(1);
       const startMs = world.runtime.now();
@@ -149,7 +149,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       expect(await world.runtime.run(own)).to.equal('ERR_LOOKUP_TIMEOUT');
     });
 
-    it('says for how long it is vouched for', async () => {
+    it('returns the remaining lifetime of the contact', async () => {
       const world = finding();
       world.holds.set(1, world.thing());
       world.ttlSeconds = 20;
@@ -177,7 +177,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       ]);
     });
 
-    it('reports which node stayed away', async () => {
+    it('reports which bridge timed out', async () => {
       const finding = new Finding({ start: [1] });
       finding.beyond.add(1);
       finding.lostFor.add(1);

@@ -68,7 +68,7 @@ class Driven {
 }
 
 describe('runLookup', () => {
-  it('ends when it is aborted by what it asks, in the same turn', async () => {
+  it('ends when a request aborts it in the same turn', async () => {
     const stop = new AbortScope();
     const reason = new Error('enough');
     const driven = new Driven(
@@ -90,7 +90,7 @@ describe('runLookup', () => {
     expect(outcome).to.equal(reason);
   });
 
-  context('when everybody answers', () => {
+  context('when every node answers', () => {
     it('yields each answer as it comes, and returns why it ended', async () => {
       const driven = new Driven([8, 9], { 8: [1, 2] });
       driven.answerMs.set(9, 15);
@@ -105,8 +105,8 @@ describe('runLookup', () => {
     });
   });
 
-  context('when enough was seen', () => {
-    it('ends at once with nothing more asked, and what is in flight is given up', async () => {
+  context('when the visitor stops it', () => {
+    it('ends at once, and aborts the requests in flight', async () => {
       const driven = new Driven([7, 8, 9], { 8: [1, 2] });
       const seen: number[] = [];
       const end = await driven.runtime.run(
@@ -167,7 +167,7 @@ describe('runLookup', () => {
       });
     }
 
-    it('says nothing of one that speaks nothing that we speak, and has spent nothing on it', async () => {
+    it('skips a node without a common transport, and counts no request', async () => {
       const driven = new Driven([1, 2]);
       driven.dead.set(1, new DisgoverError('NO_TRANSPORT_FOR', 'beyond'));
       const { steps, end } = await driven.runtime.run(driven.collect());
@@ -175,7 +175,7 @@ describe('runLookup', () => {
       expect([end, driven.lookup.requests]).to.deep.equal(['closest', 1]);
     });
 
-    it('takes what a plugin threw for a fault of ours', async () => {
+    it('reports an exception of a plugin as ERR_INTERNAL', async () => {
       const driven = new Driven([1]);
       driven.dead.set(1, new TypeError('a bug'));
       const { steps } = await driven.runtime.run(driven.collect());
@@ -185,7 +185,7 @@ describe('runLookup', () => {
   });
 
   context('when a node names an ineligible one', () => {
-    it('does not ask that one, and still shows what was said', async () => {
+    it('does not ask that node, and yields the whole reply', async () => {
       const driven = new Driven(
         [8],
         { 8: [1, 2] },
@@ -198,7 +198,7 @@ describe('runLookup', () => {
     });
   });
 
-  context('when a node is slower than its usual', () => {
+  context('when a node is late', () => {
     it('asks the next one meanwhile', async () => {
       const driven = new Driven([1, 2, 3, 4], {}, { lateMs: () => 160 });
       driven.answerMs.set(1, 1_000).set(2, 1_000);

@@ -33,8 +33,8 @@ const reasonOf = (promise: Promise<unknown>) =>
   );
 
 describe('SingleFlight', () => {
-  context('when a thousand ask for the same', () => {
-    it('runs once and tells all of them', async () => {
+  context('when a thousand callers ask for the same key', () => {
+    it('runs once, and resolves all callers', async () => {
       const flights = new Flights();
       const asked = Array.from({ length: 1_000 }, () => flights.join('a'));
       flights.end('found');
@@ -42,7 +42,7 @@ describe('SingleFlight', () => {
       expect(flights.begun).to.equal(1);
     });
 
-    it('tells all of them why it failed', async () => {
+    it('rejects all callers with the same reason', async () => {
       const flights = new Flights();
       const asked = [flights.join('a'), flights.join('a')].map(reasonOf);
       flights.fail('broken');
@@ -50,7 +50,7 @@ describe('SingleFlight', () => {
     });
   });
 
-  context('when they ask for different things', () => {
+  context('when callers ask for different keys', () => {
     it('runs for each', () => {
       const flights = new Flights();
       flights.join('a');
@@ -59,7 +59,7 @@ describe('SingleFlight', () => {
     });
   });
 
-  context('when one of them leaves', () => {
+  context('when one caller aborts', () => {
     it('goes on for the others', async () => {
       const flights = new Flights();
       const leaving = new AbortController();
@@ -72,7 +72,7 @@ describe('SingleFlight', () => {
     });
   });
 
-  context('when the last of them leaves', () => {
+  context('when the last caller aborts', () => {
     it('stops the lookup with that reason', async () => {
       const flights = new Flights();
       const [first, last] = [new AbortController(), new AbortController()];

@@ -38,7 +38,7 @@ describe('stepOf', () => {
     expect(step).not.to.have.property('named');
   });
 
-  it('shows what was found, and that nothing is left of the distance to the target itself', () => {
+  it('shows the found contact, and a distance of zero for the target itself', () => {
     const found = contactOf('target');
     const step = stepOf({ type: 'answered', peer: peerAt(0), nodes, ms: 1 }, target, found);
     expect(step).to.include({ found, distanceBits: 0 });
@@ -93,7 +93,7 @@ describe('collectTrace', () => {
     });
   }
 
-  it('is of no hops when no node had to be asked', async () => {
+  it('has no hops if no node was asked', async () => {
     expect(await collectTrace(id, iterate([], 'closest'), () => 0)).to.include({ hops: 0, requests: 0 });
   });
 

@@ -34,7 +34,7 @@ const registrationsOf = (node: Disgover) =>
   node.snapshot().collections.find(({ name }) => name === 'registrations')?.size;
 
 describe('Disgover.register, many times in one turn', () => {
-  it('leaves the turn to others, and registers all', () =>
+  it('yields to the event loop, and registers all contacts', () =>
     atBusyNode(async (node) => {
       const calls = ids.map((id) => node.register({ id }));
       expect(registrationsOf(node)).to.be.below(COUNT / 2);
@@ -97,7 +97,7 @@ describe('Disgover.register, many times in one turn', () => {
       expect(registrationsOf(node)).to.equal(COUNT / 2);
     }));
 
-  it('leaves the turn to others while the application handles the calls that one signal has aborted', () =>
+  it('yields to the event loop while the application handles the calls that one signal has aborted', () =>
     atBusyNode(async (node, runtime) => {
       const controller = new AbortController();
       const inTurn = new Map<number, number>();

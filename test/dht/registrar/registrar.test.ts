@@ -85,7 +85,7 @@ describe('Registrar', () => {
       ['a node that nobody can dial', false, [3, 8]],
     ] as const)
       for (const seed of seeds)
-        it(`does at ${where} what the last of them asks for, seed ${seed}`, () => {
+        it(`applies the last call at ${where}, seed ${seed}`, () => {
           const nodes = new SimulatedNodes(seed, {}, { latencyMs: { min: 1, max: 40 } });
           return nodes.run(() => overlap(nodes, 2 + (seed % 6), listen));
         });
@@ -142,7 +142,7 @@ describe('Registrar', () => {
 
   context('when nodes have joined that are closer than some of the holders', () => {
     for (const count of [4, ids.length])
-      it(`withdraws ${count} entities at all that hold them`, async () => {
+      it(`withdraws ${count} entities at all nodes that hold them`, async () => {
         const nodes = new SimulatedNodes(1, { k: 4 });
         await nodes.run(async () => {
           await nodes.startMany(8);
@@ -247,7 +247,7 @@ describe('Registrar', () => {
         expect(await found(nodes, id)).to.equal(1);
       }));
 
-    it('leaves it to expire where the call says so, and takes what handlers pass for nothing', async () => {
+    it('withdraws nothing with withdraw: false, and ignores a signal name or null as options', async () => {
       for (const [options, data] of [
         [{ withdraw: false }, 1],
         ['SIGTERM', undefined],
@@ -276,7 +276,7 @@ describe('Registrar', () => {
         expect(await found(nodes, id)).to.deep.equal({ workers: { a: 1, b: 1 } });
       }));
 
-    it('ends what is being unregistered, and rejects what is being registered', () =>
+    it('completes a running unregister, and rejects a running register', () =>
       closing({}, async (nodes, host) => {
         await host.register({ id, data: 1 });
         const gone = host.unregister(id);
@@ -287,7 +287,7 @@ describe('Registrar', () => {
         for (const each of [id, idOf('late')]) expect(await found(nodes, each)).to.equal(undefined);
       }));
 
-    it('is not kept by nodes that do not answer', () =>
+    it('waits only briefly for nodes that do not answer', () =>
       closing({}, async (nodes, host) => {
         await host.register({ id });
         for (const name of nodes.byName.keys()) if (name !== 'node-4') nodes.network.freeze(name);

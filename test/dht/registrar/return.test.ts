@@ -23,7 +23,7 @@ describe('a host that was cut off while its entities moved to another', () => {
     });
   }
 
-  it('learns of each within 30 seconds, once', () =>
+  it('emits displaced once for each entity, within 30 seconds', () =>
     moveWhileAway(async (nodes, displaced) => {
       await nodes.runtime.sleep(30_000);
       expect(displaced).to.have.members(ids);
@@ -31,7 +31,7 @@ describe('a host that was cut off while its entities moved to another', () => {
       expect(displaced).to.have.length(ids.length);
     }));
 
-  it('finds the truth at once when it asks afresh', () =>
+  it('finds the new contacts at once with a fresh find', () =>
     moveWhileAway(async (nodes) => {
       for (const id of ids)
         expect(await nodes.get('node-5').find(id, { fresh: true })).to.include({ data: 'new' });

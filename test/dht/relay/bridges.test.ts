@@ -10,7 +10,7 @@ const bridges = () => new Bridges(new Set(['tcp']));
 const idsOf = ({ contacts }: Bridges) => contacts.map(({ id }) => id);
 
 describe('Bridges', () => {
-  it('are those that speak more than we do, the last that was met first', () => {
+  it('are nodes with a transport that this node lacks, the most recent first', () => {
     const met = bridges();
     for (const node of [nodeOf('a', 'tcp', 'ws'), nodeOf('b', 'tcp'), nodeOf('c', 'ws', 'tcp')])
       met.met(node);
@@ -19,7 +19,7 @@ describe('Bridges', () => {
     expect(idsOf(met)).to.deep.equal([idOf('a'), idOf('c')]);
   });
 
-  it('are none any more that did not answer, or speak no more than we do', () => {
+  it('drop a node that has failed, or has lost its other transport', () => {
     const met = bridges();
     for (const name of ['a', 'b', 'c']) met.met(nodeOf(name, 'tcp', 'ws'));
     met.failed(idOf('a'));
@@ -40,7 +40,7 @@ describe('Bridges', () => {
     expect(bridges().aheadOf(others, key)).to.deep.equal(others);
   });
 
-  it('are so many, those that were met last', () => {
+  it('are limited to the most recent ones', () => {
     const met = bridges();
     for (let i = 0; i < 1_000; i++) met.met(nodeOf(`n${i}`, 'tcp', 'ws'));
     expect([met.size, idsOf(met)[0]]).to.deep.equal([limits.bridges, idOf('n999')]);

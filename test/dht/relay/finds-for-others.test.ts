@@ -25,7 +25,7 @@ const isRefused = (outcome: unknown): boolean =>
   outcome instanceof Refusal && outcome.code === 'RATE_LIMITED';
 
 describe('FindsForOthers', () => {
-  it('bring what was found, or nothing', async () => {
+  it('resolve to the found contact, or to undefined', async () => {
     const { finds, ends } = new World();
     const outcomes = ['there', undefined].map((found) => {
       const running = finds.run(id, asker());
@@ -36,7 +36,7 @@ describe('FindsForOthers', () => {
     expect(finds.size).to.equal(0);
   });
 
-  it('are so many of one session at a time', async () => {
+  it('are limited for each session', async () => {
     const { finds, ends } = new World();
     const session = asker();
     const running = Array.from({ length: limits.findsForOthersPerSession }, () => finds.run(id, session));
@@ -47,7 +47,7 @@ describe('FindsForOthers', () => {
     expect(finds.size).to.equal(limits.findsForOthersPerSession);
   });
 
-  it('are so many in all', () => {
+  it('are limited in total', () => {
     const { finds } = new World();
     for (let i = 0; i < limits.findsForOthers; i++) expect(isRefused(finds.run(id, asker()))).to.equal(false);
     expect(isRefused(finds.run(id, asker()))).to.equal(true);
@@ -64,7 +64,7 @@ describe('FindsForOthers', () => {
     expect([await running, finds.size]).to.deep.equal([undefined, 1]);
   });
 
-  it('bring nothing where no node is reached in time, and say so where there is no place to look', async () => {
+  it('resolve to undefined after a timeout or without nodes, and are refused when the node is busy', async () => {
     for (const [code, refused] of [
       ['LOOKUP_TIMEOUT', false],
       ['NO_NODES', false],
@@ -78,7 +78,7 @@ describe('FindsForOthers', () => {
     }
   });
 
-  it('do not hide a fault of ours', async () => {
+  it('reject with an internal error', async () => {
     const { finds, ends } = new World();
     const failing = finds.run(id, asker()) as Promise<unknown>;
     ends[0]?.(new TypeError('a bug'));

@@ -48,8 +48,8 @@ class World {
 
 const nameIn = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(1, 1 + Number(bytes[0]))).toString();
 
-describe('Onward', () => {
-  it('tells what a host announces and withdraws', async () => {
+describe('Forwarder', () => {
+  it('forwards the announces and withdrawals of a host', async () => {
     const { onward, runtime, told } = new World();
     const host = session();
     onward.add('announced', encodedOf('a'), host);
@@ -59,7 +59,7 @@ describe('Onward', () => {
     expect([onward.size, runtime.pendingTimers]).to.deep.equal([0, 0]);
   });
 
-  it('tells once what a host says again while the holders are being told', async () => {
+  it('skips an announce that a host repeats while it is being forwarded', async () => {
     const world = new World();
     world.tellMs = 100;
     const { onward, runtime, told } = world;
@@ -80,14 +80,14 @@ describe('Onward', () => {
     await runtime.advance(100);
   });
 
-  it('tells nothing that the host tells everybody itself', () => {
+  it('forwards nothing if the host can reach all holders itself', () => {
     const { onward, told, beyond } = new World();
     beyond.is = false;
     onward.add('announced', encodedOf('a'), session());
     expect([told, onward.size]).to.deep.equal([[], 0]);
   });
 
-  it('tells so much of a host at once, and then no more than so much a minute', async () => {
+  it('forwards a burst for each host, and then limits its rate', async () => {
     const { onward, runtime, told } = new World();
     const host = session();
     for (const thing of things(3 * PER_MINUTE)) onward.add('announced', thing, host);
@@ -101,7 +101,7 @@ describe('Onward', () => {
     expect(runtime.pendingTimers).to.equal(0);
   });
 
-  it('lets no host wait for another', async () => {
+  it('does not delay one host for the backlog of another', async () => {
     const { onward, runtime, told } = new World();
     const [greedy, modest] = [session(), session()];
     for (const thing of things(1_000, 'greedy')) onward.add('announced', thing, greedy);
@@ -110,7 +110,7 @@ describe('Onward', () => {
     expect(told).to.include('+modest');
   });
 
-  it('has so many under way at once', async () => {
+  it('limits the forwards in flight', async () => {
     const world = new World();
     world.tellMs = 500;
     for (let i = 0; i < 4; i++)
@@ -120,7 +120,7 @@ describe('Onward', () => {
     expect([world.most, world.onward.size]).to.deep.equal([limits.onwardAtOnce, 0]);
   });
 
-  it('tells only the latest of what waits', async () => {
+  it('forwards only the latest waiting change of an id', async () => {
     const world = new World();
     const host = session();
     for (const thing of things(PER_MINUTE)) world.onward.add('announced', thing, host);
@@ -130,7 +130,7 @@ describe('Onward', () => {
     expect(world.told.slice(PER_MINUTE)).to.deep.equal(['-late']);
   });
 
-  it('keeps so many waiting: the host with most gives up its oldest', () => {
+  it('limits its queue, and drops the oldest entry of the host with the most', () => {
     const world = new World();
     world.tellMs = 1_000;
     const [greedy, modest] = [session(), session()];
@@ -142,7 +142,7 @@ describe('Onward', () => {
     expect(world.onward.size).to.equal(1);
   });
 
-  it('announces nothing more of a host that is gone, and withdraws only what it has withdrawn', async () => {
+  it('drops the announces of a host that has left, and still forwards its withdrawals', async () => {
     const world = new World();
     const host = session();
     for (const thing of things(PER_MINUTE + 5)) world.onward.add('announced', thing, host);
@@ -154,7 +154,7 @@ describe('Onward', () => {
     expect([world.onward.size, world.runtime.pendingTimers]).to.deep.equal([0, 0]);
   });
 
-  it('gives a host that comes back what is left of its share', async () => {
+  it('keeps the rate limit of a host that reconnects', async () => {
     const { onward, runtime, told } = new World();
     const peer = encodedOf('host');
     for (let i = 0; i < 5; i++) {
@@ -168,7 +168,7 @@ describe('Onward', () => {
     expect(told.length).to.be.within(2 * PER_MINUTE - 1, 2 * PER_MINUTE + 1);
   });
 
-  it('remembers the shares of so many hosts, however many come', async () => {
+  it('remembers the rate limits of a bounded number of hosts', async () => {
     const { onward, runtime } = new World();
     for (let i = 0; i < 2 * limits.onwardShares; i++) {
       onward.add('announced', encodedOf('thing'), session());
@@ -177,7 +177,7 @@ describe('Onward', () => {
     expect(onward.shares).to.be.within(limits.onwardShares / 2, limits.onwardShares);
   });
 
-  it('keeps no host of which nothing waits', async () => {
+  it('forgets a host that has nothing waiting', async () => {
     const world = new World();
     const ended = 2 * limits.onwardWaiting;
     world.tellMs = MINUTE;
@@ -194,7 +194,7 @@ describe('Onward', () => {
     ]);
   });
 
-  it('is over when the node is', async () => {
+  it('forwards nothing once it is closed', async () => {
     const world = new World();
     const host = session();
     for (const thing of things(PER_MINUTE + 5)) world.onward.add('announced', thing, host);

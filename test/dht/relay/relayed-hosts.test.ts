@@ -84,7 +84,7 @@ async function relayWorld(options: PeerOptions = {}) {
 const idOfBytes = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
 describe('RelayedHosts', () => {
-  it('lead to the host that announced the id over its session', async () => {
+  it('pass a PING to the host that announced the id over its session', async () => {
     const { world, host, announce, ping } = await relayWorld();
     const end = await host('host', (id) => (id === thing ? relayed('thing') : undefined));
     expect(await world.run(ping())).to.equal(undefined);
@@ -92,7 +92,7 @@ describe('RelayedHosts', () => {
     expect(await world.run(ping())).to.equal(thing);
   });
 
-  it('do not lead to a host that names another relay, or an invalid id', async () => {
+  it('ignore a contact that names another relay, or an invalid relay id', async () => {
     const { hosts, host, announce } = await relayWorld();
     const end = await host('host', () => undefined);
     const forged = [5, null, 'not an id', { id: relayId }].map((via, i) =>
@@ -102,7 +102,7 @@ describe('RelayedHosts', () => {
     expect(hosts.size).to.equal(0);
   });
 
-  it('do not lead to another relay of the host, which has repeated what the host has announced', () => {
+  it('ignore an announce that another relay of the host has forwarded', () => {
     const hosts = new RelayedHosts(relayId);
     const [host, relay] = [silentSession(), silentSession(encodedNodeOf('other'))];
     expect(hosts.add(relayed('thing'), relay)).to.equal(false);
@@ -113,7 +113,7 @@ describe('RelayedHosts', () => {
     expect(host.asked).to.have.length(1);
   });
 
-  it('end when the host withdraws, or names another relay', async () => {
+  it('forget an id when the host withdraws it, or names another relay', async () => {
     const { world, hosts, host, announce, ping } = await relayWorld();
     const end = await host('host', (id) => encodedOf(Buffer.from(id, 'base64').toString()));
     await announce(end, { announced: ['thing', 'b', 'c'].map((name) => relayed(name)) }, 1);
@@ -124,7 +124,7 @@ describe('RelayedHosts', () => {
     expect([hosts.size, await world.run(ping(idOf('c')))]).to.deep.equal([1, idOf('c')]);
   });
 
-  it('lead to the latest host, and only that one closes them', async () => {
+  it('pass a PING to the latest host, and accept a withdrawal only from it', async () => {
     const { world, host, announce, ping, hosts } = await relayWorld();
     const old = await host('old', () => undefined);
     const young = await host('young', () => relayed('thing'));
@@ -134,14 +134,14 @@ describe('RelayedHosts', () => {
     expect([hosts.size, await world.run(ping())]).to.deep.equal([1, thing]);
   });
 
-  it('bring nothing of a contact of another id', async () => {
+  it('return no contact if the host answers with another id', async () => {
     const { world, host, announce, ping } = await relayWorld();
     const end = await host('host', () => relayed('another'));
     await announce(end, { announced: [relayed('thing')] });
     expect(await world.run(ping())).to.equal(undefined);
   });
 
-  it('bring nothing in the time that the host has, when it never answers', async () => {
+  it('return no contact after the timeout if the host never answers', async () => {
     const { world, asker, relay, host, announce } = await relayWorld();
     const end = await host('host', () => null);
     await announce(end, { announced: [relayed('thing')] });
@@ -156,7 +156,7 @@ describe('RelayedHosts', () => {
     expect(raw).to.deep.equal([undefined]);
   });
 
-  it('bring nothing, at once, when the host is gone meanwhile', async () => {
+  it('return no contact at once if the host disconnects', async () => {
     const { world, host, announce, ping } = await relayWorld();
     const end = await host('host', () => null);
     await announce(end, { announced: [relayed('thing')] });
@@ -168,7 +168,7 @@ describe('RelayedHosts', () => {
     expect(world.runtime.now() - before).to.be.below(100);
   });
 
-  it('leave nothing when the asker is gone meanwhile', async () => {
+  it('leave no timer or link if the asking node disconnects', async () => {
     const faults: unknown[] = [];
     const { world, asker, relay, host, announce } = await relayWorld({
       onError: (fault) => faults.push(fault),
@@ -190,7 +190,7 @@ describe('RelayedHosts', () => {
     ]);
   });
 
-  it('do not lead back to the asker', async () => {
+  it('do not pass a PING back to the asking node', async () => {
     const { world, host, announce } = await relayWorld();
     const end = await host('host', () => expect.fail('it has asked itself'));
     await announce(end, { announced: [relayed('thing')] });
@@ -200,7 +200,7 @@ describe('RelayedHosts', () => {
     expect(end.received).to.deep.equal([{ type: 'pong', requestId: 2 }]);
   });
 
-  it('carry so many PINGs of an asker at a time, and the rest is told so', () => {
+  it('limit the PINGs in flight, and refuse further ones with RATE_LIMITED', () => {
     const hosts = new RelayedHosts(relayId);
     const [first, second, asker, other] = [
       silentSession(),
@@ -221,7 +221,7 @@ describe('RelayedHosts', () => {
     expect(first.asked).to.have.length(limits.requestsInFlightPerPeer);
   });
 
-  it('of one host are so many, the first that came', () => {
+  it('limit the ids of one host, and keep the first ones', () => {
     const hosts = new RelayedHosts(relayId);
     const [host, asker] = [silentSession(), silentSession()];
     for (let i = 0; i < 10_000; i++) hosts.add(relayed(`e${i}`), host);
@@ -230,7 +230,7 @@ describe('RelayedHosts', () => {
     expect(hosts.ping(idOf('e9999'), asker)).to.equal(undefined);
   });
 
-  it('of all are so many: the host with most gives way', () => {
+  it('limit the ids in total, and evict from the host with the most', () => {
     const hosts = new RelayedHosts(relayId);
     const few = silentSession();
     hosts.add(relayed('thing'), few);
@@ -242,7 +242,7 @@ describe('RelayedHosts', () => {
     expect(hosts.ping(thing, silentSession())).to.be.a('promise');
   });
 
-  it('of a session that has ended are forgotten', () => {
+  it('forget the ids of a session that has ended', () => {
     const hosts = new RelayedHosts(relayId);
     const [host, other] = [silentSession(), silentSession()];
     hosts.add(relayed('thing'), host);

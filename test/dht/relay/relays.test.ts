@@ -77,7 +77,7 @@ async function ready(world = new World()): Promise<World> {
 }
 
 describe('Relays', () => {
-  it('are the closest that answer', async () => {
+  it('are the closest nodes that answer', async () => {
     const world = new World();
     world.faults.set('a', refused);
     await ready(world);
@@ -87,7 +87,7 @@ describe('Relays', () => {
     ]);
   });
 
-  it('are pinged once a keep-alive period, and nothing is said while they stay', async () => {
+  it('are pinged once a keep-alive period, and cause no announce while they answer', async () => {
     const world = await ready();
     world.pings.length = 0;
     await world.runtime.advance(3 * PERIOD + 100);
@@ -106,7 +106,7 @@ describe('Relays', () => {
     ]);
   });
 
-  it('leave no timer when the node closes, not even in the middle of a look', async () => {
+  it('leave no timer when the node closes, even during a search for relays', async () => {
     const world = await ready();
     await world.runtime.advance(PERIOD - 1);
     const looking = world.relays.ready();
@@ -120,7 +120,7 @@ describe('Relays', () => {
   });
 
   context('when the session of one ends', () => {
-    it('are told anew what is registered when a new session comes about', async () => {
+    it('get the registrations again over a new session', async () => {
       const world = await ready();
       await world.runtime.advance(PERIOD + 100);
       world.end('b');
@@ -128,7 +128,7 @@ describe('Relays', () => {
       expect([world.told, world.names, world.changes]).to.deep.equal([['b'], ['a', 'b', 'c'], []]);
     });
 
-    it('are others when none does', async () => {
+    it('are replaced if no new session opens', async () => {
       const world = await ready();
       await world.runtime.advance(PERIOD + 100);
       world.faults.set('b', refused);
@@ -141,7 +141,7 @@ describe('Relays', () => {
       expect(world.changes).to.have.length(1);
     });
 
-    it('are others when it does so again and again, and none is dialled all the time', async () => {
+    it('are replaced if their sessions keep ending, with few dials', async () => {
       const world = await ready();
       await world.runtime.advance(PERIOD + 100);
       world.pings.length = 0;
@@ -156,14 +156,14 @@ describe('Relays', () => {
     });
   });
 
-  it('are others when one does not answer', async () => {
+  it('are replaced if they do not answer', async () => {
     const world = await ready();
     world.faults.set('a', new DisgoverError('TIMEOUT', 'no answer'));
     await world.runtime.advance(PERIOD + 100);
     expect(world.names).to.deep.equal(['b', 'c', 'd']);
   });
 
-  it('can be those that had failed, once a keep-alive period has passed', async () => {
+  it('may be nodes that had failed, after a keep-alive period', async () => {
     const world = new World();
     for (const name of ['a', 'b']) world.faults.set(name, refused);
     await ready(world);
@@ -174,7 +174,7 @@ describe('Relays', () => {
     expect(world.names).to.deep.equal(['a', 'b']);
   });
 
-  it('stand as they were while there are none at all, and are told when they are back', async () => {
+  it('keep their addresses while all are down, and get the registrations when they return', async () => {
     const world = await ready();
     for (const name of names) world.faults.set(name, refused);
     await world.runtime.advance(PERIOD + 100);
@@ -185,7 +185,7 @@ describe('Relays', () => {
     expect([world.names, world.addresses, world.told]).to.deep.equal([['b'], ['b'], ['b']]);
   });
 
-  it('are looked for as soon as there is a node', async () => {
+  it('are chosen as soon as a node is known', async () => {
     const world = new World();
     const nodes = [...world.nodes];
     world.nodes.clear();

@@ -88,7 +88,7 @@ describe('BucketFill', () => {
     expect(asked).to.include(there).and.not.to.include(gone);
   });
 
-  it('looks where there are the fewest entries', () => {
+  it('targets the part of the range with the fewest entries', () => {
     const fill = fillOf(Array.from({ length: 16 }, (_, place) => inPlace(place)));
     for (let i = 0; i < 4; i++) expect(placeOf((fill.next() as FillRequest).target)).to.be.at.least(16);
   });
@@ -106,7 +106,7 @@ describe('BucketFill', () => {
     expect([fill.next(), fill.isDone]).to.deep.equal([undefined, true]);
   });
 
-  it('takes another where one does not answer', () => {
+  it('asks another node if one does not answer', () => {
     const fill = fillOf(Array.from({ length: 31 }, (_, place) => inPlace(place)).slice(0, 19));
     const named = [inPlace(31, 1), inPlace(31, 2)];
     for (const contact of named) fill.hear(contact);
@@ -137,7 +137,7 @@ describe('BucketFill', () => {
     expect([requests, fill.isDone]).to.deep.equal([44, true]);
   });
 
-  it('does not believe twice in an answer', () => {
+  it('ignores an answer to a request that has failed', () => {
     const fill = fillOf();
     const request = fill.next() as FillRequest;
     fill.failed(request);
@@ -162,7 +162,7 @@ describe('BucketFill', () => {
   });
 
   context('in a bucket of a few', () => {
-    it('meets all of them, and soon believes that there are no others', () => {
+    it('meets all nodes within eight requests', () => {
       const all = [1, 2, 9, 20, 31].map((place) => inPlace(place));
       const { met, requests } = run(fillOf(), all);
       expect(met.size).to.equal(5);

@@ -20,7 +20,7 @@ const hearAll = (hints: Hints, contacts: readonly EncodedContact[], now = 0) => 
 };
 
 describe('Hints', () => {
-  it('names the closest, closest first, of however many there are', () => {
+  it('returns the closest nodes in order, at any size', () => {
     for (const count of [1, 5, 64, 65, 1_000]) {
       const hints = new Hints(budget);
       const all = nodes(count);
@@ -37,7 +37,7 @@ describe('Hints', () => {
     expect(hints.closest(target, 1, 0)[0]?.bytes).to.deep.equal(contact.bytes);
   });
 
-  it('names none that is not closer than the bar', () => {
+  it('returns only nodes that are closer than a given key', () => {
     const hints = new Hints(budget);
     const all = closestFirst(nodes(50));
     hearAll(hints, all);
@@ -61,7 +61,7 @@ describe('Hints', () => {
     const [contact] = nodes(1) as [EncodedContact];
     const moved = encodedNodeOf('node-0', { data: 'moved' });
 
-    it('keeps what was said first, and for longer', () => {
+    it('keeps the first contact, and renews it', () => {
       const hints = new Hints(budget);
       hints.heard(contact, referrer, 0);
       hints.heard(moved, referrer, limits.hintHeardMs);
@@ -70,14 +70,14 @@ describe('Hints', () => {
       expect(hints.size).to.equal(0);
     });
 
-    it('takes what has answered in place of hearsay', () => {
+    it('replaces a second-hand contact by one that has answered', () => {
       const hints = new Hints(budget);
       hints.heard(contact, referrer, 0);
       hints.answered(moved, 0);
       expect(hints.closest(target, 1, limits.hintAnsweredMs)[0]?.bytes).to.deep.equal(moved.bytes);
     });
 
-    it('does not take hearsay in place of what has answered, until that is old', () => {
+    it('replaces a contact that has answered by a second-hand one only when it is old', () => {
       const hints = new Hints(budget);
       hints.answered(contact, 0);
       hints.heard(moved, referrer, limits.hintAnsweredMs);
@@ -99,7 +99,7 @@ describe('Hints', () => {
       for (const corner of corners) expect(inCorner(corner)).to.be.at.least(hints.maxSize / 64);
     });
 
-    it('keeps those that have answered, and lets hearsay go', () => {
+    it('evicts second-hand contacts before those that have answered', () => {
       const hints = new Hints(50_000);
       const good = closestFirst(nodes(100, 'good'));
       for (const contact of good) hints.answered(contact, 0);
@@ -107,7 +107,7 @@ describe('Hints', () => {
       for (const contact of good) expect(hints.closest(contact.key, 1, 1_000)[0]?.id).to.equal(contact.id);
     });
 
-    it('lets the oldest go when all have answered', () => {
+    it('evicts the oldest when all have answered', () => {
       const hints = new Hints(10_000);
       for (const [i, contact] of nodes(1_000).entries()) hints.answered(contact, 1_000 * i);
       const last = nodes(1_000).at(-1) as EncodedContact;
@@ -116,7 +116,7 @@ describe('Hints', () => {
     });
   });
 
-  it('keeps none without a budget, or of those that are long', () => {
+  it('keeps no hint without a budget, and no large contact', () => {
     const none = new Hints(0);
     hearAll(none, nodes(1));
     expect([none.size, none.bytes, none.maxSize]).to.deep.equal([0, 0, 0]);
@@ -125,8 +125,8 @@ describe('Hints', () => {
     expect(hints.size).to.equal(0);
   });
 
-  context('when one teller names thousands', () => {
-    it('keeps a sixteenth of all for it, and what others say has its place', () => {
+  context('when one referrer lists thousands of nodes', () => {
+    it('gives it a sixteenth of the space, and keeps the hints of other referrers', () => {
       const hints = new Hints(budget);
       for (const contact of nodes(3_000, 'fake')) hints.heard(contact, referrer, 0);
       expect(hints.size).to.equal(Math.ceil(hints.maxSize / 16));
@@ -136,7 +136,7 @@ describe('Hints', () => {
   });
 
   context('when keys are chosen, so that they crowd around a target', () => {
-    it('keeps 32 of them there, and the others of that part of the key space that have answered', () => {
+    it('keeps at most 32 of them, and keeps a nearby node that has answered', () => {
       const hints = new Hints(budget);
       hearAll(hints, nodes(3_000));
       const [good] = closestFirst(nodes(3_000)) as [EncodedContact];

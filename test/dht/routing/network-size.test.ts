@@ -13,7 +13,7 @@ function sizeOf(count: number, name: string): number {
 }
 
 describe('NetworkSize', () => {
-  it('is what there is, where that is fewer than k', () => {
+  it('is exact for fewer than k nodes', () => {
     expect([0, 1, K - 1].map((count) => sizeOf(count, 'a'))).to.deep.equal([0, 1, K - 1]);
   });
 
@@ -25,7 +25,7 @@ describe('NetworkSize', () => {
     }
   });
 
-  it('is looked at again after a second', () => {
+  it('is estimated again after a second', () => {
     const clock = { now: 0 };
     let looks = 0;
     const closest = () => {

@@ -7,7 +7,7 @@ import { idOf } from '../../support/ids.js';
 const id = idOf('a');
 
 describe('Quarantine', () => {
-  it('knows when the last of those that it holds may be asked again', () => {
+  it('returns when the last quarantine ends', () => {
     const quarantine = new Quarantine();
     expect(quarantine.lastUntil(0)).to.equal(undefined);
     quarantine.strike(idOf('a'), 0);
@@ -16,7 +16,7 @@ describe('Quarantine', () => {
     expect(quarantine.lastUntil(100 + limits.quarantineFirstMs)).to.equal(undefined);
   });
 
-  it('starts anew long after the last failure, and for another contact of the id', () => {
+  it('resets the backoff long after the last failure', () => {
     const quarantine = new Quarantine();
     const day = 86_400_000;
     for (let i = 0; i < 8; i++) quarantine.strike(id, i * day, encodedOf('a'));

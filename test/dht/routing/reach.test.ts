@@ -7,7 +7,7 @@ const nodeOf = (...types: readonly string[]) =>
   encodedOf(`${types}`, { transport: types.map((type) => ({ type, host: 'h', port: 1 })) });
 
 describe('reachOf', () => {
-  it('is how the peer listens, and how it has come', () => {
+  it('has the transports on which the peer listens, and that of its link', () => {
     expect([...reachOf({ peer: nodeOf('ws', 'quic'), linkType: 'tcp' })]).to.have.members([
       'tcp',
       'ws',
@@ -15,7 +15,7 @@ describe('reachOf', () => {
     ]);
   });
 
-  it('is how it has come, of one that no node can dial', () => {
+  it('has only the transport of the link for a dial-only peer', () => {
     expect([...reachOf({ peer: encodedOf('dial-only'), linkType: 'ws' })]).to.deep.equal(['ws']);
   });
 });
@@ -40,7 +40,7 @@ describe('KindCounts', () => {
   const counts = new KindCounts();
   const areAllWithin = (...types: readonly string[]) => counts.areAllWithin(new Set(types));
 
-  it('know whether all can be dialled, as contacts come and go', () => {
+  it('track whether all contacts can be dialled, as they are added and removed', () => {
     expect(areAllWithin('tcp')).to.equal(true);
     counts.add(nodeOf('tcp', 'tcp'));
     counts.add(nodeOf('tcp', 'ws'));

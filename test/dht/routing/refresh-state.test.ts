@@ -7,40 +7,40 @@ const inBucket = (index: number) => keyAtDistance(own, 1n << BigInt(index));
 
 const age = () => 900;
 
-describe('Refresh', () => {
-  it('names every bucket as far as the furthest neighbour, when none was filled', () => {
+describe('RefreshState', () => {
+  it('lists every bucket down to that of the furthest neighbour as stale, if none was filled', () => {
     expect(new RefreshState(own).stale(253, 0, age)).to.deep.equal([255, 254, 253]);
     expect(new RefreshState(own).stale(256, 0, age)).to.deep.equal([]);
   });
 
-  it('names none that was filled within the time', () => {
+  it('does not list a recently filled bucket', () => {
     const refresh = new RefreshState(own);
     refresh.filled(255, 100);
     expect(refresh.stale(254, 1_000, age)).to.deep.equal([254]);
     expect(refresh.stale(254, 1_001, age)).to.deep.equal([255, 254]);
   });
 
-  it('names none that was filled once, and looked up within the time', () => {
+  it('does not list a filled bucket that had a recent lookup', () => {
     const refresh = new RefreshState(own);
     refresh.filled(255, 100);
     refresh.lookedUp(inBucket(255), 500);
     expect(refresh.stale(255, 1_400, age)).to.deep.equal([]);
   });
 
-  it('names one that was looked up, and never filled', () => {
+  it('lists a bucket that had a lookup, but was never filled', () => {
     const refresh = new RefreshState(own);
     refresh.lookedUp(inBucket(255), 500);
     expect(refresh.stale(255, 500, age)).to.deep.equal([255]);
   });
 
-  it('names one that has lost an entry', () => {
+  it('lists a bucket that has lost an entry', () => {
     const refresh = new RefreshState(own);
     refresh.filled(255, 100);
     refresh.lost(255);
     expect(refresh.stale(255, 100, age)).to.deep.equal([255]);
   });
 
-  it('names all again once they are forgotten', () => {
+  it('lists all buckets again after forgetFilled', () => {
     const refresh = new RefreshState(own);
     refresh.filled(255, 100);
     refresh.filled(254, 100);
@@ -48,7 +48,7 @@ describe('Refresh', () => {
     expect(refresh.stale(254, 100, age)).to.deep.equal([255, 254]);
   });
 
-  it('knows whether our neighbours were looked for', () => {
+  it('records whether the self-lookup has run', () => {
     const refresh = new RefreshState(own);
     expect(refresh.hasRunSelfLookup).to.equal(false);
     refresh.lookedUp(own, 100);

@@ -7,8 +7,8 @@ import { keyOfName } from '../../support/ids.js';
 const own = keyOfName('own');
 const at = (distance: number | bigint) => contactAtDistance(own, distance);
 
-describe('Replacements', () => {
-  it('gives the newest that waits at the bucket that an entry left', () => {
+describe('ReplacementCache', () => {
+  it('returns the newest replacement for the bucket of a removed entry', () => {
     const replacements = new ReplacementCache(own);
     const [first, second, elsewhere] = [at(8), at(9), at(16)];
     for (const contact of [first, second, elsewhere]) replacements.add(contact);
@@ -18,7 +18,7 @@ describe('Replacements', () => {
     expect(replacements.size).to.equal(1);
   });
 
-  it('has a node once, as it was seen last', () => {
+  it('keeps only the latest contact of a node', () => {
     const replacements = new ReplacementCache(own);
     const [old, other] = [at(8), at(9)];
     const renewed = contactAtDistance(own, 8, { data: 'new' });
@@ -36,7 +36,7 @@ describe('Replacements', () => {
     expect(taken).to.deep.equal(contacts.slice(2).reverse());
   });
 
-  it('has no place for ourselves', () => {
+  it('never holds the local node', () => {
     const replacements = new ReplacementCache(own);
     replacements.add(at(0));
     expect([replacements.size, replacements.take(own)]).to.deep.equal([0, undefined]);

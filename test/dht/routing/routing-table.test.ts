@@ -37,14 +37,14 @@ describe('RoutingTable', () => {
       expect(table.size).to.equal(1);
     });
 
-    it('adds what the arbiter makes of it alone', () => {
+    it('adds the contact that the arbiter returns for it', () => {
       const normal = encodedNodeOf('a', { clock: 0 });
       const table = tableOf({ arbitrate: () => normal });
       table.add(encodedNodeOf('a'), 0);
       expect(table.get(normal.id)?.contact).to.equal(normal);
     });
 
-    it('never adds ourselves', () => {
+    it('never adds the local node', () => {
       const table = tableOf();
       expect(table.add(encodedNodeOf('own'), 0)).to.deep.equal({ type: 'own' });
       expect([table.size, table.get(encodedNodeOf('own').id)]).to.deep.equal([0, undefined]);
@@ -52,7 +52,7 @@ describe('RoutingTable', () => {
   });
 
   context('when the node is known', () => {
-    it('freshens the entry that says the same', () => {
+    it('refreshes the entry if the contact is the same', () => {
       const table = tableOf();
       table.add(encodedNodeOf('a'), 5);
       const entry = table.get(encodedNodeOf('a').id);
@@ -71,7 +71,7 @@ describe('RoutingTable', () => {
       expect(table.size).to.equal(1);
     });
 
-    it('keeps it when the arbiter prefers what is there, and says so', () => {
+    it('keeps the entry when the arbiter prefers it, and returns the incumbent', () => {
       const table = tableOf({ arbitrate: (incumbent, candidate) => incumbent ?? candidate });
       const incumbent = encodedNodeOf('a');
       table.add(incumbent, 0);
@@ -80,7 +80,7 @@ describe('RoutingTable', () => {
       expect(table.get(incumbent.id)).to.include({ contact: incumbent, verifiedAt: 0 });
     });
 
-    it('keeps the one that proved itself when the arbiter merges the address away', () => {
+    it('keeps the verified contact when the merge of the arbiter has no address', () => {
       const table = tableOf({ arbitrate: () => encodedOf('a', { data: 'merged' }) });
       const [first, second] = [encodedNodeOf('a'), encodedNodeOf('a', { data: 2 })];
       table.add(first, 0);
@@ -91,7 +91,7 @@ describe('RoutingTable', () => {
   });
 
   context('when a bucket is full', () => {
-    it('keeps what it has', () => {
+    it('keeps its entries', () => {
       const table = tableOf({ k: 3 });
       // The far half fills a bucket of its own once there is somebody near.
       fillBucket(table, own, 254, 3);
@@ -124,7 +124,7 @@ describe('RoutingTable', () => {
       expect(table.sizeOf(255)).to.equal(3);
     });
 
-    it('splits the bucket that we are in ourselves', () => {
+    it('splits the bucket that contains the local node', () => {
       const table = tableOf({ k: 2 });
       for (const distance of [1, 2, 4, 8, 16, 32]) {
         expect(table.add(at(distance), 0)).to.deep.equal({ type: 'added' });
@@ -169,7 +169,7 @@ describe('RoutingTable', () => {
       expect(table.closest(own, 2)).to.have.length(2);
     });
 
-    context('when not everybody can dial everybody', () => {
+    context('when nodes have different transports', () => {
       const speaking = (distance: number, ...types: readonly string[]) =>
         contactAtDistance(own, distance, { transport: types.map((type) => ({ type, host: 'h', port: 1 })) });
       const table = tableOf();
@@ -190,12 +190,12 @@ describe('RoutingTable', () => {
         expect(idsWithin('quic')).to.deep.equal([]);
       });
 
-      it('says whether there are such as cannot be dialled', () => {
+      it('says whether any entry is outside a reach', () => {
         const isBeyond = (...types: readonly string[]) => table.isBeyond(new Set(types));
         expect([isBeyond('tcp'), isBeyond('ws'), isBeyond('tcp', 'ws')]).to.deep.equal([true, true, false]);
       });
 
-      it('goes by what an entry says now', () => {
+      it('uses the current transports of an entry', () => {
         table.add(speaking(102, 'tcp'), 0);
         expect(idsOf(table.closest(own, 3, reach('ws')))).to.deep.equal(
           [100, 101].map((distance) => at(distance).id),
@@ -207,7 +207,7 @@ describe('RoutingTable', () => {
       });
     });
 
-    it('knows whether so many are closer than another key', () => {
+    it('knows whether a given number of entries are closer than a key', () => {
       const table = tableOf();
       for (let i = 0; i < 200; i++) table.add(encodedNodeOf(`n${i}`), 0);
       for (const entry of table.closest(own, 5)) entry.failures = 1;

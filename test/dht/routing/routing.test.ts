@@ -90,7 +90,7 @@ class Table {
 
 describe('Routing', () => {
   context('when a node may not be dialled', () => {
-    it('is taken out, and nothing is held against it', () => {
+    it('removes it without a quarantine', () => {
       const table = new Table();
       const contact = encodedNodeOf('a');
       table.add(contact);
@@ -99,7 +99,7 @@ describe('Routing', () => {
       expect(table.routing.isQuarantined(contact.id)).to.equal(false);
     });
 
-    it('stays where it answered under another contact', () => {
+    it('keeps it if it has answered under another contact', () => {
       const table = new Table();
       table.add(encodedNodeOf('a'));
       table.routing.denied(encodedOf('a', { transport: { type: 'memory', host: 'elsewhere', port: 1 } }));
@@ -108,7 +108,7 @@ describe('Routing', () => {
   });
 
   context('when a node has proved itself', () => {
-    it('adds it, and tells so once', () => {
+    it('adds it, and reports that once', () => {
       const table = new Table();
       const contact = encodedNodeOf('a');
       table.add(contact, contact);
@@ -141,7 +141,7 @@ describe('Routing', () => {
     });
   });
 
-  context('when a node is only named', () => {
+  context('when a node is known only from a reply', () => {
     it('asks it at its address, and adds it when it answers there', async () => {
       const table = new Table();
       const contact = encodedNodeOf('a');
@@ -189,7 +189,7 @@ describe('Routing', () => {
   });
 
   context('when a node does not answer', () => {
-    it('is asked again, and names no node to others meanwhile', async () => {
+    it('is pinged again, and is left out of replies meanwhile', async () => {
       const table = new Table();
       const [a, b] = [encodedNodeOf('a'), encodedNodeOf('b')];
       table.add(a, b);
@@ -223,7 +223,7 @@ describe('Routing', () => {
       expect([table.removed, table.pings.pinged]).to.deep.equal([[], [a]]);
     });
 
-    it('is kept out, too, when it had only been named', async () => {
+    it('is quarantined also if it was known only from a reply', async () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.addressPings.dead.add(a.id);
@@ -241,7 +241,7 @@ describe('Routing', () => {
       expect(table.routing.closest(a.key, 3)).to.deep.equal([]);
     });
 
-    it('is kept out for 5 seconds though it was in no table', async () => {
+    it('is quarantined for 5 seconds although it was not in the table', async () => {
       const table = new Table();
       const { id } = encodedNodeOf('a');
       table.routing.failed(id);
@@ -271,7 +271,7 @@ describe('Routing', () => {
       return { table, a, b: b as EncodedContact, d: d as EncodedContact, e: e as EncodedContact };
     };
 
-    it('lets newcomers wait, and asks no node for their sake', async () => {
+    it('puts newcomers into the replacement cache, and pings no node', async () => {
       const { table, a, d, e } = await setUp();
       table.add(d, e);
       await table.settle();
@@ -281,7 +281,7 @@ describe('Routing', () => {
       expect(table.routing.sizes().replacements).to.equal(2);
     });
 
-    it('gives the place of an entry that is dead to the newest, which is asked first', async () => {
+    it('replaces a dead entry by the newest replacement, after a ping', async () => {
       const { table, a, d } = await setUp();
       table.pings.dead.add(a.id);
       table.add(d);
@@ -305,7 +305,7 @@ describe('Routing', () => {
       expect([...table.routing.contacts()]).not.to.include(b);
     });
 
-    it('does not ask one that waits for naming itself, unless there is room', async () => {
+    it('does not verify a waiting replacement until there is room', async () => {
       const table = new Table({ k: 20 });
       const near = [251, 252, 253, 254].flatMap((bucket) => fillBucket(table.routing, own, bucket, 20));
       const [waiting, next, first, ...others] = nodesInBucket(own, 255, 22) as [
@@ -326,7 +326,7 @@ describe('Routing', () => {
       expect(table.addressPings.pinged).to.deep.equal([waiting]);
     });
 
-    it('asks the next that waits when the first no longer answers', async () => {
+    it('pings the next replacement when the first does not answer', async () => {
       const { table, a, d, e } = await setUp();
       table.add(d, e);
       await table.settle();
@@ -372,7 +372,7 @@ describe('Routing', () => {
       expect(table.removed).to.deep.equal([there.id]);
     });
 
-    it('asks once for all newcomers of the moment', async () => {
+    it('pings once for concurrent newcomers', async () => {
       const { table, newcomer } = setUp();
       table.add(newcomer, newcomer, newcomer);
       await table.settle();
@@ -389,7 +389,7 @@ describe('Routing', () => {
     });
   });
 
-  context('when a node answers where another one was', () => {
+  context('when a node answers at the address of another node', () => {
     const address = { type: 'memory', host: 'shared', port: 1 };
     const at = (name: string, transport: object = address) => encodedNodeOf(name, { transport });
 
@@ -401,7 +401,7 @@ describe('Routing', () => {
       expect(table.replaced).to.deep.equal(table.removed);
     });
 
-    it('leaves the former one where that has answered since', () => {
+    it('keeps the former node if it has since answered at another address', () => {
       const table = new Table();
       const moved = { ...address, port: 2 };
       table.routing.addAt(at('a'), [address]);
@@ -443,7 +443,7 @@ describe('Routing', () => {
     });
   });
 
-  it('takes the latest word of a node at its address, though the arbiter prefers the former', async () => {
+  it('takes the contact with which a node answers at its address, although the arbiter prefers the former', async () => {
     const said = encodedNodeOf('a', { data: 'latest' });
     const table = new Table({
       arbitrate: (incumbent, candidate) => incumbent ?? candidate,
@@ -456,7 +456,7 @@ describe('Routing', () => {
   });
 
   context('when the application calls a node unreachable', () => {
-    it('leaves the table and is kept out', () => {
+    it('leaves the table and is quarantined', () => {
       const table = new Table();
       const a = encodedNodeOf('a');
       table.add(a);
@@ -473,7 +473,7 @@ describe('Routing', () => {
       return table.addressPings.pinged.length > before;
     };
 
-    it('asks for its address at once while few are known of its bucket', () => {
+    it('verifies its address at once if its bucket has few entries', () => {
       const table = new Table({ k: 10 });
       const nodes = nodesInBucket(own, 255, 6);
       const last = nodes.pop() as EncodedContact;
@@ -491,7 +491,7 @@ describe('Routing', () => {
       expect(table.addressPings.pinged).to.deep.equal([]);
     });
 
-    it('asks later where there are more, and not at all when it has left', async () => {
+    it('verifies it later if the bucket has more entries, and not at all if it has left', async () => {
       const table = new Table({ k: 10 });
       const nodes = nodesInBucket(own, 255, 7);
       const [visitor, guest] = nodes.splice(0, 2) as [EncodedContact, EncodedContact];
@@ -503,7 +503,7 @@ describe('Routing', () => {
       expect(table.routing.get(guest.id)).to.equal(guest);
     });
 
-    it('asks at a full bucket while hardly anybody waits there', () => {
+    it('verifies it at a full bucket only if there are few replacements', () => {
       const table = new Table();
       const nodes = nodesInBucket(own, 255, 7);
       const [first, last] = nodes.splice(0, 2) as [EncodedContact, EncodedContact];
@@ -513,7 +513,7 @@ describe('Routing', () => {
       expect(called(table, last)).to.equal(false);
     });
 
-    it('asks again when it did not answer there last, and when it has moved', async () => {
+    it('verifies it again after a failure, and after it has moved', async () => {
       const table = new Table();
       const [contact, other] = [encodedNodeOf('a'), encodedNodeOf('b')];
       table.add(contact, other);
@@ -586,7 +586,7 @@ describe('Routing', () => {
       expect(table.routing.size).to.equal(3);
     });
 
-    it('does not fill what is full', async () => {
+    it('does not fill a full bucket', async () => {
       const table = new Table();
       table.add(...nodesInBucket(own, 255, 3));
       await table.routing.refresh();
@@ -621,7 +621,7 @@ describe('Routing', () => {
       return table;
     };
 
-    it('starts from six of those that were named as well, closest first', () => {
+    it('also starts from six hints, closest first', () => {
       const { routing } = setUp();
       const start = routing.start(target, 3);
       expect(start).to.have.members([referrer, ...start.filter(({ id }) => id !== referrer.id)]);
@@ -631,7 +631,7 @@ describe('Routing', () => {
       expect(start.map(({ id }) => id)).to.deep.equal(closestOf(target, start, 9).map(({ id }) => id));
     });
 
-    it('tells no other node of them', () => {
+    it('does not list hints in replies', () => {
       expect(setUp().routing.closest(target, 20)).to.deep.equal([referrer]);
     });
 
@@ -659,7 +659,7 @@ describe('Routing', () => {
     });
 
     for (const when of ['', ' while a request to it was under way'])
-      it(`leaves out a node that has said goodbye${when}, though others name it half a minute long`, async () => {
+      it(`leaves out a node that has said goodbye${when}, although others list it for half a minute`, async () => {
         const table = setUp();
         const { routing } = table;
         const [gone] = closestNamed as [EncodedContact];
@@ -678,13 +678,13 @@ describe('Routing', () => {
       expect(table.routing.start(waiting.key, 3)[0]?.id).to.equal(waiting.id);
     });
 
-    it('starts with no node that was only named, when none is known', () => {
+    it('does not start from hints alone when the table is empty', () => {
       const table = new Table();
       table.routing.heard(named, referrer);
       expect(table.routing.start(target, 3)).to.deep.equal([]);
     });
 
-    it('remembers neither itself nor, without a budget, anybody', () => {
+    it('keeps no hint of itself, and none without a budget', () => {
       const { routing } = setUp({ hintBytes: 0 });
       expect(routing.sizes().hints).to.equal(0);
       const itself = setUp({ own: named[0]?.key as Key });
@@ -729,7 +729,7 @@ describe('Routing', () => {
     });
   });
 
-  it('says how much each of its collections holds, and what', () => {
+  it('reports the size of each collection', () => {
     const table = new Table();
     const a = encodedNodeOf('a');
     table.add(a);

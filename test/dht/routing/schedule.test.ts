@@ -20,7 +20,7 @@ function asked(size: number, minutes: number): number[] {
 }
 
 describe('the upkeep of a table', () => {
-  it('asks a fifteenth of a large table each minute, once its entries have rested', () => {
+  it('pings a fifteenth of a large table each minute, after ten minutes of silence', () => {
     const each = asked(75, 60);
     expect(each.slice(0, 10)).to.deep.equal(Array(10).fill(0));
     for (const count of each.slice(10)) expect(count).to.be.within(4, 6);

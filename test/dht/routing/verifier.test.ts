@@ -56,7 +56,7 @@ describe('Verifier', () => {
     expect(checked).to.have.length(rate + 1);
   });
 
-  it('checks contacts at the host that asks for it without a rate, before those that wait for theirs', async () => {
+  it('checks addresses on the machine of the dialling node first, without the rate limit', async () => {
     const { runtime, checked, verifier } = setUp();
     const [others, neighbours] = [nodes(rate + 3), nodes(9 * rate).slice(rate + 3)];
     for (const contact of others) verifier.add(contact);
@@ -78,14 +78,14 @@ describe('Verifier', () => {
     await Promise.all(late);
   });
 
-  it('takes no more than may wait', () => {
+  it('limits the waiting checks', () => {
     const { verifier } = setUp();
     const taken = nodes(limits.verifications + rate + 3).map((contact) => verifier.add(contact));
     expect(taken.filter(Boolean)).to.have.length(limits.verifications + rate);
     expect(verifier.size).to.equal(limits.verifications);
   });
 
-  it('has no more under way than it may', async () => {
+  it('limits the checks in flight', async () => {
     const { runtime, checked, verifier, answers } = setUp(3);
     let answer = () => {};
     answers.pending = new Promise((resolve) => {

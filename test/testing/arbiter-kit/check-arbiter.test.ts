@@ -62,7 +62,7 @@ describe('checkArbiter', () => {
     'the higher priority': [byPriority, [{ data: { priority: 1 } }]],
   } as const;
   for (const [name, [arbiter, samples]] of Object.entries(lawful)) {
-    it(`has nothing to say of ${name}`, () => {
+    it(`passes ${name} without a note`, () => {
       for (const seed of sized([1], [1, 2])) {
         const { ok, notes, text } = checkArbiter(arbiter, { seed, runs: 30, ...(samples && { samples }) });
         expect({ ok, notes }, text).to.deep.equal({ ok: true, notes: [] });
@@ -70,7 +70,7 @@ describe('checkArbiter', () => {
     });
   }
 
-  it('finds out by itself what contacts hold, where no samples are given', () => {
+  it('guesses the fields of contacts if no samples are given', () => {
     const { arbiter } = planted['a union in which the last value of a key stands'] as {
       arbiter: ArbiterFunction;
     };
@@ -103,7 +103,7 @@ describe('checkArbiter', () => {
       .that.matches(/^The arbiter has notes/);
   });
 
-  it('shows the smallest contacts, the calls, and what it means', () => {
+  it('shows the minimal counterexample, its calls and its consequence', () => {
     const { text, broken } = checkArbiter((_, candidate) => candidate, { samples: [{ data: { room: 7 } }] });
     expect(broken[0]?.calls.map(({ call }) => call)).to.deep.equal(['arbiter(a, b)', 'arbiter(b, a)']);
     expect(text.split('\n').slice(2, 8)).to.deep.equal([
@@ -116,12 +116,12 @@ describe('checkArbiter', () => {
     ]);
   });
 
-  it('reports the same for the same seed, of chance too', () => {
+  it('gives the same report for the same seed, also for a random arbiter', () => {
     const coin: ArbiterFunction = (a, b) => (a && Math.random() < 0.5 ? a : b);
     expect(checkArbiter(coin, { seed: 5, runs })).to.deep.equal(checkArbiter(coin, { seed: 5, runs }));
   });
 
-  it('leaves the clock and chance of the system as they were', () => {
+  it('restores Date and Math.random', () => {
     const before = [globalThis.Date, Math.random];
     checkArbiter(() => {
       throw new Error('no');
@@ -129,7 +129,7 @@ describe('checkArbiter', () => {
     expect([globalThis.Date, Math.random]).to.deep.equal(before);
   });
 
-  it('lets the arbiter change what it is given', () => {
+  it('lets the arbiter change its arguments', () => {
     const grown: ArbiterFunction = (incumbent, candidate) =>
       Object.assign(byPriority(incumbent, candidate), { isSeen: true });
     expect(
@@ -185,7 +185,7 @@ describe('checkArbiter', () => {
     });
   });
 
-  it('refuses what is no arbiter, and samples that could not be registered', () => {
+  it('refuses an invalid arbiter, and samples that could not be registered', () => {
     const refused: [unknown, object][] = [
       [undefined, {}],
       [{ arbiterDefaults: () => ({}) }, {}],

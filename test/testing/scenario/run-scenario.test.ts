@@ -43,7 +43,7 @@ async function failureOf(scenario: Scenario): Promise<ScenarioFailure> {
 }
 
 describe('runScenario', () => {
-  it('comes to the same, hash and all, for the same seed amid churn, loss and partitions', async () => {
+  it('gives the same result and trace hash for the same seed, under churn, loss and partitions', async () => {
     const hashes = new Set<string>();
     const seeds = sized([1, 2], [1, 2, 3]);
     for (const seed of seeds) {
@@ -56,7 +56,7 @@ describe('runScenario', () => {
     expect(hashes.size).to.equal(seeds.length);
   });
 
-  it('finds all that is registered in a calm network, and counts what it cost', async () => {
+  it('finds every entity in a calm network, and counts the requests', async () => {
     const result = await runScenario({ ...calm, entities: 5, lookups: 20 });
     expect(result.lookups).to.deep.include({ count: 20, success: 1 });
     expect(result.announces).to.deep.include({ count: 5, failed: 0 });
@@ -66,7 +66,7 @@ describe('runScenario', () => {
     expect(result.network.all.frames).to.equal(result.network.formation.frames + result.network.load.frames);
   });
 
-  it('knows that what nobody has is rightly absent', async () => {
+  it('counts the miss of an absent id as a success', async () => {
     const { lookups } = await runScenario({ ...calm, lookups: { count: 5, absent: 1 } });
     expect(lookups).to.deep.include({ count: 5, success: 1 });
     expect(lookups.outcomes.absent).to.equal(5);

@@ -164,7 +164,7 @@ describe('Sweep', () => {
       expect(sweeping.unheard).to.have.length.within(1, 10);
     });
 
-    it('gives up, too, where that begins with the first announce', async () => {
+    it('also gives up if the nodes fail at the first announce', async () => {
       const sweeping = new Sweeping(10, 5_000);
       const { network } = sweeping;
       const look = () => {
