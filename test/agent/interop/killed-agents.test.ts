@@ -1,5 +1,6 @@
 // Agents run as separate processes, and most of them are killed.
 
+import { setTimeout } from 'node:timers/promises';
 import { expect } from 'chai';
 import { built, Command, endAll } from '../../support/command.js';
 import { until } from '../../support/until.js';
@@ -32,7 +33,12 @@ describe('the server list, when three of five agents are killed', () => {
     const left = others.slice(2);
     for (const [i, agent] of agents.entries()) await register(agent, `a:${i}`);
     const have = (all: readonly Started[], wanted: readonly string[]) =>
-      until(async () => (await Promise.all(all.map(addresses))).every((list) => `${list}` === `${wanted}`));
+      until(async () => {
+        const isEqual = (await Promise.all(all.map(addresses))).every((list) => `${list}` === `${wanted}`);
+        // Each round costs a request at every agent.
+        if (!isEqual) await setTimeout(90);
+        return isEqual;
+      });
     await have(agents, ['a:0', 'a:1', 'a:2', 'a:3', 'a:4']);
     for (const { command } of agents.slice(0, 3)) command.signal('SIGKILL');
     await have(left, ['a:3', 'a:4']);
