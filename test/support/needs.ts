@@ -8,12 +8,18 @@ import { fileURLToPath } from 'node:url';
 /** The package of each program. `.ci/run` installs them all. */
 const packages = JSON.parse(readFileSync(new URL('../programs.json', import.meta.url), 'utf8'));
 
-/** `namespaces`, or a program of test/programs.json. Those of conda-forge are written as `conda:NAME`. */
+/**
+ * `namespaces`, or a program of test/programs.json. Those of conda-forge are written as `conda:NAME`, and
+ * modules of Debian's Python as `python:NAME`.
+ */
 export type Need = string;
 
 /** conda-forge's programs stay off the PATH, since Debian has some of the same name. */
 export const condaPath = (program: string): string =>
   join(process.env.DISGOVER_CONDA ?? fileURLToPath(new URL('../../.conda', import.meta.url)), 'bin', program);
+
+/** Only this Python sees the modules that Debian installs. Another one may come first on the PATH. */
+export const debianPython = '/usr/bin/python3';
 
 // Debian keeps servers where only root looks.
 process.env.PATH = [process.env.PATH, '/usr/sbin', '/sbin'].join(delimiter);
@@ -37,8 +43,14 @@ function whyMissing(need: Need): string | undefined {
     if (existsSync(condaPath(program))) return undefined;
     return `no ${program} from conda-forge (${packages.conda[program]}): see CONTRIBUTING.md`;
   }
-  const path = need === 'chromium' ? chromiumPath : pathOf(need);
-  return path === undefined ? `no ${need}: apt-get install ${packages.debian[need]}` : undefined;
+  return hasFromDebian(need) ? undefined : `no ${need}: apt-get install ${packages.debian[need]}`;
+}
+
+function hasFromDebian(need: Need): boolean {
+  if (need.startsWith('python:')) {
+    return spawnSync(debianPython, ['-c', `import ${need.slice('python:'.length)}`]).status === 0;
+  }
+  return (need === 'chromium' ? chromiumPath : pathOf(need)) !== undefined;
 }
 
 /** Skips the running test, or the suite of the running hook. The reporter reads the reason from the title. */
