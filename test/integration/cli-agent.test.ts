@@ -1,10 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect } from 'chai';
+import type { Agent } from '../../src/agent/index.js';
+import { transportText } from '../../src/cli/contact-text.js';
 import { AgentClient } from '../../src/client/index.js';
-import { built, Command, endAll, main, run } from '../support/command.js';
+import { startBeside } from '../support/agents.js';
+import { built, Command, main } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 import { needs } from '../support/needs.js';
+import { endAll, runQuickly } from '../support/quick-command.js';
 
 interface Item {
   readonly id: string;
@@ -14,30 +18,38 @@ const terminal = 'script';
 
 describe('disgover beside an agent', () => {
   before(built);
-  afterEach(endAll);
 
   let url: string;
   let seed: string;
-  let agent: Command;
-  const start = async (...flags: readonly string[]) => {
-    const [, , port] = url.split(':');
-    agent = new Command(['agent', '--http', `127.0.0.1:${port}`, '--json', ...flags]);
-    const { http, listen } = JSON.parse(await agent.line());
-    expect(http).to.equal(url);
-    seed = listen;
+  const agents: Agent[] = [];
+  /** Starts the agent that the commands ask from now on. */
+  const start = async (seeds: readonly string[] = []) => {
+    const agent = await startBeside(undefined, { node: { seeds } });
+    agents.push(agent);
+    url = agent.http;
+    seed = transportText(agent.node.contact.transport);
   };
-  const ask = (...args: readonly string[]) => new Command(args, { DISGOVER_AGENT: url });
+  /** Starts a process that goes on. */
+  const begin = (...args: readonly string[]) => new Command(args, { DISGOVER_AGENT: url });
+  const ask = (...args: readonly string[]) => runQuickly(...args, '--agent', url);
   const json = async <Answer>(...args: readonly string[]): Promise<Answer> =>
-    JSON.parse((await ask(...args, '--json').ended).stdout);
+    JSON.parse((await ask(...args, '--json')).stdout);
+  /** Starts the agent as `disgover agent`. */
+  const startProcess = async (...flags: readonly string[]) => {
+    const agent = new Command(['agent', '--http', new URL(url).host, '--json', ...flags]);
+    expect(JSON.parse(await agent.line()).http).to.equal(url);
+    return agent;
+  };
 
-  beforeEach(async () => {
-    url = `http://127.0.0.1:${await freePort()}`;
-    await start();
+  beforeEach(() => start());
+  afterEach(async () => {
+    await endAll();
+    await Promise.all(agents.splice(0).map((agent) => agent.close()));
   });
 
   it('registers for as long as it runs', async () => {
     const printer = '{"name": "printer", "service": "printing", "data": {"room": 7}}';
-    const register = ask('register', '--data', printer);
+    const register = begin('register', '--data', printer);
     expect(await register.line()).to.equal('registered cHJpbnRlcg== ("printer"), until this command ends');
     expect(await json('find', '--name', 'printer')).to.deep.include({ data: { room: 7 } });
     for (const args of [['ls', '--where', 'data.room=7'], ['services', 'printing'], ['services']])
@@ -48,16 +60,16 @@ describe('disgover beside an agent', () => {
   });
 
   it('leaves registered what is to stay, until it is withdrawn', async () => {
-    expect((await ask('register', '--name', 'a', '--data', '7', '--detach').ended).code).to.equal(0);
+    expect((await ask('register', '--name', 'a', '--data', '7', '--detach')).code).to.equal(0);
     expect(await json('find', '--name', 'a')).to.deep.include({ data: 7 });
-    expect((await ask('deregister', '--name', 'a').ended).stdout).to.equal('withdrawn YQ== ("a")\n');
-    expect((await ask('find', '--name', 'a').ended).code).to.equal(1);
+    expect((await ask('deregister', '--name', 'a')).stdout).to.equal('withdrawn YQ== ("a")\n');
+    expect((await ask('find', '--name', 'a')).code).to.equal(1);
   });
 
   it('ends with 77 when a later registration takes its place, and leaves that one', async () => {
-    const old = ask('register', '--name', 'a', '--data', '1', '--ttl', '5s');
+    const old = begin('register', '--name', 'a', '--data', '1', '--ttl', '5s');
     await old.line();
-    await ask('register', '--name', 'a', '--data', '2', '--detach').ended;
+    await ask('register', '--name', 'a', '--data', '2', '--detach');
     const { code, stderr } = await old.ended;
     expect(code).to.equal(77);
     expect(stderr).to.match(/^SUPERSEDED: the registration of YQ== \("a"\) has ended: /);
@@ -66,9 +78,8 @@ describe('disgover beside an agent', () => {
 
   it('registers a standby, which leaves the name where it is', async () => {
     await new AgentClient({ url }).put({ name: 'a', data: 1 });
-    url = `http://127.0.0.1:${await freePort()}`;
-    await start('--seed', seed);
-    expect(await ask('register', '--name', 'a', '--data', '2', '--standby').line()).to.include(
+    await start([seed]);
+    expect(await begin('register', '--name', 'a', '--data', '2', '--standby').line()).to.include(
       'as a standby',
     );
     expect(await json('find', '--name', 'a')).to.include({ data: 1 });
@@ -77,13 +88,12 @@ describe('disgover beside an agent', () => {
   it('shows failing entries on request, through the agent and through a seed alike', async () => {
     const client = new AgentClient({ url });
     const check = `tcp://127.0.0.1:${await freePort()}`;
-    const { stderr } = await ask('register', '--name', 'b', '--service', 'web', '--check', check, '--detach')
-      .ended;
+    const { stderr } = await ask('register', '--name', 'b', '--service', 'web', '--check', check, '--detach');
     expect(stderr).to.match(/^Yg== \("b"\) fails its check: .*ECONNREFUSED\n$/);
     for (const name of ['a', 'c']) await client.put({ name, service: 'web' });
     await client.startMaintenance({ name: 'c' }, { reason: 'new disk' });
     const both = async (...args: readonly string[]) => {
-      const [one, other] = await Promise.all([ask(...args).ended, run(...args, '--seed', seed)]);
+      const [one, other] = await Promise.all([ask(...args), runQuickly(...args, '--seed', seed)]);
       expect(other, args.join(' ')).to.deep.equal(one);
       return one;
     };
@@ -100,7 +110,7 @@ describe('disgover beside an agent', () => {
   it('prints each change of health with --watch', async () => {
     const client = new AgentClient({ url });
     await client.put({ name: 'a', service: 'web' });
-    const watch = ask('services', '--watch', '--health', 'any');
+    const watch = begin('services', '--watch', '--health', 'any');
     await watch.line(/ web +passing /);
     await client.startMaintenance({ name: 'a' }, { reason: 'new disk' });
     await watch.line(/ web +maintenance: new disk /);
@@ -109,33 +119,35 @@ describe('disgover beside an agent', () => {
   });
 
   it('refuses a check without a scheme', async () => {
-    expect((await ask('register', '--name', 'a', '--check', '127.0.0.1:80').ended).code).to.equal(64);
+    expect((await ask('register', '--name', 'a', '--check', '127.0.0.1:80')).code).to.equal(64);
   });
 
   it('says that the agent is not ready', async () => {
     url = `http://127.0.0.1:${await freePort()}`;
-    await start('--seed', `tcp://127.0.0.1:${await freePort()}`);
-    const [ls, doctor] = await Promise.all([ask('ls').ended, ask('doctor').ended]);
+    await startProcess('--seed', `tcp://127.0.0.1:${await freePort()}`);
+    const [ls, doctor] = await Promise.all([ask('ls'), ask('doctor')]);
     expect(ls.stderr).to.match(/^NOT_READY: /);
     expect(doctor.stdout).to.match(/^agent waiting: NOT_READY: /m);
   });
 
   it('watches on when the agent is started anew, and says so', async () => {
-    const watch = ask('watch');
+    url = `http://127.0.0.1:${await freePort()}`;
+    const agent = await startProcess();
+    const watch = begin('watch');
     await watch.line(/ member +tcp:/);
     agent.signal('SIGTERM');
     await watch.errorLine(/^the agent does not answer: trying again$/);
     await agent.ended;
-    await start();
+    await startProcess();
     await watch.errorLine(/^the agent answers again$/);
-    await ask('register', '--name', 'late', '--detach').ended;
+    await ask('register', '--name', 'late', '--detach');
     await watch.line(/ \+ {2}contact .* bGF0ZQ== \("late"\)$/);
     watch.signal('SIGINT');
     expect((await watch.ended).code).to.equal(130);
   });
 
   it('says how the agent has joined', async () => {
-    const { code, stdout } = await ask('doctor').ended;
+    const { code, stdout } = await ask('doctor');
     expect([code, stdout.split(':')[0]]).to.deep.equal([69, 'alone']);
   });
 
@@ -145,7 +157,8 @@ describe('disgover beside an agent', () => {
     const top = spawn(terminal, ['-qec', command, '/dev/null'], {
       env: { ...process.env, DISGOVER_AGENT: url, TERM: 'xterm' },
       stdio: ['pipe', 'pipe', 'inherit'],
-      timeout: 30_000,
+      // Only ends a process that hangs.
+      timeout: 170_000,
     });
     let shown = '';
     top.stdout.setEncoding('utf8').on('data', (chunk) => {

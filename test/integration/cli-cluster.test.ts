@@ -1,5 +1,7 @@
 import { expect } from 'chai';
-import { built, Command, endAll, run, startNode } from '../support/command.js';
+import { built, Command, startNode } from '../support/command.js';
+import { endAll, runQuickly, type StartedNode, startNodeQuickly } from '../support/quick-command.js';
+import { until } from '../support/until.js';
 
 interface Item {
   readonly id: string;
@@ -22,28 +24,30 @@ describe('disgover in a cluster', () => {
   afterEach(endAll);
 
   context('of three nodes', () => {
-    let nodes: Awaited<ReturnType<typeof startNode>>[];
+    let nodes: StartedNode[];
     let seed: readonly string[];
 
-    /** Prints what the command has printed, once it prints as many items: news take their moment. */
+    /** Repeats the command until it prints `count` items, since gossip takes a moment. */
     const list = async (count: number, ...args: readonly string[]): Promise<Item[]> => {
-      for (;;) {
-        const items = JSON.parse((await run(...args, ...seed, '--json')).stdout);
-        if (items.length === count) return items;
-      }
+      let items: Item[] = [];
+      await until(async () => {
+        items = JSON.parse((await runQuickly(...args, ...seed, '--json')).stdout);
+        return items.length === count;
+      });
+      return items;
     };
 
-    beforeEach(async () => {
-      const first = await startNode('--role', 'printer', '--role', 'host', '--tag', 'zone=north=1');
+    /** Starts the first and the third node, and the second one with `start`. Returns the second. */
+    const startThree = async <Node extends StartedNode>(start: (...args: string[]) => Promise<Node>) => {
+      const first = await startNodeQuickly('--role', 'printer', '--role', 'host', '--tag', 'zone=north=1');
       seed = ['--seed', first.address];
-      nodes = [
-        first,
-        await startNode(...seed, ...register('one')),
-        await startNode(...seed, ...register('two', { data: 'x' })),
-      ];
-    });
+      const second = await start(...seed, ...register('one'));
+      nodes = [first, second, await startNodeQuickly(...seed, ...register('two', { data: 'x' }))];
+      return second;
+    };
 
     it('lists its members, and is none itself', async () => {
+      await startThree(startNodeQuickly);
       const members = await list(3, 'members');
       expect(members.map(({ id }) => id)).to.have.members(nodes.map(({ id }) => id));
       const { transport, ...first } = Object(members.find(({ id }) => id === nodes[0]?.id));
@@ -57,6 +61,7 @@ describe('disgover in a cluster', () => {
     });
 
     it('lists what is registered, and which of it is a service', async () => {
+      await startThree(startNodeQuickly);
       const names = (items: readonly Item[]) => items.map(({ id }) => Buffer.from(id, 'base64').toString());
       expect(names(await list(2, 'ls'))).to.have.members(['one', 'two']);
       for (const args of [
@@ -65,7 +70,7 @@ describe('disgover in a cluster', () => {
         ['services'],
       ])
         expect(names(await list(1, ...args)), args.join(' ')).to.deep.equal(['one']);
-      const { code, stderr } = await run('services', 'billing', ...seed);
+      const { code, stderr } = await runQuickly('services', 'billing', ...seed);
       expect({ code, stderr }).to.deep.equal({
         code: 1,
         stderr: 'NOT_FOUND: no instance of "billing" (--health any shows failing ones)\n',
@@ -73,14 +78,13 @@ describe('disgover in a cluster', () => {
     });
 
     it('shows with --watch how a killed node and its service go', async () => {
+      const host = await startThree(startNode);
       const members = new Command(['members', '--watch', ...seed, '--json']);
       const services = new Command(['services', 'printing', '--watch', ...seed, '--json']);
       await listWith(members, (items) => items.length === 3);
       await listWith(services, (items) => items.length === 1);
-      nodes[1]?.signal('SIGKILL');
-      await listWith(members, (items) =>
-        items.some(({ id, state }) => id === nodes[1]?.id && state === 'dead'),
-      );
+      host.signal('SIGKILL');
+      await listWith(members, (items) => items.some(({ id, state }) => id === host.id && state === 'dead'));
       await listWith(services, (items) => items.length === 0);
       members.signal('SIGINT');
       services.signal('SIGTERM');
@@ -88,23 +92,24 @@ describe('disgover in a cluster', () => {
     });
 
     it('marks for people what has changed', async () => {
+      const leaving = await startThree(startNode);
       const watch = new Command(['members', '--watch', ...seed]);
       await watch.line(/^time +state +address +roles +tags +id$/);
-      nodes[2]?.signal('SIGTERM');
+      leaving.signal('SIGTERM');
       const row = await watch.line(/ left /);
       expect(row)
         .to.match(/^\d\d:\d\d:\d\d {2}~ {2}left /)
-        .and.to.include(nodes[2]?.id);
+        .and.to.include(leaving.id);
     });
   });
 
   it('finds none where no node is a member; such a node answers lookups', async () => {
-    const { address } = await startNode('--no-cluster', ...register('one'));
-    const { code, stderr } = await run('members', '--seed', address);
+    const { address } = await startNodeQuickly('--no-cluster', ...register('one'));
+    const { code, stderr } = await runQuickly('members', '--seed', address);
     expect({ code, stderr }).to.deep.equal({
       code: 1,
       stderr: 'NOT_FOUND: nodes answer, but none is a member of a cluster\n',
     });
-    expect((await run('find', '--name', 'one', '--seed', address)).code).to.equal(0);
+    expect((await runQuickly('find', '--name', 'one', '--seed', address)).code).to.equal(0);
   });
 });

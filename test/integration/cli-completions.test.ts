@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { built, run } from '../support/command.js';
+import { built } from '../support/command.js';
 import { type Need, needs } from '../support/needs.js';
+import { runQuickly } from '../support/quick-command.js';
 
 const terminal = 'script';
 
@@ -37,7 +38,8 @@ class Shell {
       cwd,
       env: { ...process.env, TERM: 'dumb', HOME: cwd },
       stdio: ['pipe', 'pipe', 'ignore'],
-      timeout: 30_000,
+      // Only ends a shell that hangs.
+      timeout: 170_000,
     });
     this.#process.stdout.setEncoding('utf8').on('data', (chunk) => {
       this.#shown += chunk;
@@ -68,7 +70,7 @@ describe('disgover completions', () => {
     folder = mkdtempSync(join(tmpdir(), 'disgover-completions-'));
     writeFileSync(join(folder, 'arbiter.mjs'), '');
     for (const shell of ['bash', 'zsh', 'fish'])
-      writeFileSync(join(folder, `completions.${shell}`), (await run('completions', shell)).stdout);
+      writeFileSync(join(folder, `completions.${shell}`), (await runQuickly('completions', shell)).stdout);
   });
   after(() => rmSync(folder, { recursive: true }));
 

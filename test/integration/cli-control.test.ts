@@ -1,11 +1,12 @@
-// The control plane as its operators use it: agents and commands, each a process.
+// The control plane as its operators use it: through commands, with each agent in a process of its own.
 
 import { expect } from 'chai';
 import type { Control, Decision, Member } from '../../src/client/index.js';
-import { built, Command, endAll, run } from '../support/command.js';
+import { built, Command, type Ended } from '../support/command.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { EtcdServers } from '../support/etcd-servers.js';
 import { needs } from '../support/needs.js';
+import { endAll, runQuickly } from '../support/quick-command.js';
 import { until } from '../support/until.js';
 
 class Agent extends Command {
@@ -25,13 +26,17 @@ class Agent extends Command {
     return this;
   }
 
-  /** A command that asks this agent. */
-  ask(...args: readonly string[]): Command {
-    return new Command(args, { DISGOVER_AGENT: this.#url });
+  /** Runs a command that asks this agent. */
+  ask(...args: readonly string[]): Promise<Ended> {
+    return runQuickly(...args, '--agent', this.#url);
+  }
+
+  follow(): Command {
+    return new Command(['log', '--follow', '--json'], { DISGOVER_AGENT: this.#url });
   }
 
   async json<Answer>(...args: readonly string[]): Promise<Answer> {
-    return JSON.parse((await this.ask(...args, '--json').ended).stdout);
+    return JSON.parse((await this.ask(...args, '--json')).stdout);
   }
 
   control(): Promise<Control> {
@@ -59,21 +64,21 @@ describe('disgover with a control plane', () => {
       const leader = await Agent.start('--control', `sqlite:${folder}.db`, '--joins', 'manual');
       await leader.leads();
       const guest = await Agent.start('--seed', leader.seed, '--role', 'host', '--name', 'web3');
-      expect((await guest.ask('doctor').ended).code).to.equal(77);
+      expect((await guest.ask('doctor')).code).to.equal(77);
       const members = await leader.json<readonly Member[]>('members');
       expect(members.map(({ id, state }) => [id, state])).to.deep.equal([
         [leader.id, 'alive'],
         [guest.id, 'guest'],
       ]);
-      const { stdout } = await leader.ask('control').ended;
+      const { stdout } = await leader.ask('control');
       expect(stdout).to.include(`${leader.id}, ${leader.seed}, `);
       expect(stdout).to.include(`${guest.id}, ${guest.seed}, `);
-      const following = leader.ask('log', '--follow', '--json');
+      const following = leader.follow();
       await following.line(/"type":"join"/);
-      expect((await leader.ask('top').ended).stdout).to.match(/normal; leader .*\nguest +web3 .*\nlog\n/s);
+      expect((await leader.ask('top')).stdout).to.match(/normal; leader .*\nguest +web3 .*\nlog\n/s);
       expect(await leader.json('members', '--state', 'guest,dead')).to.have.length(1);
-      expect((await leader.ask('control', 'approve', 'web4').ended).code).to.equal(1);
-      expect((await leader.ask('control', 'approve', 'web3').ended).stdout).to.equal(
+      expect((await leader.ask('control', 'approve', 'web4')).code).to.equal(1);
+      expect((await leader.ask('control', 'approve', 'web3')).stdout).to.equal(
         `approved web3, ${guest.id}\n`,
       );
       const joined = JSON.parse(await following.line(/"type":"join"/));
@@ -82,7 +87,7 @@ describe('disgover with a control plane', () => {
       expect(await leader.log()).to.deep.equal(['found', 'lead', 'join', 'join']);
       expect(await leader.json('control', 'epoch')).to.deep.equal({ epoch: 2 });
       guest.signal('SIGTERM');
-      await until(() => leader.ask('members', 'forget', 'web3').ended.then(({ code }) => code === 0));
+      await until(() => leader.ask('members', 'forget', 'web3').then(({ code }) => code === 0));
       expect(await leader.json('members')).to.have.length(1);
     }));
 
@@ -90,10 +95,10 @@ describe('disgover with a control plane', () => {
     const start = (...flags: string[]) => Agent.start('--control', 'sqlite::memory:', ...flags);
     const [closed, open] = await Promise.all([start(), start('--readers')]);
     await Promise.all([closed.leads(), open.leads()]);
-    const { code, stderr } = await run('members', '--seed', closed.seed);
+    const { code, stderr } = await runQuickly('members', '--seed', closed.seed);
     expect(code).to.equal(77);
     expect(stderr).to.match(/NOT_ADMITTED.*--agent.*--readers/);
-    expect((await run('members', '--seed', open.seed)).stdout).to.include(open.id);
+    expect((await runQuickly('members', '--seed', open.seed)).stdout).to.include(open.id);
   });
 
   it('goes on with another controller of the same file when the one that leads is killed', () =>
@@ -116,7 +121,7 @@ describe('disgover with a control plane', () => {
     for (let i = 0; i < 2; i++) agents.push(await Agent.start('--control', 'sqlite::memory:'));
     for (const agent of agents) await agent.leads();
     const seeds = agents.flatMap(({ seed }) => ['--seed', seed]);
-    const { code, stdout } = await run('doctor', ...seeds);
+    const { code, stdout } = await runQuickly('doctor', ...seeds);
     expect(code).to.equal(77);
     expect(stdout).to.match(/^warning CLUSTER_MISMATCH: the seeds lead to 2 systems/m);
   });
@@ -129,12 +134,12 @@ describe('disgover with a control plane', () => {
       await withDataFolder(async (folder) => {
         const etcd = `etcd://disgover:secret@${servers.endpoints.map((url) => new URL(url).host).join()}`;
         const copy = ['control', 'copy', `sqlite:${folder}.db`, etcd];
-        expect((await run(...copy)).stderr).to.match(/^FILE_NOT_FOUND/);
+        expect((await runQuickly(...copy)).stderr).to.match(/^FILE_NOT_FOUND/);
         const before = await Agent.start('--control', `sqlite:${folder}.db`, '--data', folder);
         await before.leads();
         before.signal('SIGTERM');
         await before.ended;
-        const { code, stdout } = await run(...copy);
+        const { code, stdout } = await runQuickly(...copy);
         expect(code).to.equal(0);
         expect(stdout).to.include('etcd://disgover:***@').and.not.include('secret');
         const after = await Agent.start('--control', etcd, '--data', folder);

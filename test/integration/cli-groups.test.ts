@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { built, Command, endAll, main, run, startNode } from '../support/command.js';
+import { built, Command, main } from '../support/command.js';
+import { endAll, runQuickly, startNodeQuickly } from '../support/quick-command.js';
 
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));
 const printer = JSON.stringify({ name: 'printer', data: { room: 7 } });
@@ -27,12 +28,12 @@ describe('disgover, in a group that does not let everybody in', () => {
   });
 
   it('answers commands with the secret, from a file or the environment, and no others', async () => {
-    const seed = await startNode('--secret-file', inFolder('ours'));
-    await startNode('--seed', seed.address, '--register', printer, '--secret-file', inFolder('ours'));
+    const seed = await startNodeQuickly('--secret-file', inFolder('ours'));
+    await startNodeQuickly('--seed', seed.address, '--register', printer, '--secret-file', inFolder('ours'));
     const find = ['find', '--name', 'printer', '--seed', seed.address, '--timeout', '5s'];
-    expect(await run(...find, '--secret-file', inFolder('ours'))).to.include({ code: 0, stderr: '' });
+    expect(await runQuickly(...find, '--secret-file', inFolder('ours'))).to.include({ code: 0, stderr: '' });
     for (const args of [find, [...find, '--secret-file', inFolder('theirs')]]) {
-      const ended = await run(...args);
+      const ended = await runQuickly(...args);
       expect(ended.code).to.equal(77);
       expect(ended.stderr).to.match(/^NO_NODES: 1 seed tried, .*, last: BAD_SECRET: .+\n$/);
     }
@@ -42,8 +43,8 @@ describe('disgover, in a group that does not let everybody in', () => {
   });
 
   it('says that it is the secret when a node is pinged', async () => {
-    const node = await startNode('--secret-file', inFolder('ours'));
-    const ended = await run('ping', node.address);
+    const node = await startNodeQuickly('--secret-file', inFolder('ours'));
+    const ended = await runQuickly('ping', node.address);
     expect(ended.code).to.equal(77);
     expect(ended.stderr).to.match(/^BAD_SECRET: /);
   });
@@ -54,38 +55,44 @@ describe('disgover, in a group that does not let everybody in', () => {
     const stranger = new Command(['node', '--seed', address, '--secret-file', inFolder('theirs')]);
     expect(await stranger.errorLine(/^seed /)).to.match(/^seed tcp:\/\/127\.0\.0\.1:\d+: BAD_SECRET: .+/);
     expect(await seed.errorLine(/^refused /)).to.match(/^refused (?:by )?127\.0\.0\.1: BAD_SECRET: .+/);
-    await startNode('--seed', address, '--secret-file', inFolder('ours'));
+    await startNodeQuickly('--seed', address, '--secret-file', inFolder('ours'));
     await seed.errorLine(/^joined$/);
   });
 
   it('keeps a key in a file, and so its id', async () => {
     const key = inFolder('key.pem');
-    const first = await startNode('--key-file', key, '--require-identity');
+    const first = await startNodeQuickly('--key-file', key, '--require-identity');
     expect((await stat(key)).mode & 0o777).to.equal(0o600);
-    const before = JSON.parse((await run('ping', first.address, '--json')).stdout).node.id;
+    const before = JSON.parse((await runQuickly('ping', first.address, '--json')).stdout).node.id;
     await endAll();
-    const again = await startNode('--key-file', key, '--require-identity');
-    expect(JSON.parse((await run('ping', again.address, '--json')).stdout).node.id).to.equal(before);
+    const again = await startNodeQuickly('--key-file', key, '--require-identity');
+    expect(JSON.parse((await runQuickly('ping', again.address, '--json')).stdout).node.id).to.equal(before);
   });
 
   it('encrypts links, over TCP and WebSocket', async () => {
     const files = ['--tls-cert', 'cluster.crt', '--tls-key', 'cluster.key', '--tls-ca', 'ca.crt'];
     const pair = files.map((word) => (word.startsWith('--') ? word : fixture(word)));
     const tls = [...pair, '--tls-name', 'cluster.disgover.test', '--tls-request-cert'];
-    const seed = await startNode('--listen', 'tcp://127.0.0.1:0', '--listen', 'ws://127.0.0.1:0', ...tls);
+    const seed = await startNodeQuickly(
+      '--listen',
+      'tcp://127.0.0.1:0',
+      '--listen',
+      'ws://127.0.0.1:0',
+      ...tls,
+    );
     const [overTcp = '', overWs = ''] = seed.address.split(', ');
     expect(overWs).to.match(/^wss:/);
-    await startNode('--seed', overTcp, '--register', printer, ...tls);
+    await startNodeQuickly('--seed', overTcp, '--register', printer, ...tls);
     for (const address of [overTcp, overWs]) {
-      const found = await run('find', '--name', 'printer', '--seed', address, ...tls);
+      const found = await runQuickly('find', '--name', 'printer', '--seed', address, ...tls);
       expect(found, address).to.include({ code: 0, stderr: '' });
     }
     const find = ['find', '--name', 'printer', '--seed', overTcp];
     for (const args of [['ping', overTcp], find]) {
-      const plain = await run(...args);
+      const plain = await runQuickly(...args);
       expect(plain.code, args.join(' ')).to.equal(76);
       expect(plain.stderr).to.match(/TLS_REQUIRED: .* --tls-ca\n$/);
-      const untrusting = await run(...args, '--tls-ca', fixture('other-ca.crt'));
+      const untrusting = await runQuickly(...args, '--tls-ca', fixture('other-ca.crt'));
       expect(untrusting.code, args.join(' ')).to.equal(76);
       expect(untrusting.stderr).to.match(/TLS_FAILED: /);
     }

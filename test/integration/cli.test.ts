@@ -2,8 +2,9 @@ import type { AddressInfo } from 'node:net';
 import { createServer, type Server, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { idOf } from '../../src/index.js';
-import { built, Command, type Ended, endAll, run, startNode } from '../support/command.js';
+import { built, Command, type Ended, run, startNode } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
+import { endAll, runQuickly, type StartedNode, startNodeQuickly } from '../support/quick-command.js';
 
 describe('disgover', () => {
   before(built);
@@ -57,14 +58,9 @@ describe('disgover', () => {
     }
   });
 
-  context('of which one hosts an entity, in a network of two nodes', () => {
-    let seed: Awaited<ReturnType<typeof startNode>>;
-    let host: Awaited<ReturnType<typeof startNode>>;
-
-    beforeEach(async () => {
-      seed = await startNode();
-      host = await startNode('--seed', seed.address, '--register', '{"name":"printer"}');
-    });
+  context('node that hosts an entity', () => {
+    const startHost = (seed: StartedNode) =>
+      startNode('--seed', seed.address, '--register', '{"name":"printer"}');
 
     for (const [signal, code] of [
       ['SIGINT', 130],
@@ -72,19 +68,25 @@ describe('disgover', () => {
       ['SIGHUP', 0],
     ] as const) {
       it(`withdraws what it registered at ${signal} and exits with ${code}`, async () => {
+        const seed = await startNodeQuickly();
+        const host = await startHost(seed);
         host.signal(signal);
         expect(await host.ended).to.include({ code, stderr: '' });
-        expect((await run('find', '--name', 'printer', '--seed', seed.address)).code).to.equal(1);
+        expect((await runQuickly('find', '--name', 'printer', '--seed', seed.address)).code).to.equal(1);
       });
     }
 
     it('does not wait for nodes that do not answer its farewell', async () => {
+      const seed = await startNode();
+      const host = await startHost(seed);
       seed.signal('SIGSTOP');
       host.signal('SIGINT');
       expect((await host.ended).code).to.equal(130);
     });
 
     it('ends at once at the second signal, with the code of that one', async () => {
+      const seed = await startNode();
+      const host = await startHost(seed);
       seed.signal('SIGSTOP');
       // Each of them alone gives 0. The kernel may deliver them in either order.
       for (const signal of ['SIGSTOP', 'SIGHUP', 'SIGTERM', 'SIGCONT'] as const) host.signal(signal);
@@ -93,7 +95,7 @@ describe('disgover', () => {
   });
 
   it('refuses an address in use', async () => {
-    const { address } = await startNode();
+    const { address } = await startNodeQuickly();
     const ended = await run('node', '--listen', address);
     expect(ended).to.include({ code: 71, stdout: '' });
     expect(ended.stderr).to.match(/^ADDRESS_IN_USE: /);
@@ -119,7 +121,7 @@ describe('disgover', () => {
     const address = `tcp://127.0.0.1:${port}`;
     const node = new Command(['node', '--seed', address]);
     await node.line();
-    await startNode('--listen', address);
+    await startNodeQuickly('--listen', address);
     await node.errorLine(/^joined$/);
     node.signal('SIGTERM');
     expect((await node.ended).code).to.equal(0);
@@ -141,15 +143,15 @@ describe('disgover', () => {
   });
 
   it('advertises another address than it listens on, and merges by the arbiter that is named', async () => {
-    const node = await startNode('--listen', '0.0.0.0:0', '--advertise', 'tcp://127.0.0.1:6742');
+    const node = await startNodeQuickly('--listen', '0.0.0.0:0', '--advertise', 'tcp://127.0.0.1:6742');
     expect(node.address).to.equal('tcp://127.0.0.1:6742');
     const set = ['--arbiter', 'g-set:workers,leases'];
-    const seed = await startNode(...set);
+    const seed = await startNodeQuickly(...set);
     for (const worker of ['a', 'b']) {
       const entity = JSON.stringify({ name: 'pool', data: { workers: [worker] } });
-      await startNode(...set, '--seed', seed.address, '--register', entity);
+      await startNodeQuickly(...set, '--seed', seed.address, '--register', entity);
     }
-    const found = await run(
+    const found = await runQuickly(
       'find',
       '--name',
       'pool',
@@ -203,7 +205,7 @@ describe('disgover', () => {
 
     it('knows one of the package again, and its errors', async () => {
       const own = ['--arbiter', 'test/support/arbiter-of-the-package.mjs'];
-      const { address } = await startNode();
+      const { address } = await startNodeQuickly();
       expect((await run('doctor', '--seed', address, ...own)).stdout).not.to.include('warning');
       const withoutClock = await run('node', ...own, '--register', '{"name": "a", "vectorClock": "x"}');
       expect(withoutClock.code).to.equal(65);
@@ -212,7 +214,7 @@ describe('disgover', () => {
   });
 
   it('says once why no seed lets a node in', async () => {
-    const { code, stdout } = await run('doctor', '--seed', 'tcp://127.0.0.1:1');
+    const { code, stdout } = await runQuickly('doctor', '--seed', 'tcp://127.0.0.1:1');
     expect(code).to.equal(69);
     expect(stdout.match(/ECONNREFUSED/g)).to.have.length(1);
   });
@@ -266,14 +268,14 @@ describe('disgover', () => {
 describe('disgover, in a network of two nodes', () => {
   const printer = { name: 'printer', data: { room: 7 } };
   const evil = { name: 'evil', data: 'a\u001b[31mb\u009b2Jc\u202ed' };
-  let seed: Awaited<ReturnType<typeof startNode>>;
-  let host: Awaited<ReturnType<typeof startNode>>;
+  let seed: StartedNode;
+  let host: StartedNode;
 
   before(async () => {
     await built();
-    seed = await startNode();
+    seed = await startNodeQuickly();
     const registered = [printer, evil].flatMap((entity) => ['--register', JSON.stringify(entity)]);
-    host = await startNode('--seed', seed.address, ...registered);
+    host = await startNodeQuickly('--seed', seed.address, ...registered);
   });
 
   after(endAll);
@@ -286,7 +288,7 @@ describe('disgover, in a network of two nodes', () => {
     expect(contact).to.deep.include({ id: idOf('printer'), data: { room: 7 } });
     expect(contact.transport).to.deep.equal({ type: 'tcp', host: '127.0.0.1', port });
 
-    const byId = await run('find', contact.id, '--seed', seed.address, '--agree', '2', '--paths', '2');
+    const byId = await runQuickly('find', contact.id, '--seed', seed.address, '--agree', '2', '--paths', '2');
     expect(byId).to.include({ code: 0, stderr: '' });
     expect(byId.stdout.split('\n').slice(0, 3)).to.deep.equal([
       'id           cHJpbnRlcg== ("printer")',
@@ -302,19 +304,27 @@ describe('disgover, in a network of two nodes', () => {
       stdout: '',
       stderr: 'NOT_FOUND: no contact has the id bm90aGluZw== ("nothing")\n',
     });
-    const { code, stdout, stderr } = await run('find', 'AAAA', '--seed', seed.address, '--json');
+    const { code, stdout, stderr } = await runQuickly('find', 'AAAA', '--seed', seed.address, '--json');
     expect({ code, stdout }).to.deep.equal({ code: 1, stdout: '' });
     expect(JSON.parse(stderr).code).to.equal('ERR_NOT_FOUND');
-    const otherGroup = await run('find', '--name', 'printer', '--seed', seed.address, '--group', 'other');
+    const otherGroup = await runQuickly(
+      'find',
+      '--name',
+      'printer',
+      '--seed',
+      seed.address,
+      '--group',
+      'other',
+    );
     expect(otherGroup.code).to.equal(77);
     expect(otherGroup.stderr).to.include('GROUP_MISMATCH');
   });
 
   it('shows what came from elsewhere without obeying it', async () => {
     const args = ['find', '--name', 'evil', '--seed', seed.address];
-    const text = await run(...args);
+    const text = await runQuickly(...args);
     expect(text.stdout).to.include('a\\u001b[31mb\\u009b2Jc\\u202ed');
-    const json = await run(...args, '--json');
+    const json = await runQuickly(...args, '--json');
     expect(json.stdout).to.match(/^[ -~]+\n$/);
     expect(JSON.parse(json.stdout).data).to.equal(evil.data);
   });
@@ -327,7 +337,7 @@ describe('disgover, in a network of two nodes', () => {
   });
 
   it('traces a lookup, a line for each node that was asked', async () => {
-    const ended = await run('trace', '--name', 'printer', '--seed', seed.address);
+    const ended = await runQuickly('trace', '--name', 'printer', '--seed', seed.address);
     expect(ended).to.include({ code: 0, stderr: '' });
     const [head = '', first = ''] = ended.stdout.split('\n');
     expect(head.split(/ {2,}/)).to.deep.equal(['hop', 'asked', 'distance', 'took', 'answer', 'told by']);
@@ -336,7 +346,7 @@ describe('disgover, in a network of two nodes', () => {
   });
 
   it('traces a lookup of nothing to its end', async () => {
-    const ended = await run('trace', '--name', 'nothing', '--seed', seed.address, '--json');
+    const ended = await runQuickly('trace', '--name', 'nothing', '--seed', seed.address, '--json');
     expect(ended.code).to.equal(1);
     const { end, steps, id } = JSON.parse(ended.stdout);
     expect({ end, id }).to.deep.equal({ end: 'closest', id: idOf('nothing') });
@@ -344,15 +354,17 @@ describe('disgover, in a network of two nodes', () => {
   });
 
   it('pings a node, and asks it whether it hosts an id', async () => {
-    const node = JSON.parse((await run('ping', seed.address, '--json')).stdout);
+    const node = JSON.parse((await runQuickly('ping', seed.address, '--json')).stdout);
     expect(node.node.id).to.equal(seed.id);
     expect(node.ms).to.be.at.least(0);
-    expect((await run('ping', host.address)).stdout).to.match(/^\S{28} at tcp:\S+ answers in [\d.]+ ms\n$/);
+    expect((await runQuickly('ping', host.address)).stdout).to.match(
+      /^\S{28} at tcp:\S+ answers in [\d.]+ ms\n$/,
+    );
 
-    const hosted = await run('ping', host.address, '--name', 'printer');
+    const hosted = await runQuickly('ping', host.address, '--name', 'printer');
     expect(hosted.code).to.equal(0);
     expect(hosted.stdout).to.include('("printer")').and.to.include('{"room":7}');
-    const elsewhere = await run('ping', seed.address, '--name', 'printer');
+    const elsewhere = await runQuickly('ping', seed.address, '--name', 'printer');
     expect(elsewhere).to.include({ code: 1, stdout: '' });
     expect(elsewhere.stderr).to.include('does not host cHJpbnRlcg== ("printer")');
   });

@@ -1,6 +1,7 @@
 import { Resolver } from 'node:dns/promises';
 import { expect } from 'chai';
-import { built, Command, endAll, run } from '../support/command.js';
+import { built, Command, run } from '../support/command.js';
+import { endAll, runQuickly } from '../support/quick-command.js';
 
 const steps = [
   ['starts', 'oslo'],
@@ -24,32 +25,30 @@ const isAlive = (pid: number) => {
   }
 };
 
+function expectEveryStep(stdout: string): void {
+  const lines = stdout.slice(0, stdout.indexOf('The agents run on.')).split('\n');
+  for (const [does = '', ...who] of steps) {
+    const found = lines.flatMap((line) => (line.includes(` ${does} `) ? /✓ (\w+) /.exec(line)?.[1] : []));
+    expect(found.filter(Boolean), does).to.deep.equal(who);
+  }
+  expect(lines.filter((line) => line.includes('✗'))).to.deep.equal([]);
+  for (const line of lines) {
+    expect(line.length, line).to.be.at.most(100);
+    if (line.includes('✓'))
+      expect(line, line)
+        .to.match(/\d\.\d ms$/)
+        .and.to.have.length(98);
+  }
+  expect(lines.slice(-2)).to.deep.equal(['Every step went right.', '']);
+}
+
 describe('disgover demo', () => {
   before(built);
   afterEach(endAll);
 
-  it('walks through every step and exits with 0 with --once', async () => {
-    const { code, stdout, stderr } = await run('demo', '--once');
+  it('prints an object for each step and exits with 0, with --once --json', async () => {
+    const { code, stdout, stderr } = await run('demo', '--once', '--json');
     expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' });
-    const lines = stdout.split('\n');
-    for (const [does = '', ...who] of steps) {
-      const found = lines.flatMap((line) => (line.includes(` ${does} `) ? /✓ (\w+) /.exec(line)?.[1] : []));
-      expect(found.filter(Boolean), does).to.deep.equal(who);
-    }
-    expect(lines.filter((line) => line.includes('✗'))).to.deep.equal([]);
-    for (const line of lines) {
-      expect(line.length, line).to.be.at.most(100);
-      if (line.includes('✓'))
-        expect(line, line)
-          .to.match(/\d\.\d ms$/)
-          .and.to.have.length(98);
-    }
-    expect(stdout).to.match(/\nEvery step went right\.\n$/);
-  });
-
-  it('prints an object for each step with --json', async () => {
-    const { code, stdout } = await run('demo', '--once', '--json');
-    expect(code).to.equal(0);
     const objects = stdout
       .trimEnd()
       .split('\n')
@@ -64,11 +63,14 @@ describe('disgover demo', () => {
   it('shows what went wrong, goes on, and exits with 1', async () => {
     const demo = new Command(['demo', '--once']);
     const line = await demo.line(/✓ oslo +starts/);
+    // Both agents that join through oslo have joined, so the others stay one cluster.
+    await demo.line(/✓ cairo +joins/);
     process.kill(Number(/process (\d+)/.exec(line)?.[1]), 'SIGKILL');
     const { code, stdout, stderr } = await demo.ended;
     expect(code).to.equal(1);
     expect(stdout).to.match(/✗ oslo +registers +receptionist +the process of oslo has ended\n/);
     expect(stdout).to.match(/✓ lima +registers +db\.example/);
+    expect(stdout).to.match(/\n\d+ steps went wrong\.\n$/);
     expect(stderr).to.match(/^DEMO_FAILED: \d+ steps went wrong\n$/);
   });
 
@@ -83,7 +85,7 @@ describe('disgover demo', () => {
         pids.push(Number(/process (\d+)/.exec(await demo.line(/process \d+/))?.[1]));
     });
 
-    it('can be asked from elsewhere, by the commands that it shows, until Ctrl-C', async () => {
+    it('shows every step, and then answers the commands that it suggests until Ctrl-C', async () => {
       const [, host, port, name = ''] =
         /dig @(\S+) -p (\d+) (\S+) SRV$/.exec(await demo.line(/^ +dig /)) ?? [];
       const resolver = new Resolver();
@@ -102,11 +104,13 @@ describe('disgover demo', () => {
         );
       }
       for (const command of commands)
-        expect(await run(...command), command.join(' ')).to.include({ code: 0 });
+        expect(await runQuickly(...command), command.join(' ')).to.include({ code: 0 });
       await demo.line(/Ctrl-C/);
       demo.signal('SIGINT');
-      expect((await demo.ended).code).to.equal(130);
+      const { code, stdout, stderr } = await demo.ended;
+      expect({ code, stderr }).to.deep.equal({ code: 130, stderr: '' });
       expect(pids.filter(isAlive)).to.deep.equal([]);
+      expectEveryStep(stdout);
     });
 
     it('leaves no process behind when it is killed', async () => {

@@ -2,7 +2,9 @@ import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect } from 'chai';
+import type { Agent } from '../../src/agent/index.js';
 import { ask } from '../agent/http/running-agent.js';
+import { startBeside } from '../support/agents.js';
 import { built, Command, endAll, main } from '../support/command.js';
 import { execute, fromManual } from '../support/dns-programs.js';
 import { freePort } from '../support/free-port.js';
@@ -10,8 +12,13 @@ import { suiteNeeds } from '../support/needs.js';
 import { until } from '../support/until.js';
 
 describe('disgover agent --dns', () => {
+  const others: Agent[] = [];
+
   before(built);
-  afterEach(endAll);
+  afterEach(async () => {
+    await Promise.all(others.splice(0).map((agent) => agent.close()));
+    await endAll();
+  });
 
   async function startAgent(...args: readonly string[]) {
     const command = new Command(['agent', '--json', '--http', '127.0.0.1:0', ...args]);
@@ -36,10 +43,12 @@ describe('disgover agent --dns', () => {
 
   it('answers what is registered, moved, failing and deleted at other agents', async () => {
     const asked = await startAgent('--dns', '127.0.0.1:0');
-    const [first, second] = await Promise.all([
-      startAgent('--seed', asked.listen),
-      startAgent('--seed', asked.listen),
-    ]);
+    const join = async () => {
+      const agent = await startBeside(undefined, { node: { seeds: [asked.listen] } });
+      others.push(agent);
+      return agent;
+    };
+    const [first, second] = await Promise.all([join(), join()]);
     const resolver = new Resolver();
     resolver.setServers([asked.dns]);
     const answer = (name: string) => resolver.resolve4(name).then(String, ({ code }) => code);

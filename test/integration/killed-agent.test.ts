@@ -3,12 +3,13 @@
 import { expect } from 'chai';
 import { killWhileWriting } from '../../bench/agent/kills.js';
 import { built } from '../support/command.js';
+import { sized } from '../support/size.js';
 
 describe('an agent that is killed', () => {
   before(built);
 
   it('has after each start all that it had acknowledged', async () => {
-    const { acknowledged, lost, damaged } = await killWhileWriting(5, Math.random);
+    const { acknowledged, lost, damaged } = await killWhileWriting(sized(2, 5), Math.random);
     expect({ lost, damaged }).to.deep.equal({ lost: [], damaged: 0 });
     expect(acknowledged).to.be.above(0);
   });

@@ -13,6 +13,7 @@ import { start } from '../http/running-agent.js';
 
 const built = fileURLToPath(new URL('../../../dist/page/assets/', import.meta.url));
 const markup = '<img src=x onerror="document.title=\'run\'">';
+const viewport = { width: 1_200, height: 800 };
 const token = 'a-token-of-this-test';
 
 describe('the page of an agent', () => {
@@ -23,8 +24,8 @@ describe('the page of an agent', () => {
   /** What went wrong in the page. What does not answer is told by the page itself. */
   const faults: string[] = [];
 
-  const open = async (url: string, width = 1_200): Promise<Page> => {
-    const opened = await browser.newPage({ viewport: { width, height: 800 } });
+  const open = async (url: string): Promise<Page> => {
+    const opened = await browser.newPage({ viewport });
     opened.on('pageerror', ({ message }) => faults.push(message));
     opened.on('console', (message) => {
       if (message.type() === 'error' && !message.text().startsWith('Failed to load'))
@@ -41,6 +42,8 @@ describe('the page of an agent', () => {
     second = await start({ tags: { name: 'south' }, roles: ['dns'], node: { seeds: [first.node.contact] } });
     await second.node.register({ id: idOf('printer'), service: 'printing', data: { room: 7 } });
     browser = await launchChromium();
+    // A new page needs a new process of the browser, so the tests share one.
+    page = await open('about:blank');
   });
 
   after(async () => {
@@ -49,11 +52,13 @@ describe('the page of an agent', () => {
   });
 
   beforeEach(async () => {
-    page = await open(first.http);
+    await page.goto(first.http);
   });
 
   afterEach(async () => {
-    await page.close();
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+    await page.goto('about:blank');
+    await page.setViewportSize(viewport);
     expect(faults.splice(0)).to.deep.equal([]);
   });
 
@@ -172,26 +177,24 @@ describe('the page of an agent', () => {
   });
 
   it('fits on a phone', async () => {
-    const phone = await open(first.http, 360);
+    await page.setViewportSize({ ...viewport, width: 360 });
     for (const view of ['members', 'services', 'contacts', 'failing', 'health', 'trace']) {
-      await phone.getByRole('link', { name: view }).click();
-      await phone.locator('main').waitFor();
-      expect(await phone.evaluate('document.documentElement.scrollWidth'), view).to.equal(360);
+      await page.getByRole('link', { name: view }).click();
+      await page.locator('main').waitFor();
+      expect(await page.evaluate('document.documentElement.scrollWidth'), view).to.equal(360);
     }
-    await phone.close();
   });
 
   it('says since when the agent does not answer, and goes on when it does', async () => {
     let lone = await start();
     try {
-      const shown = await open(lone.http);
-      const live = shown.getByText('live', { exact: true });
+      await page.goto(lone.http);
+      const live = page.getByText('live', { exact: true });
       await live.waitFor();
       await lone.close();
-      await shown.getByText('has not answered since').waitFor();
+      await page.getByText('has not answered since').waitFor();
       lone = await start({ http: { port: Number(new URL(lone.http).port) } });
       await live.waitFor();
-      await shown.close();
     } finally {
       await lone.close();
     }
@@ -200,36 +203,36 @@ describe('the page of an agent', () => {
   it('disconnects while it is hidden, and catches up', async () => {
     const isWatched = async () =>
       /^disgover_watchers [1-9]/m.test(await (await fetch(`${first.http}/metrics`)).text());
+    // A fake clock cannot be removed, so this test has a page of its own.
+    await page.goto('about:blank');
+    const hiding = await open('about:blank');
     const look = (isHidden: boolean) =>
-      page.evaluate(`
+      hiding.evaluate(`
         Object.defineProperty(document, 'hidden', { configurable: true, value: ${isHidden} });
         document.dispatchEvent(new Event('visibilitychange'));
       `);
-    await page.close();
-    page = await browser.newPage();
-    await page.clock.install();
-    await page.goto(`${first.http}/#/contacts`);
-    await row('printer').waitFor();
+    await hiding.clock.install();
+    await hiding.goto(`${first.http}/#/contacts`);
+    await hiding.getByRole('row', { name: 'printer' }).waitFor();
     expect(await isWatched()).to.equal(true);
     await look(true);
-    await page.clock.runFor(60_000);
-    for (let i = 0; i < 100 && (await isWatched()); i++)
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    expect(await isWatched()).to.equal(false);
+    await hiding.clock.runFor(60_000);
+    await until(async () => !(await isWatched()));
     const contact = await first.node.register({ id: idOf('latecomer') });
     await look(false);
-    await row('latecomer').waitFor();
+    await hiding.getByRole('row', { name: 'latecomer' }).waitFor();
     await first.node.unregister(contact);
+    await hiding.close();
   });
 
   it('says why the agent sends no changes', async () => {
     const busy = await start({ http: { limits: { watchers: 1 } } });
     try {
-      const shown = await open(busy.http);
-      await shown.getByText('live', { exact: true }).waitFor();
+      await page.goto(busy.http);
+      await page.getByText('live', { exact: true }).waitFor();
       const late = await open(busy.http);
       await late.getByText('TOO_MANY_WATCHERS').waitFor();
-      await Promise.all([shown.close(), late.close()]);
+      await late.close();
     } finally {
       await busy.close();
     }
@@ -237,22 +240,20 @@ describe('the page of an agent', () => {
 
   it('says that the control plane is degraded', async () => {
     const agent = await start({ control: `etcd://127.0.0.1:${await freePort()}` });
-    const opened = await open(agent.http);
     try {
-      await opened.getByRole('status').getByText('The control plane is degraded.').waitFor();
+      await page.goto(agent.http);
+      await page.getByRole('status').getByText('The control plane is degraded.').waitFor();
     } finally {
-      await opened.close();
       await agent.close();
     }
   });
 
   it('asks for a token where the agent wants one', async () => {
     const guarded = await start({ http: { tokens: [{ token, scopes: ['read'] }] } });
-    const shown = await open(guarded.http);
-    await shown.getByLabel('Token').fill(token);
-    await shown.keyboard.press('Enter');
-    await shown.getByRole('row', { name: 'this agent' }).waitFor();
-    await shown.close();
+    await page.goto(guarded.http);
+    await page.getByLabel('Token').fill(token);
+    await page.keyboard.press('Enter');
+    await page.getByRole('row', { name: 'this agent' }).waitFor();
     await guarded.close();
   });
 });
