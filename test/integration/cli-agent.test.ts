@@ -8,7 +8,7 @@ import { startBeside } from '../support/agents.js';
 import { built, Command, main } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
 import { needs } from '../support/needs.js';
-import { endAll, runQuickly } from '../support/quick-command.js';
+import { endAll, runQuickly, startQuickly } from '../support/quick-command.js';
 
 interface Item {
   readonly id: string;
@@ -35,8 +35,8 @@ describe('disgover beside an agent', () => {
   const json = async <Answer>(...args: readonly string[]): Promise<Answer> =>
     JSON.parse((await ask(...args, '--json')).stdout);
   /** Starts the agent as `disgover agent`. */
-  const startProcess = async (...flags: readonly string[]) => {
-    const agent = new Command(['agent', '--http', new URL(url).host, '--json', ...flags]);
+  const startProcess = async () => {
+    const agent = new Command(['agent', '--http', new URL(url).host, '--json']);
     expect(JSON.parse(await agent.line()).http).to.equal(url);
     return agent;
   };
@@ -123,8 +123,8 @@ describe('disgover beside an agent', () => {
   });
 
   it('says that the agent is not ready', async () => {
-    url = `http://127.0.0.1:${await freePort()}`;
-    await startProcess('--seed', `tcp://127.0.0.1:${await freePort()}`);
+    const flags = ['--http', '127.0.0.1:0', '--seed', `tcp://127.0.0.1:${await freePort()}`];
+    url = JSON.parse(await startQuickly('agent', '--json', '--log-level', 'error', ...flags).firstLine).http;
     const [ls, doctor] = await Promise.all([ask('ls'), ask('doctor')]);
     expect(ls.stderr).to.match(/^NOT_READY: /);
     expect(doctor.stdout).to.match(/^agent waiting: NOT_READY: /m);

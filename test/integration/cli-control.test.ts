@@ -1,4 +1,4 @@
-// The control plane as its operators use it: through commands, with each agent in a process of its own.
+// The control plane as its operators use it: through agents and commands.
 
 import { expect } from 'chai';
 import type { Control, Decision, Member } from '../../src/client/index.js';
@@ -6,24 +6,34 @@ import { built, Command, type Ended } from '../support/command.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { EtcdServers } from '../support/etcd-servers.js';
 import { needs } from '../support/needs.js';
-import { endAll, runQuickly } from '../support/quick-command.js';
+import { endAll, type Running, runQuickly, startProcess, startQuickly } from '../support/quick-command.js';
 import { until } from '../support/until.js';
 
-class Agent extends Command {
-  id = '';
-  seed = '';
-  #url = '';
+const agentWith = (...args: readonly string[]) => [
+  ...['agent', '--listen', 'tcp://127.0.0.1:0', '--http', '127.0.0.1:0', '--json', '--log-level', 'error'],
+  ...args,
+];
 
-  static async start(...args: readonly string[]): Promise<Agent> {
-    const own = ['--listen', 'tcp://127.0.0.1:0', '--http', '127.0.0.1:0', '--json'];
-    const agent = new Agent(['agent', ...own, ...args]);
-    const { id, listen, http } = JSON.parse(await agent.line());
-    return Object.assign(agent, { id, seed: listen }).at(http);
+class Agent {
+  readonly id: string;
+  readonly seed: string;
+  readonly command: Running;
+  readonly #url: string;
+
+  private constructor(command: Running, readyLine: string) {
+    const { id, listen, http } = JSON.parse(readyLine);
+    this.id = id;
+    this.seed = listen;
+    this.command = command;
+    this.#url = http;
   }
 
-  at(url: string): this {
-    this.#url = url;
-    return this;
+  static async of(command: Running): Promise<Agent> {
+    return new Agent(command, await command.firstLine);
+  }
+
+  static start(...args: readonly string[]): Promise<Agent> {
+    return Agent.of(startQuickly(...agentWith(...args)));
   }
 
   /** Runs a command that asks this agent. */
@@ -43,15 +53,24 @@ class Agent extends Command {
     return this.json('control');
   }
 
-  /** What was decided about members, in a log without gaps. */
-  async log(): Promise<readonly string[]> {
-    const log = await this.json<readonly Decision[]>('log');
-    expect(log.map(({ number }) => number)).to.deep.equal(log.map((_, i) => i + 1));
-    return log.map(({ type }) => type).filter((type) => type !== 'arrange');
+  /** Waits until the log has these decisions about members. The log must have no gaps. */
+  async logs(...types: readonly string[]): Promise<void> {
+    let logged: string[] = [];
+    await until(async () => {
+      const log = await this.json<readonly Decision[]>('log');
+      expect(log.map(({ number }) => number)).to.deep.equal(log.map((_, i) => i + 1));
+      logged = log.map(({ type }) => type).filter((type) => type !== 'arrange');
+      return logged.length >= types.length;
+    });
+    expect(logged).to.deep.equal(types);
   }
 
-  async leads(): Promise<void> {
-    await until(async () => (await this.control()).leader === this.id);
+  /** Waits until the agent is a member and the leader. A restarted agent first shows its saved epoch. */
+  async leads(epoch = 1): Promise<void> {
+    await until(async () => {
+      const control = await this.control();
+      return control.leader === this.id && control.member !== undefined && control.epoch === epoch;
+    });
   }
 }
 
@@ -64,7 +83,9 @@ describe('disgover with a control plane', () => {
       const leader = await Agent.start('--control', `sqlite:${folder}.db`, '--joins', 'manual');
       await leader.leads();
       const guest = await Agent.start('--seed', leader.seed, '--role', 'host', '--name', 'web3');
-      expect((await guest.ask('doctor')).code).to.equal(77);
+      await until(async () => (await guest.ask('doctor')).code === 77);
+      await until(async () => (await leader.ask('control')).stdout.includes(guest.id));
+      await until(async () => (await leader.json<readonly Member[]>('members')).length === 2);
       const members = await leader.json<readonly Member[]>('members');
       expect(members.map(({ id, state }) => [id, state])).to.deep.equal([
         [leader.id, 'alive'],
@@ -84,11 +105,12 @@ describe('disgover with a control plane', () => {
       const joined = JSON.parse(await following.line(/"type":"join"/));
       expect(joined).to.include({ node: guest.id });
       await until(async () => (await guest.control()).state === 'normal');
-      expect(await leader.log()).to.deep.equal(['found', 'lead', 'join', 'join']);
+      await leader.logs('found', 'lead', 'join', 'join');
       expect(await leader.json('control', 'epoch')).to.deep.equal({ epoch: 2 });
-      guest.signal('SIGTERM');
+      guest.command.stop();
       await until(() => leader.ask('members', 'forget', 'web3').then(({ code }) => code === 0));
-      expect(await leader.json('members')).to.have.length(1);
+      await until(async () => (await leader.json<readonly Member[]>('members')).length === 1);
+      await endAll();
     }));
 
   it('answers commands with --seed if it admits readers, and otherwise names the ways', async () => {
@@ -104,16 +126,18 @@ describe('disgover with a control plane', () => {
   it('goes on with another controller of the same file when the one that leads is killed', () =>
     withDataFolder(async (folder) => {
       const control = ['--control', `sqlite:${folder}.db`];
-      const first = await Agent.start(...control, '--data', `${folder}1`);
+      const killed = startProcess(...agentWith(...control, '--data', `${folder}1`));
+      const first = await Agent.of(killed);
       await first.leads();
       const second = await Agent.start(...control, '--seed', first.seed);
       await until(async () => (await second.control()).member !== undefined);
       const { member } = await first.control();
-      first.signal('SIGKILL');
+      killed.kill();
       await second.leads();
       const again = await Agent.start(...control, '--data', `${folder}1`, '--seed', second.seed);
       await until(async () => (await again.control()).member === member);
-      expect(await again.log()).to.deep.equal(['found', 'lead', 'join', 'join', 'lead']);
+      await again.logs('found', 'lead', 'join', 'join', 'lead');
+      await endAll();
     }));
 
   it('says that seeds lead to two control planes', async () => {
@@ -137,15 +161,15 @@ describe('disgover with a control plane', () => {
         expect((await runQuickly(...copy)).stderr).to.match(/^FILE_NOT_FOUND/);
         const before = await Agent.start('--control', `sqlite:${folder}.db`, '--data', folder);
         await before.leads();
-        before.signal('SIGTERM');
-        await before.ended;
+        before.command.stop();
+        await before.command.ended;
         const { code, stdout } = await runQuickly(...copy);
         expect(code).to.equal(0);
         expect(stdout).to.include('etcd://disgover:***@').and.not.include('secret');
         const after = await Agent.start('--control', etcd, '--data', folder);
-        await after.leads();
-        expect((await after.control()).epoch).to.equal(2);
-        expect(await after.log()).to.deep.equal(['found', 'lead', 'join', 'epoch', 'lead']);
+        await after.leads(2);
+        await after.logs('found', 'lead', 'join', 'epoch', 'lead');
+        await endAll();
       });
     } finally {
       await servers.close();

@@ -1,7 +1,9 @@
 import { Resolver } from 'node:dns/promises';
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { built, Command, run } from '../support/command.js';
 import { endAll, runQuickly } from '../support/quick-command.js';
+import { until } from '../support/until.js';
 
 const steps = [
   ['starts', 'oslo'],
@@ -17,13 +19,22 @@ const steps = [
   ['recovers', 'server'],
 ];
 
-const isAlive = (pid: number) => {
+/** An orphan that has ended stays a zombie where process 1 reaps none, as in some containers. */
+function isAlive(pid: number): boolean {
   try {
-    return process.kill(pid, 0);
+    process.kill(pid, 0);
+    return process.platform !== 'linux' || !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');
   } catch {
     return false;
   }
-};
+}
+
+/** The process ids of the next agents that start. */
+async function nextPids(demo: Command, count: number): Promise<number[]> {
+  const pids = [];
+  while (pids.length < count) pids.push(Number(/process (\d+)/.exec(await demo.line(/process \d+/))?.[1]));
+  return pids;
+}
 
 function expectEveryStep(stdout: string): void {
   const lines = stdout.slice(0, stdout.indexOf('The agents run on.')).split('\n');
@@ -62,10 +73,13 @@ describe('disgover demo', () => {
 
   it('shows what went wrong, goes on, and exits with 1', async () => {
     const demo = new Command(['demo', '--once']);
-    const line = await demo.line(/✓ oslo +starts/);
-    // Both agents that join through oslo have joined, so the others stay one cluster.
-    await demo.line(/✓ cairo +joins/);
-    process.kill(Number(/process (\d+)/.exec(line)?.[1]), 'SIGKILL');
+    // The second and the third agent join through oslo.
+    const [oslo, ...others] = await nextPids(demo, 3);
+    process.kill(oslo as number, 'SIGKILL');
+    others.push(...(await nextPids(demo, 2)));
+    await demo.line(/✓ lima +registers +db\.example/);
+    // The remaining steps fail with less work if no agent answers their retries.
+    for (const pid of others.filter(isAlive)) process.kill(pid, 'SIGKILL');
     const { code, stdout, stderr } = await demo.ended;
     expect(code).to.equal(1);
     expect(stdout).to.match(/✗ oslo +registers +receptionist +the process of oslo has ended\n/);
@@ -80,9 +94,7 @@ describe('disgover demo', () => {
 
     beforeEach(async () => {
       demo = new Command(['demo']);
-      pids = [];
-      for (let i = 0; i < 5; i++)
-        pids.push(Number(/process (\d+)/.exec(await demo.line(/process \d+/))?.[1]));
+      pids = await nextPids(demo, 5);
     });
 
     it('shows every step, and then answers the commands that it suggests until Ctrl-C', async () => {
@@ -115,8 +127,8 @@ describe('disgover demo', () => {
 
     it('leaves no process behind when it is killed', async () => {
       demo.signal('SIGKILL');
-      // They hold its stderr, which is closed when the last of them has ended.
       expect((await demo.ended).stderr).to.equal('');
+      await until(() => !pids.some(isAlive));
     });
 
     it('can be interrupted in the middle', async () => {

@@ -8,8 +8,9 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { Command } from 'commander';
 import { eventNames } from '../../src/dht/events.js';
-import { built, Command as DisgoverCommand, endAll } from '../support/command.js';
+import { built, Command as DisgoverCommand, endAll, main } from '../support/command.js';
 import { linesOf, readInRoot, root } from '../support/programs.js';
+import { sized } from '../support/size.js';
 
 /** The program in a document that contains the text. */
 const program = (document: string, text: string): string => {
@@ -80,7 +81,12 @@ describe('the documents', () => {
     try {
       const { http } = JSON.parse(await agent.line());
       const shell = /^```sh\n(curl .*?)^```$/ms.exec(readInRoot('docs/GUIDE-NAMES.md'))?.[1] as string;
-      const asking = shell.replaceAll('http://127.0.0.1:8642', http).replaceAll('--watch', '');
+      // npx needs longer to start than the command.
+      const disgover = sized(`'${process.execPath}' '${main}'`, 'npx disgover');
+      const asking = shell
+        .replaceAll('http://127.0.0.1:8642', http)
+        .replaceAll('--watch', '')
+        .replaceAll('npx disgover', disgover);
       const env = { ...process.env, DISGOVER_AGENT: http };
       const { stdout } = await promisify(execFile)('sh', ['-ec', asking], { cwd: root, env });
       const [registered, ...found] = stdout.split('\n');

@@ -5,7 +5,7 @@ import pc from 'picocolors';
 import { failureOf, Interrupted, type Report } from '../../src/cli/failure.js';
 import { jsonText, Output, printable } from '../../src/cli/output.js';
 import { makeProgram } from '../../src/cli/program.js';
-import { type Ended, endAll as endProcesses, run, startNode } from './command.js';
+import { Command, type Ended, endAll as endProcesses, run } from './command.js';
 import { sized } from './size.js';
 
 /** Collects what `Output` would write to two pipes. */
@@ -33,9 +33,17 @@ class PipedOutput extends Output {
   }
 }
 
-const running = new Map<AbortController, Promise<Ended>>();
+const running = new Set<Omit<Running, 'firstLine'>>();
 
-function call(args: readonly string[], onLine?: (text: string) => void): Promise<Ended> {
+/** A command that goes on until it is stopped. */
+export interface Running {
+  readonly firstLine: Promise<string>;
+  readonly ended: Promise<Ended>;
+  /** Sends SIGTERM. */
+  stop(): void;
+}
+
+function call(args: readonly string[], onLine?: (text: string) => void): Omit<Running, 'firstLine'> {
   const output = new PipedOutput({ isJson: args.includes('--json') });
   if (onLine) output.onLine = onLine;
   const controller = new AbortController();
@@ -50,12 +58,39 @@ function call(args: readonly string[], onLine?: (text: string) => void): Promise
       },
     )
     .then((code) => {
-      running.delete(controller);
+      running.delete(command);
       return { code, stdout: output.stdout, stderr: output.stderr };
     });
-  running.set(controller, ended);
-  return ended;
+  const command = { ended, stop: () => controller.abort(new Interrupted('SIGTERM')) };
+  running.add(command);
+  return command;
 }
+
+function startCall(...args: readonly string[]): Running {
+  let onLine = (_text: string) => {};
+  const command = call(args, (text) => onLine(text));
+  const firstLine = new Promise<string>((resolve, reject) => {
+    onLine = resolve;
+    command.ended.then((ended) => reject(new Error(`no line: ${JSON.stringify(ended)}`)), reject);
+  });
+  return { ...command, firstLine };
+}
+
+/** Starts a process at both sizes. */
+export function startProcess(...args: readonly string[]): Running & { kill(): void } {
+  const command = new Command(args);
+  return {
+    firstLine: command.line(),
+    ended: command.ended,
+    stop: () => command.signal('SIGTERM'),
+    kill: () => command.signal('SIGKILL'),
+  };
+}
+
+/** As `run`. Use `run` for the help, the usage line, variables and arbiters from files. */
+export const runQuickly: typeof run = sized((...args) => call(args).ended, run);
+
+export const startQuickly: typeof startCall = sized(startCall, startProcess);
 
 export interface StartedNode {
   readonly id: string;
@@ -63,23 +98,14 @@ export interface StartedNode {
   readonly address: string;
 }
 
-function callNode(...args: readonly string[]): Promise<StartedNode> {
-  return new Promise((resolve, reject) => {
-    call(['node', '--json', ...args], (text) => {
-      const { id, listen } = JSON.parse(text);
-      resolve({ id, address: listen });
-    }).then((ended) => reject(new Error(`the node has ended: ${JSON.stringify(ended)}`)), reject);
-  });
-}
-
-/** As `run`. Use `run` for the help, the usage line, variables and arbiters from files. */
-export const runQuickly: typeof run = sized((...args) => call(args), run);
-
 /** As `startNode`, for a node that gets no signal. */
-export const startNodeQuickly: typeof callNode = sized(callNode, startNode);
+export async function startNodeQuickly(...args: readonly string[]): Promise<StartedNode> {
+  const { id, listen } = JSON.parse(await startQuickly('node', '--json', ...args).firstLine);
+  return { id, address: listen };
+}
 
 /** Ends these commands and all processes. */
 export async function endAll(): Promise<void> {
-  for (const controller of running.keys()) controller.abort(new Interrupted('SIGTERM'));
-  await Promise.all([...running.values(), endProcesses()]);
+  for (const command of running) command.stop();
+  await Promise.all([...Array.from(running, ({ ended }) => ended), endProcesses()]);
 }
