@@ -74,7 +74,7 @@ describe('the flags of an agent', () => {
   }
 });
 
-describe('a configuration file that is none', () => {
+describe('an unreadable configuration file', () => {
   let folder: string;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'disgover-'));
@@ -111,7 +111,7 @@ describe('disgover agent', () => {
   afterEach(endAll);
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    it(`says where it is when it is ready, and ends well at ${signal}`, async () => {
+    it(`prints its addresses when it is ready, and exits with 0 at ${signal}`, async () => {
       const agent = new Command(['agent', '--json', ...here]);
       const { id, listen, http } = JSON.parse(await agent.line());
       expect(listen).to.match(/^tcp:\/\/127\.0\.0\.1:\d+$/);
@@ -128,21 +128,21 @@ describe('disgover agent', () => {
     expect(await joined.line(/^joined/)).to.equal('joined: 2 members');
   });
 
-  it('ends well while it waits to start', async () => {
+  it('exits with 0 at SIGTERM during --start-wait', async () => {
     const agent = new Command(['agent', ...here, '--start-wait', '1h', '--log-level', 'info']);
     await agent.errorLine(/starts in/);
     agent.signal('SIGTERM');
     expect(await agent.ended).to.include({ code: 0, stdout: '' });
   });
 
-  it('says what it waits for, where it needs others to start', async () => {
+  it('names the roles that it waits for with --needs', async () => {
     const agent = new Command(['agent', ...here, '--needs', 'dns']);
     await agent.errorLine(/waits until other members have the roles that it needs: dns/);
     agent.signal('SIGTERM');
     expect(await agent.ended).to.include({ code: 0, stdout: '' });
   });
 
-  it('says all that is wrong as one JSON object with --json', async () => {
+  it('reports all configuration problems as one JSON object with --json', async () => {
     const path = join(folder, 'bad.toml');
     await writeFile(path, 'seds = 1\nexpect = 0');
     const { code, stdout, stderr } = await run('agent', '--config', path, '--json');
@@ -169,14 +169,14 @@ describe('disgover agent', () => {
     });
   });
 
-  it('prints an example, which it finds good', async () => {
+  it('prints an example configuration that passes --check', async () => {
     const path = join(folder, 'example.toml');
     await writeFile(path, (await run('agent', '--example')).stdout);
     const checked = await run('agent', '--config', path, '--http', '127.0.0.1:0', '--check');
     expect(checked).to.deep.equal({ code: 0, stdout: 'the configuration is valid\n', stderr: '' });
   });
 
-  it('reads its configuration again at SIGHUP; where that is bad, the old one stays', async () => {
+  it('reloads its configuration at SIGHUP, and keeps the old one if the new one is invalid', async () => {
     const path = join(folder, 'disgover.toml');
     const tokens = join(folder, 'tokens');
     const [old, new_] = ['old-token-old-token', 'new-token-new-token'];

@@ -7,7 +7,7 @@ describe('idText', () => {
     expect(idText(idOf('Zürich'))).to.equal('WsO8cmljaA== ("Zürich")');
   });
 
-  it('shows the id alone where it spells none, or one that a terminal would obey', () => {
+  it('shows only the id if it spells no name, or a name with control characters', () => {
     const bytes = contactIdOfBytes(Uint8Array.of(0xff, 0xfe));
     expect(idText(bytes)).to.equal(bytes);
     const colour = idOf('\u001b[31m');
@@ -15,7 +15,7 @@ describe('idText', () => {
   });
 });
 
-describe('nobodyHas', () => {
+describe('notFoundText', () => {
   it('suggests --name for a word that is the id of other bytes', () => {
     expect(notFoundText(parseContactId('demo'))).to.equal(
       'no contact has the id demo (for a name give --name demo)',
@@ -42,7 +42,7 @@ describe('contactLines', () => {
     ]);
   });
 
-  it('cuts long values, and obeys nothing in names, values and addresses', () => {
+  it('cuts long values, and escapes control characters in names, values and addresses', () => {
     const hostile = 'a\u001b[2Jb';
     const lines = contactLines({
       id,
@@ -55,7 +55,7 @@ describe('contactLines', () => {
     expect(lines[2]).to.match(/y…$/);
   });
 
-  it('says of an address that it is that of a relay', () => {
+  it('marks the address of a relay', () => {
     const transport = { type: 'tcp', host: '127.0.0.1', port: 1, via: 'cmVsYXk=' };
     expect(contactLines({ id, transport })[1]).to.equal(
       'transport  through the relay cmVsYXk= at tcp://127.0.0.1:1',
@@ -65,7 +65,7 @@ describe('contactLines', () => {
     expect(hostile).not.to.include('\u001b');
   });
 
-  it('shows a transport of a kind that it does not know', () => {
+  it('shows a transport of an unknown type', () => {
     expect(contactLines({ id, transport: { type: 'radio', channel: 5 } })[1]).to.equal(
       'transport  {"type":"radio","channel":5}',
     );

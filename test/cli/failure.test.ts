@@ -25,12 +25,12 @@ describe('exitCodeOf', () => {
 });
 
 describe('exitCodeOfSeeds', () => {
-  it('is that of the common reason if all seeds refuse the node', () => {
+  it('is the exit code of the common reason if all seeds refuse the node', () => {
     expect(exitCodeOfSeeds(['BAD_SECRET', 'NOT_ADMITTED'])).to.equal(77);
     expect(exitCodeOfSeeds(['TLS_FAILED'])).to.equal(76);
   });
 
-  it('is none where one of them had another, was not there, or there were none', () => {
+  it('is undefined if a seed is unreachable, or if there are no seeds', () => {
     for (const faults of [['BAD_SECRET', 'DIAL_FAILED'], ['DIAL_FAILED'], ['TIMEOUT'], []] as const) {
       expect(exitCodeOfSeeds(faults), faults.join()).to.equal(undefined);
     }
@@ -44,7 +44,7 @@ describe('failureOf', () => {
     expect(failureOf(fault)).to.deep.equal({ exitCode: 75, report: { code: 'ERR_LOOKUP_TIMEOUT', message } });
   });
 
-  it('names flags in place of options, and the code of what is beneath', () => {
+  it('names flags in place of options, and reports the code of the cause', () => {
     const cause = new DisgoverError('TLS_FAILED', 'give its CA as tls.ca');
     const fault = new DisgoverError('NO_NODES', `1 seed tried, last: ${cause.message}`, { cause });
     const report = {
@@ -56,7 +56,7 @@ describe('failureOf', () => {
     expect(failureOf(new SeedsRefused(fault, 76))).to.deep.equal({ exitCode: 76, report });
   });
 
-  it('says nothing of an interruption', () => {
+  it('gives only an exit code for an interruption', () => {
     expect(failureOf(new Interrupted('SIGINT'))).to.deep.equal({ exitCode: 130 });
     expect(failureOf(new Interrupted('SIGTERM'))).to.deep.equal({ exitCode: 143 });
     expect(failureOf(new Interrupted('SIGHUP'))).to.deep.equal({ exitCode: 129 });

@@ -47,7 +47,7 @@ describe('Notices', () => {
     ]);
   });
 
-  it('says nothing of a seed that is the node itself', () => {
+  it('ignores a seed that is the node itself', () => {
     const { lines, seedFails } = notices();
     seedFails('SELF_CONNECT', 'SELF_CONNECT: the address is our own');
     expect(lines).to.deep.equal([]);
@@ -67,7 +67,7 @@ describe('Notices', () => {
     ]);
   });
 
-  it('does not say that a node has joined that the others do not let in', () => {
+  it('reports no join for a node that is not admitted', () => {
     const { lines, events } = notices(() => true);
     for (const state of ['joined', 'isolated'] as const) events.emit('state', { state });
     expect(lines).to.deep.equal([]);
@@ -88,7 +88,7 @@ describe('Notices', () => {
     ]);
   });
 
-  it('reports which nodes refuse this one, but for seeds that were reported', () => {
+  it('reports which nodes refuse this one, except seeds that were already reported', () => {
     const { lines, seedFails, refused } = notices();
     seedFails('BAD_SECRET', 'BAD_SECRET: y');
     refused('10.0.0.7:6742', peerSays);
@@ -96,7 +96,7 @@ describe('Notices', () => {
     expect(lines.slice(1)).to.deep.equal(['refused by 10.0.0.8: BAD_SECRET: said by the peer']);
   });
 
-  it('is not filled by strangers with many addresses', () => {
+  it('reports at most 64 refused hosts in ten seconds', () => {
     const { lines, clock, refused } = notices();
     for (let i = 0; i < 1_000; i++) refused(`10.0.${i >> 8}.${i & 255}:1`);
     expect(lines).to.have.length(64);

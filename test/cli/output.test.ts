@@ -4,11 +4,11 @@ import { aligned, cut, jsonText, printable } from '../../src/cli/output.js';
 describe('printable', () => {
   const cases: [what: string, text: string, shown: string][] = [
     ['leaves ordinary text', 'Zürich 😀 "a"', 'Zürich 😀 "a"'],
-    ['spells out colours and line ends', '\u001b[31m\r\n', '\\u001b[31m\\u000d\\u000a'],
-    ['spells out the controls of 8 bits', '\u007f\u009b', '\\u007f\\u009b'],
-    ['spells out line separators', '\u2028\u2029', '\\u2028\\u2029'],
-    ['spells out what turns the direction of text', '\u202e\u2066', '\\u202e\\u2066'],
-    ['spells out half of a surrogate pair', '\ud800', '\\ud800'],
+    ['escapes colours and line ends', '\u001b[31m\r\n', '\\u001b[31m\\u000d\\u000a'],
+    ['escapes DEL and C1 controls', '\u007f\u009b', '\\u007f\\u009b'],
+    ['escapes line separators', '\u2028\u2029', '\\u2028\\u2029'],
+    ['escapes direction marks', '\u202e\u2066', '\\u202e\\u2066'],
+    ['escapes half of a surrogate pair', '\ud800', '\\ud800'],
   ];
   for (const [what, text, shown] of cases) {
     it(what, () => {
@@ -18,7 +18,7 @@ describe('printable', () => {
 });
 
 describe('jsonText', () => {
-  it('is ASCII controls free and parses to the same value', () => {
+  it('has no control characters, and parses to the same value', () => {
     const value = { 'a\u009b': ['\u001b\u202e', '\ud800', 'ü'] };
     expect(printable(jsonText(value))).to.equal(jsonText(value));
     expect(JSON.parse(jsonText(value))).to.deep.equal(value);
@@ -26,7 +26,7 @@ describe('jsonText', () => {
 });
 
 describe('cut', () => {
-  it('keeps what fits, and marks what was longer', () => {
+  it('keeps a text that fits, and ends a longer one with an ellipsis', () => {
     expect(cut('abc', 3)).to.equal('abc');
     expect(cut('abcd', 3)).to.equal('ab…');
     expect(cut('😀😀😀', 3)).to.equal('😀😀😀');

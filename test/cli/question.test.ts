@@ -33,7 +33,7 @@ describe('asksNetwork', () => {
     });
   }
 
-  it('refuses flags of both', () => {
+  it('refuses flags for an agent together with flags for the network', () => {
     expectThrowsCode(() => asksNetwork({ agent: 'http://a', seed: ['b:1'] }, {}), 'ERR_BAD_OPTION');
   });
 });

@@ -86,7 +86,7 @@ describe('the view of disgover top', () => {
     ]);
   });
 
-  it('shows the control plane, its guests and its log, and sums up the long dead', () => {
+  it('shows the control plane, its guests and its log, and counts the members that are long dead', () => {
     const state = clusterOf(1, 0);
     const member = { id: idOf('old'), state: 'dead', endedAt: 1_000, roles: [], tags: {} } as const;
     state.apply({ type: 'member', number: 2, member });

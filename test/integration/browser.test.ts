@@ -143,7 +143,7 @@ describe('a page in a browser', () => {
       expect(await textOf('#known')).to.equal('2');
     });
 
-    it('shows which nodes it asks for an absent id, and which have looked further', async () => {
+    it('shows which nodes it asks for an absent id, and which of them continued the lookup over TCP', async () => {
       const { steps, further } = await find('nobody');
       const all = bridges.map(({ id }) => asked(id));
       expect(steps.map(([node]) => node)).to.have.members(all);
@@ -156,7 +156,7 @@ describe('a page in a browser', () => {
       );
     });
 
-    it('says below the form what is no id, and shows nothing of the find before', async () => {
+    it('shows an error for an invalid id, and clears the previous result', async () => {
       await page.selectOption('#kind', 'id');
       await page.fill('#wanted', 'no id');
       await page.click('#find button');
@@ -166,7 +166,7 @@ describe('a page in a browser', () => {
       await page.selectOption('#kind', 'name');
     });
 
-    it('finds what a node with TCP alone has registered, and shows the holder', async () => {
+    it('finds the contact of a TCP-only node, and shows the holder', async () => {
       const { steps } = await find('greeter');
       const [node, namedBy, answer] = steps.at(-1) ?? [];
       expect(bridges.map(({ id }) => asked(id))).to.include(node);
@@ -174,7 +174,7 @@ describe('a page in a browser', () => {
       expect(JSON.parse(await textOf('#found'))).to.deep.include({ id: idOf('greeter'), data: greeting });
     });
 
-    it('registers an entity, which a node that speaks TCP alone finds', async () => {
+    it('registers an entity, which a TCP-only node finds', async () => {
       await page.fill('#name', 'tab');
       await page.fill('#data', 'from a browser');
       await page.click('#register button');
@@ -191,7 +191,7 @@ describe('a page in a browser', () => {
   });
 
   context('that Vite has built, where no seed answers', () => {
-    it('says why, as far as it is told', async () => {
+    it('shows the dial error and its possible causes', async () => {
       const { port } = new URL(pages.origin); // no node
       const page = await browser.newPage({ viewport: { width: 390, height: 800 } });
       await page.goto(`${pages.origin}/?seed=ws://127.0.0.1:${port}`);
@@ -203,7 +203,7 @@ describe('a page in a browser', () => {
   });
 
   context('that Vite has built, on a narrow screen', () => {
-    it('has nothing that is wider', async () => {
+    it('has no element that overflows', async () => {
       const page = await open('/');
       await page.setViewportSize({ width: 390, height: 800 });
       await page.locator('#state[data-state=joined]').waitFor();
@@ -217,7 +217,7 @@ describe('a page in a browser', () => {
     });
   });
 
-  context('that the network of the example serves', () => {
+  context('that examples/browser/network.ts serves', () => {
     let network: ChildProcess;
     /** What it prints, by the first word. */
     const told = new Map<string, string>();
@@ -234,7 +234,7 @@ describe('a page in a browser', () => {
 
     after(() => network.kill('SIGKILL'));
 
-    it('joins, from the address that it prints', async () => {
+    it('joins when it is opened at the printed address', async () => {
       const page = await browser.newPage();
       await page.goto(told.get('page') as string);
       await page.locator('#state[data-state=joined]').waitFor();
@@ -249,7 +249,7 @@ describe('a page in a browser', () => {
       await page.close();
     });
 
-    it('ends with it', async () => {
+    it('has a server that exits with 0 at Ctrl-C', async () => {
       const exit = once(network, 'exit');
       network.kill('SIGINT');
       expect(await exit).to.deep.equal([0, null]);
@@ -257,19 +257,19 @@ describe('a page in a browser', () => {
   });
 
   context('without a bundler', () => {
-    it('says what it lacks when no seed is named', async () => {
+    it('asks for a seed if the URL has none', async () => {
       const page = await open('/examples/browser/plain.html', '');
       await page.getByText('add ?seed=ws://').waitFor();
     });
 
-    it('finds it, too', async () => {
+    it('finds the contact of a TCP-only node', async () => {
       const page = await open('/examples/browser/plain.html');
       await page.getByText('"greeting": "hello"').waitFor();
     });
   });
 
   context('in a group with a secret, where all nodes prove their ids', () => {
-    it('is let in by the keys of the twin, and finds', async () => {
+    it('joins with a key that the browser build generates, and finds a contact', async () => {
       const secret = Buffer.alloc(32, 7).toString('base64');
       const closed = { group: 'closed', secret, requireIdentity: true };
       const host = await start({ transport: [tcp(), ws({ origins: [pages.origin] })], ...closed });

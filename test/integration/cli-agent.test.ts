@@ -47,7 +47,7 @@ describe('disgover beside an agent', () => {
     await Promise.all(agents.splice(0).map((agent) => agent.close()));
   });
 
-  it('registers for as long as it runs', async () => {
+  it('keeps a contact registered while `register` runs', async () => {
     const printer = '{"name": "printer", "service": "printing", "data": {"room": 7}}';
     const register = begin('register', '--data', printer);
     expect(await register.line()).to.equal('registered cHJpbnRlcg== ("printer"), until this command ends');
@@ -59,14 +59,14 @@ describe('disgover beside an agent', () => {
     expect(await json('ls')).to.deep.equal([]);
   });
 
-  it('leaves registered what is to stay, until it is withdrawn', async () => {
+  it('keeps a contact of --detach registered until `deregister`', async () => {
     expect((await ask('register', '--name', 'a', '--data', '7', '--detach')).code).to.equal(0);
     expect(await json('find', '--name', 'a')).to.deep.include({ data: 7 });
     expect((await ask('deregister', '--name', 'a')).stdout).to.equal('withdrawn YQ== ("a")\n');
     expect((await ask('find', '--name', 'a')).code).to.equal(1);
   });
 
-  it('ends with 77 when a later registration takes its place, and leaves that one', async () => {
+  it('exits with 77 when a later registration supersedes its own, and keeps the later one', async () => {
     const old = begin('register', '--name', 'a', '--data', '1', '--ttl', '5s');
     await old.line();
     await ask('register', '--name', 'a', '--data', '2', '--detach');
@@ -76,7 +76,7 @@ describe('disgover beside an agent', () => {
     expect(await json('find', '--name', 'a')).to.include({ data: 2 });
   });
 
-  it('registers a standby, which leaves the name where it is', async () => {
+  it('registers a standby, which does not replace the active contact', async () => {
     await new AgentClient({ url }).put({ name: 'a', data: 1 });
     await start([seed]);
     expect(await begin('register', '--name', 'a', '--data', '2', '--standby').line()).to.include(
@@ -130,7 +130,7 @@ describe('disgover beside an agent', () => {
     expect(doctor.stdout).to.match(/^agent waiting: NOT_READY: /m);
   });
 
-  it('watches on when the agent is started anew, and says so', async () => {
+  it('keeps watching when the agent restarts, and reports the gap', async () => {
     url = `http://127.0.0.1:${await freePort()}`;
     const agent = await startProcess();
     const watch = begin('watch');
@@ -146,12 +146,12 @@ describe('disgover beside an agent', () => {
     expect((await watch.ended).code).to.equal(130);
   });
 
-  it('says how the agent has joined', async () => {
+  it('reports in doctor that the agent is alone', async () => {
     const { code, stdout } = await ask('doctor');
     expect([code, stdout.split(':')[0]]).to.deep.equal([69, 'alone']);
   });
 
-  it('shows members and services in a terminal until q', async function () {
+  it('shows members and services in a terminal until the key q is pressed', async function () {
     needs(this, 'script');
     const command = `'${process.execPath}' '${main}' top`;
     const top = spawn(terminal, ['-qec', command, '/dev/null'], {

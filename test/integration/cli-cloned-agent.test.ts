@@ -11,7 +11,7 @@ import { until } from '../support/until.js';
 describe('disgover doctor at a cloned agent', () => {
   before(built);
 
-  it('names both processes and the steps to a new identity, which leave the original as it is', () =>
+  it('names both processes and the steps to a new identity, which do not affect the original agent', () =>
     withDataFolder(async (folder) => {
       const seed = await startBeside(undefined);
       const agents = [seed];

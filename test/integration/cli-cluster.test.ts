@@ -46,7 +46,7 @@ describe('disgover in a cluster', () => {
       return second;
     };
 
-    it('lists its members, and is none itself', async () => {
+    it('lists the members without becoming one', async () => {
       await startThree(startNodeQuickly);
       const members = await list(3, 'members');
       expect(members.map(({ id }) => id)).to.have.members(nodes.map(({ id }) => id));
@@ -60,7 +60,7 @@ describe('disgover in a cluster', () => {
       });
     });
 
-    it('lists what is registered, and which of it is a service', async () => {
+    it('lists the contacts and the services', async () => {
       await startThree(startNodeQuickly);
       const names = (items: readonly Item[]) => items.map(({ id }) => Buffer.from(id, 'base64').toString());
       expect(names(await list(2, 'ls'))).to.have.members(['one', 'two']);
@@ -77,7 +77,7 @@ describe('disgover in a cluster', () => {
       });
     });
 
-    it('shows with --watch how a killed node and its service go', async () => {
+    it('shows with --watch that a killed node is dead and its service is gone', async () => {
       const host = await startThree(startNode);
       const members = new Command(['members', '--watch', ...seed, '--json']);
       const services = new Command(['services', 'printing', '--watch', ...seed, '--json']);
@@ -91,7 +91,7 @@ describe('disgover in a cluster', () => {
       expect([(await members.ended).code, (await services.ended).code]).to.deep.equal([130, 0]);
     });
 
-    it('marks for people what has changed', async () => {
+    it('marks a changed member in the table of --watch', async () => {
       const leaving = await startThree(startNode);
       const watch = new Command(['members', '--watch', ...seed]);
       await watch.line(/^time +state +address +roles +tags +id$/);
@@ -103,7 +103,7 @@ describe('disgover in a cluster', () => {
     });
   });
 
-  it('finds none where no node is a member; such a node answers lookups', async () => {
+  it('finds no cluster at a node with --no-cluster, which still answers lookups', async () => {
     const { address } = await startNodeQuickly('--no-cluster', ...register('one'));
     const { code, stderr } = await runQuickly('members', '--seed', address);
     expect({ code, stderr }).to.deep.equal({

@@ -78,7 +78,7 @@ describe('disgover with a control plane', () => {
   before(built);
   afterEach(endAll);
 
-  it('lets in a node that people approve', () =>
+  it('admits a guest when an operator approves it', () =>
     withDataFolder(async (folder) => {
       const leader = await Agent.start('--control', `sqlite:${folder}.db`, '--joins', 'manual');
       await leader.leads();
@@ -113,7 +113,7 @@ describe('disgover with a control plane', () => {
       await endAll();
     }));
 
-  it('answers commands with --seed if it admits readers, and otherwise names the ways', async () => {
+  it('answers commands with --seed if it admits readers, and otherwise suggests --agent and --readers', async () => {
     const start = (...flags: string[]) => Agent.start('--control', 'sqlite::memory:', ...flags);
     const [closed, open] = await Promise.all([start(), start('--readers')]);
     await Promise.all([closed.leads(), open.leads()]);
@@ -123,7 +123,7 @@ describe('disgover with a control plane', () => {
     expect((await runQuickly('members', '--seed', open.seed)).stdout).to.include(open.id);
   });
 
-  it('goes on with another controller of the same file when the one that leads is killed', () =>
+  it('fails over to another controller of the same file when the leader is killed', () =>
     withDataFolder(async (folder) => {
       const control = ['--control', `sqlite:${folder}.db`];
       const killed = startProcess(...agentWith(...control, '--data', `${folder}1`));

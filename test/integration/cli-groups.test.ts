@@ -12,7 +12,7 @@ const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}
 const printer = JSON.stringify({ name: 'printer', data: { room: 7 } });
 const secretOf = (byte: number) => Buffer.alloc(32, byte).toString('base64');
 
-describe('disgover, in a group that does not let everybody in', () => {
+describe('disgover, in a group with a secret, keys or TLS', () => {
   let folder: string;
   const inFolder = (name: string) => join(folder, name);
 
@@ -27,7 +27,7 @@ describe('disgover, in a group that does not let everybody in', () => {
     await rm(folder, { recursive: true });
   });
 
-  it('answers commands with the secret, from a file or the environment, and no others', async () => {
+  it('answers only commands that have the secret, from a file or the environment', async () => {
     const seed = await startNodeQuickly('--secret-file', inFolder('ours'));
     await startNodeQuickly('--seed', seed.address, '--register', printer, '--secret-file', inFolder('ours'));
     const find = ['find', '--name', 'printer', '--seed', seed.address, '--timeout', '5s'];
@@ -42,14 +42,14 @@ describe('disgover, in a group that does not let everybody in', () => {
     expect(JSON.parse(stdout).data).to.deep.equal({ room: 7 });
   });
 
-  it('says that it is the secret when a node is pinged', async () => {
+  it('reports BAD_SECRET for a ping without the secret', async () => {
     const node = await startNodeQuickly('--secret-file', inFolder('ours'));
     const ended = await runQuickly('ping', node.address);
     expect(ended.code).to.equal(77);
     expect(ended.stderr).to.match(/^BAD_SECRET: /);
   });
 
-  it('says on both sides why a node is not let in, and on one that it was let in', async () => {
+  it('reports a wrong secret on both nodes, and a later join on the seed', async () => {
     const seed = new Command(['node', '--secret-file', inFolder('ours')]);
     const address = (await seed.line()).split(' ').at(-1) ?? '';
     const stranger = new Command(['node', '--seed', address, '--secret-file', inFolder('theirs')]);
@@ -59,7 +59,7 @@ describe('disgover, in a group that does not let everybody in', () => {
     await seed.errorLine(/^joined$/);
   });
 
-  it('keeps a key in a file, and so its id', async () => {
+  it('keeps its id across a restart with --key-file', async () => {
     const key = inFolder('key.pem');
     const first = await startNodeQuickly('--key-file', key, '--require-identity');
     expect((await stat(key)).mode & 0o777).to.equal(0o600);

@@ -10,8 +10,8 @@ describe('disgover', () => {
   before(built);
   afterEach(endAll);
 
-  context('on a command line that is wrong', () => {
-    it('says what is wrong, and how the command is used where it is that', async () => {
+  context('with a wrong command line', () => {
+    it('prints the error, and the usage line for a usage error', async () => {
       expect(await run('find', '--sed', 'x')).to.deep.equal({
         code: 64,
         stdout: '',
@@ -25,7 +25,7 @@ describe('disgover', () => {
       expect(badId.stderr).to.match(/^BAD_ID: .*\n$/);
     });
 
-    it('shows the help when nothing is asked', async () => {
+    it('prints the help if no command is given', async () => {
       const ended = await run();
       expect(ended).to.include({ code: 64, stdout: '' });
       expect(ended.stderr)
@@ -34,7 +34,7 @@ describe('disgover', () => {
     });
 
     for (const args of [['fnd'], ['find', 'not-an-id'], ['ping', 'tcp://127.0.0.1:1']]) {
-      it(`says it as one JSON object with --json: ${args.join(' ')}`, async () => {
+      it(`prints the error as one JSON object with --json: ${args.join(' ')}`, async () => {
         const { stdout, stderr } = await run(...args, '--json');
         expect(stdout).to.equal('');
         const { code, message } = JSON.parse(stderr);
@@ -42,12 +42,12 @@ describe('disgover', () => {
       });
     }
 
-    it('adds the trace with --debug', async () => {
+    it('adds the stack trace with --debug', async () => {
       expect((await run('find', 'not-an-id', '--debug')).stderr).to.match(/^BAD_ID: .*\n(?:.*\n)*\s+at /);
     });
   });
 
-  it('tells its version and its help', async () => {
+  it('prints its version and its help', async () => {
     expect(await run('--version')).to.deep.include({ code: 0, stderr: '' });
     for (const args of [['--help'], ['help'], ['find', '--help'], ['help', 'node']]) {
       const ended = await run(...args);
@@ -67,7 +67,7 @@ describe('disgover', () => {
       ['SIGTERM', 0],
       ['SIGHUP', 0],
     ] as const) {
-      it(`withdraws what it registered at ${signal} and exits with ${code}`, async () => {
+      it(`withdraws its contacts at ${signal} and exits with ${code}`, async () => {
         const seed = await startNodeQuickly();
         const host = await startHost(seed);
         host.signal(signal);
@@ -76,7 +76,7 @@ describe('disgover', () => {
       });
     }
 
-    it('does not wait for nodes that do not answer its farewell', async () => {
+    it('exits at SIGINT although its peer does not answer', async () => {
       const seed = await startNode();
       const host = await startHost(seed);
       seed.signal('SIGSTOP');
@@ -84,7 +84,7 @@ describe('disgover', () => {
       expect((await host.ended).code).to.equal(130);
     });
 
-    it('ends at once at the second signal, with the code of that one', async () => {
+    it('exits at once at a second signal, with the code of that signal', async () => {
       const seed = await startNode();
       const host = await startHost(seed);
       seed.signal('SIGSTOP');
@@ -101,7 +101,7 @@ describe('disgover', () => {
     expect(ended.stderr).to.match(/^ADDRESS_IN_USE: /);
   });
 
-  it('says where it listens and what it has registered, and when no seed answers', async () => {
+  it('prints the address and the contacts of a node, and reports that no seed answers', async () => {
     const node = new Command(['node', '--seed', 'tcp://127.0.0.1:1', '--register', '{"name": "printer"}']);
     expect(await node.line()).to.match(
       /^node \S{28} listens: others join with --seed tcp:\/\/127\.0\.0\.1:\d+$/,
@@ -116,7 +116,7 @@ describe('disgover', () => {
     );
   });
 
-  it('says when it has joined after all', async () => {
+  it('reports the join when a seed starts late', async () => {
     const port = await freePort();
     const address = `tcp://127.0.0.1:${port}`;
     const node = new Command(['node', '--seed', address]);
@@ -127,22 +127,22 @@ describe('disgover', () => {
     expect((await node.ended).code).to.equal(0);
   });
 
-  it('says where nobody else can dial it', async () => {
-    // The address of no host leads to this one, and is none of loopback.
+  it('warns if a node listens on loopback and its seed is not on loopback', async () => {
+    // 0.0.0.0 leads to this host, but is not a loopback address.
     const node = new Command(['node', '--seed', 'tcp://0.0.0.0:1']);
     expect(await node.errorLine()).to.equal(
       'others cannot dial 127.0.0.1: give --listen tcp://OWN-ADDRESS:PORT',
     );
   });
 
-  it('logs by pino, as JSON lines on stderr, where a level is given', async () => {
+  it('logs JSON lines on stderr with --log-level', async () => {
     const node = new Command(['node', '--seed', 'tcp://127.0.0.1:1', '--log-level', 'info']);
     const logged = JSON.parse(await node.errorLine());
     expect(logged).to.include({ name: 'disgover', msg: 'seed failed', code: 'ERR_DIAL_FAILED' });
     expect(JSON.parse(await node.errorLine(/"state"/))).to.include({ state: 'isolated' });
   });
 
-  it('advertises another address than it listens on, and merges by the arbiter that is named', async () => {
+  it('advertises the address of --advertise, and merges contacts with the arbiter of --arbiter', async () => {
     const node = await startNodeQuickly('--listen', '0.0.0.0:0', '--advertise', 'tcp://127.0.0.1:6742');
     expect(node.address).to.equal('tcp://127.0.0.1:6742');
     const set = ['--arbiter', 'g-set:workers,leases'];
@@ -165,11 +165,11 @@ describe('disgover', () => {
     expect(JSON.parse(found.stdout).data).to.deep.equal({ workers: ['a', 'b'] });
   });
 
-  context('with an arbiter of the user', () => {
+  context('with an arbiter from a file', () => {
     const byContent = 'test/support/arbiter-by-content.mjs';
     const lastComes = 'test/support/arbiter-last-comes.cjs';
 
-    it('checks it: 0 where all laws hold, else 1 and what breaks one', async () => {
+    it('exits with 0 if the arbiter keeps all laws, and otherwise with 1 and the broken law', async () => {
       const lawful = await run('arbiter', 'check', byContent, '--runs', '20');
       expect(lawful.code, lawful.stdout).to.equal(0);
       expect(lawful.stdout).to.match(/^The arbiter keeps all laws/);
@@ -191,7 +191,7 @@ describe('disgover', () => {
       expect(code, stdout).to.equal(0);
     });
 
-    it('runs nodes and finds with it, whatever it prints', async () => {
+    it('uses the arbiter in nodes and finds, and keeps its output out of stdout', async () => {
       const own = ['--arbiter', byContent];
       const seed = await startNode(...own);
       await startNode(...own, '--seed', seed.address, '--register', '{"name": "printer"}');
@@ -203,7 +203,7 @@ describe('disgover', () => {
       expect(stdout).to.match(/^warning ARBITER_MISMATCH: .*: give all the same --arbiter$/m);
     });
 
-    it('knows one of the package again, and its errors', async () => {
+    it('recognises a re-exported arbiter of the package, and its errors', async () => {
       const own = ['--arbiter', 'test/support/arbiter-of-the-package.mjs'];
       const { address } = await startNodeQuickly();
       expect((await run('doctor', '--seed', address, ...own)).stdout).not.to.include('warning');
@@ -213,13 +213,13 @@ describe('disgover', () => {
     });
   });
 
-  it('says once why no seed lets a node in', async () => {
+  it('prints the error of a seed only once in doctor', async () => {
     const { code, stdout } = await runQuickly('doctor', '--seed', 'tcp://127.0.0.1:1');
     expect(code).to.equal(69);
     expect(stdout.match(/ECONNREFUSED/g)).to.have.length(1);
   });
 
-  it('ends quietly when nobody reads what it prints', async () => {
+  it('exits quietly when its stdout is closed', async () => {
     for (const args of [['--help'], ['node', '--expect', '1'], ['demo', '--once']]) {
       const command = new Command(args);
       command.closeStdout();
@@ -227,7 +227,7 @@ describe('disgover', () => {
     }
   });
 
-  context('when a seed accepts and says nothing', () => {
+  context('when a seed accepts the connection and stays silent', () => {
     let server: Server;
     const sockets = new Set<Socket>();
     let asked: Promise<unknown>;
@@ -280,7 +280,7 @@ describe('disgover, in a network of two nodes', () => {
 
   after(endAll);
 
-  it('finds by name and by id what a node registered, through another', async () => {
+  it('finds a contact of one node through the other, by name and by id', async () => {
     const byName = await run('find', '--name', 'printer', '--seed', seed.address, '--json');
     expect(byName).to.include({ code: 0, stderr: '' });
     const contact = JSON.parse(byName.stdout);
@@ -297,7 +297,7 @@ describe('disgover, in a network of two nodes', () => {
     ]);
   });
 
-  it('says that nobody has it, which is not a failure to ask', async () => {
+  it('exits with 1 for an absent contact, and with 77 for another group', async () => {
     const text = await run('find', '--name', 'nothing', '--seed', seed.address);
     expect(text).to.deep.equal({
       code: 1,
@@ -320,7 +320,7 @@ describe('disgover, in a network of two nodes', () => {
     expect(otherGroup.stderr).to.include('GROUP_MISMATCH');
   });
 
-  it('shows what came from elsewhere without obeying it', async () => {
+  it('escapes control characters in contacts', async () => {
     const args = ['find', '--name', 'evil', '--seed', seed.address];
     const text = await runQuickly(...args);
     expect(text.stdout).to.include('a\\u001b[31mb\\u009b2Jc\\u202ed');
@@ -345,7 +345,7 @@ describe('disgover, in a network of two nodes', () => {
     expect(ended.stdout).to.match(/\nfound: 1 hop, \d asked, [\d.]+ ms\n/);
   });
 
-  it('traces a lookup of nothing to its end', async () => {
+  it('traces the lookup of an absent id to the closest nodes', async () => {
     const ended = await runQuickly('trace', '--name', 'nothing', '--seed', seed.address, '--json');
     expect(ended.code).to.equal(1);
     const { end, steps, id } = JSON.parse(ended.stdout);

@@ -71,7 +71,7 @@ describe('disgover demo', () => {
     expect(hops).to.deep.equal([1, 1, 1]);
   });
 
-  it('shows what went wrong, goes on, and exits with 1', async () => {
+  it('shows the failed steps when an agent is killed, continues, and exits with 1', async () => {
     const demo = new Command(['demo', '--once']);
     // The second and the third agent join through oslo.
     const [oslo, ...others] = await nextPids(demo, 3);
@@ -131,7 +131,7 @@ describe('disgover demo', () => {
       await until(() => !pids.some(isAlive));
     });
 
-    it('can be interrupted in the middle', async () => {
+    it('ends its agents and exits with 130 at Ctrl-C during the tour', async () => {
       demo.signal('SIGINT');
       const { code, stdout, stderr } = await demo.ended;
       expect({ code, stderr }).to.deep.equal({ code: 130, stderr: '' });

@@ -28,7 +28,7 @@ describe('disgover agent --dns', () => {
   describe('in the first example of the manual', () => {
     suiteNeeds('dig', 'curl');
 
-    it('gives the answers that are shown there', async () => {
+    it('gives the answers that the manual shows', async () => {
       const { http, dns } = await startAgent('--dns', '127.0.0.1:0');
       const [, put = '', ...digs] = fromManual('DNS', Number(dns.split(':')[1]))
         .trimEnd()
@@ -41,7 +41,7 @@ describe('disgover agent --dns', () => {
     });
   });
 
-  it('answers what is registered, moved, failing and deleted at other agents', async () => {
+  it('follows a contact that other agents register, move, mark as failing and delete', async () => {
     const asked = await startAgent('--dns', '127.0.0.1:0');
     const join = async () => {
       const agent = await startBeside(undefined, { node: { seeds: [asked.listen] } });

@@ -37,7 +37,7 @@ describe('the documents', () => {
   const inFolder = (code: string) =>
     code.replaceAll(/'([\w.-]+\.(?:key|secret))'/g, (_, name) => JSON.stringify(join(folder, name)));
 
-  it('begin with the first example, to the letter, and what it prints', async () => {
+  it('begin with the exact text of the first example, and its output', async () => {
     const example = program('README.md', "console.log('billing:'");
     expect(example).to.equal(readInRoot('examples/two-nodes.ts'));
     const shown = /^```\n(billing: .+)\n```$/m.exec(readInRoot('README.md'))?.[1];
@@ -75,7 +75,7 @@ describe('the documents', () => {
     expect((await linesOf(inline(finding))).join('')).to.include("data: { url: 'http://10.0.0.7:8080' }");
   });
 
-  it('have commands by which any language asks an agent', async () => {
+  it('have shell commands that ask an agent', async () => {
     await built();
     const agent = new DisgoverCommand(['agent', '--json', '--http', '127.0.0.1:0']);
     try {
@@ -131,7 +131,7 @@ describe('the documents', () => {
     expect(printed).to.deep.equal(["[ 'http://10.0.0.7:9000/1' ]"]);
   });
 
-  it('show what the check says of an arbiter that breaks one', async () => {
+  it('show the real report for an arbiter that breaks a law', async () => {
     const arbiter = program('docs/TESTING.md', 'export const arbiter');
     const [, samples] = /^```json\n(.*)\n```$/m.exec(readInRoot('docs/TESTING.md')) ?? [];
     const rest = `import { checkArbiter } from 'disgover/testing';
@@ -171,7 +171,7 @@ describe('the documents', () => {
     expect(printed.join()).to.match(/^still here in \d+ frames$/);
   });
 
-  describe('name everything that a user can name', () => {
+  describe('mention every public name', () => {
     const manual = readdirSync(join(root, 'docs')).map((name) => readInRoot(`docs/${name}`));
     const text = [readInRoot('README.md'), ...manual].join('\n');
     const words = new Set(text.match(/(?:--)?[\w-]*\w/g));
@@ -184,12 +184,12 @@ describe('the documents', () => {
       });
     }
 
-    it('as an event', () => {
+    it('of an event', () => {
       expect(unnamed(eventNames)).to.deep.equal([]);
     });
 
     for (const name of ['node', 'find', 'trace', 'ping', 'doctor', 'arbiter', 'demo']) {
-      it(`as a flag of disgover ${name}`, async () => {
+      it(`of a flag of disgover ${name}`, async () => {
         const { define } = await import(`../../src/cli/commands/${name}.js`);
         const command = new Command(name);
         define(command, {});

@@ -1,4 +1,4 @@
-// The examples of several processes, of which one is killed.
+// The examples with several processes. Each test kills or stops some of the processes.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -7,14 +7,14 @@ import { until } from '../support/until.js';
 
 const isOfOffice = (line: string) => line.startsWith('speaks for');
 
-describe('the examples of several processes', () => {
+describe('the examples with several processes', () => {
   let processes: ExampleProcesses;
   beforeEach(() => {
     processes = new ExampleProcesses();
   });
   afterEach(() => processes.end());
 
-  it('have a pool that goes on with the workers that are left', async () => {
+  it('have a pool that continues with the remaining workers when one is killed', async () => {
     const first = await processes.startNode('workers/worker');
     const second = await processes.startNode('workers/worker', first.address);
     const pool = await processes.start('workers/pool', first.address, '20');
@@ -32,7 +32,7 @@ describe('the examples of several processes', () => {
     expect(failures).to.equal(0);
   });
 
-  it('have actors of several hosts that take events until their host dies', async () => {
+  it('have actors on several hosts that receive events until their host dies', async () => {
     const first = await processes.startNode('actors/lamp');
     const second = await processes.startNode('actors/lamp', first.address);
     const lampSwitch = await processes.start('actors/switch', first.address, '8');
@@ -44,7 +44,7 @@ describe('the examples of several processes', () => {
     expect([told[0], told.at(-1)]).to.deep.equal(['2 lamps', '1 lamps break']);
   });
 
-  it('have counters that never go back while heralds are stopped, and when they wake up', async () => {
+  it('have counters that never decrease when the heralds are stopped and resumed', async () => {
     const first = await processes.startNode('replicated-counter');
     const others = await Promise.all(
       Array.from({ length: 5 }, () => processes.startNode('replicated-counter', first.address)),

@@ -38,7 +38,7 @@ const printed: Readonly<Record<string, readonly string[]>> = {
 };
 
 describe('the examples', () => {
-  it('are these', () => {
+  it('all have an expected output in this test', () => {
     // Examples of several processes are tested elsewhere: those in a folder, and this one.
     const names = readdirSync(new URL('../../examples', import.meta.url)).filter(
       (name) => name.endsWith('.ts') && name !== 'replicated-counter.ts',
@@ -48,7 +48,7 @@ describe('the examples', () => {
 
   for (const [name, lines] of Object.entries(printed)) {
     context(name, () => {
-      it('prints what comes of it, and exits', async () => {
+      it('prints the expected lines, and exits', async () => {
         // In any order: sets have none.
         const { code } = await transform(readInRoot(`examples/${name}`), { loader: 'ts' });
         expect(await linesOf(['--input-type=module', '--eval', code])).to.have.members(lines);

@@ -8,7 +8,7 @@ import { sized } from '../support/size.js';
 describe('an agent that is killed', () => {
   before(built);
 
-  it('has after each start all that it had acknowledged', async () => {
+  it('has every acknowledged write after each restart', async () => {
     const { acknowledged, lost, damaged } = await killWhileWriting(sized(2, 5), Math.random);
     expect({ lost, damaged }).to.deep.equal({ lost: [], damaged: 0 });
     expect(acknowledged).to.be.above(0);

@@ -23,7 +23,7 @@ describe('five processes', () => {
 
   // The one that is killed first was the seed of all others. Each of so few is a holder: only a fresh find asks the others.
   for (const killed of [0, 3]) {
-    it(`find what the others host when process ${killed} is killed`, async () => {
+    it(`find the contacts of all living processes when process ${killed} is killed`, async () => {
       await nodes[killed]?.kill();
       dead.add(killed);
       const alive = [...nodes.keys()].filter((host) => !dead.has(host));

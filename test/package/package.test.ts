@@ -96,7 +96,7 @@ describe('the package', function () {
 
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('holds what a user needs, and nothing else', () => {
+  it('contains only the files that users need', () => {
     const needed =
       /^(?:(?:README|CHANGELOG|CONTRIBUTING|bench\/[A-Z-]+)\.md|LICENSE|package\.json|disgover\.example\.toml|(?:docs|examples|packaging)\/.+|dist\/(?:cli|src|transports|arbiters|browser)\/.+\.(?:js|js\.map|d\.ts)|dist\/(?:browser|page)\/NOTICES\.txt|dist\/page\/(?:index\.html|assets\/.+))$/;
     expect(contents.filter((path) => !needed.test(path))).to.deep.equal([]);
@@ -104,7 +104,7 @@ describe('the package', function () {
     expect(contents).to.include('dist/page/index.html');
   });
 
-  it('has one sub-path for each part, and none for what they are made of', () => {
+  it('has one sub-path for each part, and none for internal modules', () => {
     expect(subPaths).to.have.members([
       '.',
       './plugin',
@@ -122,11 +122,11 @@ describe('the package', function () {
     ]);
   });
 
-  it('has nothing that publint objects to', async () => {
+  it('passes publint', async () => {
     await runNode([inModules('publint/src/cli.js'), 'run', tarball, '--strict'], folder);
   });
 
-  it('has types that every resolution of an ES module finds', async () => {
+  it('has types that resolve in every ES module setting', async () => {
     const attw = inModules('@arethetypeswrong/cli/dist/index.js');
     await runNode([attw, tarball, '--profile', 'esm-only', '--entrypoints', ...subPaths], folder);
   });
@@ -166,7 +166,7 @@ describe('the package', function () {
       expect(JSON.parse(await runProgram(program))).to.deep.equal(names.map((name) => [name, true]));
     });
 
-    it('is required by CommonJS programs', async () => {
+    it('can be loaded with require()', async () => {
       const required = subPaths.map((path) => `require('disgover${path.slice(1)}')`).join(', ');
       await writeFile(join(consumer, 'program.cjs'), `console.log([${required}].length);`);
       expect(await runNode(['program.cjs'], consumer)).to.equal(`${subPaths.length}\n`);
@@ -181,7 +181,7 @@ describe('the package', function () {
       await runNode([tsc, '-p', '.', '--noEmit'], consumer);
     });
 
-    it('has types that hold in a project for browsers, which has none of Node', async () => {
+    it('has types that compile in a browser project without the types of Node', async () => {
       const imports = subPaths.map((path, i) => `import * as entry${i} from 'disgover${path.slice(1)}';`);
       const program = `
         import { Disgover, idOf } from 'disgover';
@@ -209,7 +209,7 @@ describe('the package', function () {
       await rm(join(consumer, 'page.ts'));
     });
 
-    it('starts two nodes over TCP, one of which finds what the other has registered', async () => {
+    it('starts two nodes over TCP, and one finds a contact of the other', async () => {
       const program = `
         import { type Contact, idOf, Disgover, type Seed } from 'disgover';
         import { vectorClock } from 'disgover/arbiters/vector-clock';
@@ -230,7 +230,7 @@ describe('the package', function () {
       expect(await runProgram(program)).to.equal('http://10.0.0.7:8080\n');
     });
 
-    it('says which package a source needs that is not installed', async () => {
+    it('names the missing package that a seed source needs', async () => {
       const program = `
         import { kubernetes } from 'disgover/bootstrap/kubernetes';
         const source = kubernetes('k8s://default/disgover?kubeconfig=');
@@ -246,7 +246,7 @@ describe('the package', function () {
       );
     });
 
-    it('is taken from its build for browsers by a bundler', async () => {
+    it('gives a bundler its browser build', async () => {
       const page = join(consumer, 'page.ts');
       const program = `
         import { Disgover } from 'disgover';

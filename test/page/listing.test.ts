@@ -20,7 +20,7 @@ const listed = (members: readonly Member[], contacts: readonly Contact[]) => {
 const labels = (items: readonly { readonly label: string }[]) => items.map(({ label }) => label);
 
 describe('the lists of the page', () => {
-  it('have names in their natural order, before what has none', () => {
+  it('sort names in natural order, before ids without a name', () => {
     const random = { id: '3q2+796tvu/erb7v3q2+796tvu8=', transport } as Contact;
     const { contacts } = listed([], [random, contact('web 10'), contact('web 9')]).lists;
     expect(labels(contacts)).to.deep.equal(['web 9', 'web 10', random.id]);
@@ -57,7 +57,7 @@ describe('the lists of the page', () => {
     expect(lists.hosted).to.deep.equal(new Map([[idOf('b'), 1]]));
   });
 
-  it('take whatever peers say of themselves', () => {
+  it('accept contacts with malformed fields', () => {
     const odd = { toString: 1, valueOf: null };
     const fields = { transport: { type: 'tcp', host: odd, port: odd }, service: odd, data: [odd] };
     const { contacts, services } = listed([], [contact('x', fields)]).lists;

@@ -26,7 +26,7 @@ function errorsByTable(word: string, text: string): number {
 }
 
 describe('the search of the page', () => {
-  it('has first what is called so, then what begins so, then words, then parts', () => {
+  it('ranks exact matches first, then prefixes, then words, then substrings', () => {
     expect(found('printer')).to.deep.equal(['printer', 'old printer']);
     expect(found('print')).to.deep.equal(['printer', 'old printer', 'blueprint']);
   });
@@ -36,7 +36,7 @@ describe('the search of the page', () => {
     expect(found('id of therm')).to.deep.equal(['thermostat-3']);
   });
 
-  it('shows what is alike only where nothing has the words', () => {
+  it('shows similar names only if no item contains the words', () => {
     expect(search(items, 'pritner')).to.deep.include({ isAlike: true });
     expect(found('pritner')).to.deep.equal(['printer', 'old printer']);
     expect(found('bilin')).to.deep.equal(['billing']);

@@ -8,7 +8,7 @@ interface Item {
 }
 
 describe('SortedList', () => {
-  it('has what a map has, in order, after any changes', () => {
+  it('holds the same items as a Map, in order, after random changes', () => {
     const item = fc.record({ id: fc.constantFrom('a', 'b', 'c', 'd', 'e'), rank: fc.nat(3) });
     const compare = (a: Item, b: Item) => a.rank - b.rank || (a.id < b.id ? -1 : 1);
     fc.assert(

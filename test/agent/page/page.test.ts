@@ -72,7 +72,7 @@ describe('the page of an agent', () => {
     await row('south alive dns').waitFor();
   });
 
-  it('shows the leader, the guests and the log, and tells a guest what admits it', async () => {
+  it('shows the leader, the guests and the log, and the command that approves a guest', async () => {
     const leader = await start({ name: 'west', control: 'sqlite::memory:', joins: 'manual' });
     await until(() => leader.cluster.control.member !== undefined);
     const guest = await start({ name: 'web3', node: { seeds: [leader.node.contact] } });
@@ -91,7 +91,7 @@ describe('the page of an agent', () => {
     }
   });
 
-  it('shows what is registered and withdrawn meanwhile', async () => {
+  it('shows contacts that are registered and withdrawn while it is open', async () => {
     await page.getByRole('link', { name: 'contacts' }).click();
     await row('printer printing').waitFor();
     const contact = await second.node.register({ id: idOf('thermostat') });
@@ -127,7 +127,7 @@ describe('the page of an agent', () => {
     }
   });
 
-  it('finds a name that is typed wrong, and opens it, by keyboard alone', async () => {
+  it('finds a mistyped name, and opens it, by keyboard alone', async () => {
     await page.getByRole('link', { name: 'contacts' }).press('Enter');
     await row('printer').waitFor();
     await page.keyboard.press('/');
@@ -141,7 +141,7 @@ describe('the page of an agent', () => {
     await page.getByLabel('Details').waitFor({ state: 'detached' });
   });
 
-  it('draws the way of a lookup', async () => {
+  it('draws the path of a lookup', async () => {
     await page.getByRole('link', { name: 'trace' }).click();
     await page.getByLabel('Name or id').and(page.locator(':focus')).waitFor();
     await page.keyboard.type('printer\n');
@@ -149,7 +149,7 @@ describe('the page of an agent', () => {
     await page.getByRole('listitem').filter({ hasText: 'south' }).getByText('has it').waitFor();
   });
 
-  it('shows markup of others as text', async () => {
+  it('shows markup in contacts as text', async () => {
     const contact = await second.node.register({
       id: idOf(markup),
       service: markup,
@@ -163,7 +163,7 @@ describe('the page of an agent', () => {
     await second.node.unregister(contact);
   });
 
-  it('has only the rows in sight, however many there are', async () => {
+  it('renders only the visible rows of a long list', async () => {
     const count = 400;
     const contacts = await Promise.all(
       Array.from({ length: count }, (_, i) => first.node.register({ id: idOf(`sensor ${i + 1}`) })),
@@ -185,7 +185,7 @@ describe('the page of an agent', () => {
     }
   });
 
-  it('says since when the agent does not answer, and goes on when it does', async () => {
+  it('shows since when the agent has not answered, and reconnects when it is back', async () => {
     let lone = await start();
     try {
       await page.goto(lone.http);
@@ -225,7 +225,7 @@ describe('the page of an agent', () => {
     await hiding.close();
   });
 
-  it('says why the agent sends no changes', async () => {
+  it('shows the error when the agent has too many watchers', async () => {
     const busy = await start({ http: { limits: { watchers: 1 } } });
     try {
       await page.goto(busy.http);
@@ -248,7 +248,7 @@ describe('the page of an agent', () => {
     }
   });
 
-  it('asks for a token where the agent wants one', async () => {
+  it('asks for a token if the agent requires one', async () => {
     const guarded = await start({ http: { tokens: [{ token, scopes: ['read'] }] } });
     await page.goto(guarded.http);
     await page.getByLabel('Token').fill(token);
