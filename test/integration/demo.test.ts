@@ -1,7 +1,9 @@
+import { fork } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { built, Command, run } from '../support/command.js';
+import { built, Command, main, run } from '../support/command.js';
 import { endAll, runQuickly } from '../support/quick-command.js';
 import { until } from '../support/until.js';
 
@@ -138,5 +140,11 @@ describe('disgover demo', () => {
       expect(stdout).not.to.include('✗');
       expect(pids.filter(isAlive)).to.deep.equal([]);
     });
+  });
+
+  it('has agents that end if it has ended while they were loading', async () => {
+    const agent = fork(main, ['demo-agent', '--http', '127.0.0.1:0'], { execArgv: [], stdio: 'ignore' });
+    agent.disconnect();
+    expect(await once(agent, 'exit')).to.deep.equal([0, null]);
   });
 });

@@ -5,7 +5,9 @@ import { define as defineAgent } from '../commands/agent.js';
 import type { Context } from '../context.js';
 
 export function define(command: Command, context: Context): void {
-  // The channel also closes when the demo crashes.
-  process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));
+  // The channel also closes when the demo crashes. It may have closed while this process was loading.
+  const end = () => process.kill(process.pid, 'SIGTERM');
+  if (process.connected === false) end();
+  else process.once('disconnect', end);
   defineAgent(command, context);
 }
