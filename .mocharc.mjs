@@ -6,6 +6,7 @@ export default {
     'conditions=disgover-source',
     'unhandled-rejections=strict',
     'disable-warning=DisgoverWarning',
+    'disable-warning=DEP0205', // Node 26 prefers `registerHooks`, which Node 20 lacks.
   ],
   require: ['test/support/seed.ts', 'test/support/state-home.ts', 'test/support/leaks.ts'],
   // leaks.ts reports what is left open, so nothing is hidden by this.

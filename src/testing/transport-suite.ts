@@ -11,6 +11,8 @@ export interface TransportSuiteOptions {
   readonly name?: string;
   /** Creates the listening transports, if those of `create` can only dial. Default `create`. */
   readonly listener?: CreateTransport;
+  /** The longest wait for a link or frame. Default 1,500, so that it ends before mocha's default timeout. */
+  readonly waitMs?: number;
 }
 
 /**
@@ -18,13 +20,13 @@ export interface TransportSuiteOptions {
  * `transportSuite({ describe, it }, () => tcp(), { name: 'tcp' })`.
  *
  * `create` is called for each transport that a test needs. The transports must be able to reach each other,
- * and are closed after the test. A failing test takes up to two seconds. If `listen()` resolves to
- * `undefined`, the tests that need a listener are skipped through the runner's `skip()`.
+ * and are closed after the test. If `listen()` resolves to `undefined`, the tests that need a listener are
+ * skipped through the runner's `skip()`.
  */
 export function transportSuite(
   runner: TestRunner,
   create: CreateTransport,
-  { name = 'a transport', listener = create }: TransportSuiteOptions = {},
+  { name = 'a transport', listener = create, waitMs = 1_500 }: TransportSuiteOptions = {},
 ): void {
   const groups: Record<string, Facts> = {
     'listening and dialling': transportFacts,
@@ -33,7 +35,7 @@ export function transportSuite(
     'the end of its links': closeFacts,
   };
   registerSuite(runner, `${name}, as the contract of a transport has it`, groups, async (fact, contexts) => {
-    if (!(await holds(fact, new Fixture(create, listener)))) skip(contexts);
+    if (!(await holds(fact, new Fixture(create, listener, waitMs)))) skip(contexts);
   });
 }
 

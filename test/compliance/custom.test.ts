@@ -1,4 +1,4 @@
-import { transportSuite } from 'disgover/testing';
 import { lines } from '../../examples/custom-transport.js';
+import { complies } from '../support/transport-suite.js';
 
-transportSuite({ describe, it }, lines, { name: 'the transport of the example' });
+complies(lines, { name: 'the transport of the example' });

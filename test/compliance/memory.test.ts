@@ -1,10 +1,10 @@
 import { SimulatedNetwork } from '../../src/testing/network.js';
-import { transportSuite } from '../../src/testing/transport-suite.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
 import { Hub, memory } from '../../transports/memory/index.js';
+import { complies } from '../support/transport-suite.js';
 
 const hub = new Hub();
-transportSuite({ describe, it }, () => memory({ network: hub }), { name: 'memory on a hub' });
+complies(() => memory({ network: hub }), { name: 'memory on a hub' });
 
 describe('with virtual time driven meanwhile', () => {
   const runtime = new VirtualRuntime();
@@ -22,5 +22,5 @@ describe('with virtual time driven meanwhile', () => {
     return driving;
   });
 
-  transportSuite({ describe, it }, () => memory({ network }), { name: 'memory on a simulated network' });
+  complies(() => memory({ network }), { name: 'memory on a simulated network' });
 });

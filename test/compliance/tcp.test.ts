@@ -1,10 +1,10 @@
-import { transportSuite } from '../../src/testing/transport-suite.js';
 import { tcp } from '../../transports/tcp/index.js';
 import { mutualTls, serverTls } from '../support/certificates.js';
+import { complies } from '../support/transport-suite.js';
 
-transportSuite({ describe, it }, () => tcp(), { name: 'tcp on IPv4' });
-transportSuite({ describe, it }, () => tcp({ host: '::1' }), { name: 'tcp on IPv6' });
-transportSuite({ describe, it }, () => tcp({ tls: serverTls }), { name: 'tcp with TLS' });
-transportSuite({ describe, it }, () => tcp({ tls: mutualTls }), {
+complies(() => tcp(), { name: 'tcp on IPv4' });
+complies(() => tcp({ host: '::1' }), { name: 'tcp on IPv6' });
+complies(() => tcp({ tls: serverTls }), { name: 'tcp with TLS' });
+complies(() => tcp({ tls: mutualTls }), {
   name: 'tcp with TLS and certificates on both sides',
 });

@@ -1,7 +1,7 @@
 import WebSocket from 'ws';
-import { transportSuite } from '../../src/testing/transport-suite.js';
 import { ws as browserWs } from '../../transports/ws/index.browser.js';
 import { ws } from '../../transports/ws/index.js';
+import { complies } from '../support/transport-suite.js';
 
 describe('with the WebSocket of a platform', () => {
   const platform = globalThis as { WebSocket?: unknown };
@@ -15,5 +15,5 @@ describe('with the WebSocket of a platform', () => {
     platform.WebSocket = before;
   });
 
-  transportSuite({ describe, it }, () => browserWs(), { name: 'ws in a browser', listener: () => ws() });
+  complies(() => browserWs(), { name: 'ws in a browser', listener: () => ws() });
 });

@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 
 import { createServer, type Server } from 'node:http';
-import { transportSuite } from '../../src/testing/transport-suite.js';
 import { ws } from '../../transports/ws/index.js';
 import { serverTls } from '../support/certificates.js';
+import { complies } from '../support/transport-suite.js';
 
-transportSuite({ describe, it }, () => ws(), { name: 'ws on IPv4' });
-transportSuite({ describe, it }, () => ws({ host: '::1' }), { name: 'ws on IPv6' });
+complies(() => ws(), { name: 'ws on IPv4' });
+complies(() => ws({ host: '::1' }), { name: 'ws on IPv6' });
 
-transportSuite({ describe, it }, () => ws({ tls: serverTls }), { name: 'ws over TLS' });
+complies(() => ws({ tls: serverTls }), { name: 'ws over TLS' });
 
 describe('with a shared HTTP server', () => {
   const servers: Server[] = [];
@@ -30,5 +30,5 @@ describe('with a shared HTTP server', () => {
     await once(server, 'listening');
     return ws({ server, path: '/nodes' });
   };
-  transportSuite({ describe, it }, () => ws(), { name: 'ws on a shared server', listener: shared });
+  complies(() => ws(), { name: 'ws on a shared server', listener: shared });
 });

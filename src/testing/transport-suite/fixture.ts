@@ -9,9 +9,6 @@ import type {
 } from '../../base/contracts/transport.js';
 import { BaseFixture, check } from '../suite.js';
 
-/** Shorter than mocha's default timeout, so that a failing test reports what it waited for. */
-const WAIT_MS = 1_500;
-
 export type CreateTransport = () => Transport | Promise<Transport>;
 
 export type Facts = Readonly<Record<string, (fixture: Fixture) => Promise<void>>>;
@@ -65,8 +62,8 @@ export class Fixture extends BaseFixture {
   readonly #transports: Transport[] = [];
   readonly #ends: End[] = [];
 
-  constructor(dialler: CreateTransport, listener: CreateTransport) {
-    super(WAIT_MS);
+  constructor(dialler: CreateTransport, listener: CreateTransport, waitMs: number) {
+    super(waitMs);
     this.#create = { dialler, listener };
   }
 
