@@ -5,23 +5,60 @@ import type { CallOptions, Connection } from './connection.js';
 import type { Entry } from './entry.js';
 import { Deadline } from './timing.js';
 
-/** A check that the agent runs. It has one of `tcp`, `http` and `ttl`. Times are whole seconds. */
+export type CheckStatus = 'passing' | 'warning' | 'critical';
+
+/** A check that the agent runs. It has one of `tcp`, `http`, `grpc` and `ttl`. Times are whole seconds. */
 export interface Check {
-  /** `HOST:PORT` on the client's host. Passes if the port accepts a connection. */
+  /** `HOST:PORT`. Passes if the port accepts a connection. */
   readonly tcp?: string;
-  /** A URL on the client's host. Passes at a status from 200 to 299. */
+  /** A URL with `http://` or `https://`. Passes at a status from 200 to 299, and warns at 429. */
   readonly http?: string;
+  /** `HOST:PORT` or `HOST:PORT/SERVICE`. Passes if gRPC's health service answers `SERVING`. */
+  readonly grpc?: string;
   /** Passes if the registration was renewed within this time. */
   readonly ttl?: number;
-  /** Time between two checks, default 10. */
+  /** Names the check in reports. Unique among the checks of a registration. */
+  readonly id?: string;
+  readonly name?: string;
+  readonly notes?: string;
+  /** The status before the first result. Default: the put waits for a probe, and a TTL check passes. */
+  readonly status?: CheckStatus;
+  /** The registration ends when the check has been critical for this time. Default: never. */
+  readonly endAfterCritical?: number;
+  /** Time between two probes, default 10. */
   readonly interval?: number;
-  /** Time that a check may take, default 2. */
+  /** Time that a probe may take, default 2. */
   readonly timeout?: number;
+  /** Good probes in a row before the check passes, default 1. */
+  readonly successesBeforePassing?: number;
+  /** Failed probes in a row before the check warns. Default: it does not warn first. */
+  readonly failuresBeforeWarning?: number;
+  /** Failed probes in a row before the check is critical, default 1. */
+  readonly failuresBeforeCritical?: number;
+  /** For `http`, default `GET`. */
+  readonly method?: string;
+  /** For `http`. */
+  readonly headers?: Readonly<Record<string, string | readonly string[]>>;
+  /** For `http`. */
+  readonly body?: string;
+  /** For `http`: whether to follow redirects. Default false: a redirect fails. */
+  readonly redirects?: boolean;
+  /** For `tcp` and `grpc`: whether to use TLS. */
+  readonly tls?: boolean;
+  /** Accepts any certificate. */
+  readonly tlsSkipVerify?: boolean;
+  /** The name that the certificate must have. Default: the host of the target. */
+  readonly tlsServerName?: string;
 }
 
 export interface PutOptions extends CallOptions {
   /** While the check fails, lists and finds leave the contact out. */
   readonly check?: Check | undefined;
+  /**
+   * Several checks, after `check` if that is given, too. The worst one decides. An agent of an earlier release
+   * answers `ERR_UNKNOWN_FIELD`.
+   */
+  readonly checks?: readonly Check[] | undefined;
   /**
    * The contact is listed only while no other agent has a healthy one of its id. With an agent of an earlier
    * release, the call rejects with `ERR_VERSION_MISMATCH`.
@@ -41,10 +78,10 @@ const HANDLE = 'x-disgover-handle';
 export async function put(
   connection: Connection,
   input: ContactInput,
-  { check, standby, signal, timeoutMs = connection.timeoutMs }: PutOptions,
+  { check, checks, standby, signal, timeoutMs = connection.timeoutMs }: PutOptions,
   headers: Registered['headers'] = {},
 ): Promise<Registered> {
-  const body = { ...input, ...(check && { check }), ...(standby && { standby }) };
+  const body = { ...input, ...(check && { check }), ...(checks && { checks }), ...(standby && { standby }) };
   const deadline = new Deadline(signal);
   deadline.set(timeoutMs, `no answer from ${connection.address}`);
   const call = { signal: deadline.signal, timeoutMs };

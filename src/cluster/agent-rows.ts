@@ -15,6 +15,8 @@ export interface AgentRows {
   readonly members: Pick<MemberList, 'get' | 'living'>;
   readonly own: Pick<OwnRows, 'set'>;
   readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
+  /** Changes fields of this member's contact. */
+  readonly describe: (fields: { readonly maintenance: string | undefined }) => void;
   /** Checks a DHT replica against the list. */
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Whether this member has once had the whole list of another one. */

@@ -172,6 +172,7 @@ export class Cluster {
       members: members.list,
       own: this.#ownRows,
       rules: this.#list.rules,
+      describe: (fields) => this.#describe(fields),
       vet,
       hasCompared: () => antiEntropy.hasCompared,
     });

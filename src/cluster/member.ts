@@ -16,6 +16,8 @@ export interface Member {
   readonly tags: Readonly<Record<string, string>>;
   /** Roles in its `requires` and `needs` that no other member has now. Absent if there are none. */
   readonly waitsFor?: readonly string[];
+  /** The reason, while the member is an agent in maintenance. */
+  readonly maintenance?: string;
   /** When the member died or left, if it has. Milliseconds since the Unix epoch, to the second. */
   readonly endedAt?: number;
 }
@@ -26,7 +28,7 @@ export function memberOf({
   state,
   endedAt = 0,
 }: Pick<Claim, 'contact' | 'state'> & Partial<Claim>): Member {
-  const { id, transport, roles, tags, waitsFor } = contact;
+  const { id, transport, roles, tags, waitsFor, maintenance } = contact;
   const missing = textsIn(waitsFor);
   return {
     id,
@@ -37,6 +39,7 @@ export function memberOf({
       Object.entries(Object(tags)).filter(([, value]) => typeof value === 'string'),
     ) as Member['tags'],
     ...(missing.length > 0 && { waitsFor: missing }),
+    ...(typeof maintenance === 'string' && { maintenance }),
     ...(endedAt > LONG_AGO && { endedAt: endedAt * 1_000 }),
   };
 }

@@ -172,7 +172,7 @@ export class Machine {
       probe: async ({ tcp = '' }) => {
         const { runtime, probeMs, failing } = this.#world;
         if (probeMs > 0) await runtime.sleep(probeMs);
-        return failing.has(tcp) ? 'ECONNREFUSED' : undefined;
+        return failing.has(tcp) ? { status: 'critical', reason: 'ECONNREFUSED' } : undefined;
       },
       serveHttp: async (parts) => {
         // Without a folder, no route waits for real files while virtual time runs on.

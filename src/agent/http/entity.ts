@@ -11,10 +11,11 @@ export interface Entity {
   /** Seconds. */
   readonly ttl?: number | undefined;
   readonly check?: Check | undefined;
+  readonly checks?: readonly Check[] | undefined;
   readonly standby?: boolean | undefined;
 }
 
-const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'standby'];
+const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'checks', 'standby'];
 
 /**
  * `id`: the id in the path. Other fields belong to the arbiter and are kept. `transport` is dropped, because
@@ -23,7 +24,7 @@ const FIELDS = ['id', 'name', 'data', 'service', 'ttl', 'check', 'standby'];
  */
 export function readEntity(body: Readonly<Record<string, unknown>>, id?: ContactId): Entity {
   for (const name of Object.keys(body)) checkName(name);
-  const { id: givenId, name, ttl, check, standby, transport: _, ...fields } = body;
+  const { id: givenId, name, ttl, check, checks, standby, transport: _, ...fields } = body;
   const contact: Record<string, unknown> = fields;
   if (standby !== undefined && typeof standby !== 'boolean')
     throw new DisgoverError('BAD_FIELD', `standby must be true or false, got ${shown(standby)}`);
@@ -43,9 +44,10 @@ export function readEntity(body: Readonly<Record<string, unknown>>, id?: Contact
   return {
     contact: { ...contact, ...(ownId !== undefined && { id: ownId }) },
     standby,
-    // The registry checks these two.
+    // The registry checks these.
     ttl: ttl as number | undefined,
     check: check as Check | undefined,
+    checks: checks as Check[] | undefined,
   };
 }
 
@@ -56,6 +58,6 @@ function checkName(name: string): void {
   const isSlip =
     FIELDS.includes(plain) ||
     plain.startsWith('ttl') ||
-    /^(?:servi?ces?|serivce|checks|lease|t+l+|nam|nmae|dat|dta|daat)$/.test(plain);
+    /^(?:servi?ces?|serivce|lease|t+l+|nam|nmae|dat|dta|daat)$/.test(plain);
   if (isSlip) throw new DisgoverError('UNKNOWN_FIELD', unknownName('field', name, FIELDS));
 }

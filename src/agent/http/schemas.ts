@@ -70,6 +70,7 @@ export const member = object({
   roles: listOf(text),
   tags: { type: 'object', additionalProperties: text },
   'waitsFor?': listOf(text),
+  'maintenance?': { ...text, description: 'The reason, while the agent is in maintenance.' },
   'endedAt?': count,
 });
 

@@ -1,39 +1,74 @@
 // Runs one health check over the network.
 
-import { type ClientRequest, get } from 'node:http';
-import { connect, type Socket } from 'node:net';
+import { lookup } from 'node:dns/promises';
+import type { Socket } from 'node:net';
+import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Runtime } from '../../index.js';
-import { type Check, type ProbedKind, type Target, targetOf } from './check.js';
+import { type Check, kindOf, type ProbedKind, type Target, targetOf } from './check.js';
+import { type DialRules, dial, ProbeFailure } from './dial.js';
+import type { Attempt } from './probe-attempt.js';
+import { probeGrpc } from './probe-grpc.js';
+import { probeHttp } from './probe-http.js';
 
 export type Probe = typeof probe;
 
-/** Opens a connection, and calls `end` with the reason of a failure, or with none. */
-type Open = (target: Target, end: (reason?: string) => void) => Socket | ClientRequest;
+export interface ProbeOptions extends Pick<DialRules, 'refusalOf'> {
+  readonly runtime: Pick<Runtime, 'setTimer'>;
+  readonly timeoutMs: number;
+  /** Default: the resolver of the system. */
+  readonly lookup?: DialRules['lookup'];
+  /** Holds a function that ends the probe, for as long as the probe runs. */
+  readonly running?: Set<() => void>;
+}
 
-const probes: Readonly<Record<ProbedKind, Open>> = {
-  tcp: ({ host, port }, end) => connect({ host, port }, () => end()),
-  // A redirect fails, because it may lead to another host.
-  http: ({ url }, end) =>
-    get(url, { agent: false }, ({ statusCode = 0 }) =>
-      end(statusCode >= 200 && statusCode <= 299 ? undefined : `status ${statusCode}`),
-    ),
+const probes: Readonly<Record<ProbedKind, (attempt: Attempt) => void>> = {
+  tcp({ check, target, open, end }) {
+    open(target, check.tls ? [] : undefined).once(check.tls ? 'secureConnect' : 'connect', () => end());
+  },
+  http: probeHttp,
+  grpc: probeGrpc,
 };
 
-/** Resolves to the reason why the check fails; `undefined` if it passes. */
-export function probe(
-  check: Check,
-  runtime: Pick<Runtime, 'setTimer'>,
-  timeoutMs: number,
-): Promise<string | undefined> {
-  const target = targetOf(check);
+const lookupAll = (name: string) => lookup(name, { all: true });
+
+/** Resolves to the result of a check that has a target; `undefined` if it passes. Does not reject. */
+export function probe(check: Check, options: ProbeOptions): Promise<Health | undefined> {
+  const { runtime, timeoutMs, refusalOf, lookup = lookupAll, running } = options;
+  const target = targetOf(check) as Target;
   return new Promise((resolve) => {
-    const end = (reason?: string) => {
-      timer.cancel();
-      request.destroy();
-      resolve(reason && `${target.label}: ${reason}`);
+    let socket: Socket | undefined;
+    let isEnded = false;
+    const attempt: Attempt = {
+      check,
+      target,
+      open(to, protocols) {
+        if (isEnded) throw new ProbeFailure('ended');
+        socket?.off('error', attempt.fail).on('error', ignore).destroy();
+        socket = dial(to, check, { lookup, refusalOf }, protocols);
+        return socket.on('error', attempt.fail);
+      },
+      end(reason, status = 'critical') {
+        isEnded = true;
+        timer.cancel();
+        running?.delete(giveUp);
+        socket?.destroy();
+        resolve(reason === undefined ? undefined : unhealthy(status, `${target.label}: ${reason}`));
+      },
+      fail(error) {
+        if (attempt.known !== undefined) return attempt.known();
+        // The messages of other errors may quote the request.
+        attempt.end(error instanceof ProbeFailure ? error.message : (Object(error).code ?? 'no connection'));
+      },
     };
-    const request = probes[target.kind](target, end);
-    request.on('error', ({ code }: NodeJS.ErrnoException) => end(code ?? 'no connection'));
-    const timer = runtime.setTimer(timeoutMs, () => end(`no answer in ${timeoutMs / 1_000} s`));
+    const giveUp = () => attempt.fail(new ProbeFailure(`no answer in ${timeoutMs / 1_000} s`));
+    const timer = runtime.setTimer(timeoutMs, giveUp);
+    running?.add(giveUp);
+    try {
+      probes[kindOf(check) as ProbedKind](attempt);
+    } catch (error) {
+      attempt.fail(error);
+    }
   });
 }
+
+function ignore(): void {}

@@ -10,7 +10,7 @@ import { isFailing } from '../../cluster/directory/row-state.js';
 import { addressOf } from '../../cluster/member.js';
 import type { Contact, ContactId, Disgover } from '../../index.js';
 import { versionAfter } from './contact-versions.js';
-import { healthOf, type RecordEvent, type RegistrationRecord } from './record.js';
+import type { RecordEvent, RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { HOST_MS, type Rivals } from './rivals.js';
 
@@ -91,7 +91,7 @@ export class Reconciler {
   }
 
   #isListable(record: RegistrationRecord): boolean {
-    if (isFailing(healthOf(record))) return false;
+    if (isFailing(this.#parts.records.healthOf(record))) return false;
     const { rows, rivals } = this.#parts;
     const listed = record.isStandby ? rows.directory.find(record.contact.id) : undefined;
     if (listed === undefined || listed.equals(record.contact)) return true;

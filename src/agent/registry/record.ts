@@ -1,9 +1,24 @@
 // The record of a registration, and the pure function that changes it: leases, checks and maintenance.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Health, RowState } from '../../cluster/directory/row-state.js';
-import type { Check } from './check.js';
-import { isSameCheck } from './check.js';
+import { type Check, isSameCheck } from './check.js';
+import {
+  begun,
+  type CheckState,
+  extended,
+  isCritical,
+  isSameHealth,
+  overdue,
+  probed,
+  type Report,
+  remainingMs,
+  reported,
+  timerMs,
+  withResult,
+  worstOf,
+} from './check-state.js';
 
 /** The fields of a record that a put sets. */
 export interface Terms {
@@ -19,32 +34,33 @@ export interface Terms {
   readonly isStandby?: boolean | undefined;
   /** Length of the lease in seconds. */
   readonly ttl?: number | undefined;
-  readonly check?: Check | undefined;
+  /** The address of a client on another machine, if it has checks that connect. */
+  readonly remote?: string | undefined;
 }
 
 /** Times are milliseconds since the Unix epoch. */
 export interface RegistrationRecord extends Terms {
   readonly expiresAt?: number | undefined;
-  /** When a TTL check fails without a renewal. */
-  readonly dueAt?: number | undefined;
-  /** The last result of the check. Absent while it passes. */
-  readonly result?: Health | undefined;
+  /** Absent if there are none. */
+  readonly checks?: readonly CheckState[] | undefined;
   readonly maintenance?: Health | undefined;
 }
 
 export type RecordEvent =
-  /** `result`: the first one of a new check. `isHeartbeat`: the put also passes a TTL check. */
   | {
       readonly type: 'put';
       readonly terms: Terms;
-      readonly result?: Health | undefined;
+      readonly checks: readonly Check[];
+      /** The first results of new checks. */
+      readonly results?: ReadonlyMap<Check, Health | undefined> | undefined;
+      /** The put also passes the TTL checks that the record already has. */
       readonly isHeartbeat: boolean;
       /** Inherited from a registration with another id, which this one replaces. */
       readonly maintenance?: Health | undefined;
     }
   | { readonly type: 'renew' }
   /** A client reports the health of its service. */
-  | { readonly type: 'report'; readonly result: Health | undefined }
+  | { readonly type: 'report'; readonly report: Report }
   | { readonly type: 'maintenance'; readonly maintenance: Health | undefined }
   | { readonly type: 'delete' }
   /** Holders or signatures need another version of the same registration. */
@@ -57,7 +73,7 @@ export type RecordEvent =
 /** Each event names its lease or check, so that a stale timer has no effect. */
 export type TimerEvent =
   | { readonly type: 'lease end'; readonly expiresAt: number }
-  | { readonly type: 'overdue'; readonly dueAt: number }
+  | { readonly type: 'overdue'; readonly state: CheckState }
   | { readonly type: 'probed'; readonly check: Check; readonly result: Health | undefined };
 
 export interface Effects {
@@ -65,16 +81,14 @@ export interface Effects {
   readonly store?: 'first' | 'later' | undefined;
   /** The lease ends after this time. */
   readonly leaseMs?: number | undefined;
-  /** A TTL check is overdue after this time; another check runs again. */
-  readonly checkMs?: number | undefined;
+  /** For each check, the time after which its timer rings. Without one, its timer stays as it is. */
+  readonly checkMs?: readonly (number | undefined)[] | undefined;
 }
 
 export interface Transition extends Effects {
   /** Absent if the registration has ended. */
   readonly record: RegistrationRecord | undefined;
 }
-
-const INTERVAL_SECONDS = 10;
 
 export function transition(
   record: RegistrationRecord | undefined,
@@ -86,14 +100,13 @@ export function transition(
   if (record === undefined) return { record };
   switch (event.type) {
     case 'renew':
-      return renewed(record.check?.ttl === undefined ? record : { ...record, result: undefined }, now);
-    case 'report': {
-      // Only its next probe can pass a TCP or HTTP check.
-      const isProbed = record.check !== undefined && record.check.ttl === undefined;
-      if (isProbed && event.result?.status !== 'critical') return renewed(record, now);
-      const next = renewed({ ...record, result: event.result }, now);
-      return event.result?.status === 'critical' ? { ...next, store: 'later' } : next;
-    }
+      return renewed(
+        record,
+        record.checks?.map((state) => passed(state, now)),
+        now,
+      );
+    case 'report':
+      return report(record, event.report, now);
     case 'maintenance':
       return { record: { ...record, maintenance: event.maintenance }, store: 'first' };
     case 'revised':
@@ -103,21 +116,31 @@ export function transition(
     case 'lease end':
       return event.expiresAt === record.expiresAt ? { record: undefined, store: 'later' } : { record };
     case 'overdue':
-      return event.dueAt === record.dueAt ? overdue(record) : { record };
-    case 'probed':
-      if (event.check !== record.check) return { record };
-      return { ...checked(record, event.result), checkMs: intervalMs(event.check) };
+      return record.checks?.includes(event.state)
+        ? checked(record, overdue(event.state, now), now)
+        : { record };
+    case 'probed': {
+      const state = record.checks?.find(({ check }) => check === event.check);
+      return state ? checked(record, probed(state, event.result, now), now) : { record };
+    }
     case 'restored':
       return restored(record, now);
   }
 }
 
-export function healthOf(record: RegistrationRecord | undefined): Health | undefined {
-  return record?.maintenance ?? record?.result;
+/** `ofAgent`: the maintenance of the whole agent. */
+export function healthOf(record: RegistrationRecord | undefined, ofAgent?: Health): Health | undefined {
+  return record && (record.maintenance ?? ofAgent ?? (record.checks && worstOf(record.checks)));
 }
 
-export function isSameHealth(a: Health | undefined, b: Health | undefined): boolean {
-  return a?.status === b?.status && a?.reason === b?.reason;
+/** The check that a report is about. */
+export function stateOf(record: RegistrationRecord, id: string | undefined): CheckState | undefined {
+  return record.checks?.find(({ check }) => id === undefined || check.id === id);
+}
+
+/** The state that a put of this check keeps. */
+export function keptState(record: RegistrationRecord | undefined, check: Check): CheckState | undefined {
+  return record?.checks?.find((state) => isSameCheck(state.check, check));
 }
 
 /** Text that follows the name of an entity, such as "fails its check". */
@@ -131,9 +154,9 @@ export function describeHealth(health: Health | undefined): string {
   return `${texts[health.status]}: ${health.reason}`;
 }
 
-export function rowStateOf(record: RegistrationRecord): RowState {
+export function rowStateOf(record: RegistrationRecord, ofAgent?: Health): RowState {
   const { stamp, isStandby } = record;
-  const health = healthOf(record);
+  const health = healthOf(record, ofAgent);
   return health || isStandby ? { stamp, health, isStandby } : { stamp };
 }
 
@@ -142,41 +165,67 @@ function put(
   event: Extract<RecordEvent, { type: 'put' }>,
   now: number,
 ): Transition {
-  const { terms, isHeartbeat } = event;
-  const { check } = terms;
-  const kept = check !== undefined && isSameCheck(before?.check, check) ? before : undefined;
+  const { terms, results, isHeartbeat } = event;
   const maintenance = before?.maintenance ?? event.maintenance;
-  if (check === undefined) return renewed(maintenance ? { ...terms, maintenance } : terms, now);
-  const record = { ...terms, maintenance, result: kept ? kept.result : event.result };
-  if (check.ttl !== undefined) return renewed(isHeartbeat ? { ...record, result: undefined } : record, now);
-  // The probe timer is not restarted. Otherwise frequent puts would postpone the probes for ever.
-  if (kept && kept.check?.interval === check.interval && kept.check?.timeout === check.timeout)
-    return renewed({ ...record, check: kept.check }, now);
-  return { ...renewed(record, now), checkMs: intervalMs(check) };
+  const record = maintenance ? { ...terms, maintenance } : terms;
+  if (event.checks.length === 0) return renewed(record, undefined, now);
+  const checks = event.checks.map((check) => {
+    const kept = keptState(before, check);
+    if (kept === undefined)
+      return results?.has(check)
+        ? probed({ check }, results.get(check), now)
+        : extended(begun(check, now), now);
+    const isUnchanged = terms.remote === before?.remote && isDeepStrictEqual(kept.check, check);
+    const state = isUnchanged ? kept : withResult({ ...kept, check }, kept.result, now);
+    return isHeartbeat ? passed(state, now) : extended(state, now);
+  });
+  const checkMs = checks.map((state) => {
+    // An unchanged check keeps its timer. Otherwise frequent puts would postpone its probes for ever.
+    if (before?.checks?.includes(state)) return undefined;
+    return timerMs(state, now, isCritical(state) && state.streak === undefined ? 0 : 1);
+  });
+  return { ...renewed(record, checks, now), checkMs };
 }
 
-/** Restarts the lease and the TTL check. */
-function renewed(record: RegistrationRecord, now: number): Transition {
+function passed(state: CheckState, now: number): CheckState {
+  return reported(state, { status: 'passing' }, now);
+}
+
+function report(record: RegistrationRecord, report: Report, now: number): Transition {
+  const target = stateOf(record, report.check);
+  if (target === undefined) return { record };
+  const checks = record.checks?.map((state) => (state === target ? reported(state, report, now) : state));
+  const next = renewed(record, checks, now);
+  return report.status === 'critical' ? { ...next, store: 'later' } : next;
+}
+
+/** Restarts the lease, and the timers of the TTL checks that have changed. */
+function renewed(record: RegistrationRecord, checks: RegistrationRecord['checks'], now: number): Transition {
   const leaseMs = record.ttl && 1_000 * record.ttl;
-  const checkMs = record.check?.ttl && 1_000 * record.check.ttl;
-  if (leaseMs === undefined && checkMs === undefined) return { record, store: 'first' };
-  const times = { expiresAt: leaseMs && now + leaseMs, dueAt: checkMs && now + checkMs };
+  if (leaseMs === undefined && checks === undefined) return { record, store: 'first' };
+  const checkMs = checks?.map((state, index) =>
+    state.check.ttl === undefined || state === record.checks?.[index] ? undefined : timerMs(state, now),
+  );
   // A spread that adds fields would give each record a hidden class of its own (bench: `agent --what rows`).
-  return { record: Object.assign({}, record, times), store: 'first', leaseMs, checkMs };
+  const next = Object.assign({}, record, { expiresAt: leaseMs && now + leaseMs }, checks && { checks });
+  return { record: next, store: 'first', leaseMs, checkMs };
 }
 
-function checked(record: RegistrationRecord, result: Health | undefined): Transition {
-  return isSameHealth(result, record.result) ? { record } : { record: { ...record, result }, store: 'later' };
-}
-
-function overdue(record: RegistrationRecord): Transition {
-  if (record.result?.status === 'critical') return { record };
-  return checked(record, { status: 'critical', reason: `not renewed within ${record.check?.ttl} s` });
+/** The timer of a check has rung, and `state` is the outcome. */
+function checked(record: RegistrationRecord, state: CheckState, now: number): Transition {
+  if (remainingMs(state, now) <= 0) return { record: undefined, store: 'later' };
+  const { checks = [] } = record;
+  const before = checks.find(({ check }) => check === state.check) as CheckState;
+  const checkMs = checks.map((one) => (one === before ? timerMs(state, now) : undefined));
+  if (state === before) return { record, checkMs };
+  const next = { ...record, checks: checks.map((one) => (one === before ? state : one)) };
+  const isSame = isSameHealth(state.result, before.result) && before.streak !== undefined;
+  return isSame ? { record: next, checkMs } : { record: next, checkMs, store: 'later' };
 }
 
 /** If the clock was set back, a lease or TTL check still lasts no longer than its length. */
 function restored(record: RegistrationRecord, now: number): Transition {
-  const { ttl, expiresAt = now, check, dueAt = now } = record;
+  const { ttl, expiresAt = now, checks: stored, digest } = record;
   if (ttl !== undefined && expiresAt <= now) {
     if (record.maintenance === undefined) return { record: undefined, store: 'later' };
     // The client could not renew. If the record expired, its next put would list the server without the
@@ -184,12 +233,17 @@ function restored(record: RegistrationRecord, now: number): Transition {
     return { ...restored({ ...record, expiresAt: now + 1_000 * ttl }, now), store: 'later' };
   }
   const leaseMs = ttl && Math.min(expiresAt - now, 1_000 * ttl);
-  // The digest spreads the first probes over a second.
-  if (check?.ttl === undefined) return { record, leaseMs, checkMs: check && record.digest % 1_000 };
-  if (dueAt <= now) return { ...overdue(record), leaseMs };
-  return { record, leaseMs, checkMs: Math.min(dueAt - now, 1_000 * check.ttl) };
-}
-
-function intervalMs({ interval = INTERVAL_SECONDS }: Check): number {
-  return 1_000 * interval;
+  if (stored === undefined) return { record, leaseMs };
+  // A probed check gets one more probe: its target may have recovered while the agent was stopped.
+  if (stored.some((state) => state.check.ttl && remainingMs(state, now) <= 0))
+    return { record: undefined, store: 'later' };
+  const checks = stored.map((state) => {
+    // Streaks are not stored at each probe, so they begin again.
+    if (state.check.ttl === undefined) return state.streak ? { ...state, streak: 0 } : state;
+    return (state.dueAt ?? now) <= now ? overdue(state, now) : state;
+  });
+  // The digest spreads the first probes over their interval.
+  const checkMs = checks.map((state) => timerMs(state, now, (digest % 1_000) / 1_000));
+  const isSame = checks.every(({ result }, index) => result === stored[index]?.result);
+  return { record: { ...record, checks }, leaseMs, checkMs, store: isSame ? undefined : 'later' };
 }

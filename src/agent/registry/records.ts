@@ -5,15 +5,17 @@ import { limits } from '../../base/limits.js';
 import { randomFraction } from '../../base/runtime/random.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
+import type { Health } from '../../cluster/directory/row-state.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import { type ContactId, DisgoverError, type Logger, type Runtime } from '../../index.js';
 import type { Store } from '../store/store.js';
-import type { Probe } from './probe.js';
+import { CheckIndex } from './check-index.js';
+import { isSameHealth } from './check-state.js';
+import type { Prober } from './prober.js';
 import { Queues } from './queues.js';
 import {
   describeHealth,
   healthOf,
-  isSameHealth,
   type RecordEvent,
   type RegistrationRecord,
   rowStateOf,
@@ -27,13 +29,17 @@ export interface RecordsParts {
   readonly store: Store;
   readonly runtime: Runtime;
   readonly log: Logger;
-  readonly probe: Probe;
+  readonly prober: Prober;
   /** The record of an id has another row now, or has ended. */
   readonly onPublished: (id: ContactId, cause: RecordEvent['type']) => void;
 }
 
 export class Records {
-  readonly timers: Timers;
+  /** Covers all records. After a change, each needs `republish`. */
+  agentMaintenance: Health | undefined;
+  readonly #timers: Timers;
+  readonly #checkIndex = new CheckIndex();
+  readonly #listeners: ((id: ContactId) => void)[] = [];
   readonly #parts: RecordsParts;
   readonly #queues = new Queues();
   // Bounded by the registrations through this agent.
@@ -48,13 +54,13 @@ export class Records {
   #isClosed = false;
 
   constructor(parts: RecordsParts) {
-    const { runtime, probe, store } = parts;
+    const { runtime, prober, store } = parts;
     this.#parts = parts;
     this.#lastStamp = store.lastStamp();
     this.#stampOffset = Math.floor(1_000 * randomFraction(runtime));
-    this.timers = new Timers({
+    this.#timers = new Timers({
       runtime,
-      probe,
+      prober,
       onEvent: (id, event) => this.later(id, () => this.apply(id, event)),
     });
     store.onRecovered(() => {
@@ -69,6 +75,28 @@ export class Records {
 
   get(id: ContactId): RegistrationRecord | undefined {
     return this.#records.get(id);
+  }
+
+  all(): Iterable<RegistrationRecord> {
+    return this.#records.values();
+  }
+
+  withCheck(checkId: string): readonly RegistrationRecord[] {
+    return Array.from(this.#checkIndex.get(checkId), (id) => this.get(id) as RegistrationRecord);
+  }
+
+  healthOf(record: RegistrationRecord | undefined): Health | undefined {
+    return healthOf(record, this.agentMaintenance);
+  }
+
+  onChange(listener: (id: ContactId) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Publishes the row of a record after the maintenance of the agent has begun or ended. */
+  republish(id: ContactId): void {
+    const record = this.get(id);
+    if (record && !record.maintenance && !this.#isClosed) this.#setRow(id, record, 'maintenance');
   }
 
   /** Whether the disk may have another record of the id. */
@@ -93,7 +121,7 @@ export class Records {
   /** Queues a task of the id. Only tasks may call `apply`. @throws DisgoverError `ERR_SHUTTING_DOWN`. */
   run<Result>(id: ContactId, task: () => Promise<Result>): Promise<Result> {
     return this.#queues.run(id, async () => {
-      this.#checkOpen();
+      this.checkOpen();
       return task();
     });
   }
@@ -119,8 +147,11 @@ export class Records {
     tombstones: readonly Tombstone[] = [],
   ): Promise<RegistrationRecord | undefined> {
     const { runtime, rows } = this.#parts;
-    this.#checkOpen();
-    const next = transition(this.get(id), event, wallClock(runtime));
+    this.checkOpen();
+    const before = this.get(id);
+    const next = transition(before, event, wallClock(runtime));
+    if (before && !next.record && (event.type === 'probed' || event.type === 'overdue'))
+      this.#log('warn', before, 'has ended: a check has stayed critical for too long');
     if (next.store === 'first') await this.#save(id, next.record, tombstones);
     this.#publish(id, next, event.type);
     for (const tombstone of tombstones) rows.rules.tombstones.add(tombstone);
@@ -165,7 +196,8 @@ export class Records {
   /** Resolves when the writes under way have ended. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.timers.stop();
+    this.#timers.stop();
+    this.#parts.prober.stop();
     await Promise.allSettled([this.#lastSave]);
     await Promise.allSettled(Array.from(this.#unsaved, (id) => this.#save(id, this.get(id))));
   }
@@ -190,16 +222,24 @@ export class Records {
   }
 
   #publish(id: ContactId, next: Transition, cause: RecordEvent['type']): void {
-    const { rows, onPublished } = this.#parts;
     const { record } = next;
     const before = this.get(id);
     if (record === undefined) this.#records.delete(id);
     else this.#records.set(id, record);
-    if (!this.#isClosed) this.timers.apply(id, next);
-    const isSame = isSameHealth(healthOf(record), healthOf(before));
-    if (record?.contact === before?.contact && record?.stamp === before?.stamp && isSame) return;
-    rows.own.set(record === undefined ? { id } : { id, contact: record.contact, state: rowStateOf(record) });
-    if (record !== undefined && !isSame) this.#logHealth(record);
+    if (!this.#isClosed) this.#timers.apply(id, next);
+    if (record?.checks !== before?.checks) this.#checkIndex.update(id, before?.checks, record?.checks);
+    const isSame = isSameHealth(this.healthOf(record), this.healthOf(before));
+    const isSameRow = isSame && record?.contact === before?.contact && record?.stamp === before?.stamp;
+    if (record && !isSameHealth(healthOf(record), healthOf(before))) this.#logHealth(record);
+    if (!isSameRow) this.#setRow(id, record, cause);
+    if (!isSameRow || !showsSame(record, before)) for (const listener of this.#listeners) listener(id);
+  }
+
+  #setRow(id: ContactId, record: RegistrationRecord | undefined, cause: RecordEvent['type']): void {
+    const { rows, onPublished } = this.#parts;
+    rows.own.set(
+      record ? { id, contact: record.contact, state: rowStateOf(record, this.agentMaintenance) } : { id },
+    );
     onPublished(id, cause);
   }
 
@@ -216,7 +256,17 @@ export class Records {
     this.#parts.log[level]({ id, entity, service, ...fields }, `${JSON.stringify(entity)} ${predicate}`);
   }
 
-  #checkOpen(): void {
+  /** @throws DisgoverError `ERR_SHUTTING_DOWN`. */
+  checkOpen(): void {
     if (this.#isClosed) throw new DisgoverError('SHUTTING_DOWN', 'the agent is shutting down');
   }
+}
+
+/** Whether readers of single checks see no difference. */
+function showsSame(a: RegistrationRecord | undefined, b: RegistrationRecord | undefined): boolean {
+  if (a?.maintenance !== b?.maintenance || a?.checks?.length !== b?.checks?.length) return false;
+  return (a?.checks ?? []).every(({ check, result, output }, index) => {
+    const other = b?.checks?.[index];
+    return check === other?.check && output === other.output && isSameHealth(result, other.result);
+  });
 }

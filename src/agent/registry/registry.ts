@@ -1,5 +1,6 @@
 // The writes of clients. Each is checked against the record and the list, and becomes an event of the record.
 
+import type { Cidr } from '../../base/address/cidr.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows, RowListener } from '../../cluster/agent-rows.js';
 import type { Row } from '../../cluster/directory/batch.js';
@@ -21,13 +22,17 @@ import {
   type Runtime,
 } from '../../index.js';
 import type { Store } from '../store/store.js';
-import { type Check, checkCheck, checkTtl, isSameCheck } from './check.js';
+import { AgentMaintenance } from './agent-maintenance.js';
+import { type Check, checkTtl, readChecks } from './check.js';
+import { CheckPolicy } from './check-policy.js';
+import type { Report } from './check-state.js';
 import { contains, digestOf, filledFields, type Given, nextVersion } from './contact-versions.js';
 import { etagOf } from './etag.js';
 import { readHandle, writeHandle } from './handle.js';
 import type { Probe } from './probe.js';
+import { Prober } from './prober.js';
 import { Reconciler } from './reconciler.js';
-import { healthOf, type RecordEvent, type RegistrationRecord } from './record.js';
+import { keptState, type RecordEvent, type RegistrationRecord, stateOf } from './record.js';
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { HOST_MS, isLiving, Rivals } from './rivals.js';
@@ -48,17 +53,17 @@ export interface PutOptions extends WriteOptions {
   /** Length of the lease in seconds, an integer from 5 to 86400. Default: no expiry. */
   readonly ttl?: number | undefined;
   readonly check?: Check | undefined;
+  /** They follow `check`. The worst check decides the health. */
+  readonly checks?: readonly Check[] | undefined;
   /** The registration replaces no other, and is listed only while no other is. */
   readonly standby?: boolean | undefined;
   /** Whether the put passes a TTL check that fails. Default true. */
   readonly isHeartbeat?: boolean;
   /** The registration begins in this maintenance. */
   readonly maintenance?: Health | undefined;
-  /** The state in which a new TTL check starts. Default: passing. */
-  readonly initial?: Health | undefined;
   /** Its error refuses a handle whose record is gone, because a successor may not be known yet. */
   readonly whyNotReady?: () => DisgoverError | undefined;
-  /** The address of the client. Checks may only connect to this host. Default: this machine. */
+  /** The address of the client. It decides what checks may connect to. Default: this machine. */
   readonly from?: string | undefined;
 }
 
@@ -85,18 +90,20 @@ export interface RegistryParts {
   readonly runtime: Runtime;
   readonly log: Logger;
   readonly probe: Probe;
+  /** Further networks that checks may connect to. */
+  readonly checkNetworks?: readonly Cidr[];
   /** Why the agent is not admitted, if it is not. Only writes of clients call it. */
   readonly whyNotAdmitted: () => string | undefined;
 }
 
-/** The first result of a new TCP or HTTP check. */
-interface Probed extends Pick<PutOptions, 'initial'> {
-  readonly isProbed: boolean;
+/** The checks of a put, and the first results that are known. */
+interface Checked {
+  readonly checks: readonly Check[];
+  readonly remote: string | undefined;
+  readonly results: Map<Check, Health | undefined>;
 }
 
 const ID_BYTES = 24;
-/** Longest wait for the first result of a check. Clients give up after 10 seconds. */
-const FIRST_PROBE_MS = 5_000;
 /** How long a delete of an unknown id waits for a row that may be on its way. */
 const IN_FLIGHT_MS = 300;
 
@@ -104,16 +111,22 @@ export class Registry implements RowListener {
   readonly #parts: RegistryParts;
   readonly #records: Records;
   readonly #rivals: Rivals;
+  readonly #prober: Prober;
+  readonly #maintenance: AgentMaintenance;
   readonly #reconciler: Reconciler;
   readonly #storedTombstones: StoredTombstones;
 
   constructor(parts: RegistryParts) {
     this.#parts = parts;
     this.#rivals = new Rivals(parts.rows);
+    const policy = new CheckPolicy({ runtime: parts.runtime, networks: parts.checkNetworks ?? [] });
+    this.#prober = new Prober({ ...parts, policy });
     this.#records = new Records({
       ...parts,
+      prober: this.#prober,
       onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
     });
+    this.#maintenance = new AgentMaintenance({ ...parts, records: this.#records });
     this.#reconciler = new Reconciler({ ...parts, records: this.#records, rivals: this.#rivals });
     this.#storedTombstones = new StoredTombstones({ ...parts, save: (id) => this.onTombstone(id) });
   }
@@ -121,6 +134,7 @@ export class Registry implements RowListener {
   /** Lists the stored records again, except those that were deleted or have moved meanwhile. */
   restore(): Promise<void> {
     this.#storedTombstones.settle();
+    this.#maintenance.restore();
     return restore({
       ...this.#parts,
       host: this.#parts.rows.host,
@@ -132,6 +146,34 @@ export class Registry implements RowListener {
   /** Number of entities that are registered through this agent. */
   get size(): number {
     return this.#records.size;
+  }
+
+  /** The record of an id at this agent. Its checks may hold secrets. */
+  record(id: ContactId): RegistrationRecord | undefined {
+    return this.#records.get(id);
+  }
+
+  records(): Iterable<RegistrationRecord> {
+    return this.#records.all();
+  }
+
+  /** The records that have a check with this id. */
+  withCheck(checkId: string): readonly RegistrationRecord[] {
+    return this.#records.withCheck(checkId);
+  }
+
+  /** Calls the listener when a record begins, ends or changes, except for renewals that change nothing. */
+  onChange(listener: (id: ContactId) => void): void {
+    this.#records.onChange(listener);
+  }
+
+  get agentMaintenance(): Health | undefined {
+    return this.#records.agentMaintenance;
+  }
+
+  /** Begins the maintenance of all present and later records, or ends it without a reason. */
+  setAgentMaintenance(reason: string | undefined): Promise<void> {
+    return this.#maintenance.set(reason);
   }
 
   /** The listed contact of an id, whichever member hosts it. */
@@ -180,34 +222,36 @@ export class Registry implements RowListener {
    * `ERR_BAD_TTL`, `ERR_BAD_CHECK`, `ERR_REVISION_CONFLICT`, `ERR_NOT_READY`.
    */
   async put(contact: ContactInput, options: PutOptions = {}): Promise<Registered> {
-    const { ttl, check, from } = options;
+    const { ttl, from } = options;
     if (ttl !== undefined) checkTtl(ttl);
-    if (check !== undefined) checkCheck(check, from);
+    const checks = readChecks(options.check, options.checks);
+    const checked: Checked = { checks, remote: this.#prober.admit(checks, from), results: new Map() };
     const id =
       contact.id === undefined
         ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
     // The first probe runs outside the id's queue, so a concurrent delete is ordered before this put.
-    const probed = this.#needsProbe(this.#records.get(id), check) && (await this.#probe(id, options));
+    if (unprobed(this.#records.get(id), checked).length > 0) await this.#probe(id, checked, options);
     const { ended, ...registered } = await this.#records.run(id, () =>
-      this.#put({ ...contact, id }, { ...options, ...probed }),
+      this.#put({ ...contact, id }, checked, options),
     );
     if (ended.length > 0) await this.#rivals.dropped(ended);
     return registered;
   }
 
-  /** Renews the lease, and passes a TTL check. Resolves to `undefined` if this agent has neither. */
+  /** Renews the lease, and passes the TTL checks. Resolves to `undefined` if this agent has neither. */
   async renew(id: ContactId, options: WriteOptions = {}): Promise<Lease | undefined> {
     const record = await this.#change(id, { type: 'renew' }, options);
     return record && leaseOf(record);
   }
 
   /**
-   * Sets the result of the check, and renews. Resolves to false if the entity is not registered here.
+   * Sets the result of one check, and renews the lease. Resolves to false if this agent has no such check.
    * @throws DisgoverError `ERR_OUTCOME_UNKNOWN` for a failure that counts now but is not stored.
    */
-  async report(id: ContactId, result: Health | undefined, options: WriteOptions = {}): Promise<boolean> {
-    if ((await this.#change(id, { type: 'report', result }, options)) === undefined) return false;
+  async report(id: ContactId, report: Report, options: WriteOptions = {}): Promise<boolean> {
+    const record = await this.#change(id, { type: 'report', report }, options);
+    if (record === undefined || stateOf(record, report.check) === undefined) return false;
     if (!this.#records.isUnsaved(id)) return true;
     throw new DisgoverError(
       'OUTCOME_UNKNOWN',
@@ -285,16 +329,17 @@ export class Registry implements RowListener {
 
   async #put(
     given: Given,
-    options: PutOptions & Partial<Probed>,
+    checked: Checked,
+    options: PutOptions,
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
-    const { ttl, check, standby, isHeartbeat = true } = options;
+    const { ttl, standby, isHeartbeat = true, maintenance } = options;
+    const { checks, remote, results } = checked;
     let before = this.#check(id, options, !standby);
     const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
     if (notReady) throw notReady;
-    let result = options.initial;
-    if (!options.isProbed && this.#needsProbe(before, check)) {
-      result = (await this.#probe(id, options)).initial;
+    if (unprobed(before, checked).length > 0) {
+      await this.#probe(id, checked, options);
       before = this.#check(id, options, !standby);
     }
     const isStandby = standby || undefined;
@@ -314,16 +359,16 @@ export class Registry implements RowListener {
     const next = this.#records.nextStamp(id);
     const same = before?.contact === contact ? before : undefined;
     // A renewal keeps its stamp and is not gossiped. Other puts must outrank tombstones in flight.
-    const isRenewal = isHeartbeat && (ttl ?? check?.ttl) !== undefined;
+    const isRenewal = isHeartbeat && (ttl !== undefined || checks.some((check) => check.ttl));
     const isSame = same && isRenewal && same.isStandby === isStandby && tombstones.length === 0;
     const stamp = isSame ? same.stamp : next;
     const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
     const filled = same?.filled ?? filledFields(given, contact);
-    const terms = { contact, stamp, handle, digest, filled, isStandby, ttl, check };
+    const terms = { contact, stamp, handle, digest, filled, isStandby, ttl, ...(remote && { remote }) };
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,
-      { type: 'put', terms, result, isHeartbeat, maintenance: options.maintenance },
+      { type: 'put', terms, checks, results, isHeartbeat, maintenance },
       tombstones,
     )) as RegistrationRecord;
     const listed = this.#parts.rows.directory.find(id);
@@ -333,19 +378,16 @@ export class Registry implements RowListener {
       contact: isMerged ? listed.contact : answer,
       isNew,
       handle: writeHandle(record),
-      health: healthOf(record),
+      health: this.#records.healthOf(record),
       ended,
       ...(ttl !== undefined && leaseOf(record)),
     };
   }
 
-  #needsProbe(record: RegistrationRecord | undefined, check: Check | undefined): boolean {
-    return check !== undefined && check.ttl === undefined && !isSameCheck(record?.check, check);
-  }
-
-  async #probe(id: ContactId, { check, authorize }: PutOptions): Promise<Probed> {
-    this.#check(id, { authorize });
-    return { isProbed: true, initial: await this.#records.timers.probe(check as Check, FIRST_PROBE_MS) };
+  async #probe(id: ContactId, checked: Checked, { authorize }: PutOptions): Promise<void> {
+    const checks = unprobed(this.#check(id, { authorize }), checked);
+    for (const [check, result] of await this.#prober.first(checks, checked.remote))
+      checked.results.set(check, result);
   }
 
   /** The arbiter's choice between the client's contact and that of the record. */
@@ -455,19 +497,23 @@ export class Registry implements RowListener {
       const place = record ? 'this agent' : successor && this.#rivals.hostOf(successor);
       if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
     }
-    const isOwn = record && !isTakeOver && (record.isStandby || isFailing(healthOf(record)));
+    const isOwn = record && !isTakeOver && (record.isStandby || isFailing(this.#records.healthOf(record)));
     expect?.(isOwn ? record.contact.contact : this.#rivals.current(id, record));
     return record;
   }
 }
 
-/** Without a lease, the time of the TTL check. */
-function leaseOf({
-  check,
-  dueAt,
-  ttl = check?.ttl,
-  expiresAt = dueAt,
-}: RegistrationRecord): Lease | undefined {
+/** The new checks of a put that still need a first result. */
+function unprobed(record: RegistrationRecord | undefined, { checks, results }: Checked): readonly Check[] {
+  return checks.filter(
+    (check) => !check.ttl && !check.status && !results.has(check) && !keptState(record, check),
+  );
+}
+
+/** Without a lease, the time of the shortest TTL check. */
+function leaseOf({ ttl, expiresAt, checks = [] }: RegistrationRecord): Lease | undefined {
+  for (const { check, dueAt } of ttl === undefined ? checks : [])
+    if (check.ttl !== undefined && check.ttl < (ttl ?? Infinity)) [ttl, expiresAt] = [check.ttl, dueAt];
   return ttl === undefined || expiresAt === undefined
     ? undefined
     : { ttl, expires: Math.ceil(expiresAt / 1_000) };

@@ -11,6 +11,7 @@ import { digestOf, filledFields, nextVersion, versionAfter } from './contact-ver
 import type { RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import type { Rivals } from './rivals.js';
+import { type SingleCheck, withCheckList } from './single-check.js';
 
 export interface RestoreParts {
   readonly host: NodeExtensionHost;
@@ -55,7 +56,7 @@ async function restoreRecord(
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
   );
-  const record = { ...stored, contact };
+  const record = withCheckList({ ...stored, contact }, host.contact.id);
   if (rivals.isDeleted(record) || rivals.winnerOver(record) !== undefined) records.saveLater(contact.id);
   else if (!isSigned) await records.restore(record, hasNewFields);
   else {
@@ -80,7 +81,7 @@ function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boole
 /** Without a stored version, any other registration of the id counts as the later one. */
 function restoreLegacy(parts: RestoreParts, stored: LegacyRecord): Promise<void> | void {
   const { records, rivals } = parts;
-  const record = migrated(parts, stored);
+  const record = withCheckList(migrated(parts, stored), parts.host.contact.id);
   const hasRival = rivals.of(record.contact).length > 0;
   return hasRival ? records.saveLater(record.contact.id) : records.restore(record, true);
 }
@@ -88,7 +89,7 @@ function restoreLegacy(parts: RestoreParts, stored: LegacyRecord): Promise<void>
 function migrated(
   { host, records }: RestoreParts,
   { contact: given, ttl, expiresAt, check }: LegacyRecord,
-): RegistrationRecord {
+): RegistrationRecord & SingleCheck {
   const contact = nextVersion(host, given);
   const stamp = records.nextStamp(given.id);
   const terms = {

@@ -1,18 +1,21 @@
 // The timers of leases and checks. They only send events; `transition` decides what these mean.
 
 import { type Alarm, Alarms } from '../../base/runtime/alarms.js';
-import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
 import type { ContactId, Runtime } from '../../index.js';
 import type { Check } from './check.js';
-import type { Probe } from './probe.js';
+import type { CheckState } from './check-state.js';
+import type { Prober } from './prober.js';
 import type { TimerEvent, Transition } from './record.js';
-
-const TIMEOUT_SECONDS = 2;
 
 export interface TimersParts {
   readonly runtime: Runtime;
-  readonly probe: Probe;
+  readonly prober: Prober;
   readonly onEvent: (id: ContactId, event: TimerEvent) => void;
+}
+
+interface CheckTimer {
+  readonly check: Check;
+  readonly alarm: Alarm;
 }
 
 export class Timers {
@@ -20,45 +23,50 @@ export class Timers {
   readonly #alarms: Alarms;
   // Both bounded by the records.
   readonly #leases = new Map<ContactId, Alarm>();
-  readonly #checks = new Map<ContactId, Alarm>();
+  readonly #checks = new Map<ContactId, readonly CheckTimer[]>();
 
   constructor(parts: TimersParts) {
     this.#parts = parts;
     this.#alarms = new Alarms(parts.runtime);
   }
 
-  apply(id: ContactId, { record, leaseMs, checkMs }: Transition): void {
-    const { onEvent } = this.#parts;
-    const { expiresAt, dueAt, check } = record ?? {};
-    if (expiresAt === undefined) this.#cancel(this.#leases, id);
-    else this.#set(this.#leases, id, leaseMs, () => onEvent(id, { type: 'lease end', expiresAt }));
-    if (check === undefined) this.#cancel(this.#checks, id);
-    else if (dueAt !== undefined)
-      this.#set(this.#checks, id, checkMs, () => onEvent(id, { type: 'overdue', dueAt }));
-    else
-      this.#set(this.#checks, id, checkMs, async () =>
-        onEvent(id, { type: 'probed', check, result: await this.probe(check) }),
-      );
-  }
-
-  async probe(check: Check, maxMs = Number.POSITIVE_INFINITY): Promise<Health | undefined> {
-    const { probe, runtime } = this.#parts;
-    const reason = await probe(check, runtime, Math.min(maxMs, 1_000 * (check.timeout ?? TIMEOUT_SECONDS)));
-    return reason === undefined ? undefined : unhealthy('critical', reason);
+  apply(id: ContactId, next: Transition): void {
+    this.#setLease(id, next);
+    this.#setChecks(id, next);
   }
 
   stop(): void {
     this.#alarms.clear();
   }
 
-  #set(alarms: Map<ContactId, Alarm>, id: ContactId, ms: number | undefined, run: () => void): void {
-    if (ms === undefined) return;
-    alarms.get(id)?.cancel();
-    alarms.set(id, this.#alarms.after(ms, run));
+  #setLease(id: ContactId, { record, leaseMs }: Transition): void {
+    const expiresAt = record?.expiresAt;
+    if (expiresAt !== undefined && leaseMs === undefined) return;
+    this.#leases.get(id)?.cancel();
+    if (expiresAt === undefined) return void this.#leases.delete(id);
+    const ring = () => this.#parts.onEvent(id, { type: 'lease end', expiresAt });
+    this.#leases.set(id, this.#alarms.after(leaseMs as number, ring));
   }
 
-  #cancel(alarms: Map<ContactId, Alarm>, id: ContactId): void {
-    alarms.get(id)?.cancel();
-    alarms.delete(id);
+  #setChecks(id: ContactId, { record, checkMs }: Transition): void {
+    const before = this.#checks.get(id);
+    const timers = record?.checks?.flatMap((state, index) => {
+      const { check } = state;
+      const ms = checkMs?.[index];
+      if (ms === undefined) return before?.find((timer) => timer.check === check) ?? [];
+      return { check, alarm: this.#after(ms, id, state, record.remote) };
+    });
+    for (const timer of before ?? []) if (!timers?.includes(timer)) timer.alarm.cancel();
+    if (timers === undefined) this.#checks.delete(id);
+    else this.#checks.set(id, timers);
+  }
+
+  #after(ms: number, id: ContactId, state: CheckState, remote: string | undefined): Alarm {
+    const { prober, onEvent } = this.#parts;
+    const { check } = state;
+    return this.#alarms.after(ms, async () => {
+      if (check.ttl !== undefined) return onEvent(id, { type: 'overdue', state });
+      onEvent(id, { type: 'probed', check, result: await prober.probe(check, remote) });
+    });
   }
 }

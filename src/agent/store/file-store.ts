@@ -137,15 +137,25 @@ export class FileStore implements Store {
     });
   }
 
+  maintenance(): string | undefined {
+    return (this.#database.prepare('SELECT reason FROM maintenance').raw().all() as [string][])[0]?.[0];
+  }
+
+  keepMaintenance(reason: string | undefined): Promise<void> {
+    return this.#commits.write(() => {
+      this.#database.exec('DELETE FROM maintenance');
+      if (reason !== undefined) this.#database.prepare('INSERT INTO maintenance VALUES (?)').run(reason);
+    });
+  }
+
   async close(): Promise<void> {
     await this.#commits.close();
     closeDatabase(this.#database);
   }
 }
 
-function columnsOf({ contact, ttl, expiresAt, check, ...state }: RegistrationRecord): SavedRegistration {
-  const checkText = check === undefined ? null : JSON.stringify(check);
-  return [contact.id, jsonOf(contact), ttl ?? null, expiresAt ?? null, checkText, JSON.stringify(state)];
+function columnsOf({ contact, ttl, expiresAt, ...state }: RegistrationRecord): SavedRegistration {
+  return [contact.id, jsonOf(contact), ttl ?? null, expiresAt ?? null, null, JSON.stringify(state)];
 }
 
 function recordOf([, contact, ttl, expiresAt, check, state]: SavedRegistration): StoredRecord | LegacyRecord {

@@ -25,6 +25,8 @@ export const steps: readonly string[] = [
    CREATE INDEX tombstones_by_id ON tombstones (id);
    CREATE TABLE stamps (last INTEGER NOT NULL);
    INSERT INTO stamps VALUES (0);`,
+  // From here on, checks are a list in `state`. Only older registrations have the column `health`.
+  'CREATE TABLE maintenance (reason TEXT NOT NULL);',
 ];
 
 /** @throws DisgoverError `ERR_SCHEMA_TOO_NEW`. After any error the file is unchanged. */

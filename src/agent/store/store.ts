@@ -5,9 +5,10 @@ import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import type { Contact, ContactId, ContactInput, DisgoverError } from '../../index.js';
 import type { Check } from '../registry/check.js';
 import type { RegistrationRecord } from '../registry/record.js';
+import type { SingleCheck } from '../registry/single-check.js';
 
 /** A record as it is read. Its contact has the address that the agent had then. */
-export interface StoredRecord extends Omit<RegistrationRecord, 'contact'> {
+export interface StoredRecord extends Omit<RegistrationRecord, 'contact'>, SingleCheck {
   readonly contact: Contact;
 }
 
@@ -47,6 +48,9 @@ export interface Store {
   /** The members of the last run, as seeds if no other seed answers. */
   peers(): readonly Contact[];
   keepPeers(peers: readonly Contact[]): Promise<void>;
+  /** The reason for the maintenance of the whole agent, while it lasts. */
+  maintenance(): string | undefined;
+  keepMaintenance(reason: string | undefined): Promise<void>;
   /** Number of transactions written to the disk since the start. */
   readonly commits: number;
   /** Commits pending writes first. */
@@ -64,6 +68,8 @@ export const noStore: Store = Object.freeze({
   directory: () => undefined,
   peers: () => [],
   keepPeers: async () => {},
+  maintenance: () => undefined,
+  keepMaintenance: async () => {},
   commits: 0,
   close: async () => {},
 });

@@ -1,102 +1,71 @@
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { createServer as createTcpServer, type Server } from 'node:net';
 import { expect } from 'chai';
-import { type Check, checkCheck } from '../../../src/agent/registry/check.js';
-import { probe } from '../../../src/agent/registry/probe.js';
-import { SystemRuntime } from '../../../src/base/runtime/system-runtime.js';
+import { type Check, checkOfUrl, readChecks } from '../../../src/agent/registry/check.js';
 import { idOf } from '../../../src/index.js';
 import { withAgents } from '../../support/agents.js';
 import { expectThrowsCode } from '../../support/expect-code.js';
 import { until } from '../../support/until.js';
+import { withServer } from './servers.js';
 
-/** A client on this machine, and one elsewhere. */
-const [here, there] = ['127.0.0.1', '10.0.0.7'];
+const here = '127.0.0.1';
+const tcp = `${here}:80`;
+const http = `http://${here}/`;
 
-const refused: readonly (readonly [check: unknown, from: string, told: string])[] = [
-  ['tcp', here, 'expected an object'],
-  [{}, here, 'got none'],
-  [{ tcp: '127.0.0.1:80', http: 'http://127.0.0.1/' }, here, 'got tcp and http'],
-  [{ ttl: 10, intervall: 3 }, here, 'did you mean "interval"'],
-  [{ ttl: 0 }, here, 'ttl must be an integer'],
-  [{ ttl: '10s' }, here, 'got string "10s"'],
-  [{ tcp: '127.0.0.1:80', timeout: 0.5 }, here, 'timeout must be an integer'],
-  [{ tcp: '127.0.0.1' }, here, 'HOST:PORT'],
-  [{ tcp: '127.0.0.1:80/path' }, here, 'HOST:PORT'],
-  [{ tcp: 80 }, here, 'tcp'],
-  [{ http: 'https://127.0.0.1/' }, here, 'http://'],
-  [{ http: 'localhost:8080' }, here, 'begins with http://, got string "localhost:8080"'],
-  [{ http: 'http://me:secret@127.0.0.1/' }, here, 'credentials'],
-  [{ http: 'http://example.net/' }, here, 'IP address'],
-  [{ http: 'http://10.0.0.8/' }, there, '10.0.0.8 is not the registering host, 10.0.0.7'],
-  [{ tcp: '127.0.0.1:80' }, there, 'is not the registering host'],
-  [{ http: 'http://localhost/' }, there, 'is not the registering host'],
-  [{ tcp: '10.0.0.7:80' }, here, 'is not the registering host'],
+const refused: readonly (readonly [checks: unknown, told: string])[] = [
+  [{ tcp }, 'checks must be a list'],
+  [['tcp'], 'expected an object'],
+  [[{}], 'got none'],
+  [[{ tcp, http }], 'got tcp and http'],
+  [[{ ttl: 10, intervall: 3 }], 'did you mean "interval"'],
+  [[{ ttl: 0 }], 'ttl must be an integer'],
+  [[{ ttl: '10s' }], 'got string "10s"'],
+  [[{ tcp, timeout: 0.5 }], 'timeout must be an integer'],
+  [[{ tcp: here }], 'HOST:PORT'],
+  [[{ tcp: `${tcp}/path` }], 'HOST:PORT'],
+  [[{ tcp: `me:secret@${tcp}` }], 'HOST:PORT'],
+  [[{ tcp: 80 }], 'tcp must be'],
+  [[{ grpc: `${tcp}/a b` }], 'HOST:PORT/SERVICE'],
+  [[{ http: 'localhost:8080/secret' }], 'begins with http:// or https://'],
+  [[{ tcp, method: 'GET' }], 'method does not apply'],
+  [[{ ttl: 5, failuresBeforeCritical: 2 }], 'failuresBeforeCritical does not apply'],
+  [[{ http, method: 'get' }], 'an HTTP method'],
+  [[{ http, headers: { A: 'secret\r\nB: 1' } }], 'headers must be'],
+  [[{ http, headers: { 'A B': 'secret' } }], 'headers must be'],
+  [[{ http, status: 'ok' }], 'one of passing, warning, critical'],
+  [[{ http, failuresBeforeWarning: 2 }], 'must not exceed'],
+  [
+    [
+      { tcp, id: 'a' },
+      { http, id: 'a' },
+    ],
+    'check 2: another check has the id "a"',
+  ],
+  [[{ ttl: 5 }, { ttl: 9 }], 'give each an id'],
+  [Array.from({ length: 17 }, (_, id) => ({ ttl: 5, id: `${id}` })), 'at most 16'],
 ];
 
-const taken: readonly (readonly [check: Check, from: string])[] = [
-  [{ ttl: 10 }, there],
-  [{ tcp: '10.0.0.7:80', interval: 5, timeout: 1 }, there],
-  [{ tcp: '10.0.0.7:80' }, '::ffff:10.0.0.7'],
-  [{ http: 'http://10.0.0.7/health?deep=1' }, there],
-  [{ http: 'http://localhost:8080/' }, here],
-  [{ tcp: '[::1]:80' }, here],
-  [{ tcp: '127.0.0.2:8080' }, '::1'],
-];
-
-describe('checkCheck', () => {
-  for (const [check, from, told] of refused)
-    it(`refuses ${JSON.stringify(check)} of ${from}`, () => {
-      const fault = expectThrowsCode(() => checkCheck(check as Check, from), 'ERR_BAD_CHECK');
-      expect(fault.message).to.contain(told);
+describe('readChecks', () => {
+  for (const [checks, told] of refused)
+    it(`refuses ${JSON.stringify(checks).slice(0, 90)}`, () => {
+      const fault = expectThrowsCode(() => readChecks(undefined, checks as Check[]), 'ERR_BAD_CHECK');
+      expect(fault.message).to.contain(told).and.not.contain('secret');
     });
 
-  for (const [check, from] of taken)
-    it(`accepts ${JSON.stringify(check)} of ${from}`, () => {
-      expect(() => checkCheck(check, from)).not.to.throw();
-    });
+  it('joins `check` and `checks`', () => {
+    const checks = [
+      { tcp: '[::1]:80' },
+      { http: 'https://me:pw@localhost/' },
+      { grpc: `${tcp}/a.B`, tls: true },
+    ];
+    expect(readChecks({ ttl: 10 }, checks)).to.deep.equal([{ ttl: 10 }, ...checks]);
+  });
 });
 
-async function withServer(server: Server, use: (port: number) => Promise<void>): Promise<void> {
-  await once(server.listen(0, here), 'listening');
-  try {
-    await use((server.address() as AddressInfo).port);
-  } finally {
-    if (server.listening) server.close();
-  }
-}
-
-describe('probe', () => {
-  const runtime = new SystemRuntime();
-
-  for (const [status, passes] of [
-    [200, true],
-    [204, true],
-    [302, false],
-    [503, false],
-  ] as const)
-    it(`${passes ? 'passes' : 'fails'} with status ${status}`, () =>
-      withServer(
-        createServer((_request, response) => response.writeHead(status, { Location: '/' }).end()),
-        async (port) => {
-          const reason = await probe({ http: `http://${here}:${port}/secret` }, runtime, 2_000);
-          expect(reason).to.equal(passes ? undefined : `http://${here}:${port}: status ${status}`);
-        },
-      ));
-
-  it('fails if no answer comes in time', () =>
-    withServer(createServer(), async (port) => {
-      expect(await probe({ http: `http://${here}:${port}/` }, runtime, 50)).to.match(/no answer in/);
-      expect(await probe({ tcp: `${here}:${port}` }, runtime, 2_000)).to.equal(undefined);
-    }));
-
-  it('fails at a closed port', async () => {
-    let free = 0;
-    await withServer(createTcpServer(), async (port) => {
-      free = port;
-    });
-    expect(await probe({ tcp: `${here}:${free}` }, runtime, 2_000)).to.match(/ECONNREFUSED/);
+describe('checkOfUrl', () => {
+  it('takes the kind from the scheme', () => {
+    expect(
+      [`tcp://${tcp}`, `https://${tcp}/`, `grpc://${tcp}/a`, `udp://${tcp}`].map(checkOfUrl),
+    ).to.deep.equal([{ tcp }, { http: `https://${tcp}/` }, { grpc: `${tcp}/a` }, undefined]);
   });
 });
 

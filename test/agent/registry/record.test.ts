@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import type { Check } from '../../../src/agent/registry/check.js';
+import type { CheckState } from '../../../src/agent/registry/check-state.js';
 import {
   healthOf,
   type RecordEvent,
@@ -20,9 +22,28 @@ const refused: Health = { status: 'critical', reason: 'ECONNREFUSED' };
 const slow: Health = { status: 'warning', reason: 'slow' };
 const backup: Health = { status: 'maintenance', reason: 'backup' };
 
-function put(more: Partial<Terms> = {}, result?: Health, isHeartbeat = true): RecordEvent {
-  return { type: 'put', terms: { ...terms, ...more }, result, isHeartbeat };
+type Given = Partial<Terms> & { readonly check?: Check | undefined; readonly checks?: readonly Check[] };
+
+/** `result`: the first one of each probed check without a status. */
+function put(
+  { check, checks = check ? [check] : [], ...more }: Given = {},
+  result?: Health,
+  isHeartbeat = true,
+): RecordEvent {
+  const results = new Map(checks.filter(({ ttl, status }) => !ttl && !status).map((one) => [one, result]));
+  return { type: 'put', terms: { ...terms, ...more }, checks, results, isHeartbeat };
 }
+
+function report(result: Health | undefined, check?: string): RecordEvent {
+  const status = (result?.status ?? 'passing') as 'passing';
+  return { type: 'report', report: { check, status, output: result?.reason } };
+}
+
+const first = (record: RegistrationRecord | undefined) => record?.checks?.[0] as CheckState;
+const overdue = (record: RegistrationRecord | undefined): RecordEvent => ({
+  type: 'overdue',
+  state: first(record),
+});
 
 /** The record after events at the start. It is frozen, so a transition that changes it throws. */
 function recordOf(...events: RecordEvent[]): RegistrationRecord {
@@ -45,21 +66,22 @@ describe('the record of a registration', () => {
 
     it('starts its lease and its TTL check', () => {
       const next = after(0, undefined, put({ ttl: 30, check: { ttl: 5 } }));
-      expect(effectsOf(next)).to.deep.equal({ store: 'first', leaseMs: 30_000, checkMs: 5_000 });
-      expect(next.record).to.include({ expiresAt: START + 30_000, dueAt: START + 5_000, result: undefined });
+      expect(effectsOf(next)).to.deep.equal({ store: 'first', leaseMs: 30_000, checkMs: [5_000] });
+      expect(next.record).to.include({ expiresAt: START + 30_000 });
+      expect(first(next.record)).to.include({ dueAt: START + 5_000, result: undefined });
     });
 
     it('has the first result of a new check, and probes again after the interval', () => {
       const next = after(0, undefined, put({ check: tcp }, refused));
-      expect([healthOf(next.record), next.checkMs]).to.deep.equal([refused, 10_000]);
-      expect(after(0, undefined, put({ check: { ...tcp, interval: 3 } })).checkMs).to.equal(3_000);
+      expect([healthOf(next.record), next.checkMs?.[0]]).to.deep.equal([refused, 10_000]);
+      expect(after(0, undefined, put({ check: { ...tcp, interval: 3 } })).checkMs?.[0]).to.equal(3_000);
     });
 
     it('keeps failing if the check is the same, and keeps the rhythm of its probes', () => {
       const before = recordOf(put({ check: tcp }, refused));
       const next = after(4, before, put({ check: { ...tcp } }));
-      expect(healthOf(next.record)).to.equal(refused);
-      expect(effectsOf(next)).to.deep.equal({ store: 'first' });
+      expect(healthOf(next.record)).to.deep.equal(refused);
+      expect(effectsOf(next)).to.deep.equal({ store: 'first', checkMs: [null] });
       const probed = after(10, next.record, { type: 'probed', check: tcp, result: undefined });
       expect(healthOf(probed.record)).to.equal(undefined);
     });
@@ -68,7 +90,7 @@ describe('the record of a registration', () => {
       it(`keeps failing if the check has another ${Object.keys(times)}, and plans the next probe`, () => {
         const check = { interval: 5, ...tcp };
         const next = after(4, recordOf(put({ check }, refused)), put({ check: { ...check, ...times } }));
-        expect([healthOf(next.record), next.checkMs]).to.deep.equal([
+        expect([healthOf(next.record), next.checkMs?.[0]]).to.deep.equal([
           refused,
           'interval' in times ? 3_000 : 5_000,
         ]);
@@ -80,15 +102,15 @@ describe('the record of a registration', () => {
     });
 
     it('loses the lease, the check and its result if the put has none', () => {
-      const before = recordOf(put({ ttl: 30, check: { ttl: 5 } }), { type: 'report', result: refused });
+      const before = recordOf(put({ ttl: 30, check: { ttl: 5 } }), report(refused));
       expect(after(1, before, put()).record).to.deep.equal(terms);
     });
 
     it('passes a failing TTL check only if the put is a heartbeat', () => {
       const check = { ttl: 5 };
-      const before = recordOf(put({ check }), { type: 'report', result: refused });
+      const before = recordOf(put({ check }), report(refused));
       expect(healthOf(after(1, before, put({ check })).record)).to.equal(undefined);
-      expect(healthOf(after(1, before, put({ check }, undefined, false)).record)).to.equal(refused);
+      expect(healthOf(after(1, before, put({ check }, undefined, false)).record)).to.deep.equal(refused);
     });
 
     it('stays in maintenance', () => {
@@ -106,14 +128,14 @@ describe('the record of a registration', () => {
     });
 
     it('passes a TTL check, also without a lease', () => {
-      const before = recordOf(put({ check: { ttl: 5 } }), { type: 'overdue', dueAt: START + 5_000 });
-      const { record } = after(9, before, { type: 'renew' });
-      expect(record).to.include({ result: undefined, dueAt: START + 14_000 });
+      const before = recordOf(put({ check: { ttl: 5 } }));
+      const { record } = after(9, after(5, before, overdue(before)).record, { type: 'renew' });
+      expect(first(record)).to.include({ result: undefined, dueAt: START + 14_000 });
     });
 
     it('keeps failing a TCP check', () => {
       const before = recordOf(put({ ttl: 30, check: tcp }, refused));
-      expect(healthOf(after(1, before, { type: 'renew' }).record)).to.equal(refused);
+      expect(healthOf(after(1, before, { type: 'renew' }).record)).to.deep.equal(refused);
     });
   });
 
@@ -125,9 +147,9 @@ describe('the record of a registration', () => {
         [slow, 'first'],
         [refused, 'later'],
       ] as const) {
-        const next = after(2, before, { type: 'report', result });
-        expect(next.record).to.include({ result, dueAt: START + 7_000 });
-        expect(effectsOf(next)).to.deep.equal({ store, checkMs: 5_000 });
+        const next = after(2, before, report(result));
+        expect(first(next.record)).to.deep.include({ result, dueAt: START + 7_000 });
+        expect(effectsOf(next)).to.deep.equal({ store, checkMs: [result === refused ? null : 5_000] });
       }
     });
 
@@ -137,28 +159,147 @@ describe('the record of a registration', () => {
         [refused, undefined],
         [refused, { ...refused, reason: 'ETIMEDOUT' }],
       ];
-      for (const [first, result] of changes) {
-        const next = after(10, recordOf(put({ check: tcp }, first)), { type: 'probed', check: tcp, result });
+      for (const [initial, result] of changes) {
+        const next = after(10, recordOf(put({ check: tcp }, initial)), {
+          type: 'probed',
+          check: tcp,
+          result,
+        });
         expect(healthOf(next.record)).to.equal(result);
-        expect(effectsOf(next)).to.deep.equal({ store: 'later', checkMs: 10_000 });
+        expect(effectsOf(next)).to.deep.equal({ store: 'later', checkMs: [10_000] });
       }
     });
 
     it('stores nothing for the same result', () => {
       const record = recordOf(put({ check: tcp }, refused));
       const next = after(10, record, { type: 'probed', check: tcp, result: { ...refused } });
-      expect(next).to.deep.equal({ record, checkMs: 10_000 });
+      expect(next).to.deep.equal({ record, checkMs: [10_000] });
     });
 
     it('fails a TTL check that is overdue, also after a warning', () => {
-      const before = recordOf(put({ check: { ttl: 5 } }), { type: 'report', result: slow });
-      const { record, store } = after(5, before, { type: 'overdue', dueAt: START + 5_000 });
+      const before = recordOf(put({ check: { ttl: 5 } }), report(slow));
+      const { record, store } = after(5, before, overdue(before));
       expect([healthOf(record)?.status, store]).to.deep.equal(['critical', 'later']);
     });
 
     it('keeps the reason of a reported failure when the check is overdue', () => {
-      const record = recordOf(put({ check: { ttl: 5 } }), { type: 'report', result: refused });
-      expect(after(5, record, { type: 'overdue', dueAt: START + 5_000 })).to.deep.equal({ record });
+      const record = recordOf(put({ check: { ttl: 5 } }), report(refused));
+      expect(after(5, record, overdue(record)).record).to.equal(record);
+    });
+  });
+
+  describe('with several checks', () => {
+    const checks = [tcp, { id: 'queue', ttl: 5 }, { id: 'cache', ttl: 8 }];
+
+    it('has the health of the worst', () => {
+      const warned = recordOf(put({ checks }), report(slow, 'queue'));
+      const failed = after(1, warned, report(refused, 'cache')).record;
+      const recovered = after(2, failed, report(undefined, 'cache')).record;
+      expect([warned, failed, recovered].map((record) => healthOf(record))).to.deep.equal([
+        slow,
+        refused,
+        slow,
+      ]);
+    });
+
+    it('restarts only the reported check, and all TTL checks at a renewal', () => {
+      const record = recordOf(put({ checks }));
+      expect(after(1, record, report(undefined, 'cache')).checkMs).to.deep.equal([
+        undefined,
+        undefined,
+        8_000,
+      ]);
+      expect(after(1, record, { type: 'renew' }).checkMs).to.deep.equal([undefined, 5_000, 8_000]);
+    });
+
+    it('ignores the report of an unknown check', () => {
+      const record = recordOf(put({ checks }));
+      expect(after(1, record, report(refused, 'disk'))).to.deep.equal({ record });
+    });
+
+    it('keeps the state of each check if a put changes their order', () => {
+      const before = recordOf(put({ checks }), report(refused, 'cache'));
+      const { record } = after(1, before, put({ checks: [...checks].reverse() }, undefined, false));
+      expect(record?.checks?.map(({ result }) => result)).to.deep.equal([refused, undefined, undefined]);
+    });
+  });
+
+  describe('with thresholds', () => {
+    /** The first letters of the statuses after probes that pass (+), warn (~) or fail (-). */
+    function statuses(fields: Check, probes: string): string {
+      const check = { ...tcp, ...fields, status: 'critical' } as const;
+      let record: RegistrationRecord | undefined = recordOf(put({ check }));
+      return Array.from(probes, (sign) => {
+        const result = { '-': refused, '~': slow }[sign];
+        record = after(1, record, { type: 'probed', check, result }).record;
+        return healthOf(record)?.status[0] ?? 'p';
+      }).join('');
+    }
+
+    for (const [fields, probes, expected] of [
+      [{}, '+-~+', 'pcwp'],
+      [{ failuresBeforeCritical: 3 }, '+--+---+', 'ppppppcp'],
+      [{ failuresBeforeWarning: 2, failuresBeforeCritical: 3 }, '+--+----', 'ppwppwcc'],
+      [{ successesBeforePassing: 3 }, '+-++-+~+', 'pccccccp'],
+      [{ successesBeforePassing: 2, failuresBeforeWarning: 1, failuresBeforeCritical: 2 }, '-+-++', 'ccccp'],
+    ] as const)
+      it(`${JSON.stringify(fields)} turns ${probes} into ${expected}`, () => {
+        expect(statuses(fields, probes)).to.equal(expected);
+      });
+  });
+
+  describe('with an initial status', () => {
+    it('has it until the first result, also after a put that is a heartbeat', () => {
+      for (const kind of [tcp, { ttl: 5 }])
+        expect(healthOf(recordOf(put({ check: { ...kind, status: 'warning' } })))?.status).to.equal(
+          'warning',
+        );
+    });
+
+    it('is probed at once if it is critical, and otherwise after the interval', () => {
+      const checks = [
+        { ...tcp, status: 'critical' },
+        { ...tcp, id: 'other', status: 'passing' },
+      ] as const;
+      expect(after(0, undefined, put({ checks })).checkMs).to.deep.equal([0, 10_000]);
+    });
+  });
+
+  describe('with endAfterCritical', () => {
+    const check = { ...tcp, endAfterCritical: 25 };
+    const probe = (result?: Health): RecordEvent => ({ type: 'probed', check, result });
+    const failing = recordOf(put({ check }, refused));
+    const reported = recordOf(put({ check: { ttl: 5, endAfterCritical: 25 } }), report(refused));
+    const ended = { record: undefined, store: 'later' };
+
+    it('is probed once more at the end of that time, and ends if it still fails', () => {
+      expect(after(20, failing, probe(refused)).checkMs).to.deep.equal([5_000]);
+      expect(after(25, failing, probe(refused))).to.deep.equal(ended);
+      expect(after(25, failing, probe()).record).to.include(terms);
+    });
+
+    it('counts again after a recovery', () => {
+      const again = after(20, after(10, failing, probe()).record, probe(refused)).record;
+      expect(after(44, again, probe(refused)).record).to.equal(again);
+      expect(after(45, again, probe(refused))).to.deep.equal(ended);
+    });
+
+    it('keeps counting through puts and repeated reports', () => {
+      expect(after(25, after(9, failing, put({ check })).record, probe(refused))).to.deep.equal(ended);
+      const { record, checkMs } = after(9, reported, report(refused));
+      expect(checkMs).to.deep.equal([16_000]);
+      expect(after(25, record, overdue(record))).to.deep.equal(ended);
+    });
+
+    it('keeps counting through a restart, and then probes before it ends', () => {
+      expect(after(9, reported, { type: 'restored' }).checkMs).to.deep.equal([16_000]);
+      expect(after(99, reported, { type: 'restored' })).to.deep.equal(ended);
+      expect(after(99, failing, { type: 'restored' }).checkMs).to.deep.equal([0]);
+    });
+
+    it('does not count the time in which a stopped agent could take no renewal', () => {
+      const passing = recordOf(put({ check: { ttl: 5, endAfterCritical: 25 } }));
+      expect(after(99, passing, { type: 'restored' }).checkMs).to.deep.equal([25_000]);
     });
   });
 
@@ -203,10 +344,7 @@ describe('the record of a registration', () => {
         record,
         { type: 'lease end', expiresAt: START + 30_000 },
       ];
-      late[`the timer of a TTL check that was ${what}`] = [
-        record,
-        { type: 'overdue', dueAt: START + 30_000 },
-      ];
+      late[`the timer of a TTL check that was ${what}`] = [record, overdue(recordOf(put(leased)))];
     }
     late['the probe of a check that was removed and added again'] = [
       recordOf(put({ check: tcp }), put(), put({ check: { ...tcp } })),
@@ -220,7 +358,7 @@ describe('the record of a registration', () => {
     it('by all events but a put once it has ended', () => {
       const events: RecordEvent[] = [
         { type: 'renew' },
-        { type: 'report', result: undefined },
+        report(undefined),
         { type: 'maintenance', maintenance: backup },
         { type: 'revised', contact },
         { type: 'superseded' },
@@ -238,12 +376,12 @@ describe('the record of a registration', () => {
 
     it('keeps the remaining time of its lease and of its TTL check, and stores nothing', () => {
       const next = restored(4, put({ ttl: 30, check: { ttl: 5 } }));
-      expect(effectsOf(next)).to.deep.equal({ leaseMs: 26_000, checkMs: 1_000 });
+      expect(effectsOf(next)).to.deep.equal({ leaseMs: 26_000, checkMs: [1_000] });
     });
 
     it('gets at most a full lease and a full TTL if the clock was set back', () => {
       const next = restored(-3_600, put({ ttl: 30, check: { ttl: 5 } }));
-      expect(effectsOf(next)).to.deep.equal({ leaseMs: 30_000, checkMs: 5_000 });
+      expect(effectsOf(next)).to.deep.equal({ leaseMs: 30_000, checkMs: [5_000] });
     });
 
     it('ends if its lease has expired', () => {
@@ -253,13 +391,13 @@ describe('the record of a registration', () => {
     it('fails if its TTL check is overdue, and keeps its lease', () => {
       const next = restored(5, put({ ttl: 30, check: { ttl: 5 } }));
       expect(healthOf(next.record)?.status).to.equal('critical');
-      expect(effectsOf(next)).to.deep.equal({ store: 'later', leaseMs: 25_000 });
+      expect(effectsOf(next)).to.deep.equal({ store: 'later', leaseMs: 25_000, checkMs: [null] });
     });
 
-    it('keeps failing, and is probed within a second', () => {
+    it('keeps failing, and is probed at a moment of its interval that its digest decides', () => {
       const next = restored(3_600, put({ check: tcp }, refused));
-      expect(healthOf(next.record)).to.equal(refused);
-      expect(next.checkMs).to.be.within(0, 999);
+      expect(healthOf(next.record)).to.deep.equal(refused);
+      expect(next.checkMs).to.deep.equal([4_560]);
     });
   });
 

@@ -29,8 +29,7 @@ function recordOf(name: string, fields: Partial<RegistrationRecord> = {}): Regis
 const printer = recordOf('printer', {
   ttl: 30,
   expiresAt: 1_766_600_000_000,
-  check: { tcp: '127.0.0.1:9100' },
-  result: { status: 'critical', reason: 'no paper' },
+  checks: [{ check: { tcp: '127.0.0.1:9100' }, result: { status: 'critical', reason: 'no paper' } }],
   isStandby: true,
 });
 const lamp = recordOf('lamp', { stamp: 1_766_600_000_000_001 });

@@ -45,7 +45,7 @@ function withFolders(use: (start: Start) => Promise<void>): Promise<void> {
     const network = new Hub();
     const agents = new Map<Name, Agent>();
     const probe = async ({ tcp }: { tcp?: string }) =>
-      tcp === '127.0.0.1:18081' ? 'ECONNREFUSED' : undefined;
+      tcp === '127.0.0.1:18081' ? ({ status: 'critical', reason: 'ECONNREFUSED' } as const) : undefined;
     try {
       await use(async (name, seconds = 10) => {
         await agents.get(name)?.close();

@@ -3,7 +3,7 @@
 import { DisgoverError } from '../../../base/errors.js';
 import { limits } from '../../../base/limits.js';
 import type { Contact } from '../../../index.js';
-import { PROBED_KINDS, TIMES } from '../../registry/check.js';
+import { fields, PROBED_KINDS } from '../../registry/check.js';
 import { etagOf } from '../../registry/etag.js';
 import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/registry.js';
@@ -20,6 +20,12 @@ import { contact, count, listOf, object, openObject, text as textSchema } from '
 import { shownContact } from '../shown.js';
 
 const [minTtl, maxTtl] = limits.leaseSeconds;
+const check = object(
+  Object.fromEntries([
+    ...PROBED_KINDS.map((kind) => [`${kind}?`, textSchema]),
+    ...Object.entries(fields).map(([name, { schema }]) => [`${name}?`, schema]),
+  ]),
+);
 const body = openObject({
   'id?': { type: 'string' },
   'name?': { type: 'string', description: 'Instead of the id, which is then derived from the name.' },
@@ -36,12 +42,8 @@ const body = openObject({
     type: 'boolean',
     description: 'The contact replaces no other, and is listed only while no other is.',
   },
-  'check?': object(
-    Object.fromEntries([
-      ...PROBED_KINDS.map((kind) => [`${kind}?`, textSchema]),
-      ...TIMES.map((name) => [`${name}?`, count]),
-    ]),
-  ),
+  'check?': check,
+  'checks?': { ...listOf(check), description: 'Several checks. The worst one decides the health.' },
 });
 const currentContact = {
   description: 'The current version of the contact.',

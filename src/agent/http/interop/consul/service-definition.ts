@@ -3,7 +3,6 @@
 
 import { DisgoverError, quote, shown, typeName } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
-import { type Health, unhealthy } from '../../../../cluster/directory/row-state.js';
 import { defined } from '../../../defined.js';
 import type { Check } from '../../../registry/check.js';
 import { parseGoDuration } from './go-duration.js';
@@ -14,8 +13,6 @@ export interface ServiceDefinition {
   /** `data` of the contact. */
   readonly data: { readonly id: string; readonly [field: string]: unknown };
   readonly check?: Check;
-  /** The state in which a TTL check starts, unless it passes. */
-  readonly initial?: Health | undefined;
 }
 
 type Fields = ReadonlyMap<string, unknown>;
@@ -58,7 +55,7 @@ function weightIn(service: Fields): number | undefined {
   return typeof weight === 'number' && weight > 1 ? weight : undefined;
 }
 
-function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> {
+function checkIn(service: Fields): Pick<ServiceDefinition, 'check'> {
   const given = [service.get('check') ?? service.get('checks') ?? []].flat();
   if (given.length === 0) return {};
   if (given.length > 1) refuse(`Checks: only one is supported, got ${given.length}`);
@@ -68,8 +65,7 @@ function checkIn(service: Fields): Pick<ServiceDefinition, 'check' | 'initial'> 
     const [min, max] = limits.leaseSeconds;
     const status = fields.get('status');
     const isUnwell = status === 'critical' || status === 'warning';
-    const initial = isUnwell ? { initial: unhealthy(status, 'the service has not reported yet') } : {};
-    return { check: { ttl: Math.min(Math.max(ttl, min), max) }, ...initial };
+    return { check: { ttl: Math.min(Math.max(ttl, min), max), ...(isUnwell && { status }) } };
   }
   const check = {
     http: textIn(fields, 'http'),

@@ -3,7 +3,6 @@
 import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
 import { DisgoverError, quote } from '../../../../base/errors.js';
-import { unhealthy } from '../../../../cluster/directory/row-state.js';
 import type { Contact } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import { consulId } from '../../../registry/consul-id.js';
@@ -20,13 +19,12 @@ export function consulWrites({ node, registry }: AgentParts): Hono {
   const routes = new Hono<{ Bindings: HttpBindings }>();
   routes.put('/v1/agent/service/register', async (asked) => {
     const { incoming } = asked.env;
-    const { id, name, data, check, initial } = readDefinition(readObject(bytesOf(incoming)));
+    const { id, name, data, check } = readDefinition(readObject(bytesOf(incoming)));
     const contact = { id: consulId(node.id, id), service: name, data };
     const { authorize } = rightsOf(asked);
     authorize(contact);
     await registry.put(contact, {
-      check,
-      initial,
+      check: check && { ...check, id: `service:${id}` },
       authorize,
       isHeartbeat: false,
       from: incoming.socket.remoteAddress,
@@ -39,10 +37,9 @@ export function consulWrites({ node, registry }: AgentParts): Hono {
   routes.put('/v1/agent/check/:state{pass|warn|fail}/:check', (asked) => {
     const { state, check } = asked.req.param();
     const id = consulId(node.id, CHECK_OF_SERVICE.exec(check)?.[1] ?? '');
-    const reason = asked.req.query('note') || `the service has reported "${state}"`;
-    const result =
-      state === 'pass' ? undefined : unhealthy(state === 'warn' ? 'warning' : 'critical', reason);
-    return answer(asked, registry.report(id, result, rightsOf(asked)));
+    const status = state === 'pass' ? 'passing' : state === 'warn' ? 'warning' : 'critical';
+    const output = asked.req.query('note') || `the service has reported "${state}"`;
+    return answer(asked, registry.report(id, { status, output }, rightsOf(asked)));
   });
   return routes as unknown as Hono;
 }

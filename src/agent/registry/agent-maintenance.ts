@@ -1,0 +1,77 @@
+// The maintenance of a whole agent. It is stored once, and covers all records without changing them.
+
+import { sleep } from '../../base/runtime/sleep.js';
+import type { AgentRows } from '../../cluster/agent-rows.js';
+import { unhealthy } from '../../cluster/directory/row-state.js';
+import type { Logger, Runtime } from '../../index.js';
+import type { Store } from '../store/store.js';
+import type { Records } from './records.js';
+
+/** Rows to publish at once. Other work runs between two pages. */
+const PAGE = 250;
+
+export interface AgentMaintenanceParts {
+  readonly rows: AgentRows;
+  readonly store: Store;
+  readonly runtime: Runtime;
+  readonly log: Logger;
+  readonly records: Records;
+}
+
+export class AgentMaintenance {
+  readonly #parts: AgentMaintenanceParts;
+  #last: Promise<unknown> = Promise.resolve();
+  /** A write has failed, and may still be on the disk. */
+  #isUnsaved = false;
+
+  constructor(parts: AgentMaintenanceParts) {
+    const { store, records } = parts;
+    this.#parts = parts;
+    const reason = store.maintenance();
+    if (reason !== undefined) records.agentMaintenance = unhealthy('maintenance', reason);
+    store.onRecovered(() => void this.#queue(() => this.#undo()).catch(() => {}));
+  }
+
+  /** Tells the other members of a maintenance that has lasted through a restart. */
+  restore(): void {
+    const { records, rows } = this.#parts;
+    if (records.agentMaintenance) rows.describe({ maintenance: records.agentMaintenance.reason });
+  }
+
+  /** Resolves when it is stored and all rows are published. @throws as `Records.apply`. */
+  set(reason: string | undefined): Promise<void> {
+    const { records, rows, runtime, log } = this.#parts;
+    const maintenance = reason === undefined ? undefined : unhealthy('maintenance', reason);
+    return this.#queue(async () => {
+      await this.#save(maintenance?.reason);
+      if (maintenance?.reason === records.agentMaintenance?.reason) return;
+      records.agentMaintenance = maintenance;
+      rows.describe({ maintenance: maintenance?.reason });
+      log.info(
+        { reason: maintenance?.reason },
+        `the maintenance of this agent ${maintenance ? 'begins' : 'ends'}`,
+      );
+      for (const [index, { contact }] of [...records.all()].entries()) {
+        records.republish(contact.id);
+        if (index % PAGE === PAGE - 1) await sleep(runtime, 0);
+      }
+    });
+  }
+
+  async #undo(): Promise<void> {
+    if (this.#isUnsaved) await this.#save(this.#parts.records.agentMaintenance?.reason);
+  }
+
+  async #save(reason: string | undefined): Promise<void> {
+    this.#parts.records.checkOpen();
+    this.#isUnsaved = true;
+    await this.#parts.store.keepMaintenance(reason);
+    this.#isUnsaved = false;
+  }
+
+  #queue(task: () => Promise<void>): Promise<void> {
+    const result = this.#last.then(task, task);
+    this.#last = result;
+    return result;
+  }
+}

@@ -1,0 +1,68 @@
+// Decides which addresses a check may connect to. Without a rule, a client could use the agent to reach hosts
+// that it cannot reach itself.
+
+import { networkInterfaces } from 'node:os';
+import { type Cidr, holds } from '../../base/address/cidr.js';
+import { isLoopback, isWildcard } from '../../base/address/host.js';
+import { canonicalIp, parseIp } from '../../base/address/ip.js';
+import type { Runtime } from '../../index.js';
+
+/** Reading the interfaces takes longer than a probe, so their addresses are kept for this time. */
+const INTERFACES_MS = 1_000;
+
+export interface CheckPolicyParts {
+  readonly runtime: Pick<Runtime, 'now'>;
+  /** Networks that the checks of all clients may reach. */
+  readonly networks: readonly Cidr[];
+  /** Default: those of the system's interfaces. */
+  readonly ownAddresses?: () => readonly string[];
+}
+
+export class CheckPolicy {
+  readonly #parts: CheckPolicyParts;
+  #own: readonly string[] = [];
+  #readAt = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: CheckPolicyParts) {
+    this.#parts = parts;
+  }
+
+  /** The address of a client on another machine. `undefined` for a client on this one. */
+  remoteOf(client: string | undefined): string | undefined {
+    const address = client && canonical(client);
+    return address === undefined || this.#isOwn(address) ? undefined : address;
+  }
+
+  /** Why a check must not connect to an IP address, if it must not. `remote`: from `remoteOf`. */
+  refusalOf(target: string, remote: string | undefined): string | undefined {
+    const address = canonical(target);
+    if (remote === undefined ? this.#isOwn(address) : address === remote) return undefined;
+    const bytes = parseIp(address);
+    if (bytes && this.#parts.networks.some((network) => holds(network, bytes))) return undefined;
+    return `${address} is not ${remote === undefined ? 'this machine' : `the client, ${remote},`} or in checks.networks`;
+  }
+
+  /** A connection to a wildcard address reaches this machine. */
+  #isOwn(address: string): boolean {
+    if (isLoopback(address) || isWildcard(address)) return true;
+    const { runtime, ownAddresses = interfaceAddresses } = this.#parts;
+    if (runtime.now() - this.#readAt >= INTERFACES_MS) {
+      this.#own = ownAddresses();
+      this.#readAt = runtime.now();
+    }
+    return this.#own.includes(address);
+  }
+}
+
+function canonical(address: string): string {
+  return canonicalIp(address) ?? address;
+}
+
+function interfaceAddresses(): readonly string[] {
+  try {
+    return Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+  } catch {
+    // A sandbox may forbid netlink sockets. Only loopback is known then.
+    return [];
+  }
+}

@@ -1,0 +1,114 @@
+// The state of one check, and the pure functions that change it. Times are milliseconds since the Unix epoch.
+
+import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
+import type { Check, CheckStatus } from './check.js';
+
+export interface CheckState {
+  readonly check: Check;
+  /** Absent while the check passes. */
+  readonly result?: Health | undefined;
+  /** The text of the last report. */
+  readonly output?: string | undefined;
+  /** When a TTL check fails without a renewal. */
+  readonly dueAt?: number | undefined;
+  /** When the check became critical. Only a check with `endAfterCritical` has it. */
+  readonly criticalAt?: number | undefined;
+  /** Good probes in a row, or failed ones as a negative number, up to their threshold. Absent before any. */
+  readonly streak?: number | undefined;
+}
+
+/** What a client says about a check. */
+export interface Report {
+  /** The id of the check. Default: the first check. */
+  readonly check?: string | undefined;
+  readonly status: CheckStatus;
+  readonly output?: string | undefined;
+}
+
+const INTERVAL_SECONDS = 10;
+const OUTPUT_LENGTH = 4_096;
+
+export const isCritical = ({ result }: CheckState) => result?.status === 'critical';
+
+export function isSameHealth(a: Health | undefined, b: Health | undefined): boolean {
+  return a?.status === b?.status && a?.reason === b?.reason;
+}
+
+/** The first critical result, or else the first warning. */
+export function worstOf(states: readonly CheckState[]): Health | undefined {
+  return (states.find(isCritical) ?? states.find(({ result }) => result))?.result;
+}
+
+/** A new check, before its first result. */
+export function begun(check: Check, now: number): CheckState {
+  const { status = 'passing', ttl } = check;
+  const reason = ttl === undefined ? 'not probed yet' : 'the service has not reported yet';
+  return withResult({ check }, status === 'passing' ? undefined : { status, reason }, now);
+}
+
+export function withResult(state: CheckState, result: Health | undefined, now: number): CheckState {
+  const isTimed = result?.status === 'critical' && state.check.endAfterCritical !== undefined;
+  return changed(state, { result, criticalAt: isTimed ? (state.criticalAt ?? now) : undefined });
+}
+
+/** Restarts the time of a TTL check. */
+export function extended(state: CheckState, now: number): CheckState {
+  const { ttl } = state.check;
+  return ttl === undefined ? state : changed(state, { dueAt: now + 1_000 * ttl });
+}
+
+/** Only its next probe can pass a probed check, so that takes only a report of a failure. */
+export function reported(state: CheckState, { status, output }: Report, now: number): CheckState {
+  if (state.check.ttl === undefined && status !== 'critical') return state;
+  const result = status === 'passing' ? undefined : unhealthy(status, output || `reported as ${status}`);
+  const next = changed(state, { output: output?.slice(0, OUTPUT_LENGTH) || undefined });
+  return extended(withResult(next, result, now), now);
+}
+
+/** Applies the thresholds. The first result of a check counts at once, and a warning counts as a success. */
+export function probed(state: CheckState, found: Health | undefined, now: number): CheckState {
+  const { successesBeforePassing = 1, failuresBeforeCritical = 1 } = state.check;
+  const { failuresBeforeWarning = failuresBeforeCritical } = state.check;
+  const isFailure = found?.status === 'critical';
+  const [sign, threshold] = isFailure ? [-1, failuresBeforeCritical] : [1, successesBeforePassing];
+  const count =
+    state.streak === undefined ? threshold : Math.min(Math.max(0, sign * state.streak) + 1, threshold);
+  let { result } = state;
+  if (count === threshold) result = found;
+  else if (isFailure && count >= failuresBeforeWarning && !isCritical(state))
+    result = { status: 'warning', reason: found.reason };
+  const streak = sign * count;
+  if (streak === state.streak && isSameHealth(result, state.result)) return state;
+  return withResult(changed(state, { streak, output: undefined }), result, now);
+}
+
+/** A TTL check was not renewed in time. A reported failure keeps its reason. */
+export function overdue(state: CheckState, now: number): CheckState {
+  if (isCritical(state)) return state;
+  const reason = `not renewed within ${state.check.ttl} s`;
+  return withResult(changed(state, { output: undefined }), { status: 'critical', reason }, now);
+}
+
+/** The time until the check ends its registration; infinite unless it is critical and has such a time. */
+export function remainingMs({ check, criticalAt }: CheckState, now: number): number {
+  if (criticalAt === undefined || check.endAfterCritical === undefined) return Number.POSITIVE_INFINITY;
+  return criticalAt + 1_000 * check.endAfterCritical - now;
+}
+
+/**
+ * The time until the check's timer rings; `undefined` if it needs none. A check that is about to end its
+ * registration is probed once more at that moment. `share`: the part of the interval to wait.
+ */
+export function timerMs(state: CheckState, now: number, share = 1): number | undefined {
+  const { ttl, interval = INTERVAL_SECONDS } = state.check;
+  let ms = remainingMs(state, now);
+  if (ttl === undefined) ms = Math.min(ms, 1_000 * interval * share);
+  else if (!isCritical(state)) ms = Math.min((state.dueAt ?? now) - now, 1_000 * ttl);
+  return Number.isFinite(ms) ? Math.max(0, ms) : undefined;
+}
+
+/** Lists each field, so that all states share one hidden class. */
+function changed(state: CheckState, fields: Partial<CheckState>): CheckState {
+  const { check, result, output, dueAt, criticalAt, streak } = state;
+  return { check, result, output, dueAt, criticalAt, streak, ...fields };
+}

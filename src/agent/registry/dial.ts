@@ -1,0 +1,57 @@
+// Opens the connections of probes, only to addresses that the policy allows.
+
+import type { LookupAddress } from 'node:dns';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
+import {
+  checkServerIdentity,
+  connect as connectTls,
+  createSecureContext,
+  type SecureContext,
+} from 'node:tls';
+import type { Check, Target } from './check.js';
+
+export interface DialRules {
+  /** Resolves a name to all its addresses. */
+  readonly lookup: (name: string) => Promise<readonly LookupAddress[]>;
+  /** Why the probe must not connect to an IP address, if it must not. */
+  readonly refusalOf: (address: string) => string | undefined;
+}
+
+/** An error whose message is safe to publish as a reason. */
+export class ProbeFailure extends Error {}
+
+/** Making a context costs more than a handshake, so all probes share one. */
+let secureContext: SecureContext | undefined;
+
+/** `protocols`: connects with TLS, and offers these by ALPN. @throws ProbeFailure for a refused address. */
+export function dial({ host, port }: Target, check: Check, rules: DialRules, protocols?: string[]): Socket {
+  const isName = isIP(host) === 0;
+  const refusal = isName ? undefined : rules.refusalOf(host);
+  if (refusal !== undefined) throw new ProbeFailure(refusal);
+  const options = { host, port, ...(isName && { lookup: allowedBy(rules), autoSelectFamily: true }) };
+  if (protocols === undefined) return connect(options);
+  const name = check.tlsServerName ?? host;
+  secureContext ??= createSecureContext();
+  return connectTls({
+    ...options,
+    secureContext,
+    rejectUnauthorized: check.tlsSkipVerify !== true,
+    // SNI carries no addresses (RFC 6066 §3).
+    ...(isIP(name) === 0 && { servername: name }),
+    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+    ALPNProtocols: protocols,
+  });
+}
+
+/** The socket connects to the very addresses that were judged, so a name cannot change in between. */
+function allowedBy({ lookup, refusalOf }: DialRules): LookupFunction {
+  return (name, _options, done) =>
+    lookup(name).then(
+      (all) => {
+        const allowed = all.filter(({ address }) => refusalOf(address) === undefined);
+        if (allowed.length > 0) done(null, allowed);
+        else done(new ProbeFailure(all[0] ? refusalOf(all[0].address) : 'ENOTFOUND'), []);
+      },
+      (error) => done(error, []),
+    );
+}
