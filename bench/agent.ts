@@ -1,5 +1,6 @@
 // What the agent does in a second, and how soon: one file a figure.
 
+import { measureBesideConsul, measureGrowth } from './agent/costs.js';
 import { measureDeploys } from './agent/deploys.js';
 import { measureFind } from './agent/find.js';
 import { measureIdle } from './agent/idle.js';
@@ -7,16 +8,28 @@ import { measureKills } from './agent/kills.js';
 import { measureRows } from './agent/rows.js';
 import { measureSpread } from './agent/spread.js';
 import { measureWatch } from './agent/watch.js';
+import { WORK_NAMES } from './agent/work.js';
 import { measureWrites } from './agent/writes.js';
 import { choices, file, type Given, integer, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
 
-const names = ['find', 'watch', 'kills', 'writes', 'rows', 'idle', 'spread', 'deploys'] as const;
+const names = [
+  'find',
+  'watch',
+  'kills',
+  'writes',
+  'rows',
+  'idle',
+  'spread',
+  'deploys',
+  'consul',
+  'growth',
+] as const;
 
 export const flags = {
   what: choices(names, 'what is measured', names),
   seconds: integer(1, 600, 'how long each is measured', 5),
-  runs: integer(1, 100, 'of find: runs of each server, one after the other', 3),
+  runs: integer(1, 100, 'of find, consul and growth: turns of each server', 3),
   watchers: integer(1, 10_000, 'of watch', 1_000),
   changes: integer(1, 10_000, 'of watch: a second', 100),
   kills: integer(1, 10_000, 'of kills: of an agent that is written to', 100),
@@ -25,6 +38,15 @@ export const flags = {
   rows: integer(1_000, 100_000, 'of rows: registrations of one agent', 100_000),
   members: integer(2, 20, 'of idle and spread: agents of a cluster', 5),
   deploys: integer(1, 10_000, 'of deploys: of one name', 50),
+  work: choices(WORK_NAMES, 'of consul and growth: the kinds of work', WORK_NAMES),
+  instances: integer(
+    100,
+    10_000,
+    'of consul and growth: instances; growth adds an agent with ten times as many',
+    1_000,
+  ),
+  services: integer(1, 100, 'of consul and growth: services that share the instances', 100),
+  clients: integer(1, 64, 'of consul and growth: requests at a time', 8),
   json: file('where the figures are written'),
 };
 
@@ -39,6 +61,8 @@ const figures = {
   idle: measureIdle,
   spread: measureSpread,
   deploys: measureDeploys,
+  consul: measureBesideConsul,
+  growth: measureGrowth,
 };
 
 export async function run(given: Parameters): Promise<void> {

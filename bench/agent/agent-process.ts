@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { cpuMsOf } from '../lib/processor-time.js';
 
 const built = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const ANSWER_MS = 30_000;
@@ -81,8 +82,7 @@ export class AgentProcess {
 
   /** Processor time that it has used, in milliseconds. */
   get cpuMs(): number {
-    const fields = readFileSync(`/proc/${this.#process.pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-    return (Number(fields[11]) + Number(fields[12])) * 10;
+    return cpuMsOf(this.#process.pid);
   }
 
   /** Rejects if the connection ends first. Each request has its own, since a stopped agent drops idle ones. */

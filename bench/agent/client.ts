@@ -1,6 +1,12 @@
 // A client that keeps its connections, since `fetch` would be slower than the agent.
 
-import { Agent, request } from 'node:http';
+import { Agent, type IncomingHttpHeaders, request } from 'node:http';
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+}
 
 export class Client {
   readonly #base: string;
@@ -12,12 +18,8 @@ export class Client {
     this.#agent = new Agent({ keepAlive: true, maxSockets: connections });
   }
 
-  /** Resolves to the status and the body. Rejects where the connection ends before. */
-  ask(
-    method: string,
-    path: string,
-    body?: object,
-  ): Promise<{ readonly status: number; readonly text: string }> {
+  /** Rejects if the connection ends before the answer. */
+  ask(method: string, path: string, body?: object): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const headers = body === undefined ? {} : { 'Content-Type': 'application/json' };
       const call = request(`${this.#base}${path}`, { method, agent: this.#agent, headers }, (answer) => {
@@ -26,7 +28,7 @@ export class Client {
           text += part;
         });
         answer.on('error', reject);
-        answer.on('end', () => resolve({ status: answer.statusCode ?? 0, text }));
+        answer.on('end', () => resolve({ status: answer.statusCode ?? 0, headers: answer.headers, text }));
       });
       call.on('error', reject);
       call.end(body === undefined ? undefined : JSON.stringify(body));

@@ -19,6 +19,6 @@ export function gate(title: string, figures: readonly Figure[]): readonly Figure
 }
 
 function limitOf({ most, least }: Figure): string {
-  if (most !== undefined) return `at most ${digits(most, 0)}`;
-  return least === undefined ? '' : `at least ${digits(least, 0)}`;
+  if (most !== undefined) return `at most ${most.toLocaleString('en-US')}`;
+  return least === undefined ? '' : `at least ${least.toLocaleString('en-US')}`;
 }

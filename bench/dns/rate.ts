@@ -9,8 +9,8 @@ import {
   instancesOf,
   registerAtAgent,
   type Server,
-  startConsul,
   startDnsAgent,
+  startDnsConsul,
   startEcho,
 } from './servers.js';
 
@@ -44,9 +44,8 @@ export async function measureRate(given: Given): Promise<Run & { readonly sample
     servers.set('disgover', ours);
     await registerAtAgent(ours.agent, instances);
     await checkAnswer(ours, given.size);
-    const consul = await startConsul(instances);
-    if (consul === undefined) console.log('Consul is left out: it is not on the PATH (conda-forge has it)');
-    else {
+    const consul = await startDnsConsul(instances);
+    if (consul !== undefined) {
       servers.set('Consul', consul);
       await checkAnswer(consul, given.size);
     }

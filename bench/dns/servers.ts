@@ -1,20 +1,16 @@
 // The servers that are measured, each in its own process on the loopback.
 
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { until } from '../../test/support/until.js';
 import { AgentProcess } from '../agent/agent-process.js';
 import { Client } from '../agent/client.js';
+import { startConsul } from '../lib/consul.js';
 import { freePort } from '../lib/free-port.js';
+import { launch, type Program } from '../lib/program.js';
 
 const WRITERS = 16;
 
-export interface Server {
+export interface Server extends Program {
   readonly port: number;
-  /** Processor time that it has used, in milliseconds. */
-  cpuMs(): number;
-  end(): Promise<void>;
 }
 
 export interface Instance {
@@ -44,55 +40,25 @@ export async function startEcho(): Promise<Server> {
   const port = await freePort();
   const program = `const socket = dgram.createSocket('udp4').bind(${port}, '127.0.0.1', () => console.log());
     socket.on('message', (packet, from) => { packet[2] |= 0x80; socket.send(packet, from.port, from.address); });`;
-  const { server, child } = await launch(port, process.execPath, ['--eval', program]);
-  await once(child.stdout, 'data');
-  return server;
+  const echo = await launch(process.execPath, ['--eval', program]);
+  await once(echo.stdout, 'data');
+  return { ...echo, port };
 }
 
 /** One Consul server that keeps the instances in memory. `undefined` if `consul` is not on the PATH. */
-export async function startConsul(instances: readonly Instance[]): Promise<Server | undefined> {
-  const [dns, http, rpc, serf] = [await freePort(), await freePort(), await freePort(), await freePort()];
-  const settings = `disable_update_check = true
-    log_level = "err"
-    recursors = []
-    connect { enabled = false }
-    ports { dns = ${dns}, http = ${http}, server = ${rpc}, serf_lan = ${serf}, serf_wan = -1, grpc = -1 }`;
-  const args = ['agent', '-dev', '-bind', '127.0.0.1', '-hcl', settings];
-  const started = await launch(dns, 'consul', args).catch((error) => {
-    if (error.code !== 'ENOENT') throw error;
-  });
-  if (started === undefined) return undefined;
-  started.child.stdout.resume();
-  const url = `http://127.0.0.1:${http}`;
+export async function startDnsConsul(instances: readonly Instance[]): Promise<Server | undefined> {
+  const consul = await startConsul();
+  if (consul === undefined) return undefined;
   try {
-    await until(async () => (await fetch(`${url}/v1/catalog/nodes`).catch(() => undefined))?.ok === true);
-    await putAll(url, instances, ({ name, service, host, port }) => [
+    await putAll(consul.http, instances, ({ name, service, host, port }) => [
       '/v1/catalog/register',
       { Node: name, Address: host, Service: { ID: name, Service: service, Port: port } },
     ]);
   } catch (error) {
-    await started.server.end();
+    await consul.end();
     throw error;
   }
-  return started.server;
-}
-
-async function launch(port: number, program: string, args: readonly string[]) {
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  await once(child, 'spawn');
-  const ended = once(child, 'exit');
-  const server: Server = {
-    port,
-    cpuMs() {
-      const fields = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-      return (Number(fields[11]) + Number(fields[12])) * 10;
-    },
-    async end() {
-      child.kill('SIGKILL');
-      await ended;
-    },
-  };
-  return { server, child };
+  return { ...consul, port: consul.dnsPort };
 }
 
 async function putAll(

@@ -1,0 +1,153 @@
+// The processor time of two servers for the same work: an agent beside Consul, or beside a smaller agent.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startConsul } from '../lib/consul.js';
+import { digits, printTable } from '../lib/report.js';
+import { median } from '../lib/stats.js';
+import type { Figure } from '../processes/figures.js';
+import { AgentProcess } from './agent-process.js';
+import { Catalog, type Size } from './catalog.js';
+import { gate } from './gates.js';
+import { type Work, type WorkName, works } from './work.js';
+
+/** The most that an agent may take, as a share of Consul's time. */
+const GATES: Partial<Record<WorkName, number>> = {
+  names: 1,
+  all: 1,
+  change: 1,
+  service: 1,
+  renew: 1,
+  register: 0.4,
+  check: 1,
+};
+const GROWTH = 10;
+const GROWTH_GATES: Partial<Record<WorkName, number>> = { instance: 1.5, renew: 1.5, register: 1.5 };
+/** A warm-up has this many turns, or ends earlier when the server has used this much processor time. */
+const WARM_UP = { turns: 10, cpuMs: 1_500 };
+/** A server is idle when it uses less than `cpuMs` in `ms`. */
+const IDLE = { ms: 100, cpuMs: 2, tries: 20 };
+
+interface Given extends Size {
+  readonly work: readonly WorkName[];
+  readonly runs: number;
+}
+
+export function measureBesideConsul(given: Given) {
+  return withServers(async ({ folder, agentOf, catalogOf, ends }) => {
+    const consul = await startConsul(join(folder, 'consul'));
+    if (consul === undefined) return undefined;
+    ends.push(consul.end);
+    const agent = await agentOf('agent');
+    const catalogs = {
+      disgover: await catalogOf(agent.http, () => agent.cpuMs, given),
+      Consul: await catalogOf(consul.http, consul.cpuMs, given),
+    };
+    const { micros, ratios } = await compare(catalogs, GATES, given);
+    return {
+      micros,
+      figures: gate(`consul / beside Consul, ${digits(given.instances, 0)} instances`, ratios),
+    };
+  });
+}
+
+export function measureGrowth(given: Given) {
+  return withServers(async ({ agentOf, catalogOf }) => {
+    const instances = GROWTH * given.instances;
+    const [large, small] = [await agentOf('large'), await agentOf('small')];
+    const [many, few] = [digits(instances, 0), digits(given.instances, 0)];
+    const catalogs = {
+      [`at ${many}`]: await catalogOf(large.http, () => large.cpuMs, { ...given, instances }),
+      [`at ${few}`]: await catalogOf(small.http, () => small.cpuMs, given),
+    };
+    const { micros, ratios } = await compare(catalogs, GROWTH_GATES, given);
+    const memory = { name: 'memory after the work', value: large.rss / 2 ** 20, unit: 'MiB', most: 160 };
+    return { micros, figures: gate(`growth / ${many} instances beside ${few}`, [...ratios, memory]) };
+  });
+}
+
+/** Starts servers, and ends all of them afterwards. */
+class Servers {
+  readonly folder = mkdtempSync(join(tmpdir(), 'disgover-costs-'));
+  readonly ends: (() => unknown)[] = [() => rmSync(this.folder, { recursive: true })];
+
+  readonly agentOf = async (name: string): Promise<AgentProcess> => {
+    const agent = await AgentProcess.start('--data', join(this.folder, name));
+    this.ends.push(() => agent.end());
+    return agent;
+  };
+
+  readonly catalogOf = async (url: string, cpuMs: () => number, size: Size): Promise<Catalog> => {
+    const catalog = new Catalog(url, cpuMs, size);
+    this.ends.push(() => catalog.close());
+    await catalog.fill();
+    return catalog;
+  };
+}
+
+async function withServers<T>(use: (servers: Servers) => Promise<T>): Promise<T> {
+  const servers = new Servers();
+  try {
+    return await use(servers);
+  } finally {
+    for (const end of servers.ends.reverse()) await end();
+  }
+}
+
+/** Measures the chosen work that has a gate. A ratio is the first server's time over the second's. */
+async function compare(catalogs: Record<string, Catalog>, gates: typeof GATES, { work, runs }: Given) {
+  const micros: Record<string, number[]> = {};
+  const ratios: Figure[] = [];
+  for (const name of work) {
+    const most = gates[name];
+    if (most === undefined) continue;
+    const [first = Number.NaN, second = Number.NaN] = await takeTurns(Object.values(catalogs), name, runs);
+    micros[name] = [first, second];
+    ratios.push({ name, value: first / second, unit: '×', most });
+  }
+  printTable([
+    ['processor time, µs each', ...Object.keys(catalogs)],
+    ...Object.entries(micros).map(([name, times]) => [name, ...times.map((time) => digits(time, 0))]),
+  ]);
+  return { micros, ratios };
+}
+
+/** Resolves to each server's median of microseconds for one operation. */
+async function takeTurns(catalogs: readonly Catalog[], name: WorkName, runs: number): Promise<number[]> {
+  const sides: { catalog: Catalog; work: Work; samples: number[] }[] = [];
+  for (const catalog of catalogs) sides.push({ catalog, work: await works[name](catalog), samples: [] });
+  await Promise.all(sides.map(({ catalog, work }) => warmUp(catalog, work)));
+  for (let run = 0; run < runs; run++)
+    for (const { catalog, work, samples } of sides) samples.push(await sample(catalog, work));
+  for (const { work } of sides) await work.end?.();
+  return sides.map(({ samples }) => median(samples));
+}
+
+async function warmUp({ cpuMs }: Catalog, work: Work): Promise<void> {
+  const before = cpuMs();
+  for (let turn = 0; turn < WARM_UP.turns && cpuMs() - before < WARM_UP.cpuMs; turn++) {
+    await work.turn();
+    await work.undo?.();
+  }
+}
+
+/** Includes the work that a server does after its last answer, until it is idle. */
+async function sample({ cpuMs }: Catalog, work: Work): Promise<number> {
+  if (!work.isContinuous) await idle(cpuMs);
+  const before = cpuMs();
+  const count = await work.turn();
+  if (!work.isContinuous) await idle(cpuMs);
+  const micros = (1_000 * (cpuMs() - before)) / count;
+  await work.undo?.();
+  return micros;
+}
+
+async function idle(cpuMs: () => number): Promise<void> {
+  for (let tries = 0; tries < IDLE.tries; tries++) {
+    const before = cpuMs();
+    await sleep(IDLE.ms);
+    if (cpuMs() - before < IDLE.cpuMs) return;
+  }
+}
