@@ -9,5 +9,5 @@ writeFileSync(inRoot('disgover.example.toml'), exampleOfConfiguration());
 const manual = readFileSync(inRoot('docs/CONFIGURATION.md'), 'utf8');
 writeFileSync(
   inRoot('docs/CONFIGURATION.md'),
-  manual.replace(/^\| key \| flag \|[\s\S]*?(?=\n\n)/m, () => tableOfKeys()),
+  manual.replace(/^\| key \| flag \|[\s\S]*?(?=\n$)/m, () => tableOfKeys()),
 );

@@ -88,15 +88,18 @@ export const limits = Object.freeze({
     /** From the first byte of a request to the end of its headers, and to the end of its body. */
     headersMs: 10_000,
     requestMs: 15_000,
-    /** How long a connection may wait for its next request. */
-    keepAliveMs: 5_000,
-    requestsPerConnection: 1_000,
-    /** Open connections, not counting watchers. The limit per client does not apply to loopback. */
-    connections: 256,
-    connectionsPerClient: 32,
-    watchers: 256,
-    watchersPerToken: 8,
-    writesPerSecond: 100,
+    /** How long a connection may wait for its next request. Go's clients reuse one for up to 90 s. */
+    keepAliveMs: 120_000,
+    requestsPerConnection: 100_000,
+    /** Open connections, not counting watchers: 10,000 instances, and their successors during a deploy. */
+    connections: 20_000,
+    /** Counts watchers, too. It does not apply to loopback. */
+    connectionsPerClient: 20_000,
+    /** A client of Consul needs one for each service that it watches. */
+    watchers: 20_000,
+    watchersPerToken: 10_000,
+    /** Also the size of a burst: a deploy that replaces 10,000 instances. */
+    writesPerSecond: 20_000,
   }),
   dns: Object.freeze({
     /** Seconds for which resolvers may keep an answer. */

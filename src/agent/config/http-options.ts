@@ -12,6 +12,8 @@ import type { Findings } from './findings.js';
 import { type KeyName, nameOfLimit, type Settings } from './keys.js';
 
 const DEFAULT = { host: '127.0.0.1', port: 8_642 };
+/** Enough for 10,000 tokens. */
+const TOKEN_FILE_BYTES = 1_048_576;
 
 export async function httpOptions(settings: Settings, findings: Findings): Promise<HttpOptions> {
   const {
@@ -37,13 +39,13 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
 
 /** @throws DisgoverError `ERR_TOKEN_FILE_…`, `ERR_BAD_ENCODING`, `ERR_BAD_TOKEN`. */
 async function readTokens(path: string): Promise<readonly Token[]> {
-  const bytes = await readFileBytes(path, 'TOKEN_FILE_MISSING', limits.keyFileBytes, 'TOKEN_FILE_TOO_LARGE');
+  const bytes = await readFileBytes(path, 'TOKEN_FILE_MISSING', TOKEN_FILE_BYTES, 'TOKEN_FILE_TOO_LARGE');
   const { text, fault } = decodeText(bytes);
   if (fault !== undefined) throw new DisgoverError('BAD_ENCODING', `${quote(path)}: ${fault}`);
   return parseTokens(text, quote(path));
 }
 
-/** The first limit of each pair must not exceed the second. */
+/** The first limit of each pair must not exceed the second. Its default gives way. */
 const pairs: readonly (readonly [keyof HttpLimits, keyof HttpLimits])[] = [
   ['headersMs', 'requestMs'],
   ['connectionsPerClient', 'connections'],
@@ -53,12 +55,12 @@ const pairs: readonly (readonly [keyof HttpLimits, keyof HttpLimits])[] = [
 function limitsOf(settings: Settings, findings: Findings): HttpLimits {
   const names = Object.keys(limits.http) as (keyof HttpLimits)[];
   const given = names.map((name) => [name, settings[keyOf(name)] ?? limits.http[name]]);
-  const all = Object.fromEntries(given) as HttpLimits;
+  const all = Object.fromEntries(given) as Record<keyof HttpLimits, number>;
   for (const [less, more] of pairs) {
     if (all[less] <= all[more]) continue;
-    const place = settings[keyOf(less)] === undefined ? keyOf(more) : keyOf(less);
     const why = `${keyOf(less)} ${all[less]} > ${keyOf(more)} ${all[more]}`;
-    findings.refuse(place, 'LIMITS_INCONSISTENT', why);
+    if (settings[keyOf(less)] === undefined) all[less] = all[more];
+    else findings.refuse(keyOf(less), 'LIMITS_INCONSISTENT', why);
   }
   return all;
 }

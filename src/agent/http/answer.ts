@@ -3,6 +3,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Logger } from '../../base/contracts/logger.js';
 import { asDisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
+import { reply } from './reply.js';
+
+export { reply };
 
 const JSON_TYPE = 'application/json; charset=utf-8';
 /** `no-cache`: clients ask each time, because the list changes at any moment. */
@@ -21,7 +24,7 @@ export function textOfJson(value: unknown): string {
 
 /** As `json`, for a value that is already serialized. */
 export function jsonText(text: string | Uint8Array, headers: Headers = {}, status = 200): Response {
-  return new Response(text, { status, headers: { ...JSON_HEADERS, ...headers } });
+  return reply(text, { ...JSON_HEADERS, ...headers }, status);
 }
 
 /** The body of every error answer. */
@@ -49,10 +52,7 @@ export function failure(
   // The cause may contain details of this machine, such as paths. It goes only into the log.
   if (isOurs) log?.error({ requestId, err: known.cause ?? known }, 'a request has failed');
   const detail = isOurs ? 'an internal error of the agent: see its log' : detailOf(known);
-  return new Response(failureText(code, detail, requestId), {
-    status: statusOf(code),
-    headers: { ...headersOf(code), ...headers },
-  });
+  return reply(failureText(code, detail, requestId), { ...headersOf(code), ...headers }, statusOf(code));
 }
 
 export function headersOf(code: FaultCode): Record<string, string> {

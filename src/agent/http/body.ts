@@ -2,23 +2,29 @@
 // information, such as too large numbers.
 
 import { DisgoverError, Refusal, typeName } from '../../base/errors.js';
-import { utf8 } from '../../base/id/bytes.js';
+import { textOf, utf8 } from '../../base/id/bytes.js';
 import { parseJson } from '../../base/wire/json.js';
+import { explainJsonError } from '../../base/wire/syntax-errors.js';
 import { decodeText } from '../../io/files/decode-text.js';
 
 /** The body that front.ts has read. */
 export function bytesOf(incoming: object): Uint8Array {
-  // Hono's adaptor for Node.js uses the same property.
   return (incoming as { readonly rawBody?: Uint8Array }).rawBody ?? new Uint8Array();
 }
 
 /** @throws DisgoverError `ERR_BAD_JSON`, `ERR_BAD_ENCODING`, `ERR_DUPLICATE_KEY`, or as a bad contact. */
 export function readObject(body: Uint8Array): Readonly<Record<string, unknown>> {
   if (body.length === 0) throw new DisgoverError('BAD_JSON', 'position 0: the body is empty');
-  const value = parseJson(isUtf8(body) ? body : asUtf8(body));
-  if (value instanceof Refusal) throw DisgoverError.from(value);
+  const bytes = isUtf8(body) ? body : asUtf8(body);
+  const value = parseJson(bytes);
+  if (value instanceof Refusal)
+    throw new DisgoverError(value.code, value.code === 'BAD_JSON' ? explain(textOf(bytes)) : value.detail);
   if (typeName(value) === 'object') return value as Readonly<Record<string, unknown>>;
   throw new DisgoverError('BAD_JSON', `expected an object, got ${typeName(value)}`);
+}
+
+function explain(text: string): string {
+  return /^\w+=/.test(text) ? 'position 0: the body is a form: send JSON' : explainJsonError(text);
 }
 
 /** A fast check for the usual case: UTF-8 without a byte order mark, starting with `{`. */

@@ -11,6 +11,9 @@ import { callerOf } from './guards/guard.js';
 import type { Caller } from './guards/tokens.js';
 import { type Parameters, readQuery, type Values } from './query.js';
 
+/** One reason for all requests, because each new error costs a stack trace. */
+const GONE = new DisgoverError('CLOSED', 'the client has disconnected');
+
 export class Call<Query extends Parameters = Parameters> {
   /** @throws DisgoverError `ERR_UNKNOWN_QUERY`, `ERR_BAD_QUERY`. */
   readonly query: Values<Query>;
@@ -85,7 +88,7 @@ export class Call<Query extends Parameters = Parameters> {
   get signal(): AbortSignal {
     const { outgoing } = this;
     const stop = new AbortController();
-    outgoing.once('close', () => stop.abort());
+    outgoing.once('close', () => stop.abort(GONE));
     return stop.signal;
   }
 }

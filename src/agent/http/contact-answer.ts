@@ -8,7 +8,7 @@ import type { Cluster, Health } from '../../cluster/index.js';
 import type { Contact } from '../../index.js';
 import { etagOf } from '../registry/etag.js';
 import { describeHealth } from '../registry/record.js';
-import { JSON_HEADERS, json, textOfJson } from './answer.js';
+import { JSON_HEADERS, json, reply, textOfJson } from './answer.js';
 import type { Call } from './call.js';
 import { isKnown } from './conditions.js';
 import { type HealthQuery, shownContact } from './shown.js';
@@ -36,19 +36,15 @@ export function contactAnswer(
     throw new DisgoverError('CONTACT_NOT_FOUND', `${quote(call.name || call.id)} does not fail`);
   const { text, headers } = textOf(contact);
   const { ETag = '' } = headers;
-  if (isKnown(call, ETag)) return new Response(null, { status: 304, headers: { ETag } });
-  return new Response(text, { headers });
+  if (isKnown(call, ETag)) return reply(null, { ETag }, 304);
+  return reply(text, headers);
 }
 
 function textOf(contact: Contact): Written {
   const known = written.get(contact);
   if (known !== undefined) return known;
   const text = textOfJson(shownContact(contact));
-  const headers = {
-    ...JSON_HEADERS,
-    ETag: etagOf(contact),
-    'Content-Length': String(Buffer.byteLength(text)),
-  };
+  const headers = { ...JSON_HEADERS, ETag: etagOf(contact) };
   written.set(contact, { text, headers });
   return { text, headers };
 }

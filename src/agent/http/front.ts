@@ -1,12 +1,15 @@
 // Handles each request: the guard checks the headers, then the body is read, then the route runs.
 
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { getRequestListener } from '@hono/node-server';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Hono } from 'hono';
+import type { Logger } from '../../base/contracts/logger.js';
 import { Refusal } from '../../base/errors.js';
-import { failure, failureText, headersOf, statusOf } from './answer.js';
+import { failureText, headersOf, statusOf } from './answer.js';
+import { dispatch } from './dispatch.js';
 import { hasBody, readBody, refusalOfBody } from './guards/body.js';
+import type { Connections } from './guards/connections.js';
 import type { Guard } from './guards/guard.js';
+import { type LogRefusal, OverLimit } from './guards/over-limit.js';
 
 /**
  * After a refusal the rest of the body is read and dropped, up to these limits. Closing at once could reset
@@ -17,39 +20,62 @@ const LINGER_BYTES = 1_048_576;
 
 export interface FrontOptions {
   readonly app: Hono;
+  readonly connections: Connections;
+  readonly log: Logger;
+  readonly logRefusal: LogRefusal;
   readonly guard: () => Guard;
   readonly bodyBytes: () => number;
   readonly setTimer: (ms: number, run: () => void) => { cancel(): void };
 }
 
-export function makeFront({ app, guard, bodyBytes, setTimer }: FrontOptions): RequestListener {
-  // The body has been read before the route runs.
-  const route = getRequestListener(app.fetch, {
-    autoCleanupIncoming: false,
-    errorHandler: (error) => failure(error),
-  });
+export interface Front {
+  handle(incoming: IncomingMessage, outgoing: ServerResponse): void;
+  /** Ends the open reads that the current guard refuses: the long polls and streams of a revoked token. */
+  recheck(): void;
+}
 
-  return (incoming, outgoing) => {
+export function makeFront(options: FrontOptions): Front {
+  const { app, connections, guard, bodyBytes, setTimer, log, logRefusal } = options;
+  return { handle, recheck };
+
+  function handle(incoming: IncomingMessage, outgoing: ServerResponse): void {
+    const admitted = connections.admit(outgoing);
+    if (admitted === false) return;
     // Set before any refusal, so that an allowed page can read the error answer.
     const cors = guard().corsHeaders(incoming);
     if (cors !== undefined) for (const [name, value] of Object.entries(cors)) outgoing.setHeader(name, value);
-    const refusal = guard().refusalOf(incoming);
+    const refusal = admitted === true ? guard().refusalOf(incoming) : admitted;
     if (refusal !== undefined) return refuse(incoming, outgoing, refusal);
     if (incoming.method === 'OPTIONS' && incoming.headers['access-control-request-method'] !== undefined)
       return answerPreflight(outgoing);
-    if (!hasBody(incoming.headers)) return void route(incoming, outgoing);
+    if (!hasBody(incoming.headers)) return dispatch(app, incoming, outgoing, log);
     const error = refusalOfBody(incoming, bodyBytes());
     if (error !== undefined) return refuse(incoming, outgoing, error);
     if (isAwaited(incoming)) outgoing.writeContinue();
     readBody(incoming, bodyBytes(), (body) => {
       if (body instanceof Refusal) return refuse(incoming, outgoing, body);
-      // Hono's adaptor for Node.js reads the body from this property.
-      Object.assign(incoming, { rawBody: body });
-      void route(incoming, outgoing);
+      // `bytesOf` reads this property.
+      (incoming as { rawBody?: Buffer }).rawBody = body;
+      dispatch(app, incoming, outgoing, log);
     });
-  };
+  }
 
-  function refuse(incoming: IncomingMessage, outgoing: ServerResponse, { code, detail }: Refusal): void {
+  function recheck(): void {
+    for (const outgoing of connections.unanswered()) {
+      const { req: incoming } = outgoing;
+      if (outgoing.writableEnded || (incoming.method !== 'GET' && incoming.method !== 'HEAD')) continue;
+      const refusal = guard().refusalOf(incoming);
+      if (refusal === undefined) continue;
+      // Either way the answer closes, and its route stops waiting.
+      if (outgoing.headersSent) outgoing.destroy();
+      else refuse(incoming, outgoing, refusal);
+    }
+  }
+
+  function refuse(incoming: IncomingMessage, outgoing: ServerResponse, refusal: Refusal): void {
+    if (outgoing.headersSent) return;
+    if (refusal instanceof OverLimit) logRefusal(refusal, incoming.socket.remoteAddress);
+    const { code, detail } = refusal;
     const text = failureText(code, detail);
     outgoing.writeHead(statusOf(code), {
       ...headersOf(code),

@@ -2,7 +2,7 @@
 // that other requests are not held up.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
-import { JSON_HEADERS } from './answer.js';
+import { JSON_HEADERS, reply } from './answer.js';
 
 /** Longest time without a turn for other requests. */
 const TURN_MS = 10;
@@ -41,13 +41,13 @@ export async function longText<Item>(
   const first = (await parts.next()).value as Buffer;
   const second = await parts.next();
   // A short list needs no stream.
-  if (second.done) return new Response(first, { headers });
+  if (second.done) return reply(first, headers);
   async function* all(): AsyncGenerator<Buffer, undefined> {
     yield first;
     yield second.value as Buffer;
     return yield* parts;
   }
-  return new Response(ReadableStream.from(all()), { headers });
+  return reply(all(), headers);
 }
 
 /** The same text as `json` of an array. `around` replaces the brackets. */

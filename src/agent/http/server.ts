@@ -1,6 +1,6 @@
 // The HTTP server: listens, sets timeouts and connection limits, and answers invalid HTTP.
 
-import { createServer, type Server, STATUS_CODES } from 'node:http';
+import { createServer, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { endpoint, isLoopback } from '../../base/address/host.js';
 import { DisgoverError, Refusal } from '../../base/errors.js';
@@ -8,12 +8,14 @@ import { limits } from '../../base/limits.js';
 import { checkOptionNames } from '../../base/option-names.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import { listenError } from '../../io/sockets/listen-error.js';
+import { maxOpenFiles } from '../metrics/process-metrics.js';
 import type { AgentParts } from '../parts.js';
 import { failureText, headersOf, statusOf } from './answer.js';
 import { makeApp } from './app.js';
 import { makeFront } from './front.js';
-import { connectionCounter } from './guards/connections.js';
+import { Connections } from './guards/connections.js';
 import { Guard } from './guards/guard.js';
+import { OverLimit, refusalLogger } from './guards/over-limit.js';
 import { measured } from './measured.js';
 import type { HttpLimits, HttpOptions } from './options.js';
 import { Broadcast } from './watch/broadcast.js';
@@ -26,6 +28,8 @@ const CHECK_MS = 1_000;
 /** At close, idle connections are ended at this interval. After `MAX_SWEEPS` times, all are ended. */
 const SWEEP_MS = 20;
 const MAX_SWEEPS = 50;
+/** Connections that wait to be accepted. A tool opens one for each watched service, all at once. */
+const BACKLOG = 4_096;
 
 export interface HttpServer {
   readonly url: string;
@@ -37,22 +41,27 @@ export interface HttpServer {
 
 /** @throws DisgoverError `ERR_ADDRESS_…`, `ERR_INSECURE_BIND`, `ERR_BAD_OPTION`. */
 export async function serveHttp(parts: AgentParts, options: HttpOptions): Promise<HttpServer> {
-  const { runtime } = parts;
+  const { runtime, log } = parts;
   const { host, port } = options;
   let current = limitsOf(options);
   let guard = guardOf(options, current);
-  const permits = new Permits(() => current);
+  const logRefusal = refusalLogger(log, runtime);
+  const connections = new Connections(() => current, maxOpenFiles());
+  const permits = new Permits(() => current, logRefusal);
   parts.metrics.gauge('watchers', 'Open requests that wait for changes.', () => permits.taken);
   const broadcast = new Broadcast(parts.cluster, runtime);
   // Inherits from `parts` instead of copying it, because `state` is a getter.
   const app = makeApp(Object.assign(Object.create(parts) as AgentParts, { broadcast, permits }));
-  const routes = makeFront({
+  const front = makeFront({
     app,
+    connections,
+    log,
+    logRefusal,
     guard: () => guard,
     bodyBytes: () => current.bodyBytes,
     setTimer: runtime.setTimer.bind(runtime),
   });
-  const front = measured(routes, app, parts);
+  const handle = measured(front.handle, app, parts);
   const server = createServer(
     {
       maxHeaderSize: current.headerBytes,
@@ -60,20 +69,30 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
       // The guard refuses a missing Host header, with the usual error body.
       requireHostHeader: false,
     },
-    front,
+    handle,
   );
   limit(server, current);
-  server.on('checkContinue', front);
-  server.on(
-    'connection',
-    connectionCounter(() => current.connectionsPerClient),
-  );
-  server.on('clientError', (error, socket) => refuse(socket as Socket, refusalOf(error)));
+  server.on('checkContinue', handle);
+  server.on('connection', (socket) => {
+    const refusal = connections.add(socket);
+    if (refusal === undefined) return;
+    logRefusal(refusal, socket.remoteAddress);
+    refuse(socket, refusal);
+  });
+  server.on('clientError', (error, duplex) => {
+    const socket = duplex as Socket;
+    const refusal = refusalOf(error, socket);
+    // Browsers open connections that they never use.
+    if (refusal instanceof OverLimit && socket.bytesRead > 0) logRefusal(refusal, socket.remoteAddress);
+    refuse(socket, refusal);
+  });
   // Node.js reports CONNECT requests only through this event.
   server.on('connect', (_incoming, socket) =>
     refuse(socket as Socket, new Refusal('METHOD_NOT_ALLOWED', 'CONNECT: the agent is not a proxy')),
   );
   await listen(server, host, port);
+  // Without a listener, a failed accept would end the process.
+  server.on('error', (err) => log.warn({ err }, 'an HTTP connection could not be accepted'));
   const { address, port: bound } = server.address() as AddressInfo;
   return {
     url: `http://${endpoint(address, bound)}`,
@@ -82,8 +101,7 @@ export async function serveHttp(parts: AgentParts, options: HttpOptions): Promis
       guard = guardOf({ ...changed, host, port }, next);
       current = next;
       limit(server, current);
-      // A watcher's token may have been removed. The others reconnect by themselves.
-      broadcast.end();
+      front.recheck();
     },
     close: () => closeServer(server, runtime),
   };
@@ -106,10 +124,8 @@ function limit(server: Server, current: HttpLimits): void {
   server.headersTimeout = current.headersMs;
   server.requestTimeout = current.requestMs;
   server.keepAliveTimeout = current.keepAliveMs;
-  server.maxRequestsPerSocket = current.requestsPerConnection;
   // No limit here: Node.js would silently drop further headers, while the guard refuses the request.
   server.maxHeadersCount = 0;
-  server.maxConnections = current.connections + current.watchers;
 }
 
 /** Ends idle connections repeatedly, because `server.close` would wait for those that are kept alive. */
@@ -137,15 +153,14 @@ function limitsOf({ limits: given = {} }: Pick<HttpOptions, 'limits'>): HttpLimi
 function listen(server: Server, host: string, port: number): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', (cause) => reject(listenError(cause, `http://${endpoint(host, port)}`)));
-    server.listen(port, host, resolve);
+    server.listen(port, host, BACKLOG, resolve);
   });
 }
 
 /** Writes an error answer directly to the socket and closes it. For events without a response object. */
 function refuse(socket: Socket, { code, detail }: Refusal): void {
-  // A second answer would corrupt one that has begun. Node.js itself checks this internal field.
-  const { _httpMessage: answer } = socket as { _httpMessage?: { readonly headersSent: boolean } };
-  if (!socket.writable || answer?.headersSent) {
+  // A second answer would corrupt one that has begun.
+  if (!socket.writable || answerOf(socket)?.headersSent) {
     socket.destroy();
     return;
   }
@@ -158,9 +173,18 @@ function refuse(socket: Socket, { code, detail }: Refusal): void {
   );
 }
 
-function refusalOf({ code, message }: NodeJS.ErrnoException): Refusal {
-  if (code === 'HPE_HEADER_OVERFLOW') return new Refusal('HEADERS_TOO_LARGE', 'too many bytes of headers');
-  if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
-    return new Refusal('REQUEST_TIMEOUT', 'the request did not arrive in time');
+/** The answer that the socket is busy with. Node.js itself checks this internal field. */
+function answerOf(socket: Socket): ServerResponse | undefined {
+  return (socket as { _httpMessage?: ServerResponse | null })._httpMessage ?? undefined;
+}
+
+function refusalOf({ code, message }: NodeJS.ErrnoException, socket: Socket): Refusal {
+  if (code === 'HPE_HEADER_OVERFLOW')
+    return new OverLimit('HEADERS_TOO_LARGE', 'too many bytes of headers', 'limits.header_bytes');
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') {
+    return answerOf(socket) === undefined
+      ? new OverLimit('REQUEST_TIMEOUT', 'the headers did not arrive in time', 'limits.headers_ms')
+      : new OverLimit('REQUEST_TIMEOUT', 'the body did not arrive in time', 'limits.request_ms');
+  }
   return new Refusal('BAD_REQUEST', `not HTTP/1.1: ${message.replace(/^Parse Error: /, '')}`);
 }

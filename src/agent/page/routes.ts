@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, extname, join } from 'node:path';
 import { Hono } from 'hono';
+import { reply } from '../http/answer.js';
 
 /** Resolved through the package name, because the relative path differs between `src` and `dist`. */
 const folder = join(dirname(createRequire(import.meta.url).resolve('disgover/package.json')), 'dist', 'page');
@@ -33,9 +34,7 @@ export function pageRoutes(): Hono {
     const etag = `"${createHash('sha256').update(body).digest('base64url').slice(0, 16)}"`;
     const all = { ...headers, 'content-type': type, 'cache-control': caching, etag };
     routes.get(path, ({ req }) =>
-      req.header('if-none-match') === etag
-        ? new Response(null, { status: 304, headers: all })
-        : new Response(body, { headers: all }),
+      req.header('if-none-match') === etag ? reply(null, all, 304) : reply(body, all),
     );
   };
   if (!existsSync(folder)) return routes;

@@ -37,17 +37,51 @@ export function describeJsonError(text: string): string {
 
 /** The offset of the first token that violates RFC 8259, or the end of the text. */
 export function jsonErrorPosition(text: string): number {
+  return jsonError(text).position;
+}
+
+/** As `describeJsonError`, with the cause. It quotes nothing, because the text may hold secrets. */
+export function explainJsonError(text: string): string {
+  const error = jsonError(text);
+  return `position ${error.position}: ${causeOf(text.slice(error.position), error)}`;
+}
+
+interface JsonError {
+  readonly position: number;
+  readonly wanted: Wanted;
+  /** The innermost open bracket. */
+  readonly container: string | undefined;
+}
+
+/** `rest`: the text from the error on. */
+function causeOf(rest: string, { wanted, container }: JsonError): string {
+  if (rest === '') return 'the text ends too early';
+  if (/^\/[/*]|^#/.test(rest)) return 'JSON has no comments';
+  const closing = container === '[' ? ']' : '}';
+  if (wanted === 'colon') return 'expected ":" after the key';
+  if (wanted === 'next')
+    return container === undefined ? 'more text follows the value' : `expected "," or "${closing}"`;
+  if (rest[0] === '"') return 'a string has no end, a bad escape or a control character';
+  const isAfterComma = wanted === 'key' || (wanted === 'value' && container === '[');
+  if (isAfterComma && rest[0] === closing) return `remove the comma before "${closing}"`;
+  if (wanted === 'key' || wanted === 'property') return 'expected a key in double quotes';
+  return /^[\p{L}'‘’“”„«»]/u.test(rest)
+    ? 'expected a value (strings need double quotes)'
+    : 'expected a value';
+}
+
+function jsonError(text: string): JsonError {
   // The open brackets. Bounded by the length of the text.
   const open: string[] = [];
-  let wanted: Wanted | undefined = 'value';
+  let wanted: Wanted = 'value';
   for (let position = 0; ; ) {
     WHITE_SPACE.lastIndex = position;
     position += WHITE_SPACE.exec(text)?.[0].length ?? 0;
     TOKEN.lastIndex = position;
     const token = TOKEN.exec(text);
-    if (token === null) return position;
-    wanted = after(wanted, token, open);
-    if (wanted === undefined) return position;
+    const next: Wanted | undefined = token === null ? undefined : after(wanted, token, open);
+    if (next === undefined) return { position, wanted, container: open.at(-1) };
+    wanted = next;
     position = TOKEN.lastIndex;
   }
 }

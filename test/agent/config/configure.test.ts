@@ -191,7 +191,7 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
   ['a limit that is too low', 'limits.body_bytes = 1', '1 LIMIT_TOO_LOW: limits.body_bytes >= 4096, got 1'],
   [
     'limits that contradict each other',
-    'limits.watchers = 2',
+    'limits = { watchers = 2, watchers_per_token = 8 }',
     '1 LIMITS_INCONSISTENT: limits.watchers_per_token 8 > limits.watchers 2',
   ],
   ['tokens without scopes', 'http.token_file = "secret"', /^1 BAD_TOKEN: http.token_file: ".*": line 1: /],
@@ -411,7 +411,7 @@ describe('configure', () => {
         tokens: [{ token: 'token-of-the-page', scopes: ['read', 'register:web-*'] }],
         allowedHosts: ['a.example'],
         allowedOrigins: ['https://a.example'],
-        limits: { ...limits.http, watchers: 512 },
+        limits: { ...limits.http, watchers: 512, watchersPerToken: 512 },
       },
     });
     expect(options.node).to.include({ group: 'g' });

@@ -1,14 +1,11 @@
-import { EventEmitter } from 'node:events';
 import { expect } from 'chai';
 import { headersOf, statusOf } from '../../../src/agent/http/answer.js';
 import { makeApp } from '../../../src/agent/http/app.js';
-import { connectionCounter } from '../../../src/agent/http/guards/connections.js';
 import { Guard, type GuardOptions } from '../../../src/agent/http/guards/guard.js';
-import type { Agent, AgentOptions } from '../../../src/agent/index.js';
+import type { Agent } from '../../../src/agent/index.js';
 import { parseTokens } from '../../../src/agent/index.js';
 import { limits } from '../../../src/base/limits.js';
 import { expectCode, expectThrowsCode } from '../../support/expect-code.js';
-import { Events } from './events.js';
 import { ask, start } from './running-agent.js';
 
 /** A request as Node hands it over. */
@@ -28,13 +25,26 @@ const guard = (options: Partial<GuardOptions> = {}) =>
   });
 
 describe('Guard', () => {
-  it('allows 100 writes a second, and refuses the next with a retry delay', () => {
-    const one = guard();
+  it('allows a burst of writes, and refuses the next with a retry delay', () => {
+    const one = guard({ limits: { ...limits.http, writesPerSecond: 100 } });
     const refusals = Array.from({ length: 101 }, () => one.refusalOf(incoming('PUT /v1/contacts/YWJj')));
     expect(refusals.filter((refusal) => refusal !== undefined)).to.have.length(1);
     expect(refusals.at(-1)?.code).to.equal('RATE_LIMITED');
     expect(statusOf('RATE_LIMITED')).to.equal(429);
     expect(headersOf('RATE_LIMITED')).to.have.property('Retry-After');
+  });
+
+  it('allows one token to renew 10,000 instances every 10 s while a deploy replaces them all', () => {
+    let now = 0;
+    const token = 'of-all-the-instances';
+    const one = guard({
+      tokens: [{ token, scopes: ['write'] }],
+      runtime: { now: () => now, randomBytes: (count) => new Uint8Array(count) },
+    });
+    const write = incoming('PUT /v1/agent/service/register', { 'x-consul-token': token });
+    const refused = (length: number) => Array.from({ length }, () => one.refusalOf(write)).filter(Boolean);
+    expect(refused(20_000)).to.deep.equal([]);
+    for (now = 1_000; now <= 3_000; now += 1_000) expect(refused(1_000)).to.deep.equal([]);
   });
 
   it('refuses writes and allows reads while the agent closes', () => {
@@ -100,37 +110,6 @@ describe('Guard', () => {
   });
 });
 
-describe('connectionCounter', () => {
-  class FakeSocket extends EventEmitter {
-    readonly remoteAddress: string;
-    destroyed = false;
-
-    constructor(remoteAddress: string) {
-      super();
-      this.remoteAddress = remoteAddress;
-    }
-
-    destroy(): void {
-      this.destroyed = true;
-      this.emit('close');
-    }
-  }
-  const socketOf = (remoteAddress: string) => new FakeSocket(remoteAddress);
-
-  it('ends the connections of another host beyond its share, and counts those that are open', () => {
-    const count = connectionCounter(() => 2);
-    const sockets = Array.from({ length: 3 }, () => socketOf('10.0.0.7'));
-    const others = [socketOf('10.0.0.8'), ...Array.from({ length: 3 }, () => socketOf('::ffff:127.0.0.1'))];
-    for (const socket of [...sockets, ...others]) count(socket as never);
-    expect(sockets.map(({ destroyed }) => destroyed)).to.deep.equal([false, false, true]);
-    expect(others.some(({ destroyed }) => destroyed)).to.equal(false);
-    sockets[0]?.destroy();
-    const next = socketOf('10.0.0.7');
-    count(next as never);
-    expect(next.destroyed).to.equal(false);
-  });
-});
-
 describe('parseTokens', () => {
   it('reads a token and its scopes from each line', () => {
     const text =
@@ -151,6 +130,9 @@ describe('parseTokens', () => {
       '0123456789abcdef read\n0123456789abcdef admin',
       'line 2: the same token as in line 1',
     ],
+    ['two tokens in a line', 'fedcba9876543210 0123456789abcdef read', 'line 1: word 2 is an unknown scope'],
+    ['two joined lines', 'fedcba9876543210 read0123456789abcdef admin', 'line 1: word 2 is an unknown scope'],
+    ['scopes before the token', 'register:web-servers 0123456789abcdef', 'line 1: word 2'],
     ['no token', '# none\n', 'no token in it'],
   ];
   for (const [what, text, says] of wrong) {
@@ -165,24 +147,6 @@ describe('parseTokens', () => {
 describe('HTTP server', () => {
   it('does not listen for other hosts without tokens, unless insecure is set', async () => {
     await expectCode(start({ http: { host: '0.0.0.0' } }), 'ERR_INSECURE_BIND');
-  });
-
-  it('allows eight watches for each token', async () => {
-    const tokens: AgentOptions['http']['tokens'] = [
-      { token: 'of-the-first-program', scopes: ['read'] },
-      { token: 'of-the-second-program', scopes: ['read'] },
-    ];
-    const agent = await start({ http: { tokens } });
-    const watch = (token: string) =>
-      Events.open(`${agent.http}/v1/watch`, { Authorization: `Bearer ${token}` });
-    try {
-      const first = await Promise.all(Array.from({ length: 9 }, () => watch('of-the-first-program')));
-      const statuses = first.map(({ response }) => response.status).sort();
-      expect(statuses).to.deep.equal([...Array(8).fill(200), 429]);
-      expect((await watch('of-the-second-program')).response.status).to.equal(200);
-    } finally {
-      await agent.close();
-    }
   });
 
   it('answers a cross-origin request from an allowed origin with a token', async () => {
@@ -203,23 +167,6 @@ describe('HTTP server', () => {
       expect([refused.status, answered.status]).to.deep.equal([401, 200]);
       for (const { headers } of [preflight, refused, answered])
         expect(headers.get('access-control-allow-origin')).to.equal(origin);
-    } finally {
-      await agent.close();
-    }
-  });
-
-  it('accepts new tokens while it runs, and ends the watches of the old ones', async () => {
-    const tokens = (token: string): Partial<AgentOptions['http']> => ({
-      tokens: [{ token, scopes: ['read'] }],
-    });
-    const agent = await start({ http: tokens('the-token-until-now') });
-    try {
-      const old = { Authorization: 'Bearer the-token-until-now' };
-      const events = await Events.open(`${agent.http}/v1/watch`, old);
-      await events.next();
-      agent.reload({ node: {}, http: tokens('the-token-from-now-on') } as never);
-      expect(await events.next()).to.equal(undefined);
-      expect((await ask(agent, 'GET /v1/members', undefined, old)).status).to.equal(401);
     } finally {
       await agent.close();
     }

@@ -3,6 +3,7 @@
 import { connect } from 'node:net';
 import { type Agent, type AgentOptions, startAgent } from '../../../src/agent/index.js';
 import { tcp } from '../../../transports/tcp/index.js';
+import { until } from '../../support/until.js';
 
 export interface Reply {
   readonly status: number;
@@ -103,4 +104,9 @@ function replyOf(text: string): RawReply {
     headers: Object.fromEntries(headers),
     body: body === '' ? undefined : JSON.parse(body),
   };
+}
+
+/** Resolves when exactly `count` requests wait for changes. */
+export function untilWatchers({ metrics }: Agent, count: number): Promise<void> {
+  return until(async () => (await metrics.text()).includes(`\ndisgover_watchers ${count}\n`));
 }

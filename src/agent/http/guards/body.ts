@@ -2,6 +2,8 @@
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { quote, Refusal } from '../../../base/errors.js';
+import { CONSUL_PATH } from './consul-token.js';
+import { OverLimit } from './over-limit.js';
 
 export function hasBody({
   'content-length': length,
@@ -10,8 +12,8 @@ export function hasBody({
   return encoding !== undefined || (length !== undefined && length !== '0');
 }
 
-/** These paths take JSON under any Content-Type: simple clients set none, and `curl -d` declares a form. */
-const ANY_TYPE = /^\/(?:regist(?:ry|er)|v1\/agent)\//;
+/** These paths, and Consul's, take JSON under any Content-Type: `curl -d` declares a form. */
+const ANY_TYPE = /^\/regist(?:ry|er)\//;
 
 /** Why the body is refused by its headers; `undefined` if it can be read. */
 export function refusalOfBody({ headers, url = '' }: IncomingMessage, max: number): Refusal | undefined {
@@ -22,8 +24,8 @@ export function refusalOfBody({ headers, url = '' }: IncomingMessage, max: numbe
   if (headers['content-range'] !== undefined)
     return new Refusal('CONTENT_ENCODING_NOT_SUPPORTED', 'Content-Range: send the whole body');
   // A form of a web page always has a type. A body without one is taken for JSON.
-  if (type === undefined || ANY_TYPE.test(url) || /^application\/(?:[\w.-]+\+)?json\s*(?:;|$)/i.test(type))
-    return undefined;
+  if (type === undefined || /^application\/(?:[\w.-]+\+)?json\s*(?:;|$)/i.test(type)) return undefined;
+  if (ANY_TYPE.test(url) || CONSUL_PATH.test(url)) return undefined;
   return new Refusal(
     'UNSUPPORTED_MEDIA_TYPE',
     `send JSON with "Content-Type: application/json", got ${quote(type)}`,
@@ -49,4 +51,4 @@ export function readBody(
   incoming.on('data', take).on('end', end);
 }
 
-const tooLarge = (max: number) => new Refusal('BODY_TOO_LARGE', `limit ${max}`);
+const tooLarge = (max: number) => new OverLimit('BODY_TOO_LARGE', `limit ${max} bytes`, 'limits.body_bytes');

@@ -1,22 +1,101 @@
-// Limits the connections of one client.
+// Keeps the open connections with their unanswered requests, and limits them: in total, and per client.
 
+import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { isLoopback } from '../../../base/address/host.js';
+import type { HttpLimits } from '../options.js';
+import { OverLimit } from './over-limit.js';
 
-/** Closes connections above the limit. Loopback is exempt, because all local programs share it. */
-export function connectionCounter(max: () => number): (socket: Socket) => void {
-  // Bounded by the number of connections.
-  const counts = new Map<string, number>();
-  return (socket) => {
-    const { remoteAddress: client } = socket;
-    if (client === undefined || isLoopback(client)) return;
-    const count = (counts.get(client) ?? 0) + 1;
-    counts.set(client, count);
+/** Connections above a limit that may wait for their request. Clients ignore an answer that comes earlier. */
+const MAX_REFUSED = 256;
+/** Open files that are left for peers, checks and the store. */
+const SPARE_FILES = 2_048;
+
+type Limits = Pick<HttpLimits, 'connections' | 'connectionsPerClient' | 'requestsPerConnection' | 'watchers'>;
+
+interface Connection {
+  /** The answer to its first request, if it is above a limit. */
+  readonly refusal: OverLimit | undefined;
+  /** Several only if the client pipelines its requests. */
+  readonly unanswered: Set<ServerResponse>;
+  requests: number;
+  /** It closes after the answer to its latest request. */
+  isEnding: boolean;
+}
+
+export class Connections {
+  readonly #limits: () => Limits;
+  readonly #maxFiles: number;
+  // Bounded by the limits and `MAX_REFUSED`.
+  readonly #all = new Map<Socket, Connection>();
+  // Admitted connections by address. Bounded by their number.
+  readonly #counts = new Map<string, number>();
+  #admitted = 0;
+
+  /** `maxFiles`: how many files the process may open. */
+  constructor(limits: () => Limits, maxFiles = Number.POSITIVE_INFINITY) {
+    this.#limits = limits;
+    this.#maxFiles = maxFiles;
+  }
+
+  /** Returns a refusal if the connection cannot even wait for its request. The caller then closes it. */
+  add(socket: Socket): OverLimit | undefined {
+    const { remoteAddress: client = '' } = socket;
+    const refusal = this.#refusalOf(client);
+    if (refusal !== undefined && this.#all.size - this.#admitted >= MAX_REFUSED) return refusal;
+    const unanswered = new Set<ServerResponse>();
+    this.#all.set(socket, { refusal, unanswered, requests: 0, isEnding: false });
+    if (refusal === undefined) this.#count(client, 1);
     socket.once('close', () => {
-      const left = (counts.get(client) ?? 1) - 1;
-      if (left === 0) counts.delete(client);
-      else counts.set(client, left);
+      this.#all.delete(socket);
+      if (refusal === undefined) this.#count(client, -1);
+      // Node.js does not close the answers that are queued behind another one. They would keep their permits.
+      for (const outgoing of unanswered) if (outgoing.socket === null) outgoing.destroy().emit('close');
     });
-    if (count > max()) socket.destroy();
-  };
+    return undefined;
+  }
+
+  /**
+   * Counts a request. Returns whether to handle it: a request gets no answer if its connection has had its
+   * last one. Returns a refusal if the connection is above a limit.
+   */
+  admit(outgoing: ServerResponse): boolean | OverLimit {
+    const connection = this.#all.get(outgoing.req.socket);
+    if (connection === undefined || connection.isEnding) return false;
+    const { refusal, unanswered } = connection;
+    connection.isEnding =
+      refusal !== undefined || ++connection.requests >= this.#limits().requestsPerConnection;
+    if (connection.isEnding) outgoing.shouldKeepAlive = false;
+    unanswered.add(outgoing);
+    outgoing.on('close', () => unanswered.delete(outgoing));
+    return refusal ?? true;
+  }
+
+  /** The requests whose answers have not ended. */
+  *unanswered(): Generator<ServerResponse> {
+    for (const { unanswered } of this.#all.values()) yield* unanswered;
+  }
+
+  #refusalOf(client: string): OverLimit | undefined {
+    const { connections, watchers, connectionsPerClient } = this.#limits();
+    const open = `${this.#admitted} connections are open`;
+    if (this.#admitted >= connections + watchers) return new OverLimit('BUSY', open, 'limits.connections');
+    if (this.#admitted >= Math.max(this.#maxFiles - SPARE_FILES, this.#maxFiles / 2))
+      return new OverLimit(
+        'BUSY',
+        open,
+        `the limit of ${this.#maxFiles} open files (ulimit -n, LimitNOFILE)`,
+      );
+    // All local programs share the loopback address.
+    if ((this.#counts.get(client) ?? 0) < connectionsPerClient || isLoopback(client)) return undefined;
+    const cause = `${client} has ${connectionsPerClient} connections already`;
+    return new OverLimit('RATE_LIMITED', cause, 'limits.connections_per_client');
+  }
+
+  #count(client: string, change: 1 | -1): void {
+    this.#admitted += change;
+    const count = (this.#counts.get(client) ?? 0) + change;
+    if (count === 0) this.#counts.delete(client);
+    else this.#counts.set(client, count);
+  }
 }

@@ -6,7 +6,9 @@ import { Refusal } from '../../../base/errors.js';
 import { TokenBuckets } from '../../../net/session/token-buckets.js';
 import type { AgentState } from '../../parts.js';
 import type { HttpLimits, HttpOptions } from '../options.js';
+import { moveConsulToken } from './consul-token.js';
 import { Hosts } from './hosts.js';
+import { OverLimit } from './over-limit.js';
 import { anonymous, type Caller, Callers } from './tokens.js';
 
 /** Paths of the web page's files, and that for liveness. They need no token, because they contain no data. */
@@ -48,14 +50,16 @@ export class Guard {
     this.#writes = new TokenBuckets(options.runtime.randomBytes.bind(options.runtime));
   }
 
-  /** Why a request is refused; `undefined` if it is accepted. */
+  /** Why a request is refused; `undefined` if it is accepted. A read may be checked repeatedly. */
   refusalOf(incoming: IncomingMessage): Refusal | undefined {
+    moveConsulToken(incoming);
     const { method, headers, rawHeaders, url = '' } = incoming;
     const { host, origin } = headers;
     if (rawHeaders.length > 2 * this.#options.limits.headers)
-      return new Refusal(
+      return new OverLimit(
         'HEADERS_TOO_LARGE',
         `${rawHeaders.length / 2} > ${this.#options.limits.headers} headers`,
+        'limits.headers',
       );
     if (host === undefined || countOf('host', rawHeaders) > 1)
       return new Refusal('BAD_REQUEST', 'a request has one Host header');
@@ -126,17 +130,20 @@ export class Guard {
     }
     const [, bearer] = /^Bearer +([!-~]+) *$/i.exec(headers.authorization ?? '') ?? [];
     const token = bearer ?? headers['x-consul-token'];
-    if (typeof token !== 'string')
+    if (typeof token !== 'string' || token === '')
       return new Refusal('UNAUTHENTICATED', 'send "Authorization: Bearer TOKEN"');
     return this.#callers.get(token) ?? new Refusal('UNAUTHENTICATED', 'the token is unknown');
   }
 
-  #refusalOfRate({ key }: Caller): Refusal | undefined {
+  #refusalOfRate({ index }: Caller): Refusal | undefined {
     const { writesPerSecond } = this.#options.limits;
-    const slot = this.#writes.slotOf(key);
     const allowance = { atOnce: writesPerSecond, perSecond: writesPerSecond };
-    if (this.#writes.take(slot, 1, allowance, this.#options.runtime.now())) return undefined;
-    return new Refusal('RATE_LIMITED', `more than ${writesPerSecond} writes a second`);
+    if (this.#writes.take(index, 1, allowance, this.#options.runtime.now())) return undefined;
+    return new OverLimit(
+      'RATE_LIMITED',
+      `more than ${writesPerSecond} writes a second`,
+      'limits.writes_per_second',
+    );
   }
 }
 

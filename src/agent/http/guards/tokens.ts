@@ -1,11 +1,10 @@
 // Tokens and their scopes.
 
-import { sha256 } from '#platform';
+import { hash } from 'node:crypto';
 import { DisgoverError, quote, Refusal } from '../../../base/errors.js';
-import { utf8 } from '../../../base/id/bytes.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { nameOf } from '../../../base/id/name.js';
-import { unknownName } from '../../../base/option-names.js';
+import { nearest } from '../../../base/option-names.js';
 import { decodeText } from '../../../io/files/decode-text.js';
 
 /**
@@ -26,7 +25,7 @@ const MIN_CHARACTERS = 16;
 
 /**
  * Parses a token file: one `TOKEN SCOPE…` per line, `#` starts a comment. Error messages name the line and
- * never the token. @throws DisgoverError `ERR_BAD_TOKEN`.
+ * quote nothing of the file, because any word may be a token. @throws DisgoverError `ERR_BAD_TOKEN`.
  */
 export function parseTokens(text: string, where: string): readonly Token[] {
   // Token → line number. Bounded by the file.
@@ -55,10 +54,14 @@ function checkToken(token: Token, where: string): Token {
     refuse(`a token needs at least ${MIN_CHARACTERS} visible ASCII characters`);
   if (token.scopes.length === 0)
     refuse('the token needs scopes after it: read, write, register:web-*, admin');
-  for (const scope of token.scopes) {
+  for (const [i, scope] of token.scopes.entries()) {
     if (/^register:[^*]+\*?$|^register:\*$/.test(scope)) continue;
-    if (!(NAMED as readonly string[]).includes(scope))
-      refuse(unknownName('scope', scope, [...NAMED, 'register:NAME']));
+    if ((NAMED as readonly string[]).includes(scope)) continue;
+    const meant = nearest(scope, NAMED);
+    const hint = meant === undefined ? '' : ` (did you mean ${quote(meant)}?)`;
+    refuse(
+      `word ${i + 2} is an unknown scope${hint}; known: ${NAMED.join(', ')}, register:NAME, register:PREFIX*`,
+    );
   }
   return token;
 }
@@ -69,10 +72,13 @@ type Named = { readonly id?: unknown; readonly service?: unknown };
 export class Caller {
   /** A digest of the token, used as a key for counters. */
   readonly key: string;
+  /** The place of the token in its list. */
+  readonly index: number;
   readonly #scopes: readonly Scope[];
 
-  constructor(key: string, scopes: readonly Scope[]) {
+  constructor(key: string, scopes: readonly Scope[], index = 0) {
     this.key = key;
+    this.index = index;
     this.#scopes = scopes;
   }
 
@@ -120,10 +126,10 @@ export class Callers {
   readonly #callers = new Map<string, Caller>();
 
   constructor(tokens: readonly Token[]) {
-    for (const { token, scopes } of tokens) {
+    for (const [index, { token, scopes }] of tokens.entries()) {
       if (token.trim() === '') throw new DisgoverError('BAD_TOKEN', 'http.tokens: a token is empty');
       const key = keyOf(token);
-      this.#callers.set(key, new Caller(key, scopes));
+      this.#callers.set(key, new Caller(key, scopes, index));
     }
   }
 
@@ -136,7 +142,7 @@ export class Callers {
   }
 }
 
-const keyOf = (token: string) => Buffer.from(sha256(utf8(token))).toString('base64');
+const keyOf = (token: string) => hash('sha256', token, 'base64');
 
 /** The names under which others find the entity: its service, and the name in its id. */
 function namesOf({ id, service }: Named): readonly string[] {

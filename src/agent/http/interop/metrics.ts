@@ -2,12 +2,10 @@
 
 import { Hono } from 'hono';
 import type { AgentParts } from '../../parts.js';
+import { reply } from '../answer.js';
 
 export function metricsRoutes({ metrics }: AgentParts): Hono {
   const routes = new Hono();
-  routes.get(
-    '/metrics',
-    async () => new Response(await metrics.text(), { headers: { 'Content-Type': metrics.type } }),
-  );
+  routes.get('/metrics', async () => reply(await metrics.text(), { 'Content-Type': metrics.type }));
   return routes;
 }

@@ -1,9 +1,8 @@
 // The route that reports changes of the cluster: as a stream of server-sent events, or as one answer when
 // changes have come (long polling).
 
-import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { DisgoverError, quote } from '../../../base/errors.js';
-import { jsonText } from '../answer.js';
+import { jsonText, reply } from '../answer.js';
 import { duration, health, integer, text, types, where } from '../query.js';
 import { type Route, route } from '../route.js';
 import {
@@ -77,7 +76,8 @@ export const watchRoutes: readonly Route[] = [
       const release = permits.acquire(call.caller);
       if (query.wait === undefined && call.method === 'GET') {
         await stream(outgoing, broadcast, filter, after, release);
-        return RESPONSE_ALREADY_SENT;
+        // The stream has written its headers, so this answer is dropped.
+        return reply(null);
       }
       const next = (signal: AbortSignal) => poll({ cluster, runtime }, filter, after, signal);
       return jsonText(await waited(call, runtime, query.wait ?? 1, next).finally(release));

@@ -1,16 +1,19 @@
 // A counting semaphore for the requests that wait for changes: in total, and per token.
 
 import { DisgoverError } from '../../../base/errors.js';
+import { type LogRefusal, OverLimit } from '../guards/over-limit.js';
 import { anonymous, type Caller } from '../guards/tokens.js';
 import type { HttpLimits } from '../options.js';
 
 export class Permits {
   readonly #limits: () => Pick<HttpLimits, 'watchers' | 'watchersPerToken'>;
+  readonly #log: LogRefusal | undefined;
   // By caller. Bounded by the configured tokens.
   readonly #counts = new Map<string, number>();
   #taken = 0;
 
-  constructor(limits: () => Pick<HttpLimits, 'watchers' | 'watchersPerToken'>) {
+  constructor(limits: () => Pick<HttpLimits, 'watchers' | 'watchersPerToken'>, log?: LogRefusal) {
+    this.#log = log;
     this.#limits = limits;
   }
 
@@ -27,9 +30,9 @@ export class Permits {
     const { watchers, watchersPerToken } = this.#limits();
     const count = this.#counts.get(key) ?? 0;
     if (this.#taken >= watchers)
-      throw new DisgoverError('TOO_MANY_WATCHERS', `the limit of ${watchers} watchers is reached`);
+      throw this.#refuse(`the agent has ${watchers} watchers already`, 'limits.watchers');
     if (caller !== anonymous && count >= watchersPerToken)
-      throw new DisgoverError('TOO_MANY_WATCHERS', `this token has ${watchersPerToken} watchers already`);
+      throw this.#refuse(`the token has ${watchersPerToken} watchers already`, 'limits.watchers_per_token');
     this.#taken++;
     this.#counts.set(key, count + 1);
     let isTaken = true;
@@ -41,5 +44,11 @@ export class Permits {
       if (left === 0) this.#counts.delete(key);
       else this.#counts.set(key, left);
     };
+  }
+
+  #refuse(cause: string, setting: string): DisgoverError {
+    const refusal = new OverLimit('TOO_MANY_WATCHERS', cause, setting);
+    this.#log?.(refusal);
+    return DisgoverError.from(refusal);
   }
 }

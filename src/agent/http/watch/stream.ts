@@ -55,6 +55,8 @@ class Stream implements Watcher {
   }
 
   write(events: Buffer): boolean {
+    // A reload has refused the request.
+    if (this.#outgoing.writableEnded) return false;
     if (!this.#outgoing.headersSent) this.#outgoing.writeHead(200, HEADERS);
     this.#rest = events;
     return this.resume();
