@@ -5,6 +5,8 @@ import type { Check, CheckStatus } from './check.js';
 
 export interface CheckState {
   readonly check: Check;
+  /** The address of the client that gave the check, if it is on another machine. */
+  readonly remote?: string | undefined;
   /** Absent while the check passes. */
   readonly result?: Health | undefined;
   /** The text of the last report. */
@@ -40,10 +42,10 @@ export function worstOf(states: readonly CheckState[]): Health | undefined {
 }
 
 /** A new check, before its first result. */
-export function begun(check: Check, now: number): CheckState {
-  const { status = 'passing', ttl } = check;
+export function begun(state: CheckState, now: number): CheckState {
+  const { status = 'passing', ttl } = state.check;
   const reason = ttl === undefined ? 'not probed yet' : 'the service has not reported yet';
-  return withResult({ check }, status === 'passing' ? undefined : { status, reason }, now);
+  return withResult(state, status === 'passing' ? undefined : { status, reason }, now);
 }
 
 export function withResult(state: CheckState, result: Health | undefined, now: number): CheckState {
@@ -109,6 +111,6 @@ export function timerMs(state: CheckState, now: number, share = 1): number | und
 
 /** Lists each field, so that all states share one hidden class. */
 function changed(state: CheckState, fields: Partial<CheckState>): CheckState {
-  const { check, result, output, dueAt, criticalAt, streak } = state;
-  return { check, result, output, dueAt, criticalAt, streak, ...fields };
+  const { check, remote, result, output, dueAt, criticalAt, streak } = state;
+  return { check, remote, result, output, dueAt, criticalAt, streak, ...fields };
 }

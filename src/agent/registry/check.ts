@@ -120,12 +120,17 @@ const MAX_CHECKS = 16;
 export function readChecks(check: Check | undefined, checks: readonly Check[] = []): readonly Check[] {
   if (!Array.isArray(checks)) refuse(`checks must be a list, got ${typeName(checks)}`);
   const all: readonly Check[] = check === undefined ? checks : [check, ...checks];
-  if (all.length > MAX_CHECKS) refuse(`at most ${MAX_CHECKS} checks, got ${all.length}`);
+  checkCount(all.length);
   for (const [index, one] of all.entries()) {
     const fault = faultOf(one) ?? clashOf(one, all.slice(0, index));
     if (fault !== undefined) refuse(all.length === 1 ? fault : `check ${index + 1}: ${fault}`);
   }
   return all;
+}
+
+/** @throws DisgoverError `ERR_BAD_CHECK`. */
+export function checkCount(checks: number): void {
+  if (checks > MAX_CHECKS) refuse(`at most ${MAX_CHECKS} checks for one entity, got ${checks}`);
 }
 
 /** Validates the length of a lease. @throws DisgoverError `ERR_BAD_TTL`. */

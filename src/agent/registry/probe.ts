@@ -5,10 +5,10 @@ import type { Socket } from 'node:net';
 import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Runtime } from '../../index.js';
 import { type Check, kindOf, type ProbedKind, type Target, targetOf } from './check.js';
-import { type DialRules, dial, ProbeFailure } from './dial.js';
-import type { Attempt } from './probe-attempt.js';
-import { probeGrpc } from './probe-grpc.js';
-import { probeHttp } from './probe-http.js';
+import type { Attempt } from './probes/attempt.js';
+import { type DialRules, dial, ProbeFailure } from './probes/dial.js';
+import { probeGrpc } from './probes/grpc.js';
+import { probeHttp } from './probes/http.js';
 
 export type Probe = typeof probe;
 

@@ -34,8 +34,6 @@ export interface Terms {
   readonly isStandby?: boolean | undefined;
   /** Length of the lease in seconds. */
   readonly ttl?: number | undefined;
-  /** The address of a client on another machine, if it has checks that connect. */
-  readonly remote?: string | undefined;
 }
 
 /** Times are milliseconds since the Unix epoch. */
@@ -46,18 +44,27 @@ export interface RegistrationRecord extends Terms {
   readonly maintenance?: Health | undefined;
 }
 
+/** The next checks of a record. */
+export interface CheckChange {
+  readonly checks: readonly Check[];
+  /** States of the record that stay as they are. They come before `checks`. */
+  readonly others?: readonly CheckState[] | undefined;
+  /** As in `CheckState`, for `checks`. */
+  readonly remote?: string | undefined;
+  /** The first results of new checks. */
+  readonly results?: ReadonlyMap<Check, Health | undefined> | undefined;
+}
+
 export type RecordEvent =
-  | {
+  | (CheckChange & {
       readonly type: 'put';
       readonly terms: Terms;
-      readonly checks: readonly Check[];
-      /** The first results of new checks. */
-      readonly results?: ReadonlyMap<Check, Health | undefined> | undefined;
       /** The put also passes the TTL checks that the record already has. */
       readonly isHeartbeat: boolean;
       /** Inherited from a registration with another id, which this one replaces. */
       readonly maintenance?: Health | undefined;
-    }
+    })
+  | (CheckChange & { readonly type: 'checks' })
   | { readonly type: 'renew' }
   /** A client reports the health of its service. */
   | { readonly type: 'report'; readonly report: Report }
@@ -105,6 +112,10 @@ export function transition(
         record.checks?.map((state) => passed(state, now)),
         now,
       );
+    case 'checks': {
+      const { checks, checkMs } = changedChecks(record, event, now);
+      return { record: { ...record, checks }, checkMs, store: 'first' };
+    }
     case 'report':
       return report(record, event.report, now);
     case 'maintenance':
@@ -165,26 +176,36 @@ function put(
   event: Extract<RecordEvent, { type: 'put' }>,
   now: number,
 ): Transition {
-  const { terms, results, isHeartbeat } = event;
+  const { terms } = event;
   const maintenance = before?.maintenance ?? event.maintenance;
-  const record = maintenance ? { ...terms, maintenance } : terms;
-  if (event.checks.length === 0) return renewed(record, undefined, now);
-  const checks = event.checks.map((check) => {
+  const { checks, checkMs } = changedChecks(before, event, now, event.isHeartbeat);
+  const next = renewed(maintenance ? { ...terms, maintenance } : terms, checks, now);
+  return checks ? { ...next, checkMs } : next;
+}
+
+function changedChecks(
+  before: RegistrationRecord | undefined,
+  { checks: given, others = [], remote, results }: CheckChange,
+  now: number,
+  isHeartbeat = false,
+): Pick<RegistrationRecord, 'checks'> & Pick<Effects, 'checkMs'> {
+  const states = given.map((check) => {
     const kept = keptState(before, check);
-    if (kept === undefined)
-      return results?.has(check)
-        ? probed({ check }, results.get(check), now)
-        : extended(begun(check, now), now);
-    const isUnchanged = terms.remote === before?.remote && isDeepStrictEqual(kept.check, check);
-    const state = isUnchanged ? kept : withResult({ ...kept, check }, kept.result, now);
+    if (kept === undefined) {
+      const state = begun({ check, remote }, now);
+      return results?.has(check) ? probed(state, results.get(check), now) : extended(state, now);
+    }
+    const isUnchanged = kept.remote === remote && isDeepStrictEqual(kept.check, check);
+    const state = isUnchanged ? kept : withResult({ ...kept, check, remote }, kept.result, now);
     return isHeartbeat ? passed(state, now) : extended(state, now);
   });
+  const checks = [...others, ...states];
   const checkMs = checks.map((state) => {
     // An unchanged check keeps its timer. Otherwise frequent puts would postpone its probes for ever.
     if (before?.checks?.includes(state)) return undefined;
     return timerMs(state, now, isCritical(state) && state.streak === undefined ? 0 : 1);
   });
-  return { ...renewed(record, checks, now), checkMs };
+  return checks.length === 0 ? {} : { checks, checkMs };
 }
 
 function passed(state: CheckState, now: number): CheckState {

@@ -11,7 +11,7 @@ import { type ContactId, DisgoverError, type Logger, type Runtime } from '../../
 import type { Store } from '../store/store.js';
 import { CheckIndex } from './check-index.js';
 import { isSameHealth } from './check-state.js';
-import type { Prober } from './prober.js';
+import type { Prober } from './probes/prober.js';
 import { Queues } from './queues.js';
 import {
   describeHealth,

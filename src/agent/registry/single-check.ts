@@ -22,5 +22,5 @@ export function withCheckList(stored: RegistrationRecord & SingleCheck, node: st
   // The target had to be the address of the client.
   const host = targetOf(check)?.host;
   const remote = host === undefined || isLoopback(host) ? undefined : unmapped(host);
-  return { ...record, remote, checks: [{ check: named, dueAt, result, streak: 0 }] };
+  return { ...record, checks: [{ check: named, remote, dueAt, result, streak: 0 }] };
 }

@@ -4,7 +4,7 @@ import { type Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { ContactId, Runtime } from '../../index.js';
 import type { Check } from './check.js';
 import type { CheckState } from './check-state.js';
-import type { Prober } from './prober.js';
+import type { Prober } from './probes/prober.js';
 import type { TimerEvent, Transition } from './record.js';
 
 export interface TimersParts {
@@ -54,16 +54,16 @@ export class Timers {
       const { check } = state;
       const ms = checkMs?.[index];
       if (ms === undefined) return before?.find((timer) => timer.check === check) ?? [];
-      return { check, alarm: this.#after(ms, id, state, record.remote) };
+      return { check, alarm: this.#after(ms, id, state) };
     });
     for (const timer of before ?? []) if (!timers?.includes(timer)) timer.alarm.cancel();
     if (timers === undefined) this.#checks.delete(id);
     else this.#checks.set(id, timers);
   }
 
-  #after(ms: number, id: ContactId, state: CheckState, remote: string | undefined): Alarm {
+  #after(ms: number, id: ContactId, state: CheckState): Alarm {
     const { prober, onEvent } = this.#parts;
-    const { check } = state;
+    const { check, remote } = state;
     return this.#alarms.after(ms, async () => {
       if (check.ttl !== undefined) return onEvent(id, { type: 'overdue', state });
       onEvent(id, { type: 'probed', check, result: await prober.probe(check, remote) });

@@ -1,7 +1,7 @@
 // What the probe of each kind is given.
 
 import type { Socket } from 'node:net';
-import type { Check, Target } from './check.js';
+import type { Check, Target } from '../check.js';
 
 export interface Attempt {
   readonly check: Check;

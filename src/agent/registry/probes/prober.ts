@@ -1,11 +1,11 @@
 // Runs the probes of an agent under its policy.
 
 import { isIP } from 'node:net';
-import type { Health } from '../../cluster/directory/row-state.js';
-import { DisgoverError, type Runtime } from '../../index.js';
-import { type Check, targetOf } from './check.js';
-import type { CheckPolicy } from './check-policy.js';
-import type { Probe } from './probe.js';
+import type { Health } from '../../../cluster/directory/row-state.js';
+import { DisgoverError, type Runtime } from '../../../index.js';
+import { type Check, targetOf } from '../check.js';
+import type { Probe } from '../probe.js';
+import type { CheckPolicy } from './policy.js';
 
 const TIMEOUT_SECONDS = 2;
 /** Longest wait for the first result of a check. Clients give up after 10 seconds. */
@@ -27,7 +27,7 @@ export class Prober {
   }
 
   /**
-   * Refuses checks of forbidden addresses. Names are judged at each probe. Returns `remote` of the record.
+   * Refuses checks of forbidden addresses. Names are judged at each probe. Returns `remote` of their states.
    * @throws DisgoverError `ERR_BAD_CHECK`.
    */
   admit(checks: readonly Check[], client: string | undefined): string | undefined {

@@ -2,10 +2,10 @@
 // that it cannot reach itself.
 
 import { networkInterfaces } from 'node:os';
-import { type Cidr, holds } from '../../base/address/cidr.js';
-import { isLoopback, isWildcard } from '../../base/address/host.js';
-import { canonicalIp, parseIp } from '../../base/address/ip.js';
-import type { Runtime } from '../../index.js';
+import { type Cidr, holds } from '../../../base/address/cidr.js';
+import { isLoopback, isWildcard } from '../../../base/address/host.js';
+import { canonicalIp, parseIp } from '../../../base/address/ip.js';
+import type { Runtime } from '../../../index.js';
 
 /** Reading the interfaces takes longer than a probe, so their addresses are kept for this time. */
 const INTERFACES_MS = 1_000;

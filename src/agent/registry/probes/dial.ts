@@ -8,7 +8,7 @@ import {
   createSecureContext,
   type SecureContext,
 } from 'node:tls';
-import type { Check, Target } from './check.js';
+import type { Check, Target } from '../check.js';
 
 export interface DialRules {
   /** Resolves a name to all its addresses. */

@@ -1,0 +1,104 @@
+// Deletes an entity at any agent: its own record, and the rows of other hosts by tombstones.
+
+import type { AgentRows } from '../../cluster/agent-rows.js';
+import type { Listing } from '../../cluster/directory/merged-contacts.js';
+import { addressOf } from '../../cluster/member.js';
+import { type Contact, type ContactId, type Disgover, DisgoverError, type FindOptions } from '../../index.js';
+import type { Preconditions, WriteOptions } from './preconditions.js';
+import type { Records } from './records.js';
+import { HOST_MS, isLiving, type Rivals } from './rivals.js';
+import { deleteByTakeOver } from './take-over.js';
+
+/** How long a delete of an unknown id waits for a row that may be on its way. */
+const IN_FLIGHT_MS = 300;
+
+export interface DeletesParts {
+  readonly node: Disgover;
+  readonly rows: AgentRows;
+  readonly records: Records;
+  readonly rivals: Rivals;
+  readonly preconditions: Preconditions;
+  readonly whyNotAdmitted: () => string | undefined;
+  readonly find: (id: ContactId, options: FindOptions) => Promise<Contact | undefined>;
+}
+
+export class Deletes {
+  readonly #parts: DeletesParts;
+  readonly #records: Records;
+  readonly #rivals: Rivals;
+  readonly #preconditions: Preconditions;
+
+  constructor(parts: DeletesParts) {
+    this.#parts = parts;
+    this.#records = parts.records;
+    this.#rivals = parts.rivals;
+    this.#preconditions = parts.preconditions;
+  }
+
+  /** As `Registry.delete`, without a handle. */
+  async delete(id: ContactId, options: WriteOptions): Promise<boolean> {
+    const attempt = () => this.#records.run(id, () => this.#delete(id, options));
+    const ended = (await attempt()) ?? ((await this.#appears(id, options)) ? await attempt() : undefined);
+    if (ended === undefined || ended.length === 0) return ended !== undefined;
+    await this.#rivals.dropped(ended);
+    // The host's answer may reveal changes and moves that were in flight when the delete began.
+    await this.#records.run(id, async () => {
+      const late = this.#rivals.all(id).some((one) => one.state && !one.state.isStandby && isLiving(one));
+      if (late && !this.#records.get(id) && !this.#parts.whyNotAdmitted()) await this.#delete(id, options);
+    });
+    return true;
+  }
+
+  /** Resolves to the deleted rows of other hosts; `undefined` if the list has no such entity. */
+  async #delete(id: ContactId, options: WriteOptions): Promise<readonly Listing[] | undefined> {
+    const rivals = this.#rivals;
+    const record = this.#preconditions.check(id, options);
+    const listed = this.#parts.rows.directory.find(id);
+    const others = record?.isStandby ? [] : rivals.all(id);
+    const isListed = ({ contact }: Listing) => listed?.equals(contact) === true;
+    const parts = others.filter(({ contact }) => rivals.isPart(contact));
+    const singles = others.filter((other) => !parts.includes(other));
+    const program = singles.find(
+      (other) => !other.state && isListed(other) && !rivals.isOfEarlierRelease(other),
+    );
+    // A standby is deleted if it is listed or only standbys are left, unless this agent has a record itself.
+    const isLast = listed === undefined && singles.every(({ state }) => state?.isStandby);
+    const ended = singles.filter(
+      (other) => other.state && (!other.state.isStandby || (!record && (isListed(other) || isLast))),
+    );
+    const earlier = singles.filter((other) => rivals.isOfEarlierRelease(other));
+    if (record === undefined) {
+      if (program) throw hostedByProgram(rivals.hostOf(program));
+      if (parts[0])
+        throw new DisgoverError(
+          'HOSTED_ELSEWHERE',
+          `it is a set: delete the part of ${rivals.hostOf(parts[0])} there`,
+        );
+      if (ended.length + earlier.length === 0) return undefined;
+    }
+    const tombstones = rivals.tombstonesFor(ended);
+    if (tombstones.length + earlier.length > 0) this.#preconditions.checkAdmitted();
+    else if (record === undefined) return undefined;
+    await this.#records.apply(id, { type: 'delete' }, tombstones);
+    for (const listing of earlier) await deleteByTakeOver(this.#parts.node, rivals, listing);
+    return ended;
+  }
+
+  /** Waits for a row of the id. @throws as `node.find`; DisgoverError `ERR_HOSTED_ELSEWHERE`. */
+  async #appears(id: ContactId, { authorize }: WriteOptions): Promise<boolean> {
+    const { rows } = this.#parts;
+    const hasRow = () => this.#rivals.all(id).some(isLiving);
+    if (rows.members.living > 1 && (await this.#rivals.until(hasRow, IN_FLIGHT_MS))) return true;
+    const found = await this.#parts.find(id, { fresh: true, timeoutMs: HOST_MS });
+    if (!found || hasRow() || this.#records.get(id)) return hasRow();
+    authorize?.(found);
+    throw hostedByProgram(`the node at ${addressOf(found)}`);
+  }
+}
+
+function hostedByProgram(host: string): DisgoverError {
+  return new DisgoverError(
+    'HOSTED_ELSEWHERE',
+    `${host} hosts it with the library: only that program can unregister it`,
+  );
+}

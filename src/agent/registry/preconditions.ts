@@ -1,0 +1,68 @@
+// What must hold before a write of a client: its rights, handle and conditions, and the admission.
+
+import { isFailing } from '../../cluster/directory/row-state.js';
+import { type Contact, type ContactId, DisgoverError } from '../../index.js';
+import { readHandle } from './handle.js';
+import type { RegistrationRecord } from './record.js';
+import type { Records } from './records.js';
+import type { Rivals } from './rivals.js';
+
+/** If one of the functions throws, the call ends with this error and has changed nothing. */
+export interface WriteOptions {
+  /** Gets the current contact, failing or not. No other write of the id at this agent intervenes. */
+  readonly expect?: ((current: Contact | undefined) => void) | undefined;
+  /** Called with each contact that the write could change or end, also those of stopped agents. */
+  readonly authorize?: ((contact: Contact) => void) | undefined;
+  /** From an earlier put: the call acts only on that registration. @throws DisgoverError `ERR_SUPERSEDED`. */
+  readonly handle?: string | undefined;
+}
+
+export interface PreconditionsParts {
+  readonly records: Records;
+  readonly rivals: Rivals;
+  /** Why the agent is not admitted, if it is not. Only writes of clients call it. */
+  readonly whyNotAdmitted: () => string | undefined;
+}
+
+export class Preconditions {
+  readonly #parts: PreconditionsParts;
+  readonly #records: Records;
+  readonly #rivals: Rivals;
+
+  constructor(parts: PreconditionsParts) {
+    this.#parts = parts;
+    this.#records = parts.records;
+    this.#rivals = parts.rivals;
+  }
+
+  /**
+   * Checks rights, handle and conditions. Returns the record, unless a tombstone has just ended it.
+   * Conditions refer to a standby or failing record of this agent, unless the write takes over the name.
+   */
+  check(
+    id: ContactId,
+    { expect, authorize, handle }: WriteOptions,
+    isTakeOver = false,
+  ): RegistrationRecord | undefined {
+    const stored = this.#records.get(id);
+    const record = stored && !this.#rivals.isDeleted(stored) ? stored : undefined;
+    if (authorize !== undefined)
+      for (const { contact } of [record ?? [], this.#rivals.all(id)].flat()) authorize(contact.contact);
+    const held = handle === undefined ? undefined : readHandle(handle);
+    if (held !== undefined && held.handle !== record?.handle) {
+      const successor = this.#rivals.successorOf(id, held);
+      const place = record ? 'this agent' : successor && this.#rivals.hostOf(successor);
+      if (place) throw new DisgoverError('SUPERSEDED', `${place} has another registration in its place`);
+    }
+    const isOwn = record && !isTakeOver && (record.isStandby || isFailing(this.#records.healthOf(record)));
+    expect?.(isOwn ? record.contact.contact : this.#rivals.current(id, record));
+    return record;
+  }
+
+  /** A write on an outdated list would end the registrations of others much later, at the next admission. */
+  checkAdmitted(): void {
+    const cause = this.#parts.whyNotAdmitted();
+    if (cause !== undefined)
+      throw new DisgoverError('NOT_READY', `${cause}, so it cannot end the registration of another host`);
+  }
+}

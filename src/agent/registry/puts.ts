@@ -1,0 +1,237 @@
+// Registers or changes an entity: probes its new checks, chooses its version, and ends its rivals.
+
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { AgentRows } from '../../cluster/agent-rows.js';
+import type { Listing } from '../../cluster/directory/merged-contacts.js';
+import type { Health } from '../../cluster/directory/row-state.js';
+import {
+  type Contact,
+  type ContactId,
+  type ContactInput,
+  contactIdOfBytes,
+  DisgoverError,
+  parseContactId,
+  type Runtime,
+} from '../../index.js';
+import { type Check, checkCount, checkTtl, readChecks } from './check.js';
+import { contains, digestOf, filledFields, type Given, nextVersion } from './contact-versions.js';
+import { etagOf } from './etag.js';
+import { readHandle, writeHandle } from './handle.js';
+import { type Lease, leaseOf } from './lease.js';
+import type { Preconditions, WriteOptions } from './preconditions.js';
+import type { Prober } from './probes/prober.js';
+import { type CheckChange, keptState, type RegistrationRecord } from './record.js';
+import type { Records } from './records.js';
+import { isLiving, type Rivals } from './rivals.js';
+
+export interface PutOptions extends WriteOptions {
+  /** Length of the lease in seconds, an integer from 5 to 86400. Default: no expiry. */
+  readonly ttl?: number | undefined;
+  readonly check?: Check | undefined;
+  /** They follow `check`. The worst check decides the health. */
+  readonly checks?: readonly Check[] | undefined;
+  /** The checks of the record whose ids the put does not give stay. Default false. */
+  readonly keepsOtherChecks?: boolean | undefined;
+  /** The registration replaces no other, and is listed only while no other is. */
+  readonly standby?: boolean | undefined;
+  /** Whether the put passes a TTL check that fails. Default true. */
+  readonly isHeartbeat?: boolean;
+  /** The registration begins in this maintenance. */
+  readonly maintenance?: Health | undefined;
+  /** Its error refuses a handle whose record is gone, because a successor may not be known yet. */
+  readonly whyNotReady?: () => DisgoverError | undefined;
+  /** The address of the client. It decides what checks may connect to. Default: this machine. */
+  readonly from?: string | undefined;
+}
+
+export interface Registered extends Partial<Lease> {
+  /** For a set, the merge of all parts. */
+  readonly contact: Contact;
+  /** Whether no living member had registered the id before. */
+  readonly isNew: boolean;
+  readonly handle: string;
+  readonly health: Health | undefined;
+}
+
+/** The checks of a put, and the first results that are known. */
+interface Checked extends CheckChange {
+  readonly results: Map<Check, Health | undefined>;
+}
+
+const ID_BYTES = 24;
+
+export interface PutsParts {
+  readonly rows: AgentRows;
+  readonly runtime: Runtime;
+  readonly prober: Prober;
+  readonly records: Records;
+  readonly rivals: Rivals;
+  readonly preconditions: Preconditions;
+}
+
+export class Puts {
+  readonly #parts: PutsParts;
+  readonly #records: Records;
+  readonly #rivals: Rivals;
+  readonly #preconditions: Preconditions;
+
+  constructor(parts: PutsParts) {
+    this.#parts = parts;
+    this.#records = parts.records;
+    this.#rivals = parts.rivals;
+    this.#preconditions = parts.preconditions;
+  }
+
+  /** As `Registry.put`. */
+  async put(contact: ContactInput, options: PutOptions): Promise<Registered> {
+    const { ttl } = options;
+    if (ttl !== undefined) checkTtl(ttl);
+    const checked = this.#admit(options);
+    const id =
+      contact.id === undefined
+        ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
+        : parseContactId(contact.id);
+    // The first probe runs outside the id's queue, so a concurrent delete is ordered before this put.
+    if (unprobed(this.#records.get(id), checked).length > 0) await this.#probe(id, checked, options);
+    const { ended, ...registered } = await this.#records.run(id, () =>
+      this.#put({ ...contact, id }, checked, options),
+    );
+    if (ended.length > 0) await this.#rivals.dropped(ended);
+    return registered;
+  }
+
+  /** As `Registry.setCheck`. */
+  async setCheck(
+    id: ContactId,
+    check: Check,
+    options: Pick<PutOptions, 'authorize' | 'from'>,
+  ): Promise<boolean> {
+    const checked = this.#admit({ ...options, check });
+    if (this.#records.get(id)) await this.#probe(id, checked, options);
+    return this.#records.run(id, async () => {
+      const record = this.#preconditions.check(id, options);
+      if (record)
+        await this.#records.apply(id, { type: 'checks', ...checked, others: othersOf(record, checked) });
+      return record !== undefined;
+    });
+  }
+
+  #admit({ check, checks: more, from }: PutOptions): Checked {
+    const checks = readChecks(check, more);
+    return { checks, remote: this.#parts.prober.admit(checks, from), results: new Map() };
+  }
+
+  async #put(
+    given: Given,
+    checked: Checked,
+    options: PutOptions,
+  ): Promise<Registered & { readonly ended: readonly Listing[] }> {
+    const { id } = given;
+    const { ttl, standby, isHeartbeat = true, maintenance } = options;
+    let before = this.#preconditions.check(id, options, !standby);
+    const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
+    if (notReady) throw notReady;
+    if (unprobed(before, checked).length > 0) {
+      await this.#probe(id, checked, options);
+      before = this.#preconditions.check(id, options, !standby);
+    }
+    const others = options.keepsOtherChecks ? othersOf(before, checked) : undefined;
+    const isStandby = standby || undefined;
+    const isNew = this.#rivals.current(id, before) === undefined;
+    const digest = digestOf(given);
+    if (isStandby && before && !before.isStandby && before.digest !== digest && options.handle === undefined)
+      throw new DisgoverError('REVISION_CONFLICT', 'this agent has the primary: give the standby to another');
+    // Clients repeat a registration to renew it. A new version each time would cause traffic to all members.
+    const isRepeated =
+      before?.digest === digest && (isStandby || !this.#rivals.winnerOver({ ...before, isStandby }));
+    const contact = before && isRepeated ? before.contact : this.#versionOf(given, before, isStandby);
+    if (before === undefined) this.#rivals.checkOwner(contact);
+    const ended = isStandby ? [] : this.#rivals.of(contact);
+    for (const rival of ended) this.#checkWins(contact, rival);
+    const tombstones = this.#rivals.tombstonesFor(ended);
+    if (tombstones.length > 0 || (ended.length > 0 && (!before || before.isStandby)))
+      this.#preconditions.checkAdmitted();
+    const next = this.#records.nextStamp(id);
+    const same = before?.contact === contact ? before : undefined;
+    // A renewal keeps its stamp and is not gossiped. Other puts must outrank tombstones in flight.
+    const isRenewal = isHeartbeat && (ttl !== undefined || checked.checks.some((check) => check.ttl));
+    const isSame = same && isRenewal && same.isStandby === isStandby && tombstones.length === 0;
+    const stamp = isSame ? same.stamp : next;
+    const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
+    const filled = same?.filled ?? filledFields(given, contact);
+    const terms = { contact, stamp, handle, digest, filled, isStandby, ttl };
+    const answer = contact.contact;
+    const record = (await this.#records.apply(
+      id,
+      { type: 'put', terms, ...checked, others, isHeartbeat, maintenance },
+      tombstones,
+    )) as RegistrationRecord;
+    const listed = this.#parts.rows.directory.find(id);
+    const isMerged =
+      listed !== undefined && listed !== contact && !isStandby && this.#rivals.areParts(contact, listed);
+    return {
+      contact: isMerged ? listed.contact : answer,
+      isNew,
+      handle: writeHandle(record),
+      health: this.#records.healthOf(record),
+      ended,
+      ...(ttl !== undefined && leaseOf(record)),
+    };
+  }
+
+  async #probe(id: ContactId, checked: Checked, { authorize }: PutOptions): Promise<void> {
+    const checks = unprobed(this.#preconditions.check(id, { authorize }), checked);
+    for (const [check, result] of await this.#parts.prober.first(checks, checked.remote))
+      checked.results.set(check, result);
+  }
+
+  /** The arbiter's choice between the client's contact and that of the record. */
+  #versionOf(
+    given: Given,
+    before: RegistrationRecord | undefined,
+    isStandby: boolean | undefined,
+  ): EncodedContact {
+    const { host } = this.#parts.rows;
+    const next = nextVersion(host, given);
+    if (before === undefined || isStandby || host.isPart(next.contact)) return next;
+    const kept = this.#rivals.decide(before.contact, next);
+    if (!kept.equals(before.contact)) return kept;
+    if (contains(kept.contact, { ...given, transport: kept.contact.transport }) || this.#rivals.isPart(kept))
+      return before.contact;
+    throw conflictWith(kept.contact);
+  }
+
+  #checkWins(contact: EncodedContact, rival: Listing): void {
+    if (!this.#rivals.decide(rival.contact, contact).equals(rival.contact) || rival.contact.equals(contact))
+      return;
+    // A stopped host loses its name to any put, unless the client has sent back an outdated version.
+    if (!isLiving(rival) && !this.#winsAsNewVersion(contact, rival)) return;
+    // An arbiter without versions may decide by the address alone, which must not stop a move.
+    if (rival.state === undefined || etagOf(contact.contact) !== etagOf(rival.contact.contact))
+      throw conflictWith(rival.contact.contact);
+  }
+
+  #winsAsNewVersion({ contact: { id, data } }: EncodedContact, rival: Listing): boolean {
+    const next = nextVersion(this.#parts.rows.host, { id, ...(data !== undefined && { data }) });
+    return this.#rivals.decide(rival.contact, next).equals(next);
+  }
+}
+
+/** The new checks of a put that still need a first result. */
+function unprobed(record: RegistrationRecord | undefined, { checks, results }: Checked): readonly Check[] {
+  return checks.filter(
+    (check) => !check.ttl && !check.status && !results.has(check) && !keptState(record, check),
+  );
+}
+
+/** The checks of the record that those of a put do not replace. @throws DisgoverError `ERR_BAD_CHECK`. */
+function othersOf(record: RegistrationRecord | undefined, { checks }: Checked): CheckChange['others'] {
+  const others = record?.checks?.filter((state) => checks.every(({ id }) => id !== state.check.id)) ?? [];
+  checkCount(others.length + checks.length);
+  return others;
+}
+
+function conflictWith(kept: Contact): DisgoverError {
+  const advice = 'change that one, delete it, or register a standby';
+  return new DisgoverError('REVISION_CONFLICT', `have ${etagOf(kept)}, which the arbiter keeps: ${advice}`);
+}
