@@ -35,17 +35,18 @@ export interface LongText {
 export async function longText<Item>(
   items: AsyncIterable<Item>,
   write: (item: Item) => string,
-  { headers, ...text }: LongText,
+  text: LongText,
 ): Promise<Response> {
+  const { headers } = text;
   const parts = partsOf(items, write, text);
-  const first = (await parts.next()).value as Buffer;
+  const first = (await parts.next()).value as string;
   const second = await parts.next();
   // A short list needs no stream.
   if (second.done) return reply(first, headers);
   async function* all(): AsyncGenerator<Buffer, undefined> {
-    yield first;
-    yield second.value as Buffer;
-    return yield* parts;
+    yield Buffer.from(first);
+    yield Buffer.from(second.value as string);
+    for await (const part of parts) yield Buffer.from(part);
   }
   return reply(all(), headers);
 }
@@ -62,8 +63,8 @@ export function longJson<Item>(
     readonly headers?: LongText['headers'];
   } = {},
 ): Promise<Response> {
-  const text = { before, between: ',', after: `${after}\n` };
-  return longText(items, write, { ...text, headers: { ...JSON_HEADERS, ...headers } });
+  const all = { ...JSON_HEADERS, ...headers };
+  return longText(items, write, { before, between: ',', after: `${after}\n`, headers: all });
 }
 
 /** As `longText`, but returns the whole text as bytes. */
@@ -73,7 +74,7 @@ export async function longBytes<Item>(
   text: Omit<LongText, 'headers'>,
 ): Promise<Buffer> {
   const parts: Buffer[] = [];
-  for await (const part of partsOf(items, write, text)) parts.push(part);
+  for await (const part of partsOf(items, write, text)) parts.push(Buffer.from(part));
   return Buffer.concat(parts);
 }
 
@@ -81,7 +82,7 @@ async function* partsOf<Item>(
   items: AsyncIterable<Item>,
   write: (item: Item) => string,
   { before, between, after }: Omit<LongText, 'headers'>,
-): AsyncGenerator<Buffer, undefined> {
+): AsyncGenerator<string, undefined> {
   let text = before;
   let separator = '';
   for await (const item of items) {
@@ -90,9 +91,9 @@ async function* partsOf<Item>(
     text += separator + written;
     separator = between;
     if (text.length < PART_CHARACTERS) continue;
-    yield Buffer.from(text);
+    yield text;
     text = '';
   }
-  yield Buffer.from(text + after);
+  yield text + after;
   return undefined;
 }

@@ -62,8 +62,8 @@ export class AgentMetrics extends ScrapedMetrics implements Metrics {
     this.#other?.timing?.(name, ms);
   }
 
-  answered({ ms, ...labels }: Answered): void {
-    this.#requests.observe(labels, ms / 1_000);
+  answered({ method, route, status, ms }: Answered): void {
+    this.#requests.observe({ method, route, status }, ms / 1_000);
   }
 
   /** The content type of `text`. */
