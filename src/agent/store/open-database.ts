@@ -3,11 +3,13 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import Sqlite, { type Database } from 'libsql';
+import type Driver from 'libsql';
+import type { Database } from 'libsql';
 import type { Logger } from '../../base/contracts/logger.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { loadSqlite } from '../../control/backends/load-sqlite.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { migrate } from './schema.js';
 
@@ -16,21 +18,25 @@ export const FILE = 'disgover.db';
 const BUSY_MS = 1_000;
 const DAMAGED: ReadonlySet<unknown> = new Set(['SQLITE_CORRUPT', 'SQLITE_NOTADB']);
 
-/** @throws DisgoverError `ERR_DATA_DIR_NOT_WRITABLE`, `ERR_DATA_DIR_LOCKED`, `ERR_SCHEMA_TOO_NEW`. */
+/**
+ * @throws DisgoverError `ERR_DATA_DIR_NOT_WRITABLE`, `ERR_DATA_DIR_LOCKED`, `ERR_SCHEMA_TOO_NEW`,
+ * `ERR_PACKAGE_MISSING`.
+ */
 export async function openDatabase(folder: string, runtime: Runtime, log: Logger): Promise<Database> {
+  const Sqlite = await loadSqlite();
   const path = join(folder, FILE);
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 });
   } catch (cause) {
     throw new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(folder)}: ${reasonOf(cause)}`, { cause });
   }
-  const database = open(path, folder);
+  const database = open(Sqlite, path, folder);
   if (database !== undefined) return database;
   const aside = `${path}.damaged-${Math.floor(wallClock(runtime))}`;
   for (const end of ['', '-wal']) if (existsSync(path + end)) await rename(path + end, aside + end);
   const message = `${quote(path)} was damaged: moved aside to ${quote(aside)}, and replaced by an empty file`;
   log.warn({ code: 'ERR_STORAGE_RECOVERED' }, `STORAGE_RECOVERED: ${message}`);
-  return open(path, folder) as Database;
+  return open(Sqlite, path, folder) as Database;
 }
 
 /** Releases the lock first, which would otherwise be held until the statements are garbage-collected. */
@@ -46,7 +52,7 @@ export function closeDatabase(database: Database): void {
 }
 
 /** `undefined` if the file is damaged. */
-function open(path: string, folder: string): Database | undefined {
+function open(Sqlite: typeof Driver, path: string, folder: string): Database | undefined {
   let database: Database | undefined;
   try {
     database = new Sqlite(path);
@@ -75,7 +81,6 @@ function open(path: string, folder: string): Database | undefined {
 function refusalOf(code: unknown, folder: string, cause: unknown): DisgoverError {
   if (code === 'SQLITE_BUSY')
     return new DisgoverError('DATA_DIR_LOCKED', `another agent uses ${quote(folder)}`, { cause });
-  return new DisgoverError('DATA_DIR_NOT_WRITABLE', `${quote(join(folder, FILE))} cannot be written`, {
-    cause,
-  });
+  const detail = `${quote(join(folder, FILE))} cannot be written: ${(cause as Error).message}`;
+  return new DisgoverError('DATA_DIR_NOT_WRITABLE', detail, { cause });
 }

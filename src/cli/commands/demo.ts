@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { loadSqlite } from '../../control/backends/load-sqlite.js';
 import type { Context } from '../context.js';
 import { DemoProcess } from '../demo/demo-process.js';
 import { Stage } from '../demo/stage.js';
@@ -21,6 +22,8 @@ export function define(command: Command, { output, interruption }: Context): voi
     )
     .option('--once', 'end after the tour, with exit code 0 if every step succeeded')
     .action(async ({ once = false }: { readonly once?: boolean }) => {
+      // The agents need it, and their errors are not shown.
+      await loadSqlite();
       const folder = await mkdtemp(join(tmpdir(), 'disgover-demo-'));
       const agents = names.map((name) => [name, new DemoProcess(name, folder)]);
       const cast: Cast = Object.fromEntries(agents);

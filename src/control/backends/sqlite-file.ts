@@ -11,6 +11,7 @@ import { realpathSync, statSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import type Sqlite from 'libsql';
 import { DisgoverError, quote } from '../../base/errors.js';
+import { loadSqlite } from './load-sqlite.js';
 
 /** A longer write-ahead log gets a checkpoint. Half of the size at which SQLite would start one by itself. */
 const MAX_LOG_BYTES = 2_000_000;
@@ -39,8 +40,7 @@ export class SqliteFile {
   }
 
   static async open(path: string): Promise<SqliteFile> {
-    // Imported here, so that controllers with etcd do not load it.
-    const file = new SqliteFile((await import('libsql')).default);
+    const file = new SqliteFile(await loadSqlite());
     try {
       await file.#attach(path);
       return file;
