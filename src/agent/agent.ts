@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { renewTls } from '../../transports/sockets/renew-tls.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
 import { joinAs } from '../cluster/join-cluster.js';
@@ -75,8 +76,9 @@ export interface Agent extends AgentParts {
   /** The address of the DNS server, if there is one. */
   readonly dns: DnsAddress | undefined;
   /**
-   * Applies the options that can change while the agent runs: addresses of seeds, the secret, and all HTTP
-   * options except the address and `headerBytes`. Sources of seeds need a restart.
+   * Applies the options that can change while the agent runs: addresses of seeds, the secret, the `tls` of
+   * transports that have one, and all HTTP options except the address and `headerBytes`. Sources of seeds
+   * need a restart.
    * @throws DisgoverError; some options may already have changed.
    */
   reload(options: Pick<AgentOptions, 'node' | 'http'>): void;
@@ -207,11 +209,12 @@ export async function startAgentOn(
     server = await serveHttp(parts, options.http);
     state = 'ready';
     const { url, reload: reloadHttp } = server;
-    const reload: Agent['reload'] = ({ node: { seeds = [], secret = [] }, http }) => {
+    const reload: Agent['reload'] = ({ node: { transport, seeds = [], secret = [] }, http }) => {
       // HTTP first, as it may throw: a public address without tokens is refused.
       reloadHttp(http);
       parts.node.setSeeds(seeds.filter((seed): seed is Seed => !('seeds' in Object(seed))));
       parts.node.setSecret(secret);
+      renewTls(options.node.transport, transport);
     };
     const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
     return Object.assign(Object.create(parts) as AgentParts, own);

@@ -95,13 +95,37 @@ export async function openIdentity(path: string, options: KeyFileOptions = {}): 
  * that start with `#` are skipped.
  * @throws DisgoverError `ERR_KEY_FILE_UNREADABLE` with a `cause`; `ERR_BAD_KEY` for a bad line or count.
  */
-export async function loadSecrets(path: string, options: KeyFileOptions = {}): Promise<Uint8Array[]> {
+export function loadSecrets(path: string, options: KeyFileOptions = {}): Promise<Uint8Array[]> {
+  return readSecrets(path, options, secretOf);
+}
+
+/**
+ * As `loadSecrets`, but the line `none` becomes `null`, which also lets nodes without a secret in. A running
+ * group needs it to introduce or remove its secret.
+ * @throws DisgoverError as `loadSecrets`.
+ */
+export async function loadSecretRing(
+  path: string,
+  options: KeyFileOptions = {},
+): Promise<(Uint8Array | null)[]> {
+  const ring = await readSecrets(path, options, (text, where) =>
+    text === 'none' ? null : secretOf(text, where),
+  );
+  if (ring.some((secret) => secret !== null)) return ring;
+  throw new DisgoverError('BAD_KEY', `${quote(path)}: need a secret beside "none"`);
+}
+
+async function readSecrets<Secret>(
+  path: string,
+  options: KeyFileOptions,
+  parse: (text: string, where: string) => Secret,
+): Promise<Secret[]> {
   const { text } = decodeText(await read(path, options));
-  const secrets: Uint8Array[] = [];
+  const secrets: Secret[] = [];
   for (const [i, line] of text.split('\n').entries()) {
     const secret = line.trim();
     if (secret === '' || secret.startsWith('#')) continue;
-    secrets.push(secretOf(secret, `${quote(path)} line ${i + 1}`));
+    secrets.push(parse(secret, `${quote(path)} line ${i + 1}`));
   }
   if (secrets.length >= 1 && secrets.length <= limits.secrets) return secrets;
   throw new DisgoverError(

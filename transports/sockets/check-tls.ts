@@ -10,6 +10,7 @@ import { checkPairs, checkValidity, mismatch, pems, readCertificates, readKey } 
 import { checkBoolean, checkFields, refuseOption } from './option-checks.js';
 import type { TlsOptions } from './tls-options.js';
 
+/** `renewTls` replaces the fields, so read them for each connection. */
 export interface CheckedTls {
   /** For `tls.createServer` and `https.createServer`. */
   readonly server: ServerOptions;

@@ -31,19 +31,17 @@ interface Waiting {
 export class TlsAcceptor {
   readonly #handlers: TlsAcceptorHandlers;
   readonly #isForHttp: boolean;
-  /** It never listens: `#handshake` passes sockets to it. */
-  readonly #server: Server;
+  readonly #tls: CheckedTls;
+  /** The server never listens: `#handshake` passes sockets to it. */
+  #current: { readonly options: CheckedTls['server']; readonly server: Server } | undefined;
   /** Sockets before the end of their handshake, oldest first. Bounded by limits.unprovedSessions. */
   readonly #waiting = new Map<Socket, Waiting>();
 
   /** `isForHttp`: the port serves HTTP over TLS. */
-  constructor({ server }: CheckedTls, handlers: TlsAcceptorHandlers, { isForHttp = false } = {}) {
+  constructor(tls: CheckedTls, handlers: TlsAcceptorHandlers, { isForHttp = false } = {}) {
     this.#handlers = handlers;
     this.#isForHttp = isForHttp;
-    // There are no SNI or ALPN callbacks, so no application code can throw within the handshake.
-    this.#server = createServer(server);
-    this.#server.on('secureConnection', (socket) => this.#onSecure(socket));
-    this.#server.on('tlsClientError', (error, socket) => this.#onTlsError(error, socket));
+    this.#tls = tls;
   }
 
   /** Takes over an unread socket. Its first byte and its handshake each get limits.handshakeMs. */
@@ -93,7 +91,19 @@ export class TlsAcceptor {
     // A FIN during the handshake closes the connection.
     socket.allowHalfOpen = false;
     socket.unshift(bytes);
-    this.#server.emit('connection', socket);
+    this.#server().emit('connection', socket);
+  }
+
+  /** New certificates get a new server. It resumes no TLS session that the former authorities allowed. */
+  #server(): Server {
+    const options = this.#tls.server;
+    if (this.#current?.options === options) return this.#current.server;
+    // There are no SNI or ALPN callbacks, so no application code can throw within the handshake.
+    const server = createServer(options);
+    server.on('secureConnection', (socket) => this.#onSecure(socket));
+    server.on('tlsClientError', (error, socket) => this.#onTlsError(error, socket));
+    this.#current = { options, server };
+    return server;
   }
 
   #onSecure(socket: TLSSocket): void {

@@ -35,6 +35,11 @@ export class TcpTransport implements Transport {
     this.#options = options;
   }
 
+  /** For `renewTls`. */
+  get tls(): CheckedTls | undefined {
+    return this.#options.tls;
+  }
+
   async listen(onLink: (link: Link) => void): Promise<TransportInfo | undefined> {
     this.#checkOpen();
     if (this.#wasListened) refuseOption('tcp', ONE_NODE);

@@ -2,6 +2,7 @@
 // takes half as long as loading the engine and a node may never need it.
 import type { Socket } from 'node:net';
 import type { DialOptions, Link, Transport, TransportInfo } from '../../src/plugin.js';
+import type { CheckedTls } from '../sockets/check-tls.js';
 import { EndedLink } from '../sockets/ended-link.js';
 import { closed, OpenSockets } from '../sockets/open-sockets.js';
 import { ONE_NODE, refuseOption } from '../sockets/option-checks.js';
@@ -24,6 +25,11 @@ export class WsTransport implements Transport {
 
   constructor(options: CheckedOptions) {
     this.#options = options;
+  }
+
+  /** For `renewTls`. */
+  get tls(): CheckedTls | undefined {
+    return this.#options.tls;
   }
 
   async listen(onLink: (link: Link) => void): Promise<TransportInfo | undefined> {

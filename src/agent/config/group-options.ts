@@ -5,7 +5,7 @@ import type { TlsOptions } from '../../../transports/sockets/tls-options.js';
 import { checkNotEmpty, type DisgoverError } from '../../base/errors.js';
 import type { DisgoverOptions, SharedArbiter } from '../../index.js';
 import { readFileBytes } from '../../io/files/read-file.js';
-import { loadSecrets, openIdentity } from '../../io/key-file.js';
+import { loadSecretRing, openIdentity } from '../../io/key-file.js';
 import { bytesOfSecret } from '../../net/session/group-secrets.js';
 import { defined } from '../defined.js';
 import { arbiterNamed } from './arbiter-choice.js';
@@ -45,8 +45,10 @@ export async function groupOptions(
   const isOverridden = ofVariable !== undefined && findings.placeOf('secret_file').file !== undefined;
   const ofFile = isOverridden
     ? undefined
-    : await load('secret_file', (path) => loadSecrets(path, { onWarning }));
+    : await load('secret_file', (path) => loadSecretRing(path, { onWarning }));
   const secret = ofFile ?? ofVariable;
+  if (ofFile?.includes(null))
+    findings.notes.push(`${findings.placeOf('secret_file').name} has the line "none": every node may join`);
 
   const identity = await load('key_file', (path) => openIdentity(path, { onWarning }));
   const tls = defined({

@@ -11,13 +11,13 @@ import type { HttpLimits, HttpOptions } from '../http/options.js';
 import type { Findings } from './findings.js';
 import { type KeyName, nameOfLimit, type Settings } from './keys.js';
 
-const DEFAULT = { host: '127.0.0.1', port: 8_642 };
+export const DEFAULT_HTTP = { host: '127.0.0.1', port: 8_642 };
 /** Enough for 10,000 tokens. */
 const TOKEN_FILE_BYTES = 1_048_576;
 
 export async function httpOptions(settings: Settings, findings: Findings): Promise<HttpOptions> {
   const {
-    'http.listen': listen = DEFAULT,
+    'http.listen': listen = DEFAULT_HTTP,
     'http.token_file': tokenFile,
     'http.allowed_hosts': allowedHosts,
     'http.allowed_origins': allowedOrigins,

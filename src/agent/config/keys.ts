@@ -215,27 +215,32 @@ export const keys = {
     flag: '--tls-cert <path>',
     about: 'The certificate of this node in PEM. It turns encryption on for all links.',
     example: '"/etc/disgover/cert.pem"',
+    isLive: true,
   }),
   'tls.key_file': one(credentialPath, {
     flag: '--tls-key <path>',
     about: 'The private key of the certificate, in PEM.',
     example: '"/etc/disgover/cert-key.pem"',
+    isLive: true,
   }),
   'tls.ca_file': one(credentialPath, {
     flag: '--tls-ca <path>',
     about: 'The certificate authorities to trust, in PEM. They turn encryption on for all links.',
     default: 'those of Node.js',
     example: '"/etc/disgover/ca.pem"',
+    isLive: true,
   }),
   'tls.request_cert': toggle({
     flag: '--tls-request-cert',
     about: 'Ask dialling nodes for a certificate.',
+    isLive: true,
   }),
   'tls.name': one(text, {
     flag: '--tls-name <name>',
     about: 'The name in the certificates of all nodes, if the certificates do not name their hosts.',
     default: 'the host that is dialled',
     example: '"nodes.example.net"',
+    isLive: true,
   }),
 
   'orders.size': one(integer(...orderRanges.size), {

@@ -5,11 +5,18 @@ import { type Key, type KeyName, keyNames, keys } from './keys.js';
 
 /** Changed keys that take effect at the next start. */
 export function changesForLater(before: Configuration, after: Configuration): readonly KeyName[] {
+  const keepsTls = hasTls(before) && hasTls(after);
   return keyNames.filter((name) => {
     if (name === 'seeds') return sourcesOf(before) !== sourcesOf(after);
     const { isLive }: Key<unknown> = keys[name];
-    return !isLive && before.written.get(name) !== after.written.get(name);
+    const isApplied = name.startsWith('tls.') ? keepsTls : isLive;
+    return !isApplied && before.written.get(name) !== after.written.get(name);
   });
+}
+
+/** Certificates change at once. Turning TLS on or off needs a restart. */
+function hasTls({ settings }: Configuration): boolean {
+  return settings['tls.cert_file'] !== undefined;
 }
 
 /** The names of the seeds' sources. Sources need a restart; addresses of seeds change at once. */

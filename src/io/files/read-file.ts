@@ -9,6 +9,7 @@ const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'no such file or folder',
   EISDIR: 'it is a folder',
   EACCES: 'permission denied',
+  ENOSPC: 'the disk is full',
 };
 
 /** @throws DisgoverError `code` with the system's error as `cause`; `tooLongCode` above `maxBytes`. */
