@@ -15,7 +15,7 @@ export const exitCodes = Object.freeze({
   unavailable: 69,
   /** A bug in disgover. */
   internal: 70,
-  /** The operating system refused an address or a further file descriptor. */
+  /** The operating system refused an address, a write or a further file descriptor. */
   system: 71,
   /** Timed out. The command may succeed the next time. */
   timeout: 75,
@@ -105,6 +105,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'LIMITS_INCONSISTENT',
     'BAD_TOKEN',
     'NODE_TOO_OLD',
+    'PACKAGE_MISSING',
     'DATA_DIR_NOT_WRITABLE',
     'DATA_DIR_LOCKED',
     'SCHEMA_TOO_NEW',
@@ -141,7 +142,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'NOT_LEADER',
   ],
   internal: ['INTERNAL', 'ARBITER_THREW', 'ARBITER_BAD_RESULT'],
-  system: ['ADDRESS_IN_USE', 'ADDRESS_NOT_AVAILABLE'],
+  system: ['ADDRESS_IN_USE', 'ADDRESS_NOT_AVAILABLE', 'BACKUP_FAILED'],
   timeout: ['TIMEOUT', 'LOOKUP_TIMEOUT', 'HANDSHAKE_TIMEOUT', 'BUSY', 'RATE_LIMITED', 'TOO_MANY_WATCHERS'],
 };
 

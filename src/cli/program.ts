@@ -30,6 +30,7 @@ const commands: readonly [name: string, summary: string, load: () => Promise<{ d
   ['orders', 'list the replica groups of the members', () => import('./commands/orders.js')],
   ['where', 'find the replica group that is responsible for a name', () => import('./commands/where.js')],
   ['doctor', 'explain why a node joins or does not join', () => import('./commands/doctor.js')],
+  ['backup', 'copy the data and the keys of an agent', () => import('./commands/backup.js')],
   ['arbiter', 'check an arbiter that you have written', () => import('./commands/arbiter.js')],
   ['completions', 'print completions for bash, zsh or fish', () => import('./commands/completions.js')],
 ];

@@ -6,7 +6,6 @@ import { exampleOfConfiguration } from '../../agent/config/example.js';
 import { keyNames } from '../../agent/config/keys.js';
 import { ConfigurationError, textOfProblem } from '../../agent/config/problem.js';
 import { changesForLater } from '../../agent/config/reload.js';
-import type { Flags } from '../../agent/config/settings.js';
 import { type Agent, startAgent } from '../../agent/index.js';
 import { endpoint } from '../../base/address/host.js';
 import { asDisgoverError } from '../../base/errors.js';
@@ -14,17 +13,19 @@ import { randomFraction } from '../../base/runtime/random.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { SystemRuntime } from '../../base/runtime/system-runtime.js';
 import { AgentLog } from '../agent-log.js';
+import { configFlag, sourcesOf } from '../config-flags.js';
 import { transportText } from '../contact-text.js';
 import type { Context } from '../context.js';
 import { Interrupted } from '../failure.js';
-import { flag, keyFlag, tokenFlag } from '../flags.js';
+import { keyFlag, tokenFlag } from '../flags.js';
 import { aborted, handleHangUp } from '../interruption.js';
 
 const NOTES = `
 Each flag is also a key of the configuration file and a variable DISGOVER_….
 disgover agent --example lists all keys, with the limits of the HTTP interface.
 When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM withdraw
-its registrations and end it. SIGHUP reads the configuration again.
+its registrations and end it. SIGHUP reads the configuration again, with its
+secrets, tokens and certificates.
 `;
 
 /** Headings of the help, by table of the configuration file. The many limits are hidden. */
@@ -39,34 +40,24 @@ const headings = {
 export function define(command: Command, context: Context): void {
   command
     .description('Runs a node with an HTTP interface, beside an application in any language.')
-    .addOption(flag('--config <file>', 'the configuration in TOML (also DISGOVER_CONFIG)', String))
+    .addOption(configFlag())
     .option('--check', 'check the configuration and start nothing')
     .option('--example', 'print an annotated configuration file')
     .addOption(tokenFlag('use --token-file'));
-  const attributes = keyNames.map((name) => {
+  for (const name of keyNames) {
     const option = keyFlag(name);
     const [table = ''] = name.split('.');
     if (table in headings) option.helpGroup(headings[table as keyof typeof headings]);
     command.addOption(table === 'limits' ? option.hideHelp() : option);
-    return [name, option.attributeName()] as const;
-  });
+  }
   command.addHelpText('after', NOTES).action(async (given: Readonly<Record<string, unknown>>) => {
     if (given.example) return context.output.line(exampleOfConfiguration().trimEnd());
-    const flags = Object.fromEntries(
-      attributes.map(([name, attribute]) => [name, given[attribute]]),
-    ) as Flags;
-    const sources = { file: fileOf(given.config as string | undefined), environment: process.env, flags };
+    const sources = sourcesOf(given, keyNames);
     const configuration = await configure(sources, { isRunning: given.check === true && 'perhaps' });
     if (!given.check) return run(configuration, sources, context);
     for (const note of configuration.notes) context.output.notice(note);
     context.output.result({ ok: true }, () => ['the configuration is valid']);
   });
-}
-
-function fileOf(config: string | undefined): Sources['file'] {
-  if (config !== undefined) return { path: config, name: '--config' };
-  const { DISGOVER_CONFIG: path = '' } = process.env;
-  return path === '' ? undefined : { path, name: 'DISGOVER_CONFIG' };
 }
 
 async function run(

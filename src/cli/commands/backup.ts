@@ -1,0 +1,49 @@
+// `disgover backup`: copies the data and the keys of an agent of this host into a new folder.
+
+import type { Command } from 'commander';
+import { planBackup } from '../../agent/backup/plan-backup.js';
+import { writeBackup } from '../../agent/backup/write-backup.js';
+import { readConfigFile } from '../../agent/config/config-file.js';
+import { configFlag, sourcesOf } from '../config-flags.js';
+import type { Context } from '../context.js';
+import { keyFlag } from '../flags.js';
+import { aligned, printable } from '../output.js';
+
+const NOTES = `
+Run it on the agent's host, with the agent's configuration file, variables or
+flags. The agent may be running or stopped. The backup holds private keys.
+To restore it, stop the agent and make a copy of the backup its data folder.
+`;
+
+/** The keys that say where the files are. */
+const keyNames = [
+  'data_dir',
+  'control',
+  'key_file',
+  'secret_file',
+  'http.listen',
+  'http.token_file',
+  'tls.cert_file',
+  'tls.key_file',
+  'tls.ca_file',
+] as const;
+
+export function define(command: Command, { output, interruption }: Context): void {
+  command
+    .description('Copies the registrations, the control log and the keys of an agent into a new folder.')
+    .argument('<folder>', 'the backup; it must not exist yet')
+    .addOption(configFlag())
+    .optionsGroup('As given to the agent:');
+  for (const name of keyNames) command.addOption(keyFlag(name));
+  command.addHelpText('after', NOTES).action(async (folder: string, given: Record<string, unknown>) => {
+    const { file, ...sources } = sourcesOf(given, keyNames);
+    const { files, notes } = await planBackup({
+      ...sources,
+      file: file && (await readConfigFile(file.path)),
+    });
+    await writeBackup(files, folder, interruption);
+    for (const note of notes) output.notice(note);
+    const rows = Object.entries(files).map(([name, original]) => [`  ${name}`, `from ${original}`]);
+    output.result({ folder, files }, () => [`saved in ${folder}:`, ...aligned(rows)].map(printable));
+  });
+}
