@@ -87,12 +87,13 @@ export function failureOf(error: unknown): Failure {
   if (error instanceof SeedsRefused) return { exitCode: error.exitCode, report: reportOf(error.cause) };
   if (error instanceof ConfigurationError) return configurationFailure(error);
   if (error instanceof CommanderError) return usageFailure(error);
-  if (isOutOfDescriptors(error)) {
+  if (hasCause(error, /^E[MN]FILE$/)) {
     return failure(exitCodes.system, 'TOO_MANY_OPEN_FILES', `ulimit -n is ${maxOpenFiles()}`);
   }
   if (error instanceof AgentError) return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
   if (error instanceof DisgoverError && error.fault !== 'INTERNAL') {
-    return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
+    const exitCode = isOfSystem(error) ? exitCodes.system : exitCodeOf(error.fault);
+    return { exitCode, report: reportOf(error) };
   }
   const detail = `please report: disgover ${version}, Node ${process.version}, ${quote(String(error))}`;
   return failure(exitCodes.internal, 'INTERNAL', `${detail}; --debug shows the trace`);
@@ -105,8 +106,9 @@ function configurationFailure(error: ConfigurationError): Failure {
     ({ fault: { fault }, place: { name } }) =>
       fault === 'CONFIG_IS_DIRECTORY' || (name.startsWith('--') && name !== '--config'),
   );
+  const ofMistake = isOfFlags ? exitCodeOf(error.fault) : exitCodes.configuration;
   return {
-    exitCode: isOfFlags ? exitCodeOf(error.fault) : exitCodes.configuration,
+    exitCode: problems.every(({ fault }) => isOfSystem(fault)) ? exitCodes.system : ofMistake,
     lines: problems.map(textOfProblem),
     report: {
       code,
@@ -224,9 +226,17 @@ function meantBy(fault: FaultCode, given = ''): string | undefined {
   return /^-\w{2,}$/.test(given) ? `-${given}` : undefined;
 }
 
-function isOutOfDescriptors(error: unknown): boolean {
+/** A busy port, a missing address, or a full or failing disk. The same start may succeed later. */
+function isOfSystem(error: DisgoverError): boolean {
+  return (
+    exitCodeOf(error.fault) === exitCodes.system ||
+    hasCause(error, /^(?:ENOSPC|EDQUOT|EIO|SQLITE_FULL|SQLITE_IOERR\w*)$/)
+  );
+}
+
+function hasCause(error: unknown, code: RegExp): boolean {
   for (let at = error; at instanceof Error; at = at.cause) {
-    if (['EMFILE', 'ENFILE'].includes((at as NodeJS.ErrnoException).code ?? '')) return true;
+    if (code.test((at as NodeJS.ErrnoException).code ?? '')) return true;
   }
   return false;
 }

@@ -8,6 +8,7 @@ import { Interrupted } from './failure.js';
 const GRACE_MS = { SIGINT: 2_000, SIGTERM: 5_000, SIGHUP: 5_000 } as const;
 
 let onHangUp: (() => void) | undefined;
+let isHangUpPending = false;
 
 /** SIGHUP calls `handle` from now on. If the terminal was closed, it still ends the command. */
 export function handleHangUp(handle: () => void): void {
@@ -17,6 +18,14 @@ export function handleHangUp(handle: () => void): void {
     if (!isGone) handle();
     else process.kill(process.pid, 'SIGTERM');
   };
+  if (isHangUpPending) handle();
+}
+
+/** Keeps a SIGHUP for a later `handleHangUp`, so that it does not end a command that is still loading. */
+export function deferHangUp(): void {
+  handleHangUp(() => {
+    isHangUpPending = true;
+  });
 }
 
 /** Aborts with an `Interrupted`. Call it once per process. */

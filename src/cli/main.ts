@@ -4,11 +4,14 @@
 import type { Command } from 'commander';
 import { exitCodes } from './exit-codes.js';
 import { failureOf } from './failure.js';
-import { interruption } from './interruption.js';
+import { deferHangUp, interruption } from './interruption.js';
 import { Output } from './output.js';
 import { makeProgram } from './program.js';
 
 const args = process.argv.slice(2);
+const words = args.filter((arg) => !arg.startsWith('-'));
+// A reload may follow the start of a service at once.
+if (words[0] === 'agent') deferHangUp();
 // Looks for --json before parsing, so that parse errors are also printed as JSON.
 const output = new Output({ isJson: args.includes('--json') });
 const program = makeProgram({ output, interruption: interruption() });
@@ -26,7 +29,7 @@ function report(error: unknown): number {
 function usage(program: Command): string {
   let command = program;
   const names = [command.name()];
-  for (const arg of args.filter((one) => !one.startsWith('-'))) {
+  for (const arg of words) {
     const inner = command.commands.find((one) => one.name() === arg);
     if (inner === undefined) break;
     command = inner;
