@@ -2,13 +2,14 @@
 FROM node:24-slim AS build
 WORKDIR /source
 COPY . .
-RUN npm ci && npm pack --pack-destination /package
+RUN mkdir /package && npm ci && npm pack --pack-destination /package
+RUN npm install --global --prefix /installed /package/*.tgz
 
 FROM node:24-slim
-COPY --from=build /package/*.tgz /tmp/
-RUN npm install --global /tmp/*.tgz && npm cache clean --force && rm /tmp/*.tgz
-RUN install --directory --owner node --group node --mode 0700 /var/lib/disgover
-USER node
+COPY --from=build /installed /usr/local
+RUN install --directory --owner 1000 --group 1000 --mode 0700 /var/lib/disgover
+# The user `node`. Kubernetes needs a number to see that it is not root.
+USER 1000:1000
 ENV DISGOVER_DATA_DIR=/var/lib/disgover
 VOLUME /var/lib/disgover
 # Probes on port 8642: GET /v1/live for liveness, without a token; GET /v1/health for readiness.

@@ -1,11 +1,18 @@
-// The Kubernetes source against a real API server.
+// The Kubernetes source and the manifest against a real API server.
 
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { expect } from 'chai';
 import type { Seed } from '../../src/base/contracts/bootstrap-source.js';
 import { kubernetes } from '../../src/sources/kubernetes/index.js';
+import { built } from '../support/command.js';
+import { Containers } from '../support/containers.js';
 import { expectCode } from '../support/expect-code.js';
 import { KubeApiserver, tokens } from '../support/kube-apiserver.js';
-import { suiteNeeds } from '../support/needs.js';
+import { podsOf } from '../support/kubernetes-pods.js';
+import { codeIn } from '../support/manual.js';
+import { needs, suiteNeeds } from '../support/needs.js';
+import { root } from '../support/programs.js';
 import { Reading } from '../support/sources.js';
 import { until } from '../support/until.js';
 
@@ -28,7 +35,7 @@ const are =
   (seeds: readonly Seed[]) =>
     seeds.toSorted().join() === hosts.map((host) => `tcp://10.0.0.${host}:6742`).join();
 
-describe('the Kubernetes source with a real kube-apiserver', () => {
+describe('Kubernetes with a real kube-apiserver', () => {
   let server: KubeApiserver;
   let readings: Reading[] = [];
 
@@ -101,5 +108,42 @@ describe('the Kubernetes source with a real kube-apiserver', () => {
     await put('b', '10.0.0.6');
     await server.compact();
     await reading.until(are(6));
+  });
+
+  it('accepts packaging/kubernetes.yaml, whose three agents form a ready cluster', async function () {
+    needs(this, 'kubectl', 'openssl', 'namespaces', 'ip', 'curl');
+    await built();
+    const env = {
+      PATH: process.env.PATH,
+      HOME: server.folder,
+      KUBECONFIG: await server.kubeconfig(tokens.admin),
+    };
+    const shell = async (text: string) =>
+      (await promisify(execFile)('sh', ['-ec', text], { cwd: root, env })).stdout;
+    const manual = codeIn('docs/DEPLOYMENT.md', 'kubectl apply').trim();
+    const printed = await shell(`
+      kubectl label namespace default pod-security.kubernetes.io/warn=restricted >&2
+      { ${manual} --validate=strict --warnings-as-errors; } >&2
+      kubectl get statefulset/disgover secret/disgover --output=json`);
+    const [set, secret] = JSON.parse(printed).items;
+    const [{ readinessProbe, livenessProbe }] = set.spec.template.spec.containers;
+    const [token] = Buffer.from(secret.data.tokens, 'base64').toString().split(' ');
+    const pods = podsOf(set, secret);
+    const containers = new Containers(pods);
+    try {
+      await containers.start();
+      for (const [i, { names }] of pods.entries()) {
+        const url = `http://${names[1]}:8642`;
+        const members = () => containers.members(url, '--oauth2-bearer', token as string);
+        await until(async () => (await members()) === 'disgover-0,disgover-1,disgover-2');
+        await until(async () => (await containers.exec(i, readinessProbe.exec.command)) !== undefined);
+        expect(await containers.exec(i, ['curl', '--fail', url + livenessProbe.httpGet.path])).to.be.a(
+          'string',
+        );
+      }
+      expect(await containers.members('http://127.0.0.1:8642')).to.equal('');
+    } finally {
+      await containers.remove();
+    }
   });
 });
