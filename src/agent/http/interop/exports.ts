@@ -60,6 +60,7 @@ const labelOf = (name: string) => `__meta_disgover_${name.replace(/[^a-zA-Z0-9_]
 async function traefikConfiguration(instances: AsyncIterable<ServiceInstance>): Promise<object> {
   const servers = new Map<string, { readonly url: string }[]>();
   for await (const { service, endpoint } of instances) {
+    if (!isYamlKey(service)) continue;
     const scheme = /^(?:https|wss)$/.test(endpoint.scheme ?? '') ? 'https' : 'http';
     const others = servers.get(service) ?? [];
     others.push({ url: `${scheme}://${targetOf(endpoint)}` });
@@ -68,4 +69,9 @@ async function traefikConfiguration(instances: AsyncIterable<ServiceInstance>): 
   if (servers.size === 0) return {};
   const services = Array.from(servers, ([name, servers]) => [name, { loadBalancer: { servers } }]);
   return { http: { services: Object.fromEntries(services) } };
+}
+
+/** Traefik parses the JSON as YAML. It would drop all services for one name that YAML does not allow. */
+function isYamlKey(name: string): boolean {
+  return JSON.stringify(name).length <= 1_000 && !/[\x7f-\x9f\u2028\u2029\ufffe\uffff\p{Cs}]/u.test(name);
 }

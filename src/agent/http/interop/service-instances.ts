@@ -1,13 +1,12 @@
-// The living instances of services, in a simple form for other tools: service, address, tags and details.
+// The living instances of services, in a simple form for other tools: service, address and details.
 
 import type { Condition } from '../../../base/contact-where.js';
 import { idOfName } from '../../../base/id/name.js';
 import type { Cluster } from '../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../index.js';
-import { type Endpoint, endpointOf, tagsOf, targetOf } from '../../../resolve/endpoint.js';
+import { type Endpoint, targetOf } from '../../../resolve/endpoint.js';
 import { contactsNamed, eachEndpoint, type NameSource } from '../../../resolve/endpoints.js';
 import type { AgentParts } from '../../parts.js';
-import { instanceOf } from '../../registry/instances.js';
 import { inTurns } from '../long-list.js';
 import { meetsShown } from '../shown.js';
 
@@ -15,8 +14,6 @@ export interface ServiceInstance {
   readonly id: ContactId;
   readonly service: string;
   readonly endpoint: Endpoint;
-  /** The strings in `data.tags`. */
-  readonly tags: readonly string[];
   /** The fields of `data` and `data.meta` that are strings, numbers or Booleans, converted to strings. */
   readonly details: Readonly<Record<string, string>>;
 }
@@ -51,45 +48,9 @@ export async function* exportedInstances(
   return undefined;
 }
 
-/**
- * The instances with a valid address, sorted by service and id, for Consul's catalog. They may share an
- * address or lack a port. An entry of the list of servers appears once, even if several agents have it.
- * @throws DisgoverError `ERR_NOT_READY`.
- */
-export async function* serviceInstances(
-  parts: Parts,
-  name?: string,
-): AsyncGenerator<ServiceInstance, undefined> {
-  // Bounded by the instances of one service.
-  const servers = new Set<string>();
-  let last: string | undefined;
-  for await (const contact of inTurns(
-    instancesOf(parts.cluster.services, namesOf(parts, name)),
-    parts.runtime,
-  )) {
-    const { service } = contact;
-    if (service !== last) servers.clear();
-    last = service;
-    const instance = serviceInstanceOf(contact);
-    if (instance === undefined) continue;
-    const server = instanceOf(contact)?.address;
-    if (server !== undefined && servers.has(server)) continue;
-    if (server !== undefined) servers.add(server);
-    yield instance;
-  }
-  return undefined;
-}
-
-/** `undefined` for a contact without a service or a valid address. */
-export function serviceInstanceOf(contact: Contact): ServiceInstance | undefined {
-  const { service } = contact;
-  const endpoint = endpointOf(contact);
-  return typeof service === 'string' && endpoint !== undefined ? instanceAt(endpoint, service) : undefined;
-}
-
 function instanceAt(endpoint: Endpoint, service: string): ServiceInstance {
   const { contact } = endpoint;
-  return { id: contact.id, service, endpoint, tags: tagsOf(contact), details: detailsOf(contact) };
+  return { id: contact.id, service, endpoint, details: detailsOf(contact) };
 }
 
 function namesOf({ cluster, whyNotReady }: Parts, service: string | undefined): readonly string[] {
@@ -109,14 +70,15 @@ function listOf(cluster: Cluster): NameSource {
   };
 }
 
-function* instancesOf(services: Cluster['services'], names: readonly string[]) {
-  for (const name of names) yield* services.find(name);
+/** The plain fields of `data` and `data.meta`. */
+export function detailsOf({ data }: Contact): Readonly<Record<string, string>> {
+  return textsOf({ ...fieldsOf(fieldsOf(data).meta), ...fieldsOf(data) });
 }
 
-function detailsOf({ data }: Contact): Readonly<Record<string, string>> {
-  const fields = { ...fieldsOf(fieldsOf(data).meta), ...fieldsOf(data) };
+/** The fields that are strings, numbers or Booleans, converted to strings. */
+export function textsOf(object: unknown): Readonly<Record<string, string>> {
   const isPlain = (value: unknown) => ['string', 'number', 'boolean'].includes(typeof value);
-  const plain = Object.entries(fields).filter(([, value]) => isPlain(value));
+  const plain = Object.entries(fieldsOf(object)).filter(([, value]) => isPlain(value));
   return Object.fromEntries(plain.map(([name, value]) => [name, String(value)]));
 }
 

@@ -1,106 +1,196 @@
-// The reading part of Consul's HTTP API, with its blocking queries.
+// The reads of Consul's catalog and health, with their blocking queries.
 
-import type { ServerResponse } from 'node:http';
-import type { HttpBindings } from '@hono/node-server';
-import { type Context, Hono } from 'hono';
-import { DisgoverError, quote } from '../../../../base/errors.js';
-import { randomFraction } from '../../../../base/runtime/random.js';
-import { version } from '../../../version.js';
-import { json } from '../../answer.js';
-import { callerOf } from '../../guards/guard.js';
-import { longJson } from '../../long-list.js';
+import { jsonText, textOfJson } from '../../answer.js';
+import { inTurns } from '../../long-list.js';
 import type { HttpParts } from '../../parts.js';
-import { waited } from '../../waited.js';
-import { serviceInstances } from '../service-instances.js';
-import { parseGoDuration } from './go-duration.js';
+import { AnswerCache } from './answer-cache.js';
+import { type Catalog, topics } from './catalog.js';
+import type { Host, Instance } from './instance.js';
 import {
-  catalogOf,
-  checkOf,
-  DATACENTER,
-  healthOf,
-  inState,
-  type Listed,
-  listed,
-  nodeOf,
-  nodesOf,
-  tagsOf,
-} from './shapes.js';
+  type Asked,
+  filterIn,
+  flagIn,
+  indexHeaders,
+  indexIn,
+  NAME,
+  nameIn,
+  nextChange,
+  queryOf,
+  type Routes,
+} from './request.js';
+import { catalogOf, checksOf, type HealthCheck, healthOf, nodeChecksOf, SAMPLE } from './shapes.js';
 
-type Asked = Context<{ Bindings: HttpBindings }>;
-/** `headers` has the index from before the list is written, so the next query misses no change. */
-type Answer = (headers: Readonly<Record<string, string>>) => Response | Promise<Response>;
+/** Writes the answer. It must copy what it needs of the catalog before its first `await`. */
+type Write = (query: URLSearchParams, name: string) => Promise<Buffer>;
 
-const WAIT_MS = 300_000;
-/** Largest random share that is added to the wait. It spreads out clients that started together. */
-const WAIT_JITTER = 1 / 16;
+/** The parameters that can change an answer. */
+const SELECTING = ['tag', 'passing', 'node-meta', 'filter', 'near'];
+/** Instances that are written at once, in about a millisecond. */
+const SLICE = 200;
+const SAMPLE_CHECK = checksOf(SAMPLE)[0] as HealthCheck;
 
-export function consulReads(parts: HttpParts): Hono {
-  const { cluster } = parts;
-  const { services } = cluster;
-  const routes = new Hono<{ Bindings: HttpBindings }>();
-  const me = () => nodeOf(cluster.me);
-  /** `name`: the service that the query is about. Default: all services. */
-  const read = async (asked: Asked, answer: Answer, name?: string): Promise<Response> => {
-    const { req } = asked;
-    const error = req.path === '/v1/agent/self' ? undefined : parts.whyNotReady();
-    if (error !== undefined) throw error;
-    for (const unknown of ['filter', 'node-meta'])
-      if (req.query(unknown)) throw new DisgoverError('BAD_QUERY', `${unknown} is not supported`);
-    const datacenter = req.query('dc') || DATACENTER;
-    if (datacenter !== DATACENTER)
-      throw new DisgoverError('BAD_QUERY', `dc must be ${DATACENTER}, got ${quote(datacenter)}`);
-    if (req.query('index') === String(services.number(name))) await nextChange(asked, parts, name);
-    return answer({
-      'X-Consul-Index': String(Math.max(1, services.number(name))),
-      'X-Consul-KnownLeader': 'true',
-      'X-Consul-LastContact': '0',
-    });
-  };
-  const list = (asked: Asked, shape: (listed: Listed) => object, service: string) => {
-    const tags = asked.req.queries('tag');
-    const write = (one: Listed) => JSON.stringify(shape(one));
-    return read(asked, (headers) => longJson(listed(parts, service, tags), write, { headers }), service);
-  };
+export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () => Catalog): void {
+  const cache = new AnswerCache();
 
-  routes.get('/v1/health/service/:name', (asked) => list(asked, healthOf, asked.req.param('name')));
-  routes.get('/v1/catalog/service/:name', (asked) => list(asked, catalogOf, asked.req.param('name')));
-  routes.get('/v1/health/state/:state', (asked) => {
-    const write = (one: Listed) => JSON.stringify(checkOf(one));
-    return read(asked, (headers) => longJson(inState(parts, asked.req.param('state')), write, { headers }));
+  get(`/v1/health/service/${NAME}`, topics.service, (query, name) => {
+    const [filter, onlyPassing] = [filterIn(query, healthOf(SAMPLE)), flagIn(query, 'passing')];
+    const instances = tagged(query, name).filter((instance) => !onlyPassing || isPassing(instance));
+    return list(distinct(instances), (slice) => slice.map(healthOf).filter(filter));
   });
-  routes.get('/v1/catalog/services', (asked) =>
-    read(asked, async (headers) => json(await tagsOf(serviceInstances(parts)), headers)),
+  get(`/v1/catalog/service/${NAME}`, topics.service, (query, name) => {
+    const filter = filterIn(query, catalogOf(SAMPLE));
+    return list(distinct(tagged(query, name)), (slice) => slice.map(catalogOf).filter(filter));
+  });
+  get(`/v1/health/checks/${NAME}`, topics.service, (query, name) => checks(query, instancesOf(query, name)));
+  get(`/v1/health/state/${NAME}`, topics.all, (query, state) =>
+    checks(query, [...nodesOf(query), ...distinct(instancesOf(query))], state),
   );
-  routes.get('/v1/catalog/nodes', (asked) => read(asked, (headers) => json(nodesOf(cluster), headers)));
-  routes.get('/v1/catalog/datacenters', (asked) => read(asked, (headers) => json([DATACENTER], headers)));
-  routes.get('/v1/status/leader', (asked) => read(asked, (headers) => json(me().Address, headers)));
-  routes.get('/v1/status/peers', (asked) => read(asked, (headers) => json([me().Address], headers)));
-  routes.get('/v1/agent/self', (asked) =>
-    read(asked, (headers) => {
-      const { Node, ID, Address, Meta } = me();
-      const Config = { Datacenter: DATACENTER, NodeName: Node, NodeID: ID, Server: true, Version: version };
-      return json({ Config, Member: { Name: Node, Addr: Address, Status: 1 }, Meta }, headers);
-    }),
+  get(`/v1/health/node/${NAME}`, topics.node, (query, name) => {
+    const host = nodeNamed(name);
+    return checks(query, host === undefined ? [] : [host, ...instancesAt(host)]);
+  });
+  get(`/v1/catalog/node/${NAME}`, topics.node, (query, name) =>
+    nodeWithServices(query, name, '{}', ({ service }) => `${JSON.stringify(service.ID)}:${JSON.stringify(service)}`),
   );
-  return routes as unknown as Hono;
+  get(`/v1/catalog/node-services/${NAME}`, topics.node, (query, name) =>
+    nodeWithServices(query, name, '[]', ({ service }) => JSON.stringify(service)),
+  );
+  get('/v1/catalog/nodes', topics.nodes, (query) => {
+    const filter = filterIn(query, SAMPLE.host.node);
+    return list(nodesOf(query), (slice) => slice.map(({ node }) => node).filter(filter));
+  });
+  get('/v1/catalog/services', topics.services, async (query) => {
+    const filter = query.get('filter') ? filterIn(query, catalogOf(SAMPLE)) : undefined;
+    const tags = new Map<string, Set<string>>();
+    for await (const slice of slices(instancesOf(query)))
+      for (const instance of filter ? slice.filter((one) => filter(catalogOf(one))) : slice) {
+        const { Service, Tags } = instance.service;
+        const known = tags.get(Service) ?? new Set();
+        for (const tag of Tags) known.add(tag);
+        tags.set(Service, known);
+      }
+    const entryOf = (name: string) => `${JSON.stringify(name)}:${JSON.stringify([...(tags.get(name) ?? [])].sort())}`;
+    return joined([...tags.keys()].sort(), (names) => names.map(entryOf).join(), '{', '}');
+  });
+
+  function get(path: string, topicOf: string | ((name: string) => string), write: Write): void {
+    routes.get(path, async (asked: Asked) => {
+      const [query, name] = [queryOf(asked), nameIn(asked)];
+      const topic = typeof topicOf === 'string' ? topicOf : topicOf(name);
+      const indexes = catalog().topics;
+      await update();
+      if (indexIn(query) === indexes.indexOf(topic)) {
+        await nextChange(asked, query, parts, [indexes, topic]);
+        await update();
+      }
+      const index = indexes.indexOf(topic);
+      const key = JSON.stringify([path, name, SELECTING.map((parameter) => query.getAll(parameter))]);
+      return jsonText(await cache.get(key, index, () => write(query, name)), indexHeaders(index));
+    });
+  }
+
+  function update(): Promise<void> {
+    const error = parts.whyNotReady();
+    if (error !== undefined) throw error;
+    return catalog().update();
+  }
+
+  function nodesOf(query: URLSearchParams): readonly Host[] {
+    return onNodes(query, catalog().nodes(), (host) => host);
+  }
+
+  function instancesOf(query: URLSearchParams, name?: string): readonly Instance[] {
+    return onNodes(query, catalog().instances(name), ({ host }) => host);
+  }
+
+  /** Applies `node-meta` and `near`. No distances are known, so only the node of `near` itself comes first. */
+  function onNodes<Item>(query: URLSearchParams, all: readonly Item[], hostOf: (item: Item) => Host) {
+    let items = all;
+    for (const pair of query.getAll('node-meta')) {
+      const [key = '', ...value] = pair.split(':');
+      items = items.filter((item) => hostOf(item).node.Meta[key] === value.join(':'));
+    }
+    const near = query.get('near');
+    if (!near) return items;
+    const isNear = (item: Item) => isNamed(hostOf(item), near === '_agent' ? parts.node.id : near);
+    return [...items.filter(isNear), ...items.filter((item) => !isNear(item))];
+  }
+
+  function tagged(query: URLSearchParams, name: string): readonly Instance[] {
+    const tags = query.getAll('tag').flatMap((tag) => tag.toLowerCase() || []);
+    return instancesOf(query, name).filter(({ service }) =>
+      tags.every((tag) => service.Tags.some((own) => own.toLowerCase() === tag)),
+    );
+  }
+
+  function nodeNamed(name: string): Host | undefined {
+    return catalog().nodes().find((host) => isNamed(host, name));
+  }
+
+  function instancesAt({ node }: Host): readonly Instance[] {
+    return catalog().instances().filter(({ host }) => host.node.ID === node.ID);
+  }
+
+  /** The checks of nodes and instances. */
+  function checks(query: URLSearchParams, owners: readonly (Host | Instance)[], state = 'any') {
+    const filter = filterIn(query, SAMPLE_CHECK);
+    return list(owners, (slice) =>
+      slice
+        .flatMap((owner) => ('node' in owner ? nodeChecksOf(owner) : checksOf(owner)))
+        .filter((check) => (state === 'any' || state === check.Status) && filter(check)),
+    );
+  }
+
+  async function nodeWithServices(
+    query: URLSearchParams,
+    name: string,
+    [open, close]: '{}' | '[]',
+    write: (instance: Instance) => string,
+  ): Promise<Buffer> {
+    const [host, filter] = [nodeNamed(name), filterIn(query, SAMPLE.service)];
+    if (host === undefined) return Buffer.from(textOfJson(null));
+    const writeSlice = (slice: readonly Instance[]) => slice.filter(({ service }) => filter(service)).map(write).join();
+    return joined(instancesAt(host), writeSlice, `{"Node":${JSON.stringify(host.node)},"Services":${open}`, `${close}}`);
+  }
+
+  function list<Item>(items: readonly Item[], shape: (slice: readonly Item[]) => readonly object[]) {
+    return joined(items, (slice) => JSON.stringify(shape(slice)).slice(1, -1), '[', ']');
+  }
+
+  async function joined<Item>(
+    items: readonly Item[],
+    write: (slice: readonly Item[]) => string,
+    before: string,
+    after: string,
+  ): Promise<Buffer> {
+    const buffers = [Buffer.from(before)];
+    for await (const slice of slices(items)) {
+      const text = write(slice);
+      if (text !== '') buffers.push(Buffer.from(buffers.length === 1 ? text : `,${text}`));
+    }
+    return Buffer.concat([...buffers, Buffer.from(`${after}\n`)]);
+  }
+
+  function slices<Item>(items: readonly Item[]): AsyncIterable<readonly Item[]> {
+    const length = Math.ceil(items.length / SLICE);
+    return inTurns(Array.from({ length }, (_, i) => items.slice(i * SLICE, (i + 1) * SLICE)), parts.runtime);
+  }
 }
 
-/** Resolves at the next change, or when the waiting time is over. */
-async function nextChange(
-  { req, env }: Asked,
-  { cluster: { services }, runtime, permits }: HttpParts,
-  name: string | undefined,
-): Promise<void> {
-  const wait = req.query('wait') || undefined;
-  const ms = wait === undefined ? WAIT_MS : parseGoDuration(wait);
-  if (ms === undefined)
-    throw new DisgoverError('BAD_QUERY', `wait must be a duration such as 30s, got ${quote(wait as string)}`);
-  const release = permits.acquire(callerOf(env.incoming));
-  const gone = new AbortController();
-  (env.outgoing as ServerResponse).once('close', () => gone.abort());
-  const after = services.number(name);
-  const max = ms * (1 + WAIT_JITTER * randomFraction(runtime));
-  await waited({ signal: gone.signal }, runtime, max || WAIT_MS, (signal) =>
-    services.changed(after, { signal, ...(name !== undefined && { name }) }),
-  ).finally(release);
+function isPassing({ host, checks }: Instance): boolean {
+  return host.maintenance === undefined && checks.every(({ status }) => status === 'passing');
+}
+
+function isNamed({ node }: Host, name: string): boolean {
+  return node.ID === name || node.Node.toLowerCase() === name.toLowerCase();
+}
+
+/** An entry of the list of servers appears once, even if several agents have it. */
+function distinct(instances: readonly Instance[]): readonly Instance[] {
+  const servers = new Set<string>();
+  return instances.filter(({ server, service }) => {
+    if (server === undefined) return true;
+    const { size } = servers;
+    return servers.add(`${server} ${service.Service}`).size > size;
+  });
 }

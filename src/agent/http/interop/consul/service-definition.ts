@@ -1,133 +1,90 @@
-// Reads the service definition that Consul's clients send. As in Consul, names of fields are case-insensitive
-// and may have underscores.
+// Reads the definition of a service that Consul's clients send.
 
-import { DisgoverError, quote, shown, typeName } from '../../../../base/errors.js';
-import { limits } from '../../../../base/limits.js';
 import { defined } from '../../../defined.js';
 import type { Check } from '../../../registry/check.js';
-import { parseGoDuration } from './go-duration.js';
+import { readCheck } from './check-definition.js';
+import { Fields, isEmpty, isTextList } from './fields.js';
+import { defaultCheckId, fitsInPath, MAX_NAME_BYTES, type ServiceData } from './instance.js';
 
 export interface ServiceDefinition {
-  readonly id: string;
   readonly name: string;
   /** `data` of the contact. */
-  readonly data: { readonly id: string; readonly [field: string]: unknown };
-  readonly check?: Check;
+  readonly data: ServiceData;
+  /** Each has an id and a name. */
+  readonly checks: readonly Check[];
 }
 
-type Fields = ReadonlyMap<string, unknown>;
-
-const SERVICE = ['id', 'name', 'tags', 'address', 'port', 'meta', 'weights', 'check', 'checks'];
-/** Accepted without effect. */
-const IGNORED = ['enabletagoverride', 'taggedaddresses', 'locality'];
-const CHECK = ['ttl', 'http', 'tcp', 'interval', 'timeout', 'status'];
-const IGNORED_IN_CHECK = [
-  'name',
-  'notes',
-  'checkid',
-  'id',
-  'deregistercriticalserviceafter',
-  'successbeforepassing',
-  'failuresbeforewarning',
-  'failuresbeforecritical',
-];
+const HINTS = new Map(['connect', 'proxy'].map((name) => [name, ': the agent has no service mesh']));
 
 /** @throws DisgoverError `ERR_BAD_FIELD`. */
 export function readDefinition(body: object): ServiceDefinition {
-  const fields = fieldsOf(body, '', SERVICE, IGNORED);
-  const name = textIn(fields, 'name');
-  if (name === undefined) refuse('Name is missing');
-  const id = textIn(fields, 'id') ?? name;
+  const fields: Fields = new Fields(body);
+  const name = pathTextIn(fields, 'Name') ?? fields.refuse('Name is missing');
+  const id = pathTextIn(fields, 'ID') ?? name;
+  const tags = fields.valid<readonly string[]>('Tags', 'a list of texts', isTextList);
   const data = {
     id,
-    address: textIn(fields, 'address'),
-    port: portIn(fields),
-    tags: tagsIn(fields),
-    meta: fields.get('meta'),
-    weight: weightIn(fields),
+    address: addressIn(fields),
+    port: fields.integer('Port'),
+    tags: tags?.length ? tags : undefined,
+    meta: fields.map('Meta', 'texts', (value) => typeof value !== 'object'),
+    ...weightsIn(fields),
+    taggedAddresses: taggedAddressesIn(fields),
+    enableTagOverride: fields.flag('EnableTagOverride'),
+    locality: fields.map('Locality', 'texts', (value) => typeof value === 'string'),
   };
-  return { id, name, data: defined(data), ...checkIn(fields) };
+  const checks = checksIn(fields).map((check, i, { length }) => ({
+    id: defaultCheckId(id, i, length),
+    name: `Service '${name}' check`,
+    ...check,
+  }));
+  fields.only('Kind', 'typical');
+  fields.only('Namespace', 'default');
+  fields.only('Partition', 'default');
+  fields.end(HINTS);
+  return { name, data: defined(data) as ServiceData, checks };
 }
 
-/** `Weights.Passing`. Clients send 0 or 1 if the service has no weight of its own. */
-function weightIn(service: Fields): number | undefined {
-  const weight = fieldsOf(service.get('weights') ?? {}, 'Weights.', ['passing'], ['warning']).get('passing');
-  return typeof weight === 'number' && weight > 1 ? weight : undefined;
+/** Later requests have this text in their path. */
+function pathTextIn(fields: Fields, name: string): string | undefined {
+  const text = fields.text(name);
+  if (text === undefined || fitsInPath(text)) return text;
+  return fields.refuse(`${name} must have at most ${MAX_NAME_BYTES} bytes, and no "." or ".." between slashes`);
 }
 
-function checkIn(service: Fields): Pick<ServiceDefinition, 'check'> {
-  const given = [service.get('check') ?? service.get('checks') ?? []].flat();
-  if (given.length === 0) return {};
-  if (given.length > 1) refuse(`Checks: only one is supported, got ${given.length}`);
-  const fields = fieldsOf(given[0], 'Check.', CHECK, IGNORED_IN_CHECK);
-  const ttl = secondsIn(fields, 'ttl');
-  if (ttl !== undefined) {
-    const [min, max] = limits.leaseSeconds;
-    const status = fields.get('status');
-    const isUnwell = status === 'critical' || status === 'warning';
-    return { check: { ttl: Math.min(Math.max(ttl, min), max), ...(isUnwell && { status }) } };
-  }
-  const check = {
-    http: textIn(fields, 'http'),
-    tcp: textIn(fields, 'tcp'),
-    interval: secondsIn(fields, 'interval'),
-    timeout: secondsIn(fields, 'timeout'),
-  };
-  if (check.http === undefined && check.tcp === undefined) refuse('Check: needs one of TTL, HTTP, TCP');
-  return { check: defined(check) as Check };
+function addressIn(fields: Fields): string | undefined {
+  const address = fields.text('Address');
+  const isAny = address === '0.0.0.0' || address === '::' || address === '[::]';
+  return isAny ? fields.refuse(`Address must be one that clients can reach, got ${address}`) : address;
 }
 
-/** Fields by lower-case name. Null and empty values count as missing: clients send all fields they know. */
-function fieldsOf(
-  value: unknown,
-  where: string,
-  known: readonly string[],
-  ignored: readonly string[],
-): Fields {
-  if (typeName(value) !== 'object') refuse(`${where}: expected an object, got ${typeName(value)}`);
-  const fields = new Map<string, unknown>();
-  for (const [written, field] of Object.entries(value as object)) {
-    const name = written.toLowerCase().replaceAll('_', '');
-    if (isMissing(field) || ignored.includes(name)) continue;
-    if (!known.includes(name)) refuse(`${where}${quote(written).slice(1, -1)} is not supported`);
-    fields.set(name, field);
-  }
-  return fields;
+/** Weights of 1 are the default, and are left out. */
+function weightsIn(service: Fields): Pick<ServiceData, 'weight' | 'warningWeight'> {
+  const given = service.take('Weights');
+  if (isEmpty(given)) return {};
+  const fields = new Fields(given, 'Weights.');
+  const [passing = 1, warning = 0] = [fields.integer('Passing'), fields.integer('Warning')];
+  fields.end();
+  return { weight: passing === 1 ? undefined : passing, warningWeight: warning === 1 ? undefined : warning };
 }
 
-function isMissing(field: unknown): boolean {
-  if (typeof field === 'object') return Object.keys(Object(field)).length === 0;
-  return field === '' || field === false;
+function taggedAddressesIn(service: Fields): object | undefined {
+  const given = service.map('TaggedAddresses', 'objects', (value) => typeof value === 'object');
+  const entries = Object.entries(given ?? {}).map(([tag, one]) => {
+    const fields = new Fields(one, 'TaggedAddresses.');
+    const address = defined({ address: fields.text('Address'), port: fields.integer('Port') });
+    fields.end();
+    return [tag, address];
+  });
+  return given && Object.fromEntries(entries);
 }
 
-function textIn(fields: Fields, name: string): string | undefined {
-  const text = fields.get(name);
-  if (text === undefined || typeof text === 'string') return text;
-  return refuse(`${name} must be a text, got ${shown(text)}`);
-}
-
-function tagsIn(fields: Fields): readonly string[] | undefined {
-  const tags = fields.get('tags');
-  if (tags === undefined || (Array.isArray(tags) && tags.every((tag) => typeof tag === 'string')))
-    return tags;
-  return refuse(`tags must be a list of texts, got ${shown(tags)}`);
-}
-
-function portIn(fields: Fields): number | undefined {
-  const port = fields.get('port');
-  if (port === undefined || port === 0) return undefined;
-  if (Number.isInteger(port) && (port as number) > 0 && (port as number) <= 65_535) return port as number;
-  return refuse(`port must be an integer 1..65535, got ${shown(port)}`);
-}
-
-/** Rounded up to whole seconds. */
-function secondsIn(fields: Fields, name: string): number | undefined {
-  const text = textIn(fields, name);
-  if (text === undefined) return undefined;
-  const ms = parseGoDuration(text) ?? refuse(`${name} must be a duration such as 10s, got ${quote(text)}`);
-  return Math.max(1, Math.ceil(ms / 1_000));
-}
-
-function refuse(detail: string): never {
-  throw new DisgoverError('BAD_FIELD', detail);
+/** `Check` comes before `Checks`. As in Consul, an empty check is none. */
+function checksIn(service: Fields): readonly Check[] {
+  return ['Check', 'Checks'].flatMap((name) =>
+    [service.take(name)]
+      .flat()
+      .filter((check) => !isEmpty(check))
+      .map((check) => readCheck(new Fields(check, `${name}.`))),
+  );
 }

@@ -1,143 +1,109 @@
-// Converts instances and members to the objects of Consul's HTTP API. Each member is a Consul node.
+// The objects in the answers of Consul's HTTP API.
 
-import { type Health, isFailing } from '../../../../cluster/directory/row-state.js';
-import type { Cluster, Member } from '../../../../cluster/index.js';
-import { isLiving } from '../../../../cluster/members/state.js';
-import type { AgentParts } from '../../../parts.js';
-import { type ServiceInstance, serviceInstanceOf, serviceInstances } from '../service-instances.js';
+import type { Member } from '../../../../cluster/index.js';
+import { isServing } from '../../../../cluster/members/state.js';
+import { version } from '../../../version.js';
+import { type CheckState, DATACENTER, defaultCheckId, type Host, hostOf, type Instance } from './instance.js';
 
-/** The only data centre. */
-export const DATACENTER = 'dc1';
+export type HealthCheck = ReturnType<typeof checkOf>;
 
-/** An instance, and the member that hosts it. */
-export interface Listed {
-  readonly instance: ServiceInstance;
-  readonly member: Member | undefined;
-  readonly health?: Health | undefined;
+/** Instances of ended members are not listed, so this check never fails. */
+const SERF_HEALTH: CheckState = {
+  id: 'serfHealth',
+  name: 'Serf Health Status',
+  status: 'passing',
+  output: 'Agent alive and reachable',
+};
+const NO_SERVICE = { ID: '', Service: '', Tags: [] as readonly string[] };
+/** Serf's numbers for the states. */
+const SERF = { alive: 1, left: 3, failed: 4 };
+
+/** An entry of `health/service`. */
+export function healthOf(instance: Instance) {
+  const { host, service } = instance;
+  return { Node: host.node, Service: service, Checks: [...nodeChecksOf(host), ...checksOf(instance)] };
 }
 
-/** The instances of a service, by default of all services, that have all the tags. */
-export async function* listed(
-  parts: Pick<AgentParts, 'cluster' | 'runtime' | 'whyNotReady'>,
-  service?: string,
-  tags: readonly string[] = [],
-): AsyncGenerator<Listed, undefined> {
-  const { cluster } = parts;
-  const members = new Map(cluster.members().map((member) => [member.id as string, member]));
-  for await (const instance of serviceInstances(parts, service)) {
-    if (!tags.every((tag) => instance.tags.includes(tag))) continue;
-    const health = cluster.healthOf(instance.id)?.health;
-    const member = members.get(cluster.hosts(instance.id)[0] ?? '');
-    yield { instance, member, health: isFailing(health) ? undefined : health };
-  }
-  return undefined;
-}
-
-/** The instances whose check has a status of Consul's, or `any`. */
-export async function* inState(
-  parts: Parameters<typeof listed>[0],
-  state: string,
-): AsyncGenerator<Listed, undefined> {
-  const { cluster } = parts;
-  if (state !== 'critical')
-    for await (const one of listed(parts)) if (state === 'any' || state === statusOf(one.health)) yield one;
-  if (state !== 'any' && state !== 'critical') return undefined;
-  const living = cluster.members().filter(({ state }) => isLiving({ state }));
-  const members = new Map(living.map((member) => [JSON.stringify(member.transport), member]));
-  for (const { contact, health } of cluster.unhealthy()) {
-    const instance = isFailing(health) ? serviceInstanceOf(contact) : undefined;
-    if (instance !== undefined)
-      yield { instance, member: members.get(JSON.stringify(contact.transport)), health };
-  }
-  return undefined;
-}
-
-const statusOf = (health: Health | undefined) =>
-  isFailing(health) ? 'critical' : (health?.status ?? 'passing');
-
-/** An entry of `GET /v1/health/service/:name`. */
-export function healthOf({ instance, member, health }: Listed): object {
+/** An entry of `catalog/service`. */
+export function catalogOf({ host: { node }, service }: Instance) {
   return {
-    Node: nodeOf(member),
-    Service: {
-      ID: idOf(instance),
-      Service: instance.service,
-      Tags: instance.tags,
-      Address: instance.endpoint.host,
-      Port: instance.endpoint.port ?? 0,
-      Meta: instance.details,
-      TaggedAddresses: {},
-      Weights: { Passing: instance.endpoint.weight, Warning: 1 },
-    },
-    Checks: [checkOf({ instance, member, health })],
+    ID: node.ID,
+    Node: node.Node,
+    Address: node.Address,
+    Datacenter: node.Datacenter,
+    TaggedAddresses: node.TaggedAddresses,
+    NodeMeta: node.Meta,
+    ServiceKind: '',
+    ServiceID: service.ID,
+    ServiceName: service.Service,
+    ServiceTags: service.Tags,
+    ServiceAddress: service.Address,
+    ServicePort: service.Port,
+    ServiceMeta: service.Meta,
+    ServiceTaggedAddresses: service.TaggedAddresses,
+    ServiceWeights: service.Weights,
+    ServiceEnableTagOverride: service.EnableTagOverride,
+    ServiceLocality: service.Locality,
   };
 }
 
-/** An entry of `GET /v1/health/state/any`. */
-export function checkOf({ instance, member, health }: Listed): object {
-  const { service, tags } = instance;
-  const id = idOf(instance);
+export function checksOf({ host, service, checks }: Instance): readonly HealthCheck[] {
+  return checks.map((check) => checkOf(check, host, service));
+}
+
+export function nodeChecksOf(host: Host): readonly HealthCheck[] {
+  return [checkOf(SERF_HEALTH, host), ...maintenanceChecksOf(host)];
+}
+
+/** One check while the agent is in maintenance, otherwise none. */
+export function maintenanceChecksOf(host: Host): readonly HealthCheck[] {
+  if (host.maintenance === undefined) return [];
+  const check = { id: '_node_maintenance', name: 'Node Maintenance Mode', type: 'maintenance' };
+  return [checkOf({ ...check, notes: host.maintenance, status: 'critical' }, host)];
+}
+
+function checkOf(check: CheckState, host: Host, service = NO_SERVICE) {
   return {
-    Node: nodeOf(member).Node,
-    CheckID: `service:${id}`,
-    Name: `Service '${service}' check`,
-    Status: statusOf(health),
-    Notes: '',
-    Output: health?.reason ?? '',
-    ServiceID: id,
-    ServiceName: service,
-    ServiceTags: tags,
+    Node: host.node.Node,
+    CheckID: check.id ?? defaultCheckId(service.ID),
+    Name: check.name ?? `Service '${service.Service}' check`,
+    Status: check.status,
+    Notes: check.notes ?? '',
+    Output: check.output ?? '',
+    ServiceID: service.ID,
+    ServiceName: service.Service,
+    ServiceTags: service.Tags,
+    Type: check.type ?? '',
   };
 }
 
-/** An entry of `GET /v1/catalog/service/:name`. Some clients need the same order as in `health/service`. */
-export function catalogOf({ instance, member }: Listed): object {
-  const { Meta, ...node } = nodeOf(member);
+/** An entry of `agent/members`. `consul members` reads its columns from the tags. */
+export function memberOf(member: Member) {
+  const { ID, Node, Address, Meta } = hostOf(member).node;
+  const port = [member.transport].flat()[0]?.port;
   return {
-    ...node,
-    NodeMeta: Meta,
-    ServiceID: idOf(instance),
-    ServiceName: instance.service,
-    ServiceTags: instance.tags,
-    ServiceAddress: instance.endpoint.host,
-    ServicePort: instance.endpoint.port ?? 0,
-    ServiceMeta: instance.details,
-    ServiceTaggedAddresses: {},
-    ServiceWeights: { Passing: instance.endpoint.weight, Warning: 1 },
+    Name: Node,
+    Addr: Address,
+    Port: Number.isSafeInteger(port) ? (port as number) : 0,
+    Tags: { ...Meta, id: ID, dc: DATACENTER, role: 'consul', segment: '', build: version, vsn: '2' },
+    Status: isServing(member) ? SERF.alive : SERF[member.state === 'left' ? 'left' : 'failed'],
   };
 }
 
-/** The tags of each service, by its name. */
-export async function tagsOf(
-  instances: AsyncIterable<ServiceInstance>,
-): Promise<Readonly<Record<string, readonly string[]>>> {
-  const tags = new Map<string, Set<string>>();
-  for await (const instance of instances) {
-    const known = tags.get(instance.service) ?? new Set();
-    for (const tag of instance.tags) known.add(tag);
-    tags.set(instance.service, known);
-  }
-  return Object.fromEntries(Array.from(tags, ([name, known]) => [name, [...known].sort()]));
-}
-
-export function nodesOf(cluster: Cluster): readonly object[] {
-  return cluster
-    .members()
-    .filter(({ state }) => state === 'alive')
-    .map(nodeOf);
-}
-
-export function nodeOf(member: Member | undefined) {
-  const address = [member?.transport].flat()[0]?.host ?? '';
-  return {
-    ID: member?.id ?? '',
-    Node: member?.tags.name ?? member?.id ?? '',
-    Address: address,
-    Datacenter: DATACENTER,
-    TaggedAddresses: { lan: address, wan: address },
-    Meta: member?.tags ?? {},
-  };
-}
-
-/** Instances that were registered through this API show the id that their client gave. */
-const idOf = ({ id, details }: ServiceInstance): string => details.id ?? id;
+/** Has every field, so that the selectors of a filter can be checked while there are no instances. */
+export const SAMPLE: Instance = {
+  id: '' as Instance['id'],
+  host: hostOf({ id: '' as Member['id'], state: 'alive', roles: [], tags: {} }),
+  service: {
+    ...NO_SERVICE,
+    Address: '',
+    Port: 0,
+    Meta: {},
+    TaggedAddresses: {},
+    Weights: { Passing: 1, Warning: 1 },
+    EnableTagOverride: false,
+    Locality: undefined,
+  },
+  checks: [SERF_HEALTH],
+  server: undefined,
+};

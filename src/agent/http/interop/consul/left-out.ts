@@ -1,0 +1,47 @@
+// The parts of Consul that the agent lacks. Reads that discovery clients make find nothing, as in an empty
+// Consul. All other requests are refused with the name of the part.
+
+import { DisgoverError } from '../../../../base/errors.js';
+import { json, reply } from '../../answer.js';
+import type { HttpParts } from '../../parts.js';
+import type { Catalog } from './catalog.js';
+import { type Asked, indexHeaders, indexIn, NAME, nameIn, nextChange, queryOf, type Routes } from './request.js';
+
+/** The index of answers that never change. Clients ask again at once if there is none. */
+const INDEX = 1;
+const EMPTY_LISTS = [`health/connect/${NAME}`, `catalog/connect/${NAME}`, 'session/list', 'event/list'];
+const PARTS: Readonly<Record<string, readonly string[]>> = {
+  'key-value store': ['kv/*', 'txn'],
+  sessions: ['session/*'],
+  Connect: ['connect/*', 'agent/connect/*', 'config/*', 'discovery-chain/*'],
+  ACLs: ['acl/*'],
+  'prepared queries': ['query/*'],
+  events: ['event/*'],
+  'writes to the catalog: use /v1/agent/service/register': ['catalog/register', 'catalog/deregister'],
+};
+
+export function addLeftOut(routes: Routes, parts: HttpParts, catalog: () => Catalog): void {
+  for (const path of ['kv', 'kv/', `kv/${NAME}`])
+    routes.get(`/v1/${path}`, async (asked) => {
+      const isRootList = (await waited(asked)).has('keys') && nameIn(asked) === '';
+      const headers = indexHeaders(INDEX);
+      return isRootList ? json([], headers) : reply(null, headers, 404);
+    });
+  for (const path of EMPTY_LISTS)
+    routes.get(`/v1/${path}`, async (asked) => {
+      await waited(asked);
+      return json([], indexHeaders(INDEX));
+    });
+  for (const [part, paths] of Object.entries(PARTS))
+    for (const path of paths)
+      routes.on(['GET', 'PUT', 'POST', 'DELETE'], `/v1/${path}`, () => {
+        // Not 404, which clients take for an empty result.
+        throw new DisgoverError('BAD_REQUEST', `the agent has Consul's discovery, but no ${part}`);
+      });
+
+  async function waited(asked: Asked): Promise<URLSearchParams> {
+    const query = queryOf(asked);
+    if (indexIn(query) === INDEX) await nextChange(asked, query, parts, [catalog().topics, 'nothing']);
+    return query;
+  }
+}
