@@ -48,10 +48,10 @@ describe('the Consul-compatible API', () => {
         Port: 80,
         Meta: { address: '10.0.0.7', port: '80', zone: 'a' },
       });
-      expect(instance?.Checks[0]).to.include({ CheckID: `service:${id}`, Status: 'passing' });
+      expect(instance?.Checks[1]).to.include({ CheckID: `service:${id}`, Status: 'passing' });
       expect(await consul.catalog.node.list()).to.have.length(1);
       expect(await consul.catalog.datacenters()).to.deep.equal(['dc1']);
-      expect(await consul.status.leader()).to.equal('127.0.0.1');
+      expect(await consul.status.leader()).to.match(/^127\.0\.0\.1:\d+$/);
     }));
 
   it('has the same order in the catalog and in the health answer', () =>
@@ -146,7 +146,8 @@ describe('the Consul-compatible API', () => {
       }));
 
   const refused: [query: string, message: string][] = [
-    ['filter=Service.Port==80', 'filter'],
+    ['filter=Service.Colour==red', 'filter'],
+    ['ns=team', 'ns must be default'],
     ['dc=dc2', 'dc must be dc1'],
   ];
   for (const [query, message] of refused)
@@ -161,7 +162,7 @@ describe('the Consul-compatible API', () => {
     withAgents(1, {}, async ([agent]) => {
       const { agent: local, health } = clientOf(agent);
       const ports = async () => {
-        const instances = (await health.service('web')) as unknown as {
+        const instances = (await health.service({ service: 'web', passing: true } as never)) as unknown as {
           Service: { ID: string; Port: number };
         }[];
         return instances.map(({ Service }) => [Service.ID, Service.Port]);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { withAgents } from '../../support/agents.js';
 import { ask } from '../http/running-agent.js';
 
-const names = ['__proto__', 'constructor', 'a/b', 'é%2F?&=#', '<b>&\u0007', ' ', '"]', '😀'];
+const names = ['__proto__', 'constructor', 'a/b', 'é%2F?&=#', '<b>&\u0007', ' ', '"]', '😀', 'a\nb', '/a//'];
 
 describe('services of any name', () => {
   it('are listed in every form', () =>
@@ -26,5 +26,15 @@ describe('services of any name', () => {
       const apps = await (await fetch(`${agent.http}/eureka/apps`)).text();
       expect(apps.match(/<application>/g)).to.have.length(names.length);
       expect(apps).to.contain('<name>&lt;b&gt;&amp;\uFFFD</name>');
+    }));
+
+  it('are left out where they would stop Traefik from reading the others', () =>
+    withAgents(1, {}, async ([agent]) => {
+      const notInPaths = ['..', 'a/./b'];
+      const notInYaml = ['Ã\u009c', 'a\u2028'];
+      for (const service of ['web', '', 'x'.repeat(1_100), ...notInPaths, ...notInYaml])
+        await agent.node.register({ service, data: { address: 'a:1' } });
+      expect((await ask(agent, 'GET /v1/catalog/services')).body).to.have.all.keys('web', ...notInYaml);
+      expect((await ask(agent, 'GET /v1/export/traefik')).body.http.services).to.have.all.keys('web', ...notInPaths);
     }));
 });

@@ -2,22 +2,20 @@
 
 import { defined } from '../../../defined.js';
 import { type Check, type CheckStatus, STATUSES } from '../../../registry/check.js';
-import { type Fields, isTextList } from './fields.js';
+import { type Fields, isEmpty, isTextList } from './fields.js';
 
 const TIMEOUT_SECONDS = 10;
 const MAX_TTL_SECONDS = 86_400;
 /** Consul's lowest `DeregisterCriticalServiceAfter`. */
 const MIN_CRITICAL_SECONDS = 60;
 const OUTPUT_LENGTH = 4_096;
-const HINTS = new Map(
-  ['args', 'script', 'scriptargs', 'shell', 'dockercontainerid'].map((name) => [
-    name,
-    ': the agent runs no scripts. Let the script report to a TTL check',
-  ]),
-);
+const OF_SCRIPTS = ['Args', 'Script', 'ScriptArgs', 'Shell', 'DockerContainerID'];
 
 /** The fields that Consul ignores for the kind of check are dropped. @throws DisgoverError `ERR_BAD_FIELD`. */
 export function readCheck(fields: Fields): Check {
+  for (const name of OF_SCRIPTS)
+    if (!isEmpty(fields.take(name)))
+      fields.refuse(`${name} is not supported: the agent runs no scripts. Report their results to a TTL check`);
   const [checkId, id] = [fields.text('CheckID'), fields.text('ID')];
   const critical = fields.seconds('DeregisterCriticalServiceAfter');
   const common = {
@@ -45,7 +43,7 @@ export function readCheck(fields: Fields): Check {
     grpc: { ...probe, grpc: fields.text('GRPC'), ...tlsIf('GRPCUseTLS') },
   }).filter(([kind, check]) => Object(check)[kind] !== undefined);
   fields.only('OutputMaxSize', OUTPUT_LENGTH);
-  fields.end(HINTS);
+  fields.end();
   if (kinds.length !== 1) fields.refuse(`TTL, HTTP, TCP or GRPC: a check needs one of them, got ${kinds.length}`);
   return defined(kinds[0]?.[1] ?? {}) as Check;
 }

@@ -68,10 +68,10 @@ export class Fields {
     this.valid(name, shown(value), (given) => given === value || isEmpty(given));
   }
 
-  /** Refuses the fields that were not read, unless they are empty. `hints`: by lower-case name. */
-  end(hints: ReadonlyMap<string, string> = new Map()): void {
-    for (const [key, { written, value }] of this.#unread)
-      if (!isEmpty(value)) this.refuse(`${quote(written).slice(1, -1)} is not supported${hints.get(key) ?? ''}`);
+  /** Refuses the fields that were not read, unless they are empty. */
+  end(): void {
+    for (const { written, value } of this.#unread.values())
+      if (!isEmpty(value)) this.refuse(`${quote(written).slice(1, -1)} is not supported`);
   }
 
   refuse(detail: string): never {

@@ -14,8 +14,6 @@ export interface ServiceDefinition {
   readonly checks: readonly Check[];
 }
 
-const HINTS = new Map(['connect', 'proxy'].map((name) => [name, ': the agent has no service mesh']));
-
 /** @throws DisgoverError `ERR_BAD_FIELD`. */
 export function readDefinition(body: object): ServiceDefinition {
   const fields: Fields = new Fields(body);
@@ -38,10 +36,14 @@ export function readDefinition(body: object): ServiceDefinition {
     name: `Service '${name}' check`,
     ...check,
   }));
+  // An empty `SidecarService` asks for a proxy with all defaults.
+  const connect = new Fields(fields.take('Connect') ?? {}, 'Connect.');
+  if (connect.flag('Native') || connect.take('SidecarService'))
+    fields.refuse('Connect is not supported: the agent has no service mesh');
   fields.only('Kind', 'typical');
   fields.only('Namespace', 'default');
   fields.only('Partition', 'default');
-  fields.end(HINTS);
+  fields.end();
   return { name, data: defined(data) as ServiceData, checks };
 }
 
