@@ -95,7 +95,12 @@ describe('compatibility with commit 0232e7f', () => {
     const agent = await startAgent({ node: { transport }, http: { host: '127.0.0.1', port: 0 } });
     try {
       const app = makeApp(Object.create(agent) as HttpParts);
-      expect(app.routes.map(({ method, path }) => `${method} ${path}`)).to.include.members(routes);
+      // Each parameter gets a value: `:id` becomes `id`, and `:state{pass|warn}` becomes `pass`.
+      const lost = routes.filter((route: string) => {
+        const [method = '', path = ''] = route.replace(/:\w+\{(\w+).*?\}|:(\w+)/g, '$1$2').split(' ');
+        return app.router.match(method, path)[0].length === 0;
+      });
+      expect(lost).to.deep.equal([]);
     } finally {
       await agent.close();
     }

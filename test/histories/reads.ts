@@ -12,6 +12,8 @@ import { SERVER } from './writes.js';
 
 /** Longer than a suspicion lasts. */
 const LINKED_MS = 60_000;
+/** Consul's reads also have failing instances. */
+const NOT_CRITICAL = encodeURIComponent('not Checks.Status == critical');
 
 const portOf = (contact: Contact | undefined) => (contact?.data as Data | undefined)?.port;
 const hostsOf = (contact: Contact | undefined) => (contact?.data as Data | undefined)?.hosts ?? [];
@@ -119,7 +121,7 @@ async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<vo
       [`/v1/contacts?where=service=${service}`, /"port":(1\d{3})\b/g],
       [`/v1/services/${service}`, /"port":(1\d{3})\b/g],
       [`/v1/watch?service=${service}&wait=1s`, /"port":(1\d{3})\b/g],
-      [`/v1/health/service/${service}`, /"Port":(\d+)/g],
+      [`/v1/health/service/${service}?filter=${NOT_CRITICAL}`, /"Port":(\d+)/g],
       [`/v1/export/prometheus?service=${service}`, /:(\d+)"\]/g],
       [`/v1/export/traefik?service=${service}`, /:(\d+)"/g],
     ] as const)

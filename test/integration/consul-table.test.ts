@@ -175,7 +175,7 @@ const ABSENT = ['CreateIndex', 'ModifyIndex', 'Definition', 'Proxy', 'Connect', 
 /** What describes the server itself: its service, and its entries in `Meta` and `TaggedAddresses`. */
 const OF_SERVER = ['consul', 'consul-network-segment', 'name', 'lan_ipv4', 'wan_ipv4'];
 
-/** Sorts lists. Leaves out empty fields, the random id of the node, and the output of probes. */
+/** Sorts lists. Leaves out empty fields, the random id of the node, and outputs that no client gave. */
 function comparable(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
@@ -183,8 +183,9 @@ function comparable(value: unknown): unknown {
     const items = value.filter((item) => item.ID !== 'consul').map(comparable);
     return items.sort((a, b) => keyOf(a).localeCompare(keyOf(b)));
   }
-  const isProbed = ['http', 'tcp'].includes(Object(value).Type);
-  const left = [...ABSENT, ...OF_SERVER, 'Datacenter' in value && 'ID', isProbed && 'Output'];
+  const { Type, Output } = Object(value);
+  const isOwnText = Type === 'http' || Type === 'tcp' || Output === '' || /reported/.test(Output);
+  const left = [...ABSENT, ...OF_SERVER, 'Datacenter' in value && 'ID', isOwnText && 'Output'];
   const fields = Object.entries(value).map(([name, field]) => [name, comparable(field)] as const);
   return Object.fromEntries(
     fields.filter(([name, field]) => !left.includes(name) && field !== null && !isDeepStrictEqual(field, {})),

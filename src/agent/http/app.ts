@@ -5,8 +5,7 @@ import { DisgoverError, quote } from '../../base/errors.js';
 import { whyOutside } from '../../cluster/twins/twins.js';
 import { pageRoutes } from '../page/routes.js';
 import { failure } from './answer.js';
-import { consulReads } from './interop/consul/reads.js';
-import { consulWrites } from './interop/consul/writes.js';
+import { consulRoutes } from './interop/consul/routes.js';
 import { eurekaRoutes } from './interop/eureka.js';
 import { exportRoutes } from './interop/exports.js';
 import { metricsRoutes } from './interop/metrics.js';
@@ -44,8 +43,7 @@ const METHODS = ['GET', 'POST', 'PUT', 'DELETE'];
 const groups: readonly ((parts: HttpParts) => Hono)[] = [
   (parts) => routesOf(table, parts),
   eurekaRoutes,
-  consulReads,
-  consulWrites,
+  consulRoutes,
   metricsRoutes,
   pageRoutes,
 ];

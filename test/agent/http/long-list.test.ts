@@ -48,7 +48,7 @@ describe('longJson', () => {
 describe('a long list', () => {
   const paths = [
     '/v1/export/prometheus',
-    '/v1/health/state/any',
+    '/v1/health/state/any?filter=ServiceName==web',
     '/v1/health/service/web',
     '/v1/catalog/service/web',
     '/v1/services/web',

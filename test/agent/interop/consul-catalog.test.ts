@@ -138,9 +138,6 @@ describe("Consul's catalog", () => {
       for (const name of ['one', 'two']) ids.push((await put(a, name, { service: 'web', data })).json.id);
       expect(await read(a, 'agent/services')).to.have.all.keys(ids);
       expect(await read(b, 'agent/services')).to.deep.equal({});
-      expect(outcome(await write(a, 'check/register', { Name: 'c', ServiceID: ids[0], ...TTL }))).to.equal(
-        '400 ERR_BAD_CHECK',
-      );
       await write(a, `service/deregister/${ids[0]}`);
       await sleep(1_000);
       expect(await statuses(b, 'health/checks/web')).to.deep.equal([`service:${ids[1]} passing`]);

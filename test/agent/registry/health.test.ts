@@ -172,7 +172,8 @@ describe('a TTL check', () => {
     story(async ({ a, b, sleep }) => {
       const statuses = async (state = 'any') => {
         await sleep(1_000);
-        return (await b.ask('GET', `/v1/health/state/${state}`)).json.map(({ Status }: never) => Status);
+        const { json } = await b.ask('GET', `/v1/health/state/${state}?filter=ServiceID==shop`);
+        return json.map(({ Status }: never) => Status);
       };
       await a.ask('PUT', '/v1/agent/service/register', { Name: 'shop', Port: 80, Check: { TTL: '10s' } });
       await a.stop();
