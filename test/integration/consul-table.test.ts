@@ -18,7 +18,7 @@ const register = (body: object, query = ''): Request => [`PUT agent/service/regi
 const filtered = (path: string, filter: string) => `${path}?filter=${encodeURIComponent(filter)}`;
 const ttl = { TTL: '10m', Status: 'passing' };
 const probed = (Name: string, check: object) =>
-  register({ Name, Check: { Interval: "1s", Status: "warning", ...check } });
+  register({ Name, Check: { Interval: '1s', Status: 'warning', ...check } });
 
 /** Each part builds on those before it. */
 const table: Record<string, readonly Request[]> = {
@@ -167,7 +167,13 @@ const table: Record<string, readonly Request[]> = {
     'health/service/web?dc=dc2',
     'catalog/service/bad',
   ],
-  'the parts that the agent lacks': ['kv/a/b', 'kv/a?recurse', 'kv/?keys', 'session/list', 'health/connect/web'],
+  'the parts that the agent lacks': [
+    'kv/a/b',
+    'kv/a?recurse',
+    'kv/?keys',
+    'session/list',
+    'health/connect/web',
+  ],
 };
 
 /** docs/CONSUL.md lists these fields as absent. */
@@ -222,7 +228,10 @@ describe('an agent beside a real Consul', () => {
     // Consul answers many faults of the client with 500, and all in words of its own.
     if (status >= 400 && status !== 429 && status !== 503 && text !== '') return 'refused';
     const hasIndex = line !== 'catalog/datacenters' && headers.has('X-Consul-Index');
-    return { status, hasIndex, body: /^[[{n]/.test(text) ? comparable(JSON.parse(text)) : text };
+    // Consul 1.7 does not fill in these fields of a check on this route.
+    const unfilled = line.startsWith('agent/health/') ? ['Type', 'ServiceTags'] : [];
+    const parse = () => JSON.parse(text, (name, value) => (unfilled.includes(name) ? undefined : value));
+    return { status, hasIndex, body: /^[[{n]/.test(text) ? comparable(parse()) : text };
   }
 
   for (const [title, requests] of Object.entries(table))
@@ -235,7 +244,9 @@ describe('an agent beside a real Consul', () => {
           answers = await Promise.all([answerOf(agent, request), answerOf(consul, request)]);
           return isWrite || (isDeepStrictEqual(answers[0], answers[1]) && isSettled(title, answers[1]));
         };
-        await until(agrees).finally(() => expect(answers[0], JSON.stringify(request)).to.deep.equal(answers[1]));
+        await until(agrees).finally(() =>
+          expect(answers[0], JSON.stringify(request)).to.deep.equal(answers[1]),
+        );
       }
     });
 });

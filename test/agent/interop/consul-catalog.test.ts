@@ -6,7 +6,8 @@ import { outcome, put, restart, story } from '../../support/simulated-agents.js'
 const TTL = { TTL: '1h' };
 
 const register = (machine: Machine, body: object) => machine.ask('PUT', '/v1/agent/service/register', body);
-const write = (machine: Machine, path: string, body?: object) => machine.ask('PUT', `/v1/agent/${path}`, body);
+const write = (machine: Machine, path: string, body?: object) =>
+  machine.ask('PUT', `/v1/agent/${path}`, body);
 const read = async (machine: Machine, path: string) => (await machine.ask('GET', `/v1/${path}`)).json;
 const indexOf = async (machine: Machine, path: string) =>
   Number((await machine.ask('GET', `/v1/${path}`)).headers.get('X-Consul-Index'));
@@ -86,7 +87,11 @@ describe("a blocking read of Consul's API", () => {
     'gets a higher index after its service has ended, and after a restart',
     story(async ({ a, sleep }) => {
       let last = 0;
-      const steps = [() => register(a, { Name: 'web' }), () => write(a, 'service/deregister/web'), () => restart(a)];
+      const steps = [
+        () => register(a, { Name: 'web' }),
+        () => write(a, 'service/deregister/web'),
+        () => restart(a),
+      ];
       for (const step of steps) {
         await step();
         await sleep(1_000);
@@ -105,7 +110,10 @@ describe("Consul's catalog", () => {
       await register(a, { Name: 'web', Checks: [TTL, { ...TTL, CheckID: 'beat' }] });
       await write(a, 'check/fail/beat?note=full');
       await sleep(1_000);
-      expect(await statuses(a, 'health/checks/web')).to.deep.equal(['service:web:1 passing', 'beat critical']);
+      expect(await statuses(a, 'health/checks/web')).to.deep.equal([
+        'service:web:1 passing',
+        'beat critical',
+      ]);
       expect(await statuses(b, 'health/checks/web')).to.deep.equal(['service:web critical']);
       const [{ Node, Checks }] = await read(b, 'health/service/web');
       expect(Node.ID).to.equal(a.node.id);
@@ -125,7 +133,9 @@ describe("Consul's catalog", () => {
       await register(a, { Name: 'web' });
       const ofService = [['_service_maintenance:web', 'backup']];
       expect(await failing('service/maintenance/web?enable=true&reason=backup')).to.deep.equal(ofService);
-      expect(await failing('maintenance?enable=true&reason=kernel')).to.deep.equal([['_node_maintenance', 'kernel']]);
+      expect(await failing('maintenance?enable=true&reason=kernel')).to.deep.equal([
+        ['_node_maintenance', 'kernel'],
+      ]);
       expect(await failing('maintenance?enable=false')).to.deep.equal(ofService);
     }),
   );

@@ -35,6 +35,9 @@ describe('services of any name', () => {
       for (const service of ['web', '', 'x'.repeat(1_100), ...notInPaths, ...notInYaml])
         await agent.node.register({ service, data: { address: 'a:1' } });
       expect((await ask(agent, 'GET /v1/catalog/services')).body).to.have.all.keys('web', ...notInYaml);
-      expect((await ask(agent, 'GET /v1/export/traefik')).body.http.services).to.have.all.keys('web', ...notInPaths);
+      expect((await ask(agent, 'GET /v1/export/traefik')).body.http.services).to.have.all.keys(
+        'web',
+        ...notInPaths,
+      );
     }));
 });

@@ -20,7 +20,14 @@ describe('the definition of a service, as clients of Consul send it', () => {
   });
 
   it('may have empty fields', () => {
-    const empty = { Kind: '', Tags: null, Port: 0, Connect: { Native: false }, Proxy: { Expose: {} }, Check: {} };
+    const empty = {
+      Kind: '',
+      Tags: null,
+      Port: 0,
+      Connect: { Native: false },
+      Proxy: { Expose: {} },
+      Check: {},
+    };
     const expected = { name: 'web', data: { id: 'web' }, checks: [] };
     expect(readDefinition({ Name: 'web', Namespace: 'default', ...empty })).to.deep.equal(expected);
   });

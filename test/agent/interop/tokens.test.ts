@@ -27,10 +27,14 @@ describe('a token for one service', () => {
     withAgents(1, { http: { host: '127.0.0.1', port: 0, tokens } }, async ([agent]) => {
       const put = (token: string, path: string, body?: object) =>
         statusOf(token)(agent, `PUT /v1/agent/${path}`, body);
-      expect(await put(all, 'service/register', { Name: 'api' })).to.equal(200);
+      expect(await put(all, 'service/register', { Name: 'api', Check: { TTL: '1h' } })).to.equal(200);
       expect(await put(web, 'service/register', { Name: 'api' })).to.equal(403);
       expect(await put(web, 'service/deregister/api')).to.equal(403);
       expect(await put(web, 'check/fail/service:api')).to.equal(403);
+      expect(await put(web, 'check/deregister/service:api')).to.equal(403);
+      expect(await put(web, 'check/register', { Name: 'c', ServiceID: 'api', TTL: '1h' })).to.equal(403);
+      expect(await put(web, 'service/maintenance/api?enable=true')).to.equal(403);
+      expect(await put(web, 'maintenance?enable=true')).to.equal(403);
       expect(await put(web, 'service/register', { Name: 'web', ID: 'api' })).to.equal(403);
       expect(await put(web, 'service/register', { Name: 'web' })).to.equal(200);
       expect(await put(web, 'service/deregister/web')).to.equal(200);

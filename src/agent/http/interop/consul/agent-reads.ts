@@ -10,7 +10,16 @@ import type { HttpParts } from '../../parts.js';
 import { type Catalog, topics } from './catalog.js';
 import { DATACENTER, type Host, hostOf, type Instance, ownInstance } from './instance.js';
 import { noSuchService, recordOf } from './own-records.js';
-import { type Asked, filterIn, indexHeaders, NAME, nameIn, nextChange, queryOf, type Routes } from './request.js';
+import {
+  type Asked,
+  filterIn,
+  indexHeaders,
+  NAME,
+  nameIn,
+  nextChange,
+  queryOf,
+  type Routes,
+} from './request.js';
 import { checksOf, type HealthCheck, maintenanceChecksOf, memberOf, SAMPLE } from './shapes.js';
 
 /** The statuses of `agent/health/service`, the worst first, each with its HTTP status. */
@@ -65,7 +74,9 @@ export function addAgentReads(routes: Routes, parts: HttpParts, catalog: () => C
   routes.get(`/v1/agent/health/service/name/${NAME}`, async (asked) => {
     const name = nameIn(asked);
     await catalog().update();
-    const own = catalog().instances(name).filter(({ host }) => host.node.ID === parts.node.id);
+    const own = catalog()
+      .instances(name)
+      .filter(({ host }) => host.node.ID === parts.node.id);
     if (own.length === 0) throw noSuchService(name);
     const entries = own.map(localHealthOf);
     return healthAnswer(asked, worstOf(entries.map(({ AggregatedStatus }) => AggregatedStatus)), entries);

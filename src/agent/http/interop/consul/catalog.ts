@@ -7,7 +7,7 @@ import { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { firstIndex } from '../../../../cluster/directory/first-index.js';
 import { isFailing } from '../../../../cluster/directory/row-state.js';
 import type { Member } from '../../../../cluster/index.js';
-import { isServing } from '../../../../cluster/members/state.js';
+import { isLiving } from '../../../../cluster/members/state.js';
 import type { ContactId } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import { inTurns } from '../../long-list.js';
@@ -91,7 +91,9 @@ export class Catalog {
 
   #updateForWaiting(): void {
     if (this.topics.hasListeners)
-      this.update().catch((err) => this.#parts.log.error({ err }, "the update of Consul's catalog has failed"));
+      this.update().catch((err) =>
+        this.#parts.log.error({ err }, "the update of Consul's catalog has failed"),
+      );
   }
 
   async #catchUp(): Promise<void> {
@@ -123,7 +125,8 @@ export class Catalog {
 
   *#allIds(): Generator<ContactId> {
     const members = new Map(this.#parts.cluster.members().map((member) => [member.id as string, member]));
-    for (const id of new Set([...this.#hosts.keys(), ...members.keys()])) this.#setMember(id, members.get(id));
+    for (const id of new Set([...this.#hosts.keys(), ...members.keys()]))
+      this.#setMember(id, members.get(id));
     yield* this.#instances.keys();
     for (const member of members.values())
       for (const id of this.#idsOf(member)) if (!this.#instances.has(id)) yield id;
@@ -137,11 +140,12 @@ export class Catalog {
   #setMember(id: string, member: Member | undefined): boolean {
     const before = this.#hosts.get(id);
     const host = member && hostOf(member);
+    const isListed = member !== undefined && isLiving(member);
     const isChanged = !isDeepStrictEqual(before, host);
-    if (!isChanged && this.#serving.has(id) === isServing(member)) return false;
+    if (!isChanged && this.#serving.has(id) === isListed) return false;
     if (host === undefined) this.#hosts.delete(id);
     else if (isChanged) this.#hosts.set(id, host);
-    if (isServing(member)) this.#serving.add(id);
+    if (isListed) this.#serving.add(id);
     else this.#serving.delete(id);
     this.topics.change([topics.all, topics.nodes, ...topicsOf(before), ...topicsOf(host)]);
     return isChanged;
@@ -154,7 +158,8 @@ export class Catalog {
     if (before !== undefined) this.#remove(before);
     if (instance === undefined) this.#instances.delete(id);
     else this.#add(instance);
-    const isOnlyHealth = before?.host === instance?.host && isDeepStrictEqual(before?.service, instance?.service);
+    const isOnlyHealth =
+      before?.host === instance?.host && isDeepStrictEqual(before?.service, instance?.service);
     const changed = isOnlyHealth ? [topics.all] : [topics.all, topics.services];
     for (const one of [before, instance])
       if (one !== undefined) changed.push(topics.service(one.service.Service), ...topicsOf(one.host));
@@ -175,7 +180,8 @@ export class Catalog {
     const record = origin === node.id ? registry.record(id) : undefined;
     const health = listed && isFailing(unhealthy?.health) ? undefined : unhealthy?.health;
     const instance =
-      host && (record?.contact.equals(encoded) ? ownInstance(record, host) : listedInstance(contact, host, health));
+      host &&
+      (record?.contact.equals(encoded) ? ownInstance(record, host) : listedInstance(contact, host, health));
     // A parsed contact takes ten times the memory of its bytes.
     encoded.forgetParsed();
     return instance;

@@ -15,7 +15,9 @@ const OF_SCRIPTS = ['Args', 'Script', 'ScriptArgs', 'Shell', 'DockerContainerID'
 export function readCheck(fields: Fields): Check {
   for (const name of OF_SCRIPTS)
     if (!isEmpty(fields.take(name)))
-      fields.refuse(`${name} is not supported: the agent runs no scripts. Report their results to a TTL check`);
+      fields.refuse(
+        `${name} is not supported: the agent runs no scripts. Report their results to a TTL check`,
+      );
   const [checkId, id] = [fields.text('CheckID'), fields.text('ID')];
   const critical = fields.seconds('DeregisterCriticalServiceAfter');
   const common = {
@@ -44,7 +46,8 @@ export function readCheck(fields: Fields): Check {
   }).filter(([kind, check]) => Object(check)[kind] !== undefined);
   fields.only('OutputMaxSize', OUTPUT_LENGTH);
   fields.end();
-  if (kinds.length !== 1) fields.refuse(`TTL, HTTP, TCP or GRPC: a check needs one of them, got ${kinds.length}`);
+  if (kinds.length !== 1)
+    fields.refuse(`TTL, HTTP, TCP or GRPC: a check needs one of them, got ${kinds.length}`);
   return defined(kinds[0]?.[1] ?? {}) as Check;
 }
 

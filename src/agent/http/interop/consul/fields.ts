@@ -16,7 +16,10 @@ export class Fields {
   constructor(object: unknown, where = '') {
     this.#where = where;
     if (typeName(object) !== 'object')
-      throw new DisgoverError('BAD_FIELD', `${where.slice(0, -1)} must be an object, got ${typeName(object)}`);
+      throw new DisgoverError(
+        'BAD_FIELD',
+        `${where.slice(0, -1)} must be an object, got ${typeName(object)}`,
+      );
     for (const [written, value] of Object.entries(object as object))
       if (value !== null && value !== '') this.#unread.set(keyOf(written), { written, value });
   }
@@ -51,14 +54,19 @@ export class Fields {
   /** A duration, rounded up to whole seconds. A number counts nanoseconds, as in Go. */
   seconds(name: string): number | undefined {
     const msOf = (value: unknown) =>
-      typeof value === 'number' ? value / 1e6 : typeof value === 'string' ? parseGoDuration(value) : undefined;
+      typeof value === 'number'
+        ? value / 1e6
+        : typeof value === 'string'
+          ? parseGoDuration(value)
+          : undefined;
     const value = this.valid(name, 'a duration such as 10s', (given) => (msOf(given) ?? -1) >= 0);
     return Math.ceil((msOf(value) ?? 0) / 1_000) || undefined;
   }
 
   /** An object whose keys the client chooses. */
   map<Value>(name: string, values: string, isValid: (value: unknown) => boolean) {
-    const isMap = (value: unknown) => typeName(value) === 'object' && Object.values(Object(value)).every(isValid);
+    const isMap = (value: unknown) =>
+      typeName(value) === 'object' && Object.values(Object(value)).every(isValid);
     const map = this.valid<Readonly<Record<string, Value>>>(name, `an object of ${values}`, isMap);
     return map && Object.keys(map).length > 0 ? map : undefined;
   }

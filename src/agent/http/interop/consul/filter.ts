@@ -24,7 +24,9 @@ export function parseFilter(text: string, sample: object): Filter {
   const expected = (what: string) =>
     refuse(`expected ${what}, got ${tokens[0] === undefined ? 'the end' : quote(tokens[0])}`);
   const operand = () =>
-    /^(?:[\w-]|["`].)/s.test(tokens[0] ?? '') ? (tokens.shift() as string) : expected('a selector or a value');
+    /^(?:[\w-]|["`].)/s.test(tokens[0] ?? '')
+      ? (tokens.shift() as string)
+      : expected('a selector or a value');
 
   function either(): Filter {
     const filters = [both()];
@@ -65,9 +67,15 @@ export function parseFilter(text: string, sample: object): Filter {
   return tokens.length === 0 ? filter : expected('"and" or "or"');
 }
 
-function match(sample: object, selector: string, operator: Operator, operand: string, isNegated: boolean): Filter {
+function match(
+  sample: object,
+  selector: string,
+  operator: Operator,
+  operand: string,
+  isNegated: boolean,
+): Filter {
   const path = Array.from(selector.matchAll(/\[.(.*?).\]|[^.[]+/gs), ([name, key]) => key ?? name);
-  const value = valueOf(operand);
+  const value = unquoted(operand);
   const isInMap = path.slice(0, -1).some((name) => MAP.test(name));
   const known = isInMap ? path.slice(0, path.findIndex((name) => MAP.test(name)) + 1) : path;
   const [example] = select(sample, known);
@@ -98,7 +106,7 @@ function holds(field: unknown, operator: Operator, value: string): boolean {
   return operator === 'empty' ? elements.length === 0 : elements.includes(value);
 }
 
-function valueOf(token: string): string {
+function unquoted(token: string): string {
   if (token.startsWith('`')) return token.slice(1, -1);
   try {
     return token.startsWith('"') ? JSON.parse(token) : token;

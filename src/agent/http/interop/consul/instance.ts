@@ -107,7 +107,11 @@ export function hostOf({ id, transport, tags, maintenance }: Member): Host {
 }
 
 /** An instance at another member, or of a program. Its row has one status, which is shown as one check. */
-export function listedInstance(contact: Contact, host: Host, health: Health | undefined): Instance | undefined {
+export function listedInstance(
+  contact: Contact,
+  host: Host,
+  health: Health | undefined,
+): Instance | undefined {
   return instanceOf(contact, host, ({ ID }) => {
     if (health === undefined) return PASSING;
     if (health.status !== 'maintenance') return [{ status: health.status, output: health.reason }];

@@ -5,7 +5,16 @@ import { DisgoverError } from '../../../../base/errors.js';
 import { json, reply } from '../../answer.js';
 import type { HttpParts } from '../../parts.js';
 import type { Catalog } from './catalog.js';
-import { type Asked, indexHeaders, indexIn, NAME, nameIn, nextChange, queryOf, type Routes } from './request.js';
+import {
+  type Asked,
+  indexHeaders,
+  indexIn,
+  NAME,
+  nameIn,
+  nextChange,
+  queryOf,
+  type Routes,
+} from './request.js';
 
 /** The index of answers that never change. Clients ask again at once if there is none. */
 const INDEX = 1;

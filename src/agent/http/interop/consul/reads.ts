@@ -50,7 +50,12 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
     return checks(query, host === undefined ? [] : [host, ...instancesAt(host)]);
   });
   get(`/v1/catalog/node/${NAME}`, topics.node, (query, name) =>
-    nodeWithServices(query, name, '{}', ({ service }) => `${JSON.stringify(service.ID)}:${JSON.stringify(service)}`),
+    nodeWithServices(
+      query,
+      name,
+      '{}',
+      ({ service }) => `${JSON.stringify(service.ID)}:${JSON.stringify(service)}`,
+    ),
   );
   get(`/v1/catalog/node-services/${NAME}`, topics.node, (query, name) =>
     nodeWithServices(query, name, '[]', ({ service }) => JSON.stringify(service)),
@@ -69,7 +74,8 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
         for (const tag of Tags) known.add(tag);
         tags.set(Service, known);
       }
-    const entryOf = (name: string) => `${JSON.stringify(name)}:${JSON.stringify([...(tags.get(name) ?? [])].sort())}`;
+    const entryOf = (name: string) =>
+      `${JSON.stringify(name)}:${JSON.stringify([...(tags.get(name) ?? [])].sort())}`;
     return joined([...tags.keys()].sort(), (names) => names.map(entryOf).join(), '{', '}');
   });
 
@@ -124,11 +130,15 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
   }
 
   function nodeNamed(name: string): Host | undefined {
-    return catalog().nodes().find((host) => isNamed(host, name));
+    return catalog()
+      .nodes()
+      .find((host) => isNamed(host, name));
   }
 
   function instancesAt({ node }: Host): readonly Instance[] {
-    return catalog().instances().filter(({ host }) => host.node.ID === node.ID);
+    return catalog()
+      .instances()
+      .filter(({ host }) => host.node.ID === node.ID);
   }
 
   /** The checks of nodes and instances. */
@@ -149,8 +159,17 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
   ): Promise<Buffer> {
     const [host, filter] = [nodeNamed(name), filterIn(query, SAMPLE.service)];
     if (host === undefined) return Buffer.from(textOfJson(null));
-    const writeSlice = (slice: readonly Instance[]) => slice.filter(({ service }) => filter(service)).map(write).join();
-    return joined(instancesAt(host), writeSlice, `{"Node":${JSON.stringify(host.node)},"Services":${open}`, `${close}}`);
+    const writeSlice = (slice: readonly Instance[]) =>
+      slice
+        .filter(({ service }) => filter(service))
+        .map(write)
+        .join();
+    return joined(
+      instancesAt(host),
+      writeSlice,
+      `{"Node":${JSON.stringify(host.node)},"Services":${open}`,
+      `${close}}`,
+    );
   }
 
   function list<Item>(items: readonly Item[], shape: (slice: readonly Item[]) => readonly object[]) {
@@ -173,7 +192,10 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
 
   function slices<Item>(items: readonly Item[]): AsyncIterable<readonly Item[]> {
     const length = Math.ceil(items.length / SLICE);
-    return inTurns(Array.from({ length }, (_, i) => items.slice(i * SLICE, (i + 1) * SLICE)), parts.runtime);
+    return inTurns(
+      Array.from({ length }, (_, i) => items.slice(i * SLICE, (i + 1) * SLICE)),
+      parts.runtime,
+    );
   }
 }
 

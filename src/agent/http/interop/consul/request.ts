@@ -43,7 +43,9 @@ export function flagIn(query: URLSearchParams, name: string): boolean | undefine
   const text = query.get(name);
   if (text === null) return undefined;
   if (/^(?:|1|t|true)$/i.test(text)) return true;
-  return /^(?:0|f|false)$/i.test(text) ? false : refuseQuery(`${name} must be true or false, got ${quote(text)}`);
+  return /^(?:0|f|false)$/i.test(text)
+    ? false
+    : refuseQuery(`${name} must be true or false, got ${quote(text)}`);
 }
 
 export function filterIn(query: URLSearchParams, sample: object): Filter {

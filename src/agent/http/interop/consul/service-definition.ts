@@ -51,7 +51,9 @@ export function readDefinition(body: object): ServiceDefinition {
 function pathTextIn(fields: Fields, name: string): string | undefined {
   const text = fields.text(name);
   if (text === undefined || fitsInPath(text)) return text;
-  return fields.refuse(`${name} must have at most ${MAX_NAME_BYTES} bytes, and no "." or ".." between slashes`);
+  return fields.refuse(
+    `${name} must have at most ${MAX_NAME_BYTES} bytes, and no "." or ".." between slashes`,
+  );
 }
 
 function addressIn(fields: Fields): string | undefined {

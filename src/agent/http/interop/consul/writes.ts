@@ -61,9 +61,9 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
   put(`check/deregister/${NAME}`, async (asked) => {
     const checkId = nameIn(asked);
     const records = registry.withCheck(checkId);
-    if (records.length === 0) throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
-    for (const { contact } of records)
-      await registry.removeCheck(contact.id, checkId, rightsOf(asked));
+    if (records.length === 0)
+      throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
+    for (const { contact } of records) await registry.removeCheck(contact.id, checkId, rightsOf(asked));
   });
   put(`check/update/${NAME}`, (asked) => {
     const fields: Fields = new Fields(bodyOf(asked));
