@@ -215,6 +215,20 @@ describe("a write to Consul's API", () => {
   );
 
   it(
+    'fails and passes a service without a check, and leaves its maintenance alone',
+    story(async ({ a }) => {
+      await register(a, { Name: 'web' });
+      const [fail, pass] = ['check/fail/service:web', 'check/pass/service:web'];
+      const listed: number[] = [];
+      for (const path of [fail, pass, 'service/maintenance/web?enable=true', fail, pass]) {
+        expect(outcome(await write(a, path))).to.equal(200);
+        listed.push(a.cluster.size);
+      }
+      expect(listed).to.deep.equal([0, 1, 0, 0, 0]);
+    }),
+  );
+
+  it(
     'ends a service that stays critical for DeregisterCriticalServiceAfter, a minute at least',
     story(async ({ a, sleep }) => {
       await register(a, { Name: 'web', Check: { TTL: '5s', DeregisterCriticalServiceAfter: '1s' } });

@@ -1,9 +1,11 @@
 // The writes of Consul's API: clients register services and checks, report results, and begin maintenance.
 
 import { DisgoverError, quote } from '../../../../base/errors.js';
-import type { Contact, ContactId } from '../../../../index.js';
+import type { Contact } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import type { CheckStatus } from '../../../registry/check.js';
+import type { Report } from '../../../registry/check-state.js';
+import type { WriteOptions } from '../../../registry/preconditions.js';
 import { consulId } from '../../../registry/consul-id.js';
 import { reply } from '../../answer.js';
 import { bytesOf, readObject } from '../../body.js';
@@ -16,6 +18,7 @@ import { type Asked, flagIn, NAME, nameIn, queryOf, type Routes, refuseQuery } f
 import { readDefinition } from './service-definition.js';
 
 const REPORTS = { pass: 'passing', warn: 'warning', fail: 'critical' } as const;
+const REPORTED_FAILURE = 'the service has reported a failure';
 
 export function addWrites(routes: Routes, parts: AgentParts): void {
   const { node, registry } = parts;
@@ -73,22 +76,27 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
     put(`check/${word}/${NAME}`, (asked, query) => report(asked, status, query.get('note') || undefined));
 
   async function report(asked: Asked, status: CheckStatus, output: string | undefined): Promise<void> {
-    const checkId = nameIn(asked);
-    let isKnown = false;
-    for (const [id, check] of targetsOf(checkId))
-      if (await registry.report(id, { check, status, output }, rightsOf(asked))) isKnown = true;
+    const [check, rights] = [nameIn(asked), rightsOf(asked)];
+    const records = registry.withCheck(check);
+    let isKnown = records.length === 0 && (await reportOfService(check, { status, output }, rights));
+    for (const { contact } of records)
+      if (await registry.report(contact.id, { check, status, output }, rights)) isKnown = true;
     // Clients look for these words of Consul, and then register again.
     if (!isKnown)
-      throw new DisgoverError('CONTACT_NOT_FOUND', `CheckID ${quote(checkId)} does not have associated TTL`);
+      throw new DisgoverError('CONTACT_NOT_FOUND', `CheckID ${quote(check)} does not have associated TTL`);
   }
 
-  /** The checks with this id. Without any, `service:ID` names the only check of that service. */
-  function targetsOf(checkId: string): readonly (readonly [ContactId, string | undefined])[] {
-    const records = registry.withCheck(checkId);
-    if (records.length > 0) return records.map(({ contact }) => [contact.id, checkId]);
-    const serviceId = checkId.slice(defaultCheckId('').length);
-    const record = checkId === defaultCheckId(serviceId) ? recordOf(parts, serviceId) : undefined;
-    return record?.checks?.length === 1 ? [[record.contact.id, undefined]] : [];
+  /** Released agents take `service:ID` for a service with one check of any id, or without a check. */
+  async function reportOfService(check: string, report: Report, rights: WriteOptions): Promise<boolean> {
+    const serviceId = check.slice(defaultCheckId('').length);
+    const record = check === defaultCheckId(serviceId) ? recordOf(parts, serviceId) : undefined;
+    if (record === undefined) return false;
+    const { contact, checks = [], maintenance } = record;
+    if (checks.length > 0) return checks.length === 1 && registry.report(contact.id, report, rights);
+    // No check can hold the failure, so it becomes a maintenance. One with another reason stays.
+    const other = maintenance?.reason === REPORTED_FAILURE ? undefined : maintenance?.reason;
+    const reason = other ?? (report.status === 'critical' ? REPORTED_FAILURE : undefined);
+    return registry.setMaintenance(contact.id, reason, rights);
   }
 }
 
