@@ -124,7 +124,7 @@ export class ServiceList {
 
 function serviceOf(contact: EncodedContact | undefined): string | undefined {
   const name = contact?.contact.service;
-  return typeof name === 'string' ? name : undefined;
+  return typeof name === 'string' && name !== ANY_SERVICE ? name : undefined;
 }
 
 /** The list with the changed instances replaced, added or removed. */
