@@ -39,12 +39,10 @@ export function makeFront(options: FrontOptions): Front {
   return { handle, recheck };
 
   function handle(incoming: IncomingMessage, outgoing: ServerResponse): void {
-    const admitted = connections.admit(outgoing);
-    if (admitted === false) return;
     // Set before any refusal, so that an allowed page can read the error answer.
     const cors = guard().corsHeaders(incoming);
     if (cors !== undefined) for (const [name, value] of Object.entries(cors)) outgoing.setHeader(name, value);
-    const refusal = admitted === true ? guard().refusalOf(incoming) : admitted;
+    const refusal = connections.admit(outgoing) ?? guard().refusalOf(incoming);
     if (refusal !== undefined) return refuse(incoming, outgoing, refusal);
     if (incoming.method === 'OPTIONS' && incoming.headers['access-control-request-method'] !== undefined)
       return answerPreflight(outgoing);

@@ -16,8 +16,7 @@ function open(connections: Connections, remoteAddress: string) {
   const socket = Object.assign(new EventEmitter(), { remoteAddress });
   const outgoing = Object.assign(new EventEmitter(), { req: { socket } });
   const early = connections.add(socket as never);
-  const admitted = early ?? connections.admit(outgoing as never);
-  const outcome = admitted instanceof OverLimit ? admitted.detail : admitted;
+  const outcome = connections.admit(outgoing as never)?.detail ?? true;
   return { outcome, isWaiting: early === undefined, close: () => socket.emit('close') };
 }
 

@@ -14,13 +14,11 @@ const SPARE_FILES = 2_048;
 type Limits = Pick<HttpLimits, 'connections' | 'connectionsPerClient' | 'requestsPerConnection' | 'watchers'>;
 
 interface Connection {
-  /** The answer to its first request, if it is above a limit. */
-  readonly refusal: OverLimit | undefined;
+  /** The answer to its next request, if it is above a limit. */
+  refusal: OverLimit | undefined;
   /** Several only if the client pipelines its requests. */
   readonly unanswered: Set<ServerResponse>;
   requests: number;
-  /** It closes after the answer to its latest request. */
-  isEnding: boolean;
 }
 
 export class Connections {
@@ -42,9 +40,8 @@ export class Connections {
   add(socket: Socket): OverLimit | undefined {
     const { remoteAddress: client = '' } = socket;
     const refusal = this.#refusalOf(client);
-    if (refusal !== undefined && this.#all.size - this.#admitted >= MAX_REFUSED) return refusal;
     const unanswered = new Set<ServerResponse>();
-    this.#all.set(socket, { refusal, unanswered, requests: 0, isEnding: false });
+    this.#all.set(socket, { refusal, unanswered, requests: 0 });
     if (refusal === undefined) this.#count(client, 1);
     socket.once('close', () => {
       this.#all.delete(socket);
@@ -52,23 +49,22 @@ export class Connections {
       // Node.js does not close the answers that are queued behind another one. They would keep their permits.
       for (const outgoing of unanswered) if (outgoing.socket === null) outgoing.destroy().emit('close');
     });
-    return undefined;
+    return this.#all.size - this.#admitted > MAX_REFUSED ? refusal : undefined;
   }
 
-  /**
-   * Counts a request. Returns whether to handle it: a request gets no answer if its connection has had its
-   * last one. Returns a refusal if the connection is above a limit.
-   */
-  admit(outgoing: ServerResponse): boolean | OverLimit {
+  /** Counts a request. Returns why it is refused; `undefined` if it is accepted. */
+  admit(outgoing: ServerResponse): OverLimit | undefined {
     const connection = this.#all.get(outgoing.req.socket);
-    if (connection === undefined || connection.isEnding) return false;
+    if (connection === undefined) return undefined;
     const { refusal, unanswered } = connection;
-    connection.isEnding =
-      refusal !== undefined || ++connection.requests >= this.#limits().requestsPerConnection;
-    if (connection.isEnding) outgoing.shouldKeepAlive = false;
     unanswered.add(outgoing);
     outgoing.on('close', () => unanswered.delete(outgoing));
-    return refusal ?? true;
+    if (++connection.requests >= this.#limits().requestsPerConnection) {
+      const cause = `the connection has had ${connection.requests} requests`;
+      connection.refusal ??= new OverLimit('BUSY', cause, 'limits.requests_per_connection');
+    }
+    if (connection.refusal !== undefined) outgoing.shouldKeepAlive = false;
+    return refusal;
   }
 
   /** The requests whose answers have not ended. */
