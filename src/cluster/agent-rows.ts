@@ -13,7 +13,7 @@ export interface AgentRows {
   readonly host: NodeExtensionHost;
   readonly directory: Pick<Directory, 'find' | 'listings' | 'origin'>;
   readonly members: Pick<MemberList, 'get' | 'living'>;
-  readonly own: Pick<OwnRows, 'set'>;
+  readonly own: Pick<OwnRows, 'draft' | 'set'>;
   readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;
   /** Changes fields of this member's contact. */
   readonly describe: (fields: { readonly maintenance: string | undefined }) => void;

@@ -41,11 +41,15 @@ export class OwnRows {
   #hasTable = false;
   /** Whether other members may have rows of an earlier run, which even an empty table has to replace. */
   #hasPast: boolean;
+  #run: number;
   #number: number;
+  /** The run in which the draft has begun. After a raise of the run, its rows need new numbers. */
+  #draftRun: number | undefined;
 
   constructor(parts: OwnRowsParts) {
     const { registrations, directory, origin, run, isHeld = false } = parts;
     this.#parts = parts;
+    this.#run = run;
     this.#number = run;
     this.#hasPast = isHeld;
     for (const change of registrations.changesAfter(0, Number.POSITIVE_INFINITY) ?? []) this.onChange(change);
@@ -58,17 +62,39 @@ export class OwnRows {
   listAll(above: number): void {
     if (above > limits.rememberedNumber) return;
     this.#hasPast = true;
-    if (above >= this.#number) {
-      this.#number = above + 1;
-      this.#parts.onRun?.(this.#number);
+    if (above >= (this.#isHeld ? this.#run : this.#number)) {
+      this.#number = Math.max(this.#number, above) + 1;
+      this.#run = this.#number;
+      this.#parts.onRun?.(this.#run);
     }
     if (!this.#isHeld) this.#writeTable();
   }
 
-  /** Starts to write rows, with all current registrations at once. */
+  /**
+   * Lists the waiting registrations at this node alone, while the rows are held. An agent calls it after each
+   * page of its records, because listing 100,000 at the release would block the event loop for a second.
+   */
+  draft(): void {
+    const { directory, origin } = this.#parts;
+    if (!this.#isHeld || directory.upTo(origin) > 0) return;
+    this.#draftRun ??= this.#run;
+    this.#hasTable = true;
+    directory.draft(
+      origin,
+      this.#takeWaiting(directory.room).map((entry) => this.#numbered(entry)),
+    );
+  }
+
+  /** Starts to write rows. Other members get all current registrations at once. */
   release(): void {
+    const { directory, origin, hasStates = false, onRows } = this.#parts;
+    const isDrafted = this.#draftRun === this.#run;
+    if (isDrafted) this.draft();
     this.#isHeld = false;
-    if (this.#hasPast || this.#waiting.size > 0) this.#writeTable();
+    if (isDrafted) {
+      directory.completeDraft(origin, ++this.#number, hasStates);
+      onRows(0);
+    } else if (this.#hasPast || this.#waiting.size > 0) this.#writeTable();
   }
 
   /** The row of an id, written or waiting. */
@@ -121,20 +147,23 @@ export class OwnRows {
     const { directory, origin } = this.#parts;
     const present = directory.origin(origin)?.living() ?? [];
     const kept = this.#hasTable ? present : [];
-    const added = [...this.#waiting.values()].slice(
-      0,
-      Math.max(0, directory.room + present.length - kept.length),
-    );
-    for (const { id } of added) this.#waiting.delete(id);
+    const added = this.#takeWaiting(directory.room + present.length - kept.length);
     this.#hasTable = true;
     const rows = [...kept, ...added].map((entry) => this.#numbered(entry));
     this.#apply({ origin, after: 0, upTo: ++this.#number, rows, part: 'last' });
   }
 
+  #takeWaiting(room: number): readonly Entry[] {
+    const taken = room > 0 ? [...this.#waiting.values()].slice(0, room) : [];
+    for (const { id } of taken) this.#waiting.delete(id);
+    return taken;
+  }
+
   #write(entry: Entry): void {
     const { directory, origin } = this.#parts;
     const row = this.#numbered(entry);
-    this.#apply({ origin, after: directory.upTo(origin), upTo: row.number, rows: [row] });
+    if (this.#isHeld) directory.draft(origin, [row]);
+    else this.#apply({ origin, after: directory.upTo(origin), upTo: row.number, rows: [row] });
   }
 
   #numbered({ id, contact, state }: Entry): Row {

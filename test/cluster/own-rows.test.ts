@@ -59,6 +59,38 @@ describe('OwnRows', () => {
     expect(data('z')).to.equal(1);
   });
 
+  it('shows drafted rows only to local readers, and gives them to others as one table at the release', () => {
+    const { registrations, directory, own, register, data } = started(true);
+    const emptyDigest = [...directory.digest];
+    for (const name of ['x', 'y']) register(name);
+    own.draft();
+    register('x', 2);
+    registrations.delete(idOf('y'));
+    register('z');
+    expect([data('x'), data('y'), data('z')]).to.deep.equal([2, undefined, undefined]);
+    expect([...directory.digest]).to.deep.equal(emptyDigest);
+    expect([directory.positions('', 9), directory.batch(origin, 0, 9_999)]).to.deep.equal([[], undefined]);
+    own.release();
+    expect(directory.positions('', 9)).to.have.length(1);
+    const table = directory.batch(origin, 1, 9_999);
+    expect([table?.part, table?.rows.map(({ id }) => id)]).to.deep.equal(['last', [idOf('x'), idOf('z')]]);
+  });
+
+  for (const remembered of [2, 1_000_000])
+    it(`renumbers drafted rows when other members remember the number ${remembered}`, () => {
+      const { directory, own, register } = started(true);
+      for (const name of ['x', 'y']) register(name);
+      own.draft();
+      own.listAll(remembered);
+      register('z');
+      own.draft();
+      expect(directory.positions('', 9)).to.deep.equal([]);
+      own.release();
+      const rows = directory.batch(origin, remembered, 9_999)?.rows ?? [];
+      expect(rows.filter(({ number }) => number > remembered)).to.have.length(3);
+      expect(directory.positions('', 9)).to.have.length(1);
+    });
+
   it('keeps new registrations back while there is no room, and lists them as soon as there is', () => {
     const { registrations, directory, register, data } = started();
     const contact = encodedOf('any');

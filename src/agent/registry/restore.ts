@@ -4,6 +4,7 @@ import type { NodeExtensionHost } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { AgentRows } from '../../cluster/agent-rows.js';
 import type { Contact, DisgoverError, Logger } from '../../index.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
 import { consulId } from './consul-id.js';
@@ -15,6 +16,7 @@ import { type SingleCheck, withCheckList } from './single-check.js';
 
 export interface RestoreParts {
   readonly host: NodeExtensionHost;
+  readonly rows: Pick<AgentRows, 'own'>;
   readonly records: Records;
   readonly rivals: Rivals;
   readonly store: Store;
@@ -41,6 +43,7 @@ export async function restore(parts: RestoreParts): Promise<void> {
   };
   for (const page of store.records()) {
     await Promise.all(page.map((stored) => records.run(stored.contact.id, () => restoreOne(stored))));
+    parts.rows.own.draft();
     // The node answers other members between two pages.
     await sleep(host.runtime, 0);
   }

@@ -120,7 +120,8 @@ export class Directory {
 
   /** Origins with ids after `after` (as text), in order. */
   positions(after: string, limit: number): { readonly origin: ContactId; readonly number: number }[] {
-    this.#inOrder ??= [...this.#origins.keys()].filter((id) => !this.#retired.has(id)).sort();
+    const isCompared = (id: ContactId) => this.upTo(id) > 0 && !this.#retired.has(id);
+    this.#inOrder ??= [...this.#origins.keys()].filter(isCompared).sort();
     const first = this.#inOrder.findIndex((id) => id > after);
     const page = first < 0 ? [] : this.#inOrder.slice(first, first + limit);
     return page.map((origin) => ({ origin, number: this.upTo(origin) }));
@@ -145,6 +146,25 @@ export class Directory {
     this.#notify(origin, rows);
     this.#parts.onApplied?.(origin.id);
     return 'applied';
+  }
+
+  /**
+   * Adds rows to the first table of this node. Local readers see them. The position stays 0, so other members
+   * and the store get none of them.
+   */
+  draft(id: ContactId, rows: readonly Row[]): void {
+    const batch = { origin: id, after: 0, upTo: 0, rows };
+    this.#makeRoom(batch);
+    const origin = this.#originOf(id);
+    this.#notify(origin, this.#write(origin, batch));
+  }
+
+  /** Makes the drafted rows a whole table, which other members can get. */
+  completeDraft(id: ContactId, upTo: number, hasStates: boolean): void {
+    const origin = this.#originOf(id);
+    origin.hasStates = hasStates;
+    origin.forgetUpTo(upTo);
+    this.#move(origin, upTo);
   }
 
   /** Returns a snapshot of an origin's rows after a number, in batches of at most `budget` bytes. */
@@ -262,6 +282,7 @@ export class Directory {
   }
 
   #move(origin: OriginRows, upTo: number): void {
+    if (origin.upTo === 0) this.#inOrder = undefined;
     this.#toggle(origin);
     origin.upTo = upTo;
     this.#toggle(origin);
@@ -272,7 +293,6 @@ export class Directory {
     if (known !== undefined) return known;
     const origin = new OriginRows(id, this.#parts.isHidden(id));
     this.#origins.set(id, origin);
-    this.#inOrder = undefined;
     return origin;
   }
 
