@@ -1,12 +1,12 @@
 // One request, as its route sees it.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
 import { DisgoverError } from '../../base/errors.js';
 import { type ContactId, contactIdOf } from '../../base/id/contact-id.js';
 import type { ContactInput } from '../../index.js';
 import { bytesOf, readObject } from './body.js';
+import type { HttpBindings } from './dispatch.js';
 import { callerOf } from './guards/guard.js';
 import type { Caller } from './guards/tokens.js';
 import { type Parameters, readQuery, type Values } from './query.js';
@@ -51,7 +51,7 @@ export class Call<Query extends Parameters = Parameters> {
   }
 
   get caller(): Caller {
-    return callerOf(this.#context.env.incoming as IncomingMessage);
+    return callerOf(this.#context.env.incoming);
   }
 
   /** The address that the request comes from. */
@@ -76,12 +76,12 @@ export class Call<Query extends Parameters = Parameters> {
   }
 
   get incoming(): IncomingMessage {
-    return this.#context.env.incoming as IncomingMessage;
+    return this.#context.env.incoming;
   }
 
   /** For streams, which are written piece by piece. */
   get outgoing(): ServerResponse {
-    return this.#context.env.outgoing as ServerResponse;
+    return this.#context.env.outgoing;
   }
 
   /** Aborts when the client disconnects. */

@@ -7,6 +7,12 @@ import type { Logger } from '../../base/contracts/logger.js';
 import { failure } from './answer.js';
 import { send } from './reply.js';
 
+/** The `env` of a route's context. */
+export interface HttpBindings {
+  readonly incoming: IncomingMessage;
+  readonly outgoing: ServerResponse;
+}
+
 export function dispatch(app: Hono, incoming: IncomingMessage, outgoing: ServerResponse, log: Logger): void {
   const answer = (response: Response) => send(response, outgoing);
   const fail = (error: unknown) => {

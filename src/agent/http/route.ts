@@ -1,9 +1,9 @@
 // The description of one HTTP route: parameters, answers and function. The OpenAPI document is generated from
 // the same description.
 
-import type { HttpBindings } from '@hono/node-server';
 import { Hono } from 'hono';
 import { Call } from './call.js';
+import type { HttpBindings } from './dispatch.js';
 import type { HttpParts } from './parts.js';
 import type { Parameters } from './query.js';
 import type { Schema } from './schemas.js';

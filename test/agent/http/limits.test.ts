@@ -147,7 +147,7 @@ describe('an agent at its limits', () => {
     const polled = ask(agent, `GET /v1/watch?types=registered&after=${body.next}&wait=10m`);
     await untilWatchers(agent, 1);
     const short = { headersMs: 20, requestMs: 20, keepAliveMs: 20 };
-    agent.reload({ node: {}, http: { limits: short } } as never);
+    agent.reload({ node: { transport: [] }, http: { limits: short } } as never);
     // A later connection that sends nothing runs into these timeouts.
     await once(socketTo(agent).resume(), 'close');
     await agent.cluster.services.register('web');

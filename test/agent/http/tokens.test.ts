@@ -53,7 +53,8 @@ describe('a reload of the tokens', () => {
   let agent: Agent;
   afterEach(() => agent.close());
 
-  const reload = (tokens: readonly Token[]) => agent.reload({ node: {}, http: { tokens } } as never);
+  const reload = (tokens: readonly Token[]) =>
+    agent.reload({ node: { transport: [] }, http: { tokens } } as never);
 
   /** Opens a stream and one long poll of each kind. They all wait for the service `web`. */
   async function watch(token: string) {

@@ -7,7 +7,7 @@ import { fields, PROBED_KINDS } from '../../registry/check.js';
 import { etagOf } from '../../registry/etag.js';
 import { instanceOf } from '../../registry/instances.js';
 import type { WriteOptions } from '../../registry/registry.js';
-import { json } from '../answer.js';
+import { json, reply } from '../answer.js';
 import type { Call } from '../call.js';
 import { checkConditions } from '../conditions.js';
 import { contactAnswer, notFound } from '../contact-answer.js';
@@ -102,7 +102,7 @@ async function noContent(
   cluster: HttpParts['cluster'],
   isFound: Promise<boolean>,
 ): Promise<Response> {
-  if (await isFound) return new Response(null, { status: 204 });
+  if (await isFound) return reply(null, {}, 204);
   if (call.header('x-disgover-handle') === undefined) throw notFound(call, cluster);
   throw new DisgoverError('CONTACT_NOT_FOUND', 'this agent has no registration with this handle');
 }

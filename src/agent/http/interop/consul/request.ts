@@ -1,11 +1,11 @@
 // A request to Consul's API: its parameters, and the wait of a blocking read.
 
-import type { HttpBindings } from '@hono/node-server';
 import type { Context, Hono } from 'hono';
 import { DisgoverError, quote } from '../../../../base/errors.js';
 import { limits } from '../../../../base/limits.js';
 import { firstEvent } from '../../../../base/runtime/first-event.js';
 import { randomFraction } from '../../../../base/runtime/random.js';
+import type { HttpBindings } from '../../dispatch.js';
 import { callerOf } from '../../guards/guard.js';
 import type { HttpParts } from '../../parts.js';
 import { type Filter, parseFilter } from './filter.js';
