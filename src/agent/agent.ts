@@ -3,8 +3,11 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { renewTls } from '../../transports/sockets/renew-tls.js';
+import { DisgoverError, shown } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
+import { limits } from '../base/limits.js';
 import { SystemRuntime } from '../base/runtime/system-runtime.js';
+import type { AgentRows } from '../cluster/agent-rows.js';
 import { joinAs } from '../cluster/join-cluster.js';
 import {
   backendOfUrl,
@@ -20,7 +23,7 @@ import { defined } from './defined.js';
 import { type DnsAddress, type DnsOptions, settingsOf } from './dns/options.js';
 import type { DnsServer } from './dns/server.js';
 import { type HttpOptions, type HttpServer, serveHttp } from './http/server.js';
-import { formerPeers, keepPeers } from './known-peers.js';
+import { catchUp, formerPeers, keepPeers } from './known-peers.js';
 import { AgentMetrics } from './metrics/agent-metrics.js';
 import { addNodeMetrics } from './metrics/node-metrics.js';
 import type { AgentParts, AgentState } from './parts.js';
@@ -54,6 +57,11 @@ export interface AgentOptions {
   readonly beaconMs?: number;
   /** A folder for this agent only, created if missing. Default: all data is kept in memory. */
   readonly dataDir?: string;
+  /**
+   * How long the other members keep this agent's entries listed after `close`, so that a restart causes no
+   * outage. Milliseconds, at most an hour. Default 0.
+   */
+  readonly graceMs?: number;
   /** Makes this member a controller: the URL of its store, as for `backendOfUrl` of disgover/control. */
   readonly control?: string;
   /** `manual`: admit only approved nodes. Default `rule`: admit all nodes that were not denied. */
@@ -83,10 +91,10 @@ export interface Agent extends AgentParts {
    */
   reload(options: Pick<AgentOptions, 'node' | 'http'>): void;
   /**
-   * Withdraws all registrations, leaves the cluster and ends, within 5 seconds. The next start restores the
-   * registrations from the data folder.
+   * Leaves the cluster and ends, within 5 seconds. The registrations end after the grace time, and the next
+   * start restores them from the data folder. `graceMs` replaces the option: with 0, they end at once.
    */
-  close(): Promise<void>;
+  close(options?: Pick<AgentOptions, 'graceMs'>): Promise<void>;
 }
 
 const silent: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} });
@@ -121,6 +129,7 @@ export async function startAgentOn(
   const { dataDir, dns, probeMs, compareMs, beaconMs } = options;
   // Invalid options must fail before this member joins.
   if (dns !== undefined) settingsOf(dns);
+  const graceMs = graceIn(options) ?? 0;
   const tags = { name: options.name ?? defaultName(options.http), ...options.tags };
 
   const { runtime = new SystemRuntime(), logger: log = silent } = options.node;
@@ -128,20 +137,23 @@ export async function startAgentOn(
   const metrics = new AgentMetrics(options.node.metrics);
   let state: AgentState = 'starting';
   let node: Disgover | undefined;
+  let rows: AgentRows | undefined;
   let registry: Registry | undefined;
   let server: HttpServer | undefined;
   let dnsServer: DnsServer | undefined;
   let endBeacon = () => {};
   let endPeers = () => {};
   const store = dataDir === undefined ? noStore : await openStore(dataDir, runtime, log);
-  const close = async () => {
+  /** After a failed start, `graceMs` is absent, and the grace time of the last run goes on. */
+  const end = async (graceMs?: number) => {
+    if (graceMs !== undefined) rows?.setGrace(graceMs);
     state = 'closing';
     dnsServer?.close();
     endBeacon();
     endPeers();
     await registry?.close();
     // HTTP still answers reads while the node closes. Waiting requests end with the node.
-    await node?.close();
+    await node?.close(graceMs ? { withdraw: false } : {});
     await server?.close();
     await store.close();
   };
@@ -149,7 +161,7 @@ export async function startAgentOn(
     node = await Disgover.start({ ...(await withStore(options, store)), runtime, metrics }, call);
     const directory = store.directory(node.id);
     const host = node;
-    let hasCompared = () => false;
+    const hasCompared = () => rows?.hasCompared() === true;
     const formerMembers = store.peers().map(({ id }) => id as ContactId);
     const control = controllerOf(options, openControl, runtime, log);
     const cluster = await joinAs(
@@ -162,11 +174,14 @@ export async function startAgentOn(
         automatic,
         requireControl,
         ...defined({ store: directory, control, probeMs, compareMs }),
-        restore: async () => registry?.restore(),
+        restore: async () => {
+          if (graceMs > 0) await catchUp(host, rows as AgentRows, formerMembers);
+          await registry?.restore(graceMs);
+        },
         ...call,
       },
-      (rows) => {
-        hasCompared = rows.hasCompared;
+      (given) => {
+        rows = given;
         registry = new Registry({
           node: host,
           rows,
@@ -216,12 +231,23 @@ export async function startAgentOn(
       parts.node.setSecret(secret);
       renewTls(options.node.transport, transport);
     };
+    // `close` may be used as an event handler, so the argument can be anything.
+    const close: Agent['close'] = async (given) => end(graceIn(Object(given)) ?? graceMs);
     const own = { id: node.id, http: url, dns: dnsServer?.address, reload, close };
     return Object.assign(Object.create(parts) as AgentParts, own);
   } catch (error) {
-    await close();
+    await end();
     throw error;
   }
+}
+
+/** @throws DisgoverError `ERR_BAD_OPTION`. */
+function graceIn({ graceMs: ms }: Pick<AgentOptions, 'graceMs'>): number | undefined {
+  if (ms === undefined || (Number.isInteger(ms) && ms >= 0 && ms <= limits.graceMs)) return ms;
+  throw new DisgoverError(
+    'BAD_OPTION',
+    `graceMs must be an integer from 0 to ${limits.graceMs}, got ${shown(ms)}`,
+  );
 }
 
 function controllerOf(

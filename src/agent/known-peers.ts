@@ -4,6 +4,7 @@ import type { BootstrapSource } from '../base/contracts/bootstrap-source.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { sleep } from '../base/runtime/sleep.js';
+import type { AgentRows } from '../cluster/agent-rows.js';
 import { recalling } from '../cluster/recall.js';
 import type { AgentParts } from './parts.js';
 import type { Store } from './store/store.js';
@@ -12,6 +13,9 @@ import type { Store } from './store/store.js';
 const ASKED_MS = 60_000;
 /** Delay before writing, so that members that come together are written together. */
 const GATHER_MS = 1_000;
+/** The longest wait for news of the former members. Some may be gone for good. */
+const NEWS_MS = 2_000;
+const POLL_MS = 20;
 
 /** The members of the last run as a source of seeds; `undefined` if none are stored. */
 export function formerPeers(store: Store): BootstrapSource | undefined {
@@ -26,6 +30,15 @@ export function formerPeers(store: Store): BootstrapSource | undefined {
       if (!signal.aborted) yield { seeds: [] };
     },
   };
+}
+
+/** Completes the list after a restart. The first member to answer may have just restarted too, and lack it. */
+export async function catchUp(node: AgentParts['node'], rows: AgentRows, former: readonly ContactId[]): Promise<void> {
+  if (!rows.hasCompared()) return;
+  const knowsAll = () => former.every((id) => rows.members.get(id) !== undefined);
+  if (!knowsAll()) node.bootstrap.retry().catch(() => {});
+  for (let ms = 0; ms < NEWS_MS && !knowsAll(); ms += POLL_MS) await sleep(rows.host.runtime, POLL_MS);
+  await rows.compareWithSeveral();
 }
 
 /** Stores the current members, and again whenever nodes are added. Returns a function that stops it. */

@@ -299,6 +299,8 @@ export const limits = Object.freeze({
   rowTombstoneMs: 30 * 24 * 3_600_000,
   /** Agents that are no longer members. Their rows are kept, so that a delete or a move still ends them. */
   retiredOrigins: 256,
+  /** The longest time for which the rows of an agent that has left stay listed. */
+  graceMs: 3_600_000,
   /** The text that explains a row's health status, in UTF-16 units: at most 240 B. */
   reasonLength: 80,
   /** Changes, and lists of one service, that are kept for slow readers. A slower one gets the whole list. */

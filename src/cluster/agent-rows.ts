@@ -21,6 +21,12 @@ export interface AgentRows {
   readonly vet: (copy: EncodedContact) => Staleness | undefined;
   /** Whether this member has once had the whole list of another one. */
   readonly hasCompared: () => boolean;
+  /** Compares the lists with several other members. */
+  readonly compareWithSeveral: () => Promise<void>;
+  /** Whether the others still count down the grace time of this member's last run. */
+  readonly isInGrace: () => boolean;
+  /** Sets how long the others keep this member's rows after it has left. */
+  readonly setGrace: (ms: number) => void;
 }
 
 export interface RowListener {

@@ -15,6 +15,7 @@ import { DIGEST_BYTES, type Item, MessageBuilder, type Position, readItems } fro
 import { Deliveries } from './deliveries.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
+import type { Graces } from './graces.js';
 import type { KnownMembers, Member } from './members/member-list.js';
 import { ProbeOrder } from './members/probe-order.js';
 import type { RowRules } from './row-rules.js';
@@ -45,6 +46,7 @@ export interface AntiEntropyParts {
   readonly members: KnownMembers;
   readonly directory: Directory;
   readonly rules: RowRules;
+  readonly graces: Pick<Graces, 'get'>;
   /** Whether the peer is a guest, with which no lists are exchanged. */
   readonly isGuest?: (peer: ContactId) => boolean;
   /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
@@ -167,6 +169,12 @@ export class AntiEntropy {
     return false;
   }
 
+  /** Like `withAny`, but waits for all comparisons that are under way. */
+  async withSeveral(nodes: readonly Contact[]): Promise<void> {
+    await this.withAny(nodes, undefined);
+    await Promise.all(this.#underWay.values());
+  }
+
   /** Makes this newly admitted node fetch the rows from members other than the leader first. */
   spare(leader: ContactId | undefined): void {
     this.#sources.spare(leader);
@@ -211,7 +219,7 @@ export class AntiEntropy {
       case 'groups': {
         const { length } = members.list.hashes();
         const hashes = members.list.hashes(Math.max(length, item.hashes.length));
-        const claims = members.list.differing(item.hashes).map((claim): Item => ({ type: 'claim', claim }));
+        const claims = members.list.differing(item.hashes).flatMap((claim) => this.#itemsOf(claim));
         return [{ type: 'groups', hashes }, ...claims];
       }
       case 'positions':
@@ -310,10 +318,17 @@ export class AntiEntropy {
       const differing = list.differing(theirs.hashes);
       if (differing.length === 0) return;
       const news = differing.filter(({ contact, incarnation }) => exchanged.get(contact.id) !== incarnation);
-      claims = news.map((claim) => ({ type: 'claim', claim }));
+      claims = news.flatMap((claim) => this.#itemsOf(claim));
       for (const { contact, incarnation } of news) exchanged.set(contact.id, incarnation);
-      count.sent += claims.length;
+      count.sent += news.length;
     }
+  }
+
+  /** The grace time comes first, so that no message has the claim without it. */
+  #itemsOf(claim: Member): Item[] {
+    const grace = this.#parts.graces.get(claim.contact.id);
+    const matters = grace !== undefined && (grace.ms > 0 || grace.incarnation === claim.incarnation);
+    return [...(matters ? [{ type: 'grace', grace } as const] : []), { type: 'claim', claim }];
   }
 
   async #takeRows(contact: EncodedContact, count: { received: number }): Promise<void> {

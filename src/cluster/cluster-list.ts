@@ -18,6 +18,7 @@ import { Directory } from './directory/directory.js';
 import type { Listing, Change as RowChange } from './directory/merged-contacts.js';
 import type { DirectoryStore } from './directory/store.js';
 import { Feed, Reader, type ReadOptions } from './feed.js';
+import { graceOf } from './graces.js';
 import { HealthList } from './health-list.js';
 import { type Member, memberOf } from './member.js';
 import type { Member as KnownMember, MemberList } from './members/member-list.js';
@@ -100,7 +101,13 @@ export class ClusterList {
     });
     const { directory } = this;
     const { host, known, onTombstone = () => {} } = parts;
-    this.runs = new Runs({ host, known, directory });
+    this.runs = new Runs({
+      host,
+      known,
+      directory,
+      isAdmitted: (id) => this.decisions.system === undefined || this.decisions.admitted(id) !== undefined,
+      onGrace: (member) => this.#emit({ type: 'member', member: this.#shown(member) }),
+    });
     this.rules = new RowRules({
       host,
       contactOf: (member) => known().get(member)?.contact,
@@ -126,8 +133,12 @@ export class ClusterList {
     return Array.from(this.#parts.known(), (member) => this.#shown(member));
   }
 
-  /** With a control plane, a member that has left is shown as `dead` until its departure is in the log. */
+  /**
+   * With a control plane, a member that has left is shown as `dead` until its departure is in the log. A
+   * grace time postpones that entry, so such a member is `left` at once.
+   */
   #shown(member: KnownMember): Member {
+    if (graceOf(member) !== undefined) return memberOf(member, this.runs.graceEndOf(member));
     const isLogged = this.decisions.admitted(member.contact.id) === undefined;
     return memberOf(member.state !== 'left' || isLogged ? member : { ...member, state: 'dead' });
   }
@@ -227,10 +238,11 @@ export class ClusterList {
   /** Another member has changed. `member` is absent if it was forgotten. */
   onMember(member: KnownMember | undefined, before: KnownMember | undefined): void {
     const { contact } = (member ?? before) as KnownMember;
+    if (member !== undefined) this.runs.beginGrace(member, before);
     if (member === undefined) this.#emit({ type: 'forgotten', member: this.#shown(before as KnownMember) });
     else if (before?.state !== member.state || !before.contact.equals(member.contact))
       this.#emit({ type: 'member', member: this.#shown(member) });
-    if (member === undefined) this.directory.retire(contact.id);
+    if (member === undefined) this.runs.onForgotten(contact.id);
     else this.runs.onMember(member, before);
   }
 
@@ -254,6 +266,7 @@ export class ClusterList {
       const member = this.#parts.known().get(id);
       if (member?.state === 'left') this.#emit({ type: 'member', member: memberOf(member) });
     }
+    this.runs.onDecided();
     const orders = this.orders.take(rows, cluster === this.decisions.system?.cluster);
     for (const order of orders.changed) this.#emit({ type: 'order', order });
     for (const name of orders.ended) this.#emit({ type: 'disbanded', name });

@@ -13,6 +13,7 @@ import { copyOf } from '../base/wire/slab.js';
 import type { Batch } from './directory/batch.js';
 import { type Cursor, GROUPS, type Tombstone } from './directory/tombstones.js';
 import { readContact, readId, readNumber, writeId, writeNumber, writer } from './field-codec.js';
+import type { Grace } from './graces.js';
 import { type Claim, claimBytes, stateNumbers } from './members/claim.js';
 import { hasEnded, type MemberState } from './members/state.js';
 import {
@@ -36,6 +37,8 @@ export interface Position {
 export type Item =
   /** The sender's knowledge about a member. */
   | { readonly type: 'claim'; readonly claim: Claim }
+  /** The rest of a member's grace time. It precedes the claim about that member in a comparison. */
+  | { readonly type: 'grace'; readonly grace: Grace }
   | { readonly type: 'batch'; readonly batch: Batch }
   /** Digest of the sender's lists. Equal digests mean equal lists. */
   | { readonly type: 'digest'; readonly digest: Uint8Array }
@@ -96,6 +99,7 @@ const kinds: Readonly<Record<Item['type'] | 'states' | 'evicted', number>> = {
   company: 18,
   offer: 19,
   wantClaims: 20,
+  grace: 21,
 };
 
 const questions: ReadonlySet<Item['type']> = new Set([
@@ -227,6 +231,11 @@ function writeFields(item: Item): void {
       if (hasEnded(item.claim)) writer.u32(endedAt);
       return;
     }
+    case 'grace':
+      writeId(item.grace.id);
+      writeNumber(item.grace.incarnation, 6);
+      writer.u32(item.grace.ms);
+      return;
     case 'batch':
       writeBatch(item.batch);
       return;
@@ -284,6 +293,11 @@ function readFields(kind: number, reader: ByteReader): Item | undefined {
   switch (kind) {
     case kinds.claim:
       return { type: 'claim', claim: readClaim(reader) };
+    case kinds.grace:
+      return {
+        type: 'grace',
+        grace: { id: readId(reader), incarnation: readNumber(reader, 6), ms: reader.u32('ms') },
+      };
     case kinds.batch:
       return { type: 'batch', batch: readBatch(reader) };
     case kinds.evicted: {

@@ -21,6 +21,7 @@ import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
 import type { Listing } from './directory/merged-contacts.js';
 import { GossipTimer } from './gossip-timer.js';
+import { graceOf } from './graces.js';
 import { Meetings } from './meetings.js';
 import { SessionNetwork } from './member-network.js';
 import type { Claim } from './members/claim.js';
@@ -73,6 +74,8 @@ export class Exchange implements Extension {
   readonly members: Members;
   readonly antiEntropy: AntiEntropy;
   readonly twins: Twins;
+  /** How long the others keep the rows after `leave`. Default: the rest of the last run's grace time. */
+  graceMs: number | undefined;
   readonly #parts: ExchangeParts;
   readonly #challenges: Challenges;
   readonly #offers: ClaimOffers;
@@ -156,6 +159,7 @@ export class Exchange implements Extension {
       members: this.members,
       directory,
       rules: list.rules,
+      graces: list.runs.graces,
       isGuest: (peer) => parts.gate.isGuest(peer),
       onCompared: () => list.runs.onCompared(),
       hear: (peer, items) => this.#learn(peer, items),
@@ -270,10 +274,11 @@ export class Exchange implements Extension {
       : undefined;
   }
 
-  /** A member that has left may go on as a plain node, unless a control plane keeps it out. */
+  /** A member that has left without a grace time may go on as a plain node, unless it is kept out. */
   covers(node: ContactId): boolean {
-    const state = this.members.list.get(node)?.state ?? 'left';
-    return (state !== 'left' || !this.#gate.isAdmitted(node)) && !this.#isQuiet && this.#directory.isComplete;
+    const member = this.members.list.get(node);
+    const mayBePlain = member === undefined || (member.state === 'left' && graceOf(member) === undefined);
+    return (!mayBePlain || !this.#gate.isAdmitted(node)) && !this.#isQuiet && this.#directory.isComplete;
   }
 
   outgoing({ id }: Contact, budget: number): Uint8Array | undefined {
@@ -334,13 +339,15 @@ export class Exchange implements Extension {
   }
 
   closing(isLeaving: boolean): Promise<void> | void {
-    return isLeaving ? this.leave() : this.stop();
+    return isLeaving || this.graceMs ? this.leave() : this.stop();
   }
 
   /** Notifies the members with an open session. They gossip it to the others. */
   async leave(): Promise<void> {
     if (hasStates(this.members.me) && this.twins.isPlaced && !this.#isQuiet) await this.#sendLastRows();
-    this.members.leave();
+    const { id, contact } = this.members.me.contact;
+    const grace = this.graceMs ?? this.#list.runs.graces.get(id)?.ms;
+    this.members.leave(grace ? EncodedContact.from({ ...contact, grace }) : undefined);
     const notified = this.host.peers().filter(({ id }) => this.#isLiving(id));
     await Promise.all(notified.map((peer) => this.#sendGossip(peer.id)));
     await this.stop();
@@ -394,6 +401,7 @@ export class Exchange implements Extension {
     for (const item of items) {
       if (item.type === 'offer') offered.push(item.fingerprint);
       if (item.type === 'claim') news += this.#hear(peer, item.claim);
+      if (item.type === 'grace') this.#list.runs.onGrace(item.grace);
       if (item.type === 'batch') news += this.#apply(peer, item.batch);
       if (item.type === 'has') this.antiEntropy.has(peer, item.position);
       if (item.type === 'tombstoneDigest') {

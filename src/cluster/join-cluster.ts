@@ -103,6 +103,7 @@ export class Cluster {
       host: () => this.#exchange.host,
       requireControl: options.requireControl ?? false,
       members: () => this.#exchange.members,
+      graceEndOf: (member) => this.#list.runs.graceEndOf(member),
       publish: (batch) => this.#exchange.publish({ ...batch, origin: CONTROL }),
       onView: () => this.#list.onControl(this.control),
       judge: () => this.#exchange.onDecided([]),
@@ -175,6 +176,11 @@ export class Cluster {
       describe: (fields) => this.#describe(fields),
       vet,
       hasCompared: () => antiEntropy.hasCompared,
+      compareWithSeveral: () => antiEntropy.withSeveral(node.snapshot().nodes),
+      isInGrace: () => this.#list.runs.graces.running(contact.id) !== undefined,
+      setGrace: (ms) => {
+        this.#exchange.graceMs = ms;
+      },
     });
     this.#removeListeners = [
       node.on('displaced', ({ own }) => this.#displacements.onChange(own.id)),

@@ -20,14 +20,18 @@ export interface Member {
   readonly maintenance?: string;
   /** When the member died or left, if it has. Milliseconds since the Unix epoch, to the second. */
   readonly endedAt?: number;
+  /**
+   * Present while the entries of an agent that has left stay listed, because it is expected back. They end at
+   * this time, in milliseconds since the Unix epoch.
+   */
+  readonly graceEndsAt?: number;
 }
 
 /** The contact comes from another node, so fields of wrong types are dropped. */
-export function memberOf({
-  contact: { contact },
-  state,
-  endedAt = 0,
-}: Pick<Claim, 'contact' | 'state'> & Partial<Claim>): Member {
+export function memberOf(
+  { contact: { contact }, state, endedAt = 0 }: Pick<Claim, 'contact' | 'state'> & Partial<Claim>,
+  graceEndsAt?: number,
+): Member {
   const { id, transport, roles, tags, waitsFor, maintenance } = contact;
   const missing = textsIn(waitsFor);
   return {
@@ -41,6 +45,7 @@ export function memberOf({
     ...(missing.length > 0 && { waitsFor: missing }),
     ...(typeof maintenance === 'string' && { maintenance }),
     ...(endedAt > LONG_AGO && { endedAt: endedAt * 1_000 }),
+    ...(graceEndsAt !== undefined && { graceEndsAt }),
   };
 }
 

@@ -49,6 +49,7 @@ export class ClusterObserver implements Extension {
       members: { me: { contact: EncodedContact.from(node.contact) }, list: this.#members },
       directory: this.#list.directory,
       rules: this.#list.rules,
+      graces: this.#list.runs.graces,
       onCompared: () => this.#list.runs.onCompared(),
       hear: (peer, items) => this.#learn(peer, items),
       onRemembered: () => {},
@@ -130,6 +131,7 @@ export class ClusterObserver implements Extension {
         this.#list.onMember(member, before);
         news++;
       }
+      if (item.type === 'grace') this.#list.runs.onGrace(item.grace);
       if (item.type === 'has') this.#antiEntropy.has(peer, item.position);
       if (item.type === 'batch' && this.#isKnown(item.batch.origin)) {
         const { origin, upTo, rows } = item.batch;

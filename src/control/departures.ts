@@ -21,12 +21,14 @@ export class Departures {
     this.#log = log;
   }
 
-  /** Call it every few seconds. Returns the members whose membership should end. */
+  /** Call it every few seconds. Returns the members whose membership should end. A grace time postpones that. */
   review(): readonly ControlMember[] {
     const now = this.#host.runtime.now();
     const away = this.#away();
     this.#since = new Map(away.map(({ member: { node } }) => [node, this.#since.get(node) ?? now]));
+    const inGrace = new Set(this.#host.members().flatMap(({ id, graceEndsAt }) => (graceEndsAt ? [id] : [])));
     return away
+      .filter(({ member }) => !inGrace.has(member.node))
       .filter(({ member, hasLeft }) => this.#awayMs(member) >= (hasLeft ? LEFT_MS : DEAD_MS))
       .map(({ member }) => member);
   }

@@ -54,6 +54,9 @@ const item: fc.Arbitrary<Item> = fc.oneof(
   fc.record({ type: fc.constantFrom('want' as const, 'has' as const), position }),
   fc.record({ type: fc.constant('probe' as const), id: contactId }),
   fc.record({ type: fc.constant('probed' as const), id: contactId, hasAnswered: fc.boolean() }),
+  fc
+    .record({ id: contactId, incarnation: fc.nat({ max: 2 ** 48 - 1 }), ms: u32 })
+    .map((grace): Item => ({ type: 'grace', grace })),
   fc.constant<Item>({ type: 'recall' }),
   fc.array(contactId, { maxLength: 8 }).map((ids): Item => ({ type: 'company', ids })),
   u32.map((fingerprint): Item => ({ type: 'offer', fingerprint })),

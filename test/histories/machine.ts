@@ -95,7 +95,7 @@ export class Machine {
     return this.#process.overdue !== undefined;
   }
 
-  async start(options: Partial<AgentOptions> = {}): Promise<void> {
+  async start(options: Partial<AgentOptions> = {}, signal?: AbortSignal): Promise<void> {
     const { network, machines, nodeOptions, agentOptions, programOptions, onLog } = this.#world;
     const { host, port, slot } = this;
     const write = (_fields: object, message: string) => {
@@ -120,7 +120,7 @@ export class Machine {
         ...agentOptions(slot),
         ...options,
       };
-      this.agent = await startAgentOn(this.#platform(), given);
+      this.agent = await startAgentOn(this.#platform(), given, signal);
       this.node = this.agent.node;
       this.cluster = this.agent.cluster;
     } else {

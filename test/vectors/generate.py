@@ -857,6 +857,9 @@ def cluster_item(item):
         return 19, u32(item['fingerprint'])
     if kind == 'wantClaims':
         return 20, b''.join(u32(each) for each in item['fingerprints'])
+    if kind == 'grace':
+        grace = item['grace']
+        return 21, short(id_bytes(grace['id'])) + grace['incarnation'].to_bytes(6, 'big') + u32(grace['ms'])
     if kind == 'tombstoneDigest':
         return 15, u32(item['digest'])
     if kind == 'tombstoneGroups':
@@ -953,6 +956,7 @@ def cluster():
         ('its answer, with two members', {'type': 'company', 'ids': ['b25l', 'Zml2ZQ==']}),
         ('the offer of a claim', {'type': 'offer', 'fingerprint': 820703447}),
         ('a question for two offered claims', {'type': 'wantClaims', 'fingerprints': [820703447, 3799597219]}),
+        ('the rest of a grace time', {'type': 'grace', 'grace': {'id': 'b25l', 'incarnation': 1767225600001, 'ms': 12500}}),
     ]
 
     def bytes_of(item):

@@ -117,6 +117,7 @@ async function optionsOf(
     needs: settings.needs,
     tags: settings.tags,
     dataDir,
+    graceMs: settings.grace,
     probeMs: settings['intervals.heartbeat'],
     compareMs: settings['intervals.gossip'],
     beaconMs: settings['intervals.beacon'],

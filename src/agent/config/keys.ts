@@ -12,6 +12,7 @@ import {
   controlStore,
   credentialPath,
   duration,
+  durationOrZero,
   hostAndPort,
   integer,
   type Kind,
@@ -142,6 +143,13 @@ export const keys = {
     about:
       'The agent waits for a random time up to this before it starts, so that many agents do not start at once.',
     example: '"5s"',
+  }),
+  grace: one(durationOrZero('1h'), {
+    flag: '--grace <duration>',
+    about:
+      'How long the other members keep the entries of this agent after it has stopped, so that a restart causes no outage.',
+    default: '`0s`',
+    example: '"30s"',
   }),
   data_dir: one(path, {
     flag: '--data <folder>',

@@ -112,6 +112,13 @@ export const duration = (min: string, max: string): Kind<number> => ({
   },
 });
 
+/** A duration that may be zero. */
+export const durationOrZero = (max: string): Kind<number> => ({
+  ofText: (value) => value,
+  read: (value, where) =>
+    /^0(ms|s|m|h)?$/.test(String(value)) ? 0 : duration('1ms', max).read(value, where),
+});
+
 export const listenAt: Kind<Endpoint> = ofTexts((value, where) => {
   const endpoint = parseEndpoint(where.name)(value);
   if (endpoint.tls === undefined) return endpoint;

@@ -5,6 +5,7 @@
 import { canonicalIp, parseIp } from '../../base/address/ip.js';
 import { nameOf } from '../../base/id/name.js';
 import type { Cluster, Member } from '../../cluster/index.js';
+import { isServing } from '../../cluster/members/state.js';
 import type { Contact } from '../../index.js';
 import { endpointOf, tagsOf } from '../../resolve/endpoint.js';
 
@@ -69,6 +70,7 @@ export class NameIndex {
       if (change.type === 'registered') this.#set(change.contact.id, change.contact);
       if (change.type === 'ended') this.#set(change.contact.id, undefined);
       if (change.type === 'member') this.#setMember(change.member);
+      if (change.type === 'forgotten') this.#set(` ${change.member.id}`, undefined);
     }
   }
 
@@ -79,9 +81,11 @@ export class NameIndex {
     for (const member of this.#cluster.members()) this.#setMember(member);
   }
 
-  #setMember({ id, state, transport, tags: { name } }: Member): void {
-    const isLiving = state === 'alive' || state === 'suspect';
-    const contact = isLiving && name && transport ? { id, transport, member: name.toLowerCase() } : undefined;
+  #setMember(member: Member): void {
+    const { id, transport } = member;
+    const { name } = member.tags;
+    const contact =
+      isServing(member) && name && transport ? { id, transport, member: name.toLowerCase() } : undefined;
     if (contact !== undefined) this.#members.add(contact);
     this.#set(` ${id}`, contact);
   }

@@ -72,6 +72,7 @@ export const member = object({
   'waitsFor?': listOf(text),
   'maintenance?': { ...text, description: 'The reason, while the agent is in maintenance.' },
   'endedAt?': count,
+  'graceEndsAt?': count,
 });
 
 export const order = object({

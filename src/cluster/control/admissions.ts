@@ -35,6 +35,8 @@ export interface AdmissionsParts {
   readonly requireControl: boolean;
   readonly host: () => ExtensionHost;
   readonly members: () => Members;
+  /** As `Runs.graceEndOf`. */
+  readonly graceEndOf: (member: Member) => number | undefined;
   readonly publish: (batch: Omit<Batch, 'origin'>) => void;
   /** Changes fields of this node's contact. */
   readonly describe: (fields: object) => void;
@@ -203,7 +205,7 @@ export class Admissions {
     return {
       own: requestIn(contact),
       runtime: host().runtime,
-      members: () => [...members().list].map(memberOf),
+      members: () => [...members().list].map((member) => memberOf(member, this.#parts.graceEndOf(member))),
       guests: () => this.guests,
       cluster: () => decisions.system?.cluster,
       position: () => decisions.position,

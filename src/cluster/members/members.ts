@@ -124,9 +124,11 @@ export class Members {
     this.#parts.network.wake();
   }
 
-  /** Marks this member as left. Send the news before `stop`. */
-  leave(): void {
-    this.#take({ ...this.me, state: 'left', endedAt: this.#seconds() });
+  /** Marks this member as left. Send the news before `stop`. `contact`: its last one, if that differs. */
+  leave(contact = this.me.contact): void {
+    const { me } = this;
+    const incarnation = me.incarnation + Number(contact !== me.contact);
+    this.#take({ ...me, contact, incarnation, state: 'left', endedAt: this.#seconds() });
   }
 
   /** Ends another node's membership, even if it answers. If it is admitted again, it refutes this claim. */

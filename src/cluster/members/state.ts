@@ -16,3 +16,8 @@ export function isLiving<Item extends HasState>(
 ): member is Item & { state: 'alive' | 'suspect' } {
   return member !== undefined && !hasEnded(member);
 }
+
+/** Whether the entries of the member are listed: it lives, or has left with a grace time that still runs. */
+export function isServing(member: HasState & { readonly graceEndsAt?: number }): boolean {
+  return !hasEnded(member) || member.graceEndsAt !== undefined;
+}

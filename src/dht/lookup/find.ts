@@ -93,7 +93,13 @@ export class Finder {
     // If we host the id, we may know that a node outside the cluster list has displaced or extended it.
     const current = known && contacts.registrations.current(id);
     const rival = current !== contacts.registrations.own(id) ? this.#ifFresh(current) : undefined;
-    const found = known === undefined ? await this.#find(id, options) : rival;
+    const orListed = (error: unknown) => {
+      // The list may have contacts of a host that restarts, while no node is left to ask.
+      const isAlone = error instanceof DisgoverError && error.code === 'ERR_NO_NODES';
+      if (isAlone && agree === 1 && extensions.areVetted && this.#listed(id)) return undefined;
+      throw error;
+    };
+    const found = known === undefined ? await this.#find(id, options).catch(orListed) : rival;
     const listed = known ?? this.#listed(id);
     return listed && found ? arbitration.decide(listed, found) : (found ?? listed);
   }

@@ -2,7 +2,7 @@
 
 import type { Cluster, Member } from '../../../cluster/index.js';
 import { memberStates } from '../../../cluster/member-states.js';
-import { hasEnded } from '../../../cluster/members/state.js';
+import { hasEnded, isServing } from '../../../cluster/members/state.js';
 import { json } from '../answer.js';
 import { nodeParameter, nodesCalled, notFound } from '../named-nodes.js';
 import { choices } from '../query.js';
@@ -36,11 +36,15 @@ export const memberRoutes: readonly Route[] = [
   route({
     method: 'POST',
     path: '/v1/members/forget',
-    summary: 'Removes all dead and left members from the lists of all members. Needs the scope `admin`.',
+    summary:
+      'Removes all dead and left members from all lists, except those in their grace time. Needs the scope `admin`.',
     answers,
     run: (call, { cluster }) => {
       call.checkIsAdmin();
-      return forget(cluster, cluster.members().filter(hasEnded));
+      return forget(
+        cluster,
+        cluster.members().filter((member) => !isServing(member)),
+      );
     },
   }),
   route({
