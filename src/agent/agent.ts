@@ -176,7 +176,7 @@ export async function startAgentOn(
         ...defined({ store: directory, control, probeMs, compareMs }),
         restore: async () => {
           if (graceMs > 0) await catchUp(host, rows as AgentRows, formerMembers);
-          await registry?.restore(graceMs);
+          await registry?.restore();
         },
         ...call,
       },
@@ -189,6 +189,7 @@ export async function startAgentOn(
           runtime,
           log,
           probe,
+          graceMs,
           whyNotAdmitted: (): string | undefined => whyNotAdmitted(cluster),
         });
         return registry;

@@ -33,8 +33,12 @@ export function formerPeers(store: Store): BootstrapSource | undefined {
 }
 
 /** Completes the list after a restart. The first member to answer may have just restarted too, and lack it. */
-export async function catchUp(node: AgentParts['node'], rows: AgentRows, former: readonly ContactId[]): Promise<void> {
-  if (!rows.hasCompared()) return;
+export async function catchUp(
+  node: AgentParts['node'],
+  rows: AgentRows,
+  former: readonly ContactId[],
+): Promise<void> {
+  if (node.state !== 'joined') return;
   const knowsAll = () => former.every((id) => rows.members.get(id) !== undefined);
   if (!knowsAll()) node.bootstrap.retry().catch(() => {});
   for (let ms = 0; ms < NEWS_MS && !knowsAll(); ms += POLL_MS) await sleep(rows.host.runtime, POLL_MS);

@@ -173,6 +173,39 @@ describe('an agent with a grace time', () => {
     }),
   );
 
+  for (const [how, prepare] of [
+    ['in a cluster', async () => {}],
+    ['whose clock has jumped ahead', async ({ a }) => void Object.assign(a, { clockMs: 3_600_000 })],
+    ['alone', async ({ b, c }) => void (await Promise.all([b.stop('kill'), c.stop('kill')]))],
+  ] satisfies [string, (story: Story) => Promise<void>][])
+    it(
+      `begins leases and TTL checks anew after a restart ${how}`,
+      withGrace(async (told) => {
+        const { a, sleep } = told;
+        await put(a, 'lease', { ttl: 10 });
+        await put(a, 'heartbeat', { check: { ttl: 10, endAfterCritical: 5 } });
+        await a.stop('close');
+        await prepare(told);
+        await sleep(20_000);
+        await a.start();
+        await sleep(9_000);
+        expect([lists(a, 'lease'), lists(a, 'heartbeat')]).to.eql([true, true]);
+        await sleep(2_000);
+        expect([lists(a, 'lease'), lists(a, 'heartbeat')]).to.eql([false, false]);
+      }),
+    );
+
+  it(
+    'drops a lease that ran out longer ago than the grace time',
+    withGrace(async ({ a, sleep }) => {
+      await put(a, 'lease', { ttl: 10 });
+      await a.stop('close');
+      await sleep(GRACE_MS + 11_000);
+      await a.start();
+      expect([lists(a, 'lease'), lists(a)]).to.eql([false, true]);
+    }),
+  );
+
   it(
     'keeps its standby waiting until the time is over',
     withGrace(async ({ a, b, sleep, agreed }) => {

@@ -74,7 +74,8 @@ export type RecordEvent =
   | { readonly type: 'revised'; readonly contact: EncodedContact }
   /** A tombstone or a better registration has ended it. */
   | { readonly type: 'superseded' }
-  | { readonly type: 'restored' }
+  /** `excusedMs`: the agent may have been restarting for this long, so that clients could not renew. */
+  | { readonly type: 'restored'; readonly excusedMs?: number | undefined }
   | TimerEvent;
 
 /** Each event names its lease or check, so that a stale timer has no effect. */
@@ -135,7 +136,7 @@ export function transition(
       return state ? checked(record, probed(state, event.result, now), now) : { record };
     }
     case 'restored':
-      return restored(record, now);
+      return restored(event.excusedMs ? excused(record, event.excusedMs, now) : record, now);
   }
 }
 
@@ -242,6 +243,20 @@ function checked(record: RegistrationRecord, state: CheckState, now: number): Tr
   const next = { ...record, checks: checks.map((one) => (one === before ? state : one)) };
   const isSame = isSameHealth(state.result, before.result) && before.streak !== undefined;
   return isSame ? { record: next, checkMs } : { record: next, checkMs, store: 'later' };
+}
+
+/** Restarts the times that only a client can restart, unless they ran out more than `ms` ago. */
+function excused(record: RegistrationRecord, ms: number, now: number): RegistrationRecord {
+  const { ttl, expiresAt = now } = record;
+  const checks = record.checks?.map((state) => {
+    if (state.check.ttl === undefined) return state;
+    if (!isCritical(state)) return (state.dueAt ?? now) > now - ms ? extended(state, now) : state;
+    return remainingMs(state, now) > -ms
+      ? withResult({ ...state, criticalAt: now }, state.result, now)
+      : state;
+  });
+  const lease = ttl !== undefined && expiresAt > now - ms && { expiresAt: now + 1_000 * ttl };
+  return lease || checks ? Object.assign({}, record, lease, checks && { checks }) : record;
 }
 
 /** If the clock was set back, a lease or TTL check still lasts no longer than its length. */

@@ -29,6 +29,8 @@ export interface RecordsParts {
   readonly store: Store;
   readonly runtime: Runtime;
   readonly log: Logger;
+  /** As `AgentOptions.graceMs`. */
+  readonly graceMs: number;
   readonly prober: Prober;
   /** The record of an id has another row now, or has ended. */
   readonly onPublished: (id: ContactId, cause: RecordEvent['type']) => void;
@@ -169,7 +171,10 @@ export class Records {
   async restore(record: RegistrationRecord, isChanged: boolean): Promise<void> {
     const { id } = record.contact;
     this.#lastStamp = Math.max(this.#lastStamp, record.stamp);
-    const next = transition(record, { type: 'restored' }, wallClock(this.#parts.runtime));
+    const { rows, graceMs, runtime } = this.#parts;
+    // The countdown of the other members holds even if the clock has jumped.
+    const excusedMs = rows.isInGrace() ? Number.POSITIVE_INFINITY : graceMs;
+    const next = transition(record, { type: 'restored', excusedMs }, wallClock(runtime));
     // The store still has the registration if this fails, so it is served anyway.
     if (isChanged || next.store) await this.#save(id, next.record).catch(() => this.#unsaved.add(id));
     this.#publish(id, next, 'restored');

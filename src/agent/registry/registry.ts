@@ -43,6 +43,8 @@ export interface RegistryParts {
   readonly store: Store;
   readonly runtime: Runtime;
   readonly log: Logger;
+  /** As `AgentOptions.graceMs`. */
+  readonly graceMs: number;
   readonly probe: Probe;
   /** Further networks that checks may connect to. */
   readonly checkNetworks?: readonly Cidr[];
