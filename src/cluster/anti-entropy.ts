@@ -46,7 +46,7 @@ export interface AntiEntropyParts {
   readonly members: KnownMembers;
   readonly directory: Directory;
   readonly rules: RowRules;
-  readonly graces: Pick<Graces, 'get'>;
+  readonly graces: Pick<Graces, 'get' | 'ids'>;
   /** Whether the peer is a guest, with which no lists are exchanged. */
   readonly isGuest?: (peer: ContactId) => boolean;
   /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
@@ -213,7 +213,7 @@ export class AntiEntropy {
     const { members } = this.#parts;
     switch (item.type) {
       case 'digest':
-        return [{ type: 'digest', digest: this.#digest() }, ...this.tombstones.digest()];
+        return [{ type: 'digest', digest: this.#digest() }, ...this.tombstones.digest(), ...this.#graces()];
       case 'tombstoneGroups':
         return this.tombstones.answer(item);
       case 'groups': {
@@ -324,11 +324,20 @@ export class AntiEntropy {
     }
   }
 
-  /** The grace time comes first, so that no message has the claim without it. */
+  /** The grace times that still run. Two members with equal lists may differ in these. */
+  #graces(): Item[] {
+    const { graces } = this.#parts;
+    return [...graces.ids()].flatMap((id): Item | [] => {
+      const grace = graces.get(id);
+      return grace?.ms ? { type: 'grace', grace } : [];
+    });
+  }
+
+  /** A member's grace time comes first, so that no message has the claim of its departure without it. */
   #itemsOf(claim: Member): Item[] {
     const grace = this.#parts.graces.get(claim.contact.id);
-    const matters = grace !== undefined && (grace.ms > 0 || grace.incarnation === claim.incarnation);
-    return [...(matters ? [{ type: 'grace', grace } as const] : []), { type: 'claim', claim }];
+    const item: Item = { type: 'claim', claim };
+    return grace?.incarnation === claim.incarnation ? [{ type: 'grace', grace }, item] : [item];
   }
 
   async #takeRows(contact: EncodedContact, count: { received: number }): Promise<void> {

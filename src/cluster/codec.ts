@@ -37,7 +37,7 @@ export interface Position {
 export type Item =
   /** The sender's knowledge about a member. */
   | { readonly type: 'claim'; readonly claim: Claim }
-  /** The rest of a member's grace time. It precedes the claim about that member in a comparison. */
+  /** The rest of a member's grace time. It is sent in comparisons. */
   | { readonly type: 'grace'; readonly grace: Grace }
   | { readonly type: 'batch'; readonly batch: Batch }
   /** Digest of the sender's lists. Equal digests mean equal lists. */
