@@ -371,6 +371,8 @@ export class Exchange implements Extension {
     const state = this.members.list.get(peer)?.state;
     if (state === undefined || state === 'left' || !this.twins.isPlaced || this.#gate.isGuest(peer))
       return message;
+    // Each peer hears of a departure directly, because the one that would pass it on may be leaving too.
+    if (this.members.me.state === 'left') message.add({ type: 'claim', claim: this.members.me });
     const ofMembers = this.#rows.size > 0 ? Math.floor(budget * (1 - ROWS_SHARE)) : budget;
     for (const claim of this.members.claimsFor(peer, ofMembers))
       message.add(this.#offers.itemFor(claim, peer));
