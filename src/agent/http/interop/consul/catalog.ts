@@ -7,7 +7,7 @@ import { EncodedContact } from '../../../../base/wire/contact-codec.js';
 import { firstIndex } from '../../../../cluster/directory/first-index.js';
 import { isFailing } from '../../../../cluster/directory/row-state.js';
 import type { Member } from '../../../../cluster/index.js';
-import { isLiving } from '../../../../cluster/members/state.js';
+import { isServing } from '../../../../cluster/members/state.js';
 import type { ContactId } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import { inTurns } from '../../long-list.js';
@@ -140,7 +140,7 @@ export class Catalog {
   #setMember(id: string, member: Member | undefined): boolean {
     const before = this.#hosts.get(id);
     const host = member && hostOf(member);
-    const isListed = member !== undefined && isLiving(member);
+    const isListed = member !== undefined && isServing(member);
     const isChanged = !isDeepStrictEqual(before, host);
     if (!isChanged && this.#serving.has(id) === isListed) return false;
     if (host === undefined) this.#hosts.delete(id);

@@ -1,7 +1,7 @@
 // The objects in the answers of Consul's HTTP API.
 
 import type { Member } from '../../../../cluster/index.js';
-import { isLiving } from '../../../../cluster/members/state.js';
+import { isServing } from '../../../../cluster/members/state.js';
 import { version } from '../../../version.js';
 import { type CheckState, DATACENTER, defaultCheckId, type Host, hostOf, type Instance } from './instance.js';
 
@@ -86,7 +86,7 @@ export function memberOf(member: Member) {
     Addr: Address,
     Port: Number.isSafeInteger(port) ? (port as number) : 0,
     Tags: { ...Meta, id: ID, dc: DATACENTER, role: 'consul', segment: '', build: version, vsn: '2' },
-    Status: isLiving(member) ? SERF.alive : SERF[member.state === 'left' ? 'left' : 'failed'],
+    Status: isServing(member) ? SERF.alive : SERF[member.state === 'left' ? 'left' : 'failed'],
   };
 }
 
