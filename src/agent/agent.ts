@@ -20,7 +20,7 @@ import { Disgover, type DisgoverOptions, type Logger, type Runtime, type Seed } 
 import { openIdentity } from '../io/key-file.js';
 import { startBeacon } from './beacon.js';
 import { defined } from './defined.js';
-import { type DnsAddress, type DnsOptions, settingsOf } from './dns/options.js';
+import { type DnsAddress, type DnsOptions, parseNetwork, settingsOf } from './dns/options.js';
 import type { DnsServer } from './dns/server.js';
 import { type HttpOptions, type HttpServer, serveHttp } from './http/server.js';
 import { catchUp, formerPeers, keepPeers } from './known-peers.js';
@@ -72,6 +72,8 @@ export interface AgentOptions {
   readonly readers?: boolean;
   /** The option of `controller`. */
   readonly orders?: ControllerOptions['orders'];
+  /** Further addresses and networks that health checks may connect to, such as `172.17.0.0/16`. */
+  readonly checkNetworks?: readonly string[];
   readonly http: HttpOptions;
   /** Starts a DNS server, and gives this member the role `dns`. */
   readonly dns?: DnsOptions;
@@ -130,6 +132,7 @@ export async function startAgentOn(
   // Invalid options must fail before this member joins.
   if (dns !== undefined) settingsOf(dns);
   const graceMs = graceIn(options) ?? 0;
+  const checkNetworks = (options.checkNetworks ?? []).map((text) => parseNetwork(text, 'checkNetworks'));
   const tags = { name: options.name ?? defaultName(options.http), ...options.tags };
 
   const { runtime = new SystemRuntime(), logger: log = silent } = options.node;
@@ -190,6 +193,7 @@ export async function startAgentOn(
           log,
           probe,
           graceMs,
+          checkNetworks,
           whyNotAdmitted: (): string | undefined => whyNotAdmitted(cluster),
         });
         return registry;

@@ -44,8 +44,10 @@ export function notFoundText(id: ContactId): string {
 }
 
 /** The roles of a member, and the roles that it waits for. */
-export function rolesText({ roles, waitsFor = [] }: Pick<Member, 'roles' | 'waitsFor'>): string {
-  return [...roles, ...waitsFor.map((role) => `waiting for ${role}`)].join(', ');
+export function rolesText(member: Pick<Member, 'roles' | 'waitsFor' | 'maintenance'>): string {
+  const { roles, waitsFor = [], maintenance } = member;
+  const notes = maintenance === undefined ? [] : ['in maintenance'];
+  return [...roles, ...waitsFor.map((role) => `waiting for ${role}`), ...notes].join(', ');
 }
 
 export function transportText(transport: Contact['transport']): string {

@@ -14,10 +14,10 @@ export type Input = AsyncIterable<Uint8Array> & { readonly isTTY?: boolean };
  * `given`: JSON, `@FILE`, or `-` for stdin, the default. @throws DisgoverError `ERR_BAD_JSON`,
  * `ERR_BAD_ENCODING`, `ERR_INPUT_TOO_LARGE`, `ERR_FILE_NOT_FOUND`, `ERR_FILE_UNREADABLE`, `ERR_NO_INPUT`.
  */
-export async function readJson(given = '-', stdin: Input = process.stdin): Promise<unknown> {
+export async function readJson(given = '-', stdin: Input = process.stdin, flag = '--data'): Promise<unknown> {
   if (given === '-') return parseJson(await readAll(stdin), 'stdin');
   if (given.startsWith('@')) return parseJson(await readFile(given.slice(1)), quote(given));
-  return parseJson(given, '--data');
+  return parseJson(given, flag);
 }
 
 async function readFile(path: string): Promise<Uint8Array> {

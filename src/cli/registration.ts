@@ -39,6 +39,15 @@ export function writtenInstance(value: unknown): unknown {
   if (typeName(value) !== 'object') return { data: value };
   const has = (...fields: readonly string[]) => fields.some((field) => Object.hasOwn(value as object, field));
   if (has('data') || (has('id', 'name') && !has('url', 'address', 'host', 'port'))) return value;
-  const { id, name, service, ttl, check, standby, ...data } = value as ContactInput;
-  return { id, name, service, ttl, check, standby, ...(Object.keys(data).length > 0 && { data }) };
+  const { id, name, service, ttl, check, checks, standby, ...data } = value as ContactInput;
+  return {
+    id,
+    name,
+    service,
+    ttl,
+    check,
+    ...(checks !== undefined && { checks }),
+    standby,
+    ...(Object.keys(data).length > 0 && { data }),
+  };
 }

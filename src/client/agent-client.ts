@@ -11,6 +11,7 @@ import type { LookupTrace } from '../dht/lookup/trace.js';
 import type { RoutingHealth } from '../dht/routing/health-report.js';
 import type { Snapshot } from '../node/snapshot.js';
 import { AgentError } from './agent-error.js';
+import type { CheckResult, Report } from './checks.js';
 import {
   type AgentClientOptions,
   type CallOptions,
@@ -193,6 +194,35 @@ export class AgentClient {
   async endMaintenance(id: IdInput, call: CallOptions = {}): Promise<boolean> {
     return isFound(
       this.#connection.json(`contacts/${segment(id)}/maintenance`, { ...call, method: 'DELETE' }),
+    );
+  }
+
+  /** Takes all present and later contacts of this agent out of lists and finds. Needs the scope `write`. */
+  async startAgentMaintenance({
+    reason,
+    ...call
+  }: CallOptions & { readonly reason?: string | undefined } = {}): Promise<void> {
+    await this.#connection.json('maintenance', {
+      ...call,
+      method: 'PUT',
+      query: { reason: reason || undefined },
+    });
+  }
+
+  /** Contacts with a maintenance of their own stay in it. */
+  async endAgentMaintenance(call: CallOptions = {}): Promise<void> {
+    await this.#connection.json('maintenance', { ...call, method: 'DELETE' });
+  }
+
+  /** The checks of a contact. Undefined unless this agent hosts it. */
+  async checks(id: IdInput, call: CallOptions = {}): Promise<readonly CheckResult[] | undefined> {
+    return unlessUnknown(this.#field(`contacts/${segment(id)}/checks`, 'checks', call));
+  }
+
+  /** Sets the status of a TTL check until the next report or renewal. False if this agent has no such check. */
+  async report(id: IdInput, report: Report, call: CallOptions = {}): Promise<boolean> {
+    return isFound(
+      this.#connection.json(`contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report }),
     );
   }
 

@@ -42,12 +42,13 @@ export class Registration {
     input: ContactInput,
     given: RegisterOptions,
   ): Promise<Registration> {
-    // As in the HTTP interface, `ttl` and `check` may be fields of the contact. They set the renewal
+    // As in the HTTP interface, `ttl`, `check` and `checks` may be fields of the contact. They set the renewal
     // interval.
     const options = {
       ...given,
       ttlMs: given.ttlMs ?? (typeof input.ttl === 'number' ? 1_000 * input.ttl : undefined),
       check: given.check ?? (input.check as Check | undefined),
+      checks: given.checks ?? (input.checks as readonly Check[] | undefined),
     };
     return new Registration(connection, input, options, await register(connection, input, options));
   }
@@ -86,8 +87,9 @@ export class Registration {
 
   async #keep(): Promise<void> {
     const { signal } = this.#released;
-    const { ttlMs = DEFAULT_TTL_MS, check, onRetry, onConnect } = this.#options;
-    const renewalMs = Math.min(ttlMs, 1_000 * (check?.ttl ?? Number.POSITIVE_INFINITY)) * RENEWED_AFTER;
+    const { ttlMs = DEFAULT_TTL_MS, check, checks = [], onRetry, onConnect } = this.#options;
+    const checkMs = [check, ...checks].map((one) => 1_000 * (one?.ttl ?? Number.POSITIVE_INFINITY));
+    const renewalMs = Math.min(ttlMs, ...checkMs) * RENEWED_AFTER;
     const path = `contacts/${encodeURIComponent(this.contact.id)}`;
     const forget = onAbort(this.#options.signal, () => this.#released.abort());
     let pauseMs = renewalMs;

@@ -85,6 +85,35 @@ describe('disgover beside an agent', () => {
     expect(await json('find', '--name', 'a')).to.include({ data: 1 });
   });
 
+  it('registers several checks, which take reports', async () => {
+    const client = new AgentClient({ url });
+    const checks = ['--check', seed, '--check', seed, '--check', '{"id": "queue", "ttl": 600}'];
+    expect((await ask('register', '--name', 'a', ...checks, '--detach')).code).to.equal(0);
+    expect(await client.report({ name: 'a' }, { status: 'warning', output: 'long' })).to.equal(true);
+    expect(
+      (await client.checks({ name: 'a' }))?.map(({ kind, status, output }) => [kind, status, output]),
+    ).to.deep.equal([
+      ['tcp', 'passing', ''],
+      ['ttl', 'warning', 'long'],
+    ]);
+    expect(await client.checks({ name: 'b' })).to.equal(undefined);
+  });
+
+  it('switches the maintenance of an entity, and of the whole agent', async () => {
+    for (const name of ['a', 'b']) await new AgentClient({ url }).put({ name });
+    const listedAfter = async (...args: readonly string[]) => {
+      expect((await ask('maintenance', ...args)).code).to.equal(0);
+      return (await json<Item[]>('ls')).length;
+    };
+    expect(await listedAfter('on', '--name', 'a')).to.equal(1);
+    expect(await listedAfter('on', '--reason', 'kernel')).to.equal(0);
+    expect((await ask('members')).stdout).to.contain('in maintenance');
+    expect([await listedAfter('off'), await listedAfter('off', '--name', 'a')]).to.deep.equal([1, 2]);
+    expect((await ask('maintenance', 'on', '--name', 'c')).code).to.equal(1);
+    for (const args of [['up'], ['on', ''], ['off', '--reason', 'done']])
+      expect((await ask('maintenance', ...args)).code, args.join(' ')).to.be.oneOf([64, 65]);
+  });
+
   it('shows failing entries on request, through the agent and through a seed alike', async () => {
     const client = new AgentClient({ url });
     const check = `tcp://127.0.0.1:${await freePort()}`;

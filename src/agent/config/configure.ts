@@ -118,6 +118,7 @@ async function optionsOf(
     tags: settings.tags,
     dataDir,
     graceMs: settings.grace,
+    checkNetworks: settings['checks.networks'],
     probeMs: settings['intervals.heartbeat'],
     compareMs: settings['intervals.gossip'],
     beaconMs: settings['intervals.beacon'],

@@ -368,6 +368,12 @@ export const keys = {
     example: '100',
   }),
 
+  'checks.networks': list(network, {
+    flag: '--check-network <network>',
+    about: "Addresses and networks that health checks may connect to, besides the client's own machine.",
+    example: '["172.17.0.0/16"]',
+  }),
+
   'limits.body_bytes': ofHttp('bodyBytes', 4_096, 'Largest body of a request, in bytes.'),
   'limits.header_bytes': ofHttp('headerBytes', 1_024, 'Largest size of all headers of a request, in bytes.'),
   'limits.headers': ofHttp('headers', 16, 'Most headers of a request.'),

@@ -16,6 +16,7 @@ import { type Route, routesOf } from './route.js';
 import { contactRoutes } from './routes/contacts.js';
 import { controlRoutes } from './routes/control.js';
 import { findRoutes } from './routes/finds.js';
+import { healthRoutes } from './routes/health.js';
 import { memberRoutes } from './routes/members.js';
 import { orderRoutes } from './routes/orders.js';
 import { serviceRoutes } from './routes/services.js';
@@ -25,6 +26,7 @@ import { watchRoutes } from './routes/watch.js';
 /** The routes that the OpenAPI document describes. */
 export const table: readonly Route[] = [
   ...contactRoutes,
+  ...healthRoutes,
   ...serviceRoutes,
   ...findRoutes,
   ...memberRoutes,

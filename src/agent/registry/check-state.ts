@@ -1,7 +1,8 @@
 // The state of one check, and the pure functions that change it. Times are milliseconds since the Unix epoch.
 
+import type { Report } from '../../client/checks.js';
 import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
-import type { Check, CheckStatus } from './check.js';
+import type { Check } from './check.js';
 
 export interface CheckState {
   readonly check: Check;
@@ -19,13 +20,7 @@ export interface CheckState {
   readonly streak?: number | undefined;
 }
 
-/** What a client says about a check. */
-export interface Report {
-  /** The id of the check. Default: the first check. */
-  readonly check?: string | undefined;
-  readonly status: CheckStatus;
-  readonly output?: string | undefined;
-}
+export type { Report };
 
 const INTERVAL_SECONDS = 10;
 const OUTPUT_LENGTH = 4_096;

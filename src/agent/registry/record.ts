@@ -147,7 +147,9 @@ export function healthOf(record: RegistrationRecord | undefined, ofAgent?: Healt
 
 /** The check that a report is about. */
 export function stateOf(record: RegistrationRecord, id: string | undefined): CheckState | undefined {
-  return record.checks?.find(({ check }) => id === undefined || check.id === id);
+  const { checks = [] } = record;
+  if (id !== undefined) return checks.find(({ check }) => check.id === id);
+  return checks.find(({ check }) => check.ttl !== undefined) ?? checks[0];
 }
 
 /** The state that a put of this check keeps. */

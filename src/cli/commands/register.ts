@@ -9,7 +9,7 @@ import { type AgentFlags, addAgentFlags } from '../agent-flags.js';
 import { connectionNotices } from '../cluster-source.js';
 import { contactLines, idText } from '../contact-text.js';
 import type { Context } from '../context.js';
-import { flag, nameFlag, targetOf, timeoutFlag } from '../flags.js';
+import { flag, listFlag, nameFlag, targetOf, timeoutFlag } from '../flags.js';
 import { throwIfInterrupted } from '../interruption.js';
 import { readJson } from '../json-input.js';
 import { failingText, healthAtAgent } from '../miss.js';
@@ -17,12 +17,15 @@ import { askOnlyAgent } from '../question.js';
 import { writtenContact, writtenInstance } from '../registration.js';
 import type { Call } from '../temporary-node.js';
 
+/** A check, or its JSON as for --data. */
+type CheckFlag = Check | string;
+
 interface Flags extends AgentFlags {
   readonly name?: ContactId;
   readonly service?: string;
   readonly data?: string;
   readonly ttl?: number;
-  readonly check?: Check;
+  readonly check?: readonly CheckFlag[];
   readonly standby?: boolean;
   readonly detach?: boolean;
 }
@@ -36,6 +39,7 @@ which is read from stdin if --data is missing. --service takes that, too.
   disgover register --name printer --data '{"url": "http://10.0.0.7:8080"}'
   disgover register --data @printer.json
   my-inventory | disgover register
+  disgover register --name db --check tcp://127.0.0.1:5432 --check @http-check.json
 
 The command renews the registration. Ctrl-C and SIGTERM withdraw it. If the
 command is killed, the registration expires after --ttl. If a later
@@ -52,9 +56,9 @@ export function define(command: Command, context: Context): void {
     .addOption(flag('--data <json>', 'JSON, @FILE, or - for stdin', String))
     .addOption(flag('--ttl <duration>', 'expiry after the command is killed (default: 30s)', parseDuration))
     .addOption(
-      flag(
-        '--check <url>',
-        'list the entity only while tcp://HOST:PORT or http://HOST:PORT/PATH answers',
+      listFlag(
+        '--check <check>',
+        'list the entity only while this passes: a URL with tcp://, http://, https:// or grpc://; JSON; or @FILE (repeatable)',
         parseCheck,
       ),
     )
@@ -64,11 +68,14 @@ export function define(command: Command, context: Context): void {
   addAgentFlags(command)
     .addHelpText('after', NOTES)
     .action(async (id: string | undefined, options: Flags) => {
-      const { name, service, data, ttl, check, standby, detach, ...flags } = options;
+      const { name, service, data, ttl, check: checkFlags = [], standby, detach, ...flags } = options;
       const given = await contactOf(id, name, data, service !== undefined);
       const contact = service === undefined ? given : { ...given, service };
+      const checks = await checksOf(checkFlags);
+      // Agents of earlier releases know only `check`.
+      const checked = checks.length > 1 ? { checks } : { check: checks[0] };
       const register = async (agent: AgentClient, call: Call) => {
-        const terms = { ...call, check, standby };
+        const terms = { ...call, ...checked, standby };
         const registration = detach
           ? undefined
           : await agent.register(contact, { ...terms, ttlMs: ttl, ...connectionNotices(context) });
@@ -76,7 +83,8 @@ export function define(command: Command, context: Context): void {
         const what = `${idText(entry.id)}${standby ? ' as a standby' : ''}`;
         output.result(entry, detach ? contactLines : () => [`registered ${what}, until this command ends`]);
         // The registration goes on even if this question fails.
-        const health = check && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
+        const health =
+          checks.length > 0 && (await healthAtAgent(agent, entry.id, call).catch(() => undefined));
         if (health) output.notice(failingText(entry.id, health));
         await registration?.ended.catch((error) => {
           if (!(error instanceof DisgoverError) || error.fault !== 'SUPERSEDED') throw error;
@@ -103,11 +111,19 @@ async function contactOf(
   return data === undefined ? { id: target } : { id: target, data: await readJson(data) };
 }
 
-function parseCheck(text: string): Check {
-  const check = checkOfUrl(text);
+/** A file may hold one check or a list. A repeated check counts once. */
+async function checksOf(flags: readonly CheckFlag[]): Promise<readonly Check[]> {
+  const read = (given: CheckFlag) =>
+    typeof given === 'string' ? readJson(given, undefined, '--check') : given;
+  const checks = (await Promise.all(flags.map(read))).flat() as Check[];
+  return [...new Map(checks.map((check) => [JSON.stringify(check), check])).values()];
+}
+
+function parseCheck(text: string): CheckFlag {
+  const check = /^[@{[]/.test(text) ? text : checkOfUrl(text);
   if (check !== undefined) return check;
   throw new DisgoverError(
     'BAD_OPTION',
-    `--check takes tcp://HOST:PORT or http://HOST:PORT/PATH, got ${quote(text)}`,
+    `--check takes tcp://HOST:PORT, http(s)://HOST:PORT/PATH, grpc://HOST:PORT, JSON or @FILE, got ${quote(text)}`,
   );
 }

@@ -10,7 +10,7 @@ import { ask, start } from './running-agent.js';
 
 const printer = encodeURIComponent(idOf('printer'));
 const other = encodeURIComponent(idOf('another node'));
-const entity = { service: 'printing', data: { url: 'http://10.0.0.7:80' }, ttl: 30 };
+const entity = { service: 'printing', data: { url: 'http://10.0.0.7:80' }, ttl: 30, checks: [{ ttl: 600 }] };
 const instance = { address: '10.0.0.7:80', app_name: 'web', last_update: 1_766_600_000 };
 
 /** A request to each route that is described, in an order that works. */
@@ -20,6 +20,13 @@ const samples: readonly [request: string, body?: object][] = [
   [`POST /v1/contacts/${printer}/renew`],
   ['PUT /v1/names/plotter', entity],
   ['POST /v1/names/plotter/renew'],
+  ['POST /v1/names/plotter/report', { status: 'warning' }],
+  ['GET /v1/names/plotter/checks'],
+  [`POST /v1/contacts/${printer}/report`, { status: 'passing' }],
+  [`GET /v1/contacts/${printer}/checks`],
+  ['PUT /v1/maintenance?reason=kernel'],
+  ['GET /v1/members?state=alive'],
+  ['DELETE /v1/maintenance'],
   ['PUT /v1/names/plotter/maintenance'],
   ['GET /v1/contacts?health=any'],
   ['GET /v1/services?health=any'],

@@ -64,7 +64,7 @@ const isNew = {
   headers: { ...registered.headers, Location: 'Its path.' },
 };
 
-function optionsOf(call: Call): WriteOptions {
+export function optionsOf(call: Call): WriteOptions {
   return {
     expect: (current) => checkConditions(call, current),
     authorize: call.caller.mayWrite ? undefined : (contact) => call.checkMayRegister(contact),
@@ -97,7 +97,7 @@ async function put(
   return json(shownContact(contact), headers, isNew ? 201 : 200);
 }
 
-async function noContent(
+export async function noContent(
   call: Call,
   cluster: HttpParts['cluster'],
   isFound: Promise<boolean>,
@@ -105,6 +105,16 @@ async function noContent(
   if (await isFound) return reply(null, {}, 204);
   if (call.header('x-disgover-handle') === undefined) throw notFound(call, cluster);
   throw new DisgoverError('CONTACT_NOT_FOUND', 'this agent has no registration with this handle');
+}
+
+/** The routes of an id, and the same ones for a name. */
+export function alsoForNames(routes: readonly Route[]): readonly Route[] {
+  const forNames = routes.map((one) => ({
+    ...one,
+    path: one.path.replace('/contacts/:id', '/names/:name'),
+    summary: `For a name: ${one.summary}`,
+  }));
+  return [...routes, ...forNames];
 }
 
 const changes: readonly Route[] = [
@@ -126,30 +136,9 @@ const changes: readonly Route[] = [
     run: (call, { registry, cluster }) => noContent(call, cluster, registry.delete(call.id, optionsOf(call))),
   }),
   route({
-    method: 'PUT',
-    path: '/v1/contacts/:id/maintenance',
-    summary: 'Takes an entity of this agent out of the lists until its maintenance ends.',
-    query: { reason: text('Shown with its health.') },
-    answers: { 204: { description: 'The entity is in maintenance.' } },
-    run: (call, { registry, cluster }) =>
-      noContent(
-        call,
-        cluster,
-        registry.setMaintenance(call.id, call.query.reason ?? 'no reason given', optionsOf(call)),
-      ),
-  }),
-  route({
-    method: 'DELETE',
-    path: '/v1/contacts/:id/maintenance',
-    summary: 'Ends the maintenance of an entity.',
-    answers: { 204: { description: 'The check of the entity decides again whether it is listed.' } },
-    run: (call, { registry, cluster }) =>
-      noContent(call, cluster, registry.setMaintenance(call.id, undefined, optionsOf(call))),
-  }),
-  route({
     method: 'POST',
     path: '/v1/contacts/:id/renew',
-    summary: 'Renews the lease of an entity, and passes its TTL check. Takes `X-Disgover-Handle`.',
+    summary: 'Renews the lease of an entity, and passes its TTL checks. Takes `X-Disgover-Handle`.',
     answers: {
       200: {
         description: 'Length of the lease in seconds, and its end as Unix time in seconds.',
@@ -206,10 +195,5 @@ export const contactRoutes: readonly Route[] = [
     },
     run: (call, { cluster }) => contactAnswer(call, cluster, cluster.get(call.id), call.query.health),
   }),
-  ...changes,
-  ...changes.map((one) => ({
-    ...one,
-    path: one.path.replace('/contacts/:id', '/names/:name'),
-    summary: `For a name: ${one.summary}`,
-  })),
+  ...alsoForNames(changes),
 ];

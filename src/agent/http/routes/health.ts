@@ -1,0 +1,135 @@
+// Routes of health at the hosting agent: the states of checks, reports, and maintenance.
+
+import { DisgoverError, quote, shown } from '../../../base/errors.js';
+import { unknownName } from '../../../base/option-names.js';
+import { kindOf, PROBED_KINDS, STATUSES, targetOf } from '../../registry/check.js';
+import type { CheckState, Report } from '../../registry/check-state.js';
+import { json, reply } from '../answer.js';
+import type { Call } from '../call.js';
+import { text as textParameter } from '../query.js';
+import { type Route, route } from '../route.js';
+import { listOf, object, text } from '../schemas.js';
+import { alsoForNames, noContent, optionsOf } from './contacts.js';
+
+const NO_REASON = 'no reason given';
+const REPORT = ['check', 'status', 'output'];
+const reason = textParameter('Shown with the health of each entry.');
+const status = { enum: STATUSES };
+const checkSchema = object({
+  'id?': text,
+  'name?': text,
+  'notes?': text,
+  kind: { enum: [...PROBED_KINDS, 'ttl'] },
+  'target?': { ...text, description: 'Without credentials, path and query.' },
+  status,
+  output: text,
+});
+
+/** Leaves out the request of the check, which may hold secrets. */
+function shownCheck({ check, result, output }: CheckState): object {
+  const { id, name, notes } = check;
+  const state = { status: result?.status ?? 'passing', output: output ?? result?.reason ?? '' };
+  return { id, name, notes, kind: kindOf(check), target: targetOf(check)?.label, ...state };
+}
+
+/** @throws DisgoverError `ERR_UNKNOWN_FIELD`, `ERR_BAD_FIELD`. */
+function readReport(body: Readonly<Record<string, unknown>>): Report {
+  for (const [name, value] of Object.entries(body)) {
+    if (!REPORT.includes(name)) throw new DisgoverError('UNKNOWN_FIELD', unknownName('field', name, REPORT));
+    if (typeof value !== 'string')
+      throw new DisgoverError('BAD_FIELD', `${name} must be a text, got ${shown(value)}`);
+  }
+  const report = body as unknown as Report;
+  if (STATUSES.includes(report.status)) return report;
+  throw new DisgoverError(
+    'BAD_FIELD',
+    `status must be one of ${STATUSES.join(', ')}, got ${shown(body.status)}`,
+  );
+}
+
+function notHere(call: Call, what: string): DisgoverError {
+  return new DisgoverError(
+    'CONTACT_NOT_FOUND',
+    `${quote(call.name || call.id)} has no ${what} at this agent`,
+  );
+}
+
+const ofEntities: readonly Route[] = [
+  route({
+    method: 'GET',
+    path: '/v1/contacts/:id/checks',
+    summary: 'The checks of an entity of this agent.',
+    answers: {
+      200: { description: 'In the order of the put.', schema: object({ checks: listOf(checkSchema) }) },
+    },
+    run: (call, { registry }) => {
+      const record = registry.record(call.id);
+      if (record === undefined) throw notHere(call, 'registration');
+      return json({ checks: record.checks?.map(shownCheck) ?? [] });
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/v1/contacts/:id/report',
+    summary: 'Sets the status of one TTL check, and renews it and the lease. Takes `X-Disgover-Handle`.',
+    body: object({
+      'check?': { ...text, description: 'The id of the check. Default: the first TTL check.' },
+      status,
+      'output?': text,
+    }),
+    answers: { 204: { description: 'The check has the status.' } },
+    run: async (call, { registry }) => {
+      const report = readReport(call.body());
+      const states = registry.record(call.id)?.checks ?? [];
+      const isTtl = states.some(({ check }) => check.ttl && (report.check ?? check.id) === check.id);
+      if (isTtl && (await registry.report(call.id, report, optionsOf(call)))) return reply(null, {}, 204);
+      throw notHere(call, report.check === undefined ? 'TTL check' : `TTL check ${quote(report.check)}`);
+    },
+  }),
+  route({
+    method: 'PUT',
+    path: '/v1/contacts/:id/maintenance',
+    summary: 'Takes an entity of this agent out of the lists until its maintenance ends.',
+    query: { reason },
+    answers: { 204: { description: 'The entity is in maintenance.' } },
+    run: (call, { registry, cluster }) =>
+      noContent(
+        call,
+        cluster,
+        registry.setMaintenance(call.id, call.query.reason ?? NO_REASON, optionsOf(call)),
+      ),
+  }),
+  route({
+    method: 'DELETE',
+    path: '/v1/contacts/:id/maintenance',
+    summary: 'Ends the maintenance of an entity.',
+    answers: { 204: { description: 'The checks of the entity decide again whether it is listed.' } },
+    run: (call, { registry, cluster }) =>
+      noContent(call, cluster, registry.setMaintenance(call.id, undefined, optionsOf(call))),
+  }),
+];
+
+export const healthRoutes: readonly Route[] = [
+  ...alsoForNames(ofEntities),
+  route({
+    method: 'PUT',
+    path: '/v1/maintenance',
+    summary: 'Takes all present and later entities of this agent out of the lists. Needs the scope `write`.',
+    query: { reason },
+    answers: { 204: { description: 'The agent is in maintenance.' } },
+    run: async ({ query }, { registry }) => {
+      await registry.setAgentMaintenance(query.reason ?? NO_REASON);
+      return reply(null, {}, 204);
+    },
+  }),
+  route({
+    method: 'DELETE',
+    path: '/v1/maintenance',
+    summary: 'Ends the maintenance of this agent. Needs the scope `write`.',
+    answers: { 204: { description: 'Entities with a maintenance of their own stay in it.' } },
+    run: async (_call, { registry }) => {
+      await registry.setAgentMaintenance(undefined);
+      return reply(null, {}, 204);
+    },
+  }),
+];
