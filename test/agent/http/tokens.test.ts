@@ -1,4 +1,7 @@
 import { expect } from 'chai';
+import { table } from '../../../src/agent/http/app.js';
+import { CONSUL_PATH } from '../../../src/agent/http/guards/consul-token.js';
+import { consulRoutes } from '../../../src/agent/http/interop/consul/routes.js';
 import type { Agent, Token } from '../../../src/agent/index.js';
 import { Events } from './events.js';
 import { ask, start, untilWatchers } from './running-agent.js';
@@ -40,6 +43,12 @@ describe("a token in the URL of Consul's API", () => {
       expect(shown).not.to.match(/stays|goes/);
     });
   }
+
+  it("is taken on all of Consul's routes, and on none of the agent's own", () => {
+    const { routes } = consulRoutes(agent as never);
+    const taken = [...routes, ...table].filter(({ path }) => CONSUL_PATH.test(path));
+    expect(taken.map(({ path }) => path)).to.deep.equal(routes.map(({ path }) => path));
+  });
 
   it('allows a write with a body of any type', async () => {
     for (const type of ['text/plain', 'application/x-www-form-urlencoded', '']) {

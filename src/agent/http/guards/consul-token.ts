@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 
 /** The paths of Consul's API, also those that the agent only refuses. `/v1/health` itself is the agent's. */
 export const CONSUL_PATH =
-  /^\/v1\/(?:(?:agent|catalog|health|status)\/|(?:acl|config|connect|coordinate|event|kv|operator|query|session|snapshot|txn)(?:[/?]|$))/;
+  /^\/v1\/(?:(?:agent|catalog|health|status)\/|(?:acl|config|connect|coordinate|discovery-chain|event|kv|operator|query|session|snapshot|txn)(?:[/?]|$))/;
 
 /**
  * Moves `?token=` from a URL of Consul's API to the headers, so that no route can show it. As in Consul, it
