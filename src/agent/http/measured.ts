@@ -24,5 +24,5 @@ export function measured(
 function routeOf({ router }: Hono, { method = '', url = '' }: IncomingMessage): string {
   const handlers = router.match(method === 'HEAD' ? 'GET' : method, url.replace(/\?.*$/s, ''))[0];
   const [, matched] = handlers.at(-1)?.[0] ?? [];
-  return matched?.path ?? 'none';
+  return matched?.path.replace(/\{.*\}$/, '') ?? 'none';
 }

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { consulId } from '../../../src/agent/registry/consul-id.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Machine } from '../../histories/machine.js';
 import { outcome, put, restart, story } from '../../support/simulated-agents.js';
@@ -225,6 +226,16 @@ describe("a write to Consul's API", () => {
         listed.push(a.cluster.size);
       }
       expect(listed).to.deep.equal([0, 1, 0, 0, 0]);
+    }),
+  );
+
+  it(
+    'replaces the check that an earlier version has stored under another id',
+    story(async ({ a }) => {
+      const contact = { id: consulId(a.node.id, 'web'), service: 'web', data: { id: 'web' } };
+      await a.agent.registry.put(contact, { check: { id: 'service:web', ttl: 10 } });
+      await register(a, { Name: 'web', Check: { ...TTL, CheckID: 'beat' } });
+      expect(await statuses(a, 'health/checks/web')).to.deep.equal(['beat passing']);
     }),
   );
 

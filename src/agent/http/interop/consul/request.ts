@@ -70,7 +70,7 @@ export async function nextChange(
 ): Promise<void> {
   const wait = query.get('wait') || '0';
   const ms = parseGoDuration(wait) ?? refuseQuery(`wait must be a duration such as 30s, got ${quote(wait)}`);
-  if (cluster.changes.isEnded) return;
+  if (cluster.changes.isEnded || env.outgoing.closed) return;
   const release = permits.acquire(callerOf(env.incoming));
   await firstEvent(
     (wake) => topics.onChange(topic, wake),
