@@ -31,8 +31,8 @@ export interface Traefik extends Running {
   servers(): Promise<Record<string, string[]>>;
 }
 
-/** Starts a server in development mode. `config` adds to its configuration. */
-export async function startConsul(config: object = {}): Promise<ConsulServer> {
+/** Starts a server in development mode. `config` adds to its configuration. With a `token`, all requests need it. */
+export async function startConsul(config: object = {}, token?: string): Promise<ConsulServer> {
   const ports = { http: await freePort(), server: await freePort(), serf_lan: await freePort() };
   const all = {
     disable_update_check: true,
@@ -41,13 +41,15 @@ export async function startConsul(config: object = {}): Promise<ConsulServer> {
     log_level: 'warn',
     connect: { enabled: false },
     ports: { ...ports, serf_wan: -1, dns: -1, grpc: -1 },
+    ...(token && { acl: { enabled: true, default_policy: 'deny', tokens: { master: token, agent: token } } }),
     ...config,
   };
   // Consul's HCL parser also reads JSON.
   const args = ['agent', '-dev', '-hcl', JSON.stringify(all)];
   const http = `http://127.0.0.1:${ports.http}`;
   // The server lists itself once it leads.
-  const isReady = async () => 'consul' in (await json<object>(`${http}/v1/catalog/services`));
+  const isReady = async () =>
+    'consul' in (await json<object>(`${http}/v1/catalog/services?token=${token ?? ''}`));
   return { ...(await start('consul', args, isReady)), http };
 }
 

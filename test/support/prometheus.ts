@@ -20,6 +20,7 @@ export interface Target {
 export async function withPrometheus<Result>(
   scrapeConfigs: string,
   use: (prometheus: { readonly url: string; targets(): Promise<readonly Target[]> }) => Promise<Result>,
+  program = 'prometheus',
 ): Promise<Result> {
   const folder = await mkdtemp(join(tmpdir(), 'disgover-prometheus-'));
   const port = await freePort();
@@ -33,7 +34,7 @@ export async function withPrometheus<Result>(
       `--storage.tsdb.path=${join(folder, 'data')}`,
       `--web.listen-address=127.0.0.1:${port}`,
     ];
-    child = spawn('prometheus', args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    child = spawn(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
     await isReady(child);
     const targets = async () => {
       const response = await fetch(`${url}/api/v1/targets?state=active`);
