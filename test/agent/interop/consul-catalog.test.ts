@@ -156,6 +156,16 @@ describe("Consul's catalog", () => {
   );
 
   it(
+    'has other checks after the port of an instance has changed, so that Traefik reloads',
+    story(async ({ a }) => {
+      await register(a, { Name: 'web', Port: 80 });
+      const before = await read(a, 'health/state/any');
+      await register(a, { Name: 'web', Port: 81 });
+      expect(await read(a, 'health/state/any')).not.to.deep.equal(before);
+    }),
+  );
+
+  it(
     'puts the instances of the node in `near` first',
     story(async ({ a, b, c, sleep }) => {
       for (const machine of [a, b, c]) await register(machine, { Name: 'web' });

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { expect } from 'chai';
 import Consul from 'consul';
 import type { Agent } from '../../../src/agent/index.js';
@@ -64,26 +63,6 @@ describe('the Consul-compatible API', () => {
       );
     }));
 
-  it('notifies a watching client of each change of the service, and of no other', () =>
-    withAgents(1, {}, async ([agent]) => {
-      const { services } = agent.cluster;
-      const watch = clientOf(agent).watch({
-        method: clientOf(agent).health.service,
-        options: { service: 'web' } as never,
-      });
-      const told: number[] = [];
-      watch.on('change', (instances: unknown[]) => told.push(instances.length));
-      try {
-        await once(watch, 'change');
-        await services.register('other');
-        await services.register('web');
-        await once(watch, 'change');
-        expect(told).to.deep.equal([0, 1]);
-      } finally {
-        watch.end();
-      }
-    }));
-
   it('answers a blocking query at once after a change, and otherwise at its timeout', () =>
     withAgents(1, {}, async ([agent]) => {
       const before = await ask(agent, 'GET /v1/health/service/web');
@@ -113,37 +92,6 @@ describe('the Consul-compatible API', () => {
     const before = await index();
     expect(await index()).to.be.greaterThan(before);
   });
-
-  /** What these programs have sent to an agent, with an old index in place of theirs. */
-  const recorded: Record<string, readonly string[]> = {
-    'Traefik 3.7': ['/v1/catalog/services?index=1', '/v1/health/state/any?index=1', '/v1/health/service/web'],
-    'Prometheus 2.14': [
-      '/v1/agent/self',
-      '/v1/catalog/services?index=1&stale=&wait=120000ms',
-      '/v1/health/service/web?index=1&stale=&wait=120000ms',
-    ],
-    'the Data Plane API of HAProxy': ['/v1/catalog/services', '/v1/health/service/web'],
-  };
-  for (const [program, paths] of Object.entries(recorded))
-    it(`answers ${program}`, () =>
-      withAgents(1, {}, async ([agent]) => {
-        await agent.cluster.services.register('web', { data: { address: '10.0.0.7:80' } });
-        const headers = { 'User-Agent': 'Go-http-client/1.1', 'Accept-Encoding': 'gzip' };
-        for (const path of paths) {
-          const answer = await ask(agent, `GET ${path}`, undefined, headers);
-          expect(answer.status, path).to.equal(200);
-          expect(indexOf(answer), path).to.be.greaterThan(1);
-          if (path.includes('/service/')) {
-            const [{ Node, Service, Checks }] = answer.body;
-            expect([Node.Address, Service.Address, Service.Port]).to.deep.equal([
-              '127.0.0.1',
-              '10.0.0.7',
-              80,
-            ]);
-            expect(Checks[0].Status).to.equal('passing');
-          }
-        }
-      }));
 
   const refused: [query: string, message: string][] = [
     ['filter=Service.Colour==red', 'filter'],

@@ -146,9 +146,15 @@ export function addCatalogReads(routes: Routes, parts: HttpParts, catalog: () =>
     const filter = filterIn(query, SAMPLE_CHECK);
     return list(owners, (slice) =>
       slice
-        .flatMap((owner) => ('node' in owner ? nodeChecksOf(owner) : checksOf(owner)))
+        .flatMap((owner) => ('node' in owner ? indexedChecksOf(owner) : checksOf(owner)))
         .filter((check) => (state === 'any' || state === check.Status) && filter(check)),
     );
+  }
+
+  /** Traefik's `watch` reloads only if the checks differ. With this index, they do after every change. */
+  function indexedChecksOf(host: Host): readonly HealthCheck[] {
+    const ModifyIndex = catalog().topics.indexOf(topics.node(host.node.ID));
+    return nodeChecksOf(host).map((check) => ({ ...check, ModifyIndex }));
   }
 
   async function nodeWithServices(
