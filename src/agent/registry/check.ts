@@ -209,7 +209,9 @@ function clashOf(check: Check, earlier: readonly Check[]): string | undefined {
 function endpointOf(given: string, rest: RegExp): Target | undefined {
   const url = urlOf(`tcp://${given}`);
   if (url === undefined || !isPort(Number(url.port))) return undefined;
-  const isExact = given.startsWith(url.host) && rest.test(given.slice(url.host.length));
+  // A URL shortens an IPv6 address, and must change nothing else.
+  const text = given.replace(/^\[[\da-f:.]+\]/i, url.hostname);
+  const isExact = text.startsWith(url.host) && rest.test(text.slice(url.host.length));
   return isExact ? { host: hostOf(url), port: Number(url.port), url, label: url.host } : undefined;
 }
 

@@ -54,6 +54,7 @@ describe('readChecks', () => {
   it('joins `check` and `checks`', () => {
     const checks = [
       { tcp: '[::1]:80' },
+      { tcp: '[0:0:0:0:0:0:0:1]:80' },
       { http: 'https://me:pw@localhost/' },
       { grpc: `${tcp}/a.B`, tls: true },
     ];
