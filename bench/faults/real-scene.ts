@@ -6,6 +6,7 @@ import type { Cluster } from '../../src/cluster/index.js';
 import { historyOf } from '../../test/histories/history.js';
 import { Machine } from '../../test/histories/machine.js';
 import { Scene } from '../../test/histories/scene.js';
+import { checksOf } from '../../test/histories/writes.js';
 import { AgentProcess } from '../agent/agent-process.js';
 import { CheckTargets } from '../agent/check-targets.js';
 
@@ -106,8 +107,8 @@ export class RealMachine extends Machine {
     const process = this.#process as AgentProcess;
     if (method === 'GET') return process.ask(...request);
     const { targets, world, counts, killAfterMs } = this.#scene;
-    const target = (body as { check?: { tcp?: string } } | undefined)?.check?.tcp;
-    if (target !== undefined) await targets.set(target, !world.failing.has(target));
+    for (const { tcp: target } of checksOf(body ?? {}))
+      if (target !== undefined) await targets.set(target, !world.failing.has(target));
     let killed: Promise<void> | undefined;
     const kill = () => {
       killed = this.stop();

@@ -19,6 +19,8 @@ export interface Entry extends Write {
   renewedAt: number;
   /** Set by a report of the client: maintenance, or `fail` of Consul's API. */
   isOut: boolean;
+  /** The client has reported one of several checks as critical. A put or a renewal passes it. */
+  isReportedCritical: boolean;
   /** The entry may have ended. */
   mayBeGone: boolean;
   /** Its lease or its health may differ from what the model has. */
@@ -45,6 +47,10 @@ const MARGIN_MS = 5_000;
 
 export class Model {
   readonly entries: Entry[] = [];
+  /** The slots whose agents are in maintenance, or may be. */
+  readonly agentMaintenance = new Map<number, 'on' | 'unsure'>();
+  /** The slots whose backups may have a maintenance of the agent. */
+  readonly #drained = new Set<number>();
   readonly #facts: Facts;
 
   constructor(facts: Facts) {
@@ -65,6 +71,7 @@ export class Model {
       ...write,
       renewedAt: this.#facts.now(),
       isOut: former.some(({ isOut }) => isOut),
+      isReportedCritical: false,
       // A delete on its way to this agent also ends the repetition.
       mayBeGone: !isSure || same.some((one) => !this.exists(one)),
       isStateUnsure: former.some((one) => one.isStateUnsure || (one.isOut && !this.exists(one))),
@@ -101,6 +108,12 @@ export class Model {
     }
   }
 
+  setAgentMaintenance(slot: number, isOn: boolean, isSure: boolean): void {
+    this.#drained.add(slot);
+    if (isSure && !isOn) this.agentMaintenance.delete(slot);
+    else this.agentMaintenance.set(slot, isSure ? 'on' : 'unsure');
+  }
+
   /** A member has listed a value. */
   see(slot: number, value: number): void {
     for (const entry of this.entries) if (entry.value === value && !entry.isRepeated) entry.seenAt.add(slot);
@@ -114,6 +127,7 @@ export class Model {
   /** The machine has only these entries now: those of a backup, or none. */
   restore(slot: number, kept: readonly Entry[]): void {
     this.forget(slot);
+    if (this.#drained.has(slot)) this.agentMaintenance.set(slot, 'unsure');
     for (const entry of this.entries) {
       entry.tombstoneAt.delete(slot);
       if (entry.slot === slot) entry.isDropped = !kept.includes(entry);
@@ -200,9 +214,12 @@ export class Model {
   }
 
   #mayCount(entry: Entry): boolean {
+    if (this.agentMaintenance.get(entry.slot) === 'on') return false;
     const isLate = this.#isOver(entry, 'leaseMs', MARGIN_MS) || this.#isOver(entry, 'heartbeatMs', MARGIN_MS);
     return (
-      this.#facts.isUp(entry.slot) && !entry.isDropped && (entry.isStateUnsure || !(entry.isOut || isLate))
+      this.#facts.isUp(entry.slot) &&
+      !entry.isDropped &&
+      (entry.isStateUnsure || !(entry.isOut || entry.isReportedCritical || isLate))
     );
   }
 
@@ -217,6 +234,7 @@ export class Model {
 
   #isHealthy(entry: Entry): boolean {
     const isLate = this.#isOver(entry, 'heartbeatMs', -MARGIN_MS);
-    return !entry.isOut && !this.#facts.failsCheck(entry.value) && !isLate;
+    const isOut = entry.isOut || entry.isReportedCritical || this.agentMaintenance.has(entry.slot);
+    return !isOut && !this.#facts.failsCheck(entry.value) && !isLate;
   }
 }

@@ -82,6 +82,17 @@ export async function checkSettled(scene: Scene): Promise<void> {
     assert(allowed.has(value), `${key} is ${value}, and should be ${[...allowed].map(String).join(' or ')}`);
     if (running.length === world.machines.length && !scene.isSet) model.decide(key, value);
   }
+  for (const { slot, node } of agents) {
+    const expected = model.agentMaintenance.get(slot);
+    for (const { cluster } of expected === 'unsure' ? [] : running) {
+      const reason = cluster.members().find(({ id }) => id === node.id)?.maintenance;
+      assert.equal(
+        reason !== undefined,
+        expected === 'on',
+        `a member is wrong about the maintenance of ${slot}`,
+      );
+    }
+  }
   await Promise.all(agents.map((agent) => checkRoutes(agent, list)));
   await Promise.all(running.flatMap((machine) => names.map((name) => checkFinds(scene, machine, name))));
 }

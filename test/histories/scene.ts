@@ -27,6 +27,9 @@ export interface Sent {
   readonly entry: Entry;
 }
 
+/** What the checks of a value connect to. */
+export const targetsOf = (value: number) => [`127.0.0.1:${value}`, `127.0.0.2:${value}`];
+
 const rank = ({ data }: Contact) => `${(data as Data)?.priority ?? 0} ${(data as Data)?.port}`;
 const owner = identityOf('owner');
 
@@ -76,7 +79,7 @@ export class Scene {
       now: () => this.now,
       isUp: (slot) =>
         this.world.machines.some((one) => one.slot === slot && one.isUp && !this.outsiders.has(one)),
-      failsCheck: (value) => this.world.failing.has(`127.0.0.1:${value}`),
+      failsCheck: (value) => targetsOf(value).some((target) => this.world.failing.has(target)),
     });
     this.control = history.control && new ControlPlane(this, history.control);
     this.world.onLog = (machine, message) => this.trace(machine, `logs: ${message}`);

@@ -1,11 +1,12 @@
 // The steps of clients. Each sends a request, checks the answer, and tells the model.
 
 import assert from 'node:assert/strict';
+import type { Check } from '../../src/client/index.js';
 import { idOf } from '../../src/index.js';
 import { type Choose, names } from './history.js';
 import type { Machine } from './machine.js';
 import type { Write } from './model.js';
-import type { Data, Scene, Sent } from './scene.js';
+import { type Data, type Scene, type Sent, targetsOf } from './scene.js';
 
 /** `value`: a number that no other step has. */
 export type Action = (scene: Scene, choose: Choose, value: number) => Promise<void> | void;
@@ -57,6 +58,11 @@ function recent(scene: Scene, choose: Choose): Sent | undefined {
   return choose(scene.sent.filter(({ machine }) => scene.running.includes(machine)).slice(-4));
 }
 
+export function checksOf(body: object): readonly Check[] {
+  const { check, checks = [] } = body as { check?: Check; checks?: Check[] };
+  return check ? [check] : checks;
+}
+
 function certainlyHas({ model }: Scene, key: string, { slot }: Machine): boolean {
   return model.hosted(key, slot).some((entry) => model.exists(entry));
 }
@@ -74,17 +80,34 @@ export const writes = {
       return;
     }
     const ttl = choose([undefined, undefined, undefined, 12, 100, 3_600]);
-    const tcp = { tcp: `127.0.0.1:${value}`, interval: 2 };
-    const check = choose([undefined, undefined, tcp, tcp, { ttl: HEARTBEAT_SECONDS }]);
+    const [tcp, second] = targetsOf(value).map((target) => ({ tcp: target, interval: 2 }));
+    const slow = {
+      ...second,
+      interval: 1,
+      successesBeforePassing: 2,
+      failuresBeforeWarning: 1,
+      failuresBeforeCritical: 2,
+    };
+    const beat = { id: 'beat', ttl: HEARTBEAT_SECONDS };
+    const checked = choose([
+      {},
+      {},
+      {},
+      { check: tcp },
+      { check: tcp },
+      { check: beat },
+      { checks: [tcp, slow] },
+      { checks: [tcp, beat, slow] },
+    ]);
     const standby = !scene.isSet && choose([false, false, false, false, false, true]);
     await put(
       scene,
-      { machine, name, body: { ...contact, ttl, check, ...(standby && { standby }) } },
+      { machine, name, body: { ...contact, ttl, ...checked, ...(standby && { standby }) } },
       {
         ...write,
         kind: standby ? 'standby' : 'record',
         leaseMs: ttl && 1_000 * ttl,
-        heartbeatMs: check && 'ttl' in check ? 1_000 * check.ttl : undefined,
+        heartbeatMs: checksOf(checked).includes(beat) ? 1_000 * beat.ttl : undefined,
       },
     );
   },
@@ -116,7 +139,23 @@ export const writes = {
     });
     assert(!(answer.isSure && entry.isDropped), 'an ended registration was renewed');
     assert(!scene.model.exists(entry) || [200, 503].includes(answer.status), 'a renewal was refused');
-    if (answer.isSure) entry.renewedAt = scene.now;
+    if (answer.isSure) Object.assign(entry, { renewedAt: scene.now, isReportedCritical: false });
+    else entry.isStateUnsure ||= answer.mayCount;
+  },
+
+  async report(scene, choose) {
+    const sent = choose(
+      scene.sent
+        .filter(({ machine, entry }) => entry.heartbeatMs && scene.running.includes(machine))
+        .slice(-2),
+    );
+    if (sent === undefined) return;
+    const { machine, name, entry, handle } = sent;
+    const body = { check: 'beat', status: choose(['passing', 'warning', 'critical', 'critical']) };
+    const answer = await send(scene, machine, 'POST', `/v1/names/${name}/report`, body, { [HANDLE]: handle });
+    assert(!scene.model.exists(entry) || [204, 503].includes(answer.status), 'a report was refused');
+    if (answer.isSure)
+      Object.assign(entry, { renewedAt: scene.now, isReportedCritical: body.status === 'critical' });
     else entry.isStateUnsure ||= answer.mayCount;
   },
 
@@ -151,7 +190,7 @@ export const writes = {
   },
 
   check(scene, choose) {
-    const targets = scene.sent.flatMap(({ body }) => (body as { check?: { tcp?: string } }).check?.tcp ?? []);
+    const targets = scene.sent.flatMap(({ body }) => checksOf(body).flatMap(({ tcp }) => tcp ?? []));
     const target = choose(targets.slice(-3));
     const { failing } = scene.world;
     if (target === undefined) return;
@@ -169,6 +208,18 @@ export const writes = {
       if (answer.isSure) one.isOut = isOut;
       else one.isStateUnsure ||= answer.mayCount;
     }
+  },
+
+  async agentMaintenance(scene, choose) {
+    const { model, agents } = scene;
+    const machine = choose([
+      choose(agents),
+      ...agents.filter(({ slot }) => model.agentMaintenance.has(slot)),
+    ]);
+    if (machine === undefined) return;
+    const isOn = !model.agentMaintenance.has(machine.slot);
+    const { isSure, mayCount } = await send(scene, machine, isOn ? 'PUT' : 'DELETE', '/v1/maintenance');
+    if (mayCount) model.setAgentMaintenance(machine.slot, isOn, isSure);
   },
 
   async consul(scene, choose, value) {
