@@ -7,3 +7,6 @@ import { type ContactId, contactIdOfBytes } from '../../index.js';
 export function consulId(node: string, serviceId: string): ContactId {
   return contactIdOfBytes(createHash('sha256').update(`consul ${node} ${serviceId}`).digest());
 }
+
+/** A service without a check holds a reported failure as a maintenance with this reason. */
+export const REPORTED_FAILURE = 'the service has reported a failure';

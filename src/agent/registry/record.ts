@@ -253,9 +253,8 @@ function excused(record: RegistrationRecord, ms: number, now: number): Registrat
   const checks = record.checks?.map((state) => {
     if (state.check.ttl === undefined) return state;
     if (!isCritical(state)) return (state.dueAt ?? now) > now - ms ? extended(state, now) : state;
-    return remainingMs(state, now) > -ms
-      ? withResult({ ...state, criticalAt: now }, state.result, now)
-      : state;
+    const leftMs = remainingMs(state, now);
+    return leftMs <= 0 && leftMs > -ms ? withResult({ ...state, criticalAt: now }, state.result, now) : state;
   });
   const lease = ttl !== undefined && expiresAt > now - ms && { expiresAt: now + 1_000 * ttl };
   return lease || checks ? Object.assign({}, record, lease, checks && { checks }) : record;

@@ -297,6 +297,14 @@ describe('the record of a registration', () => {
       expect(after(99, failing, { type: 'restored' }).checkMs).to.deep.equal([0]);
     });
 
+    it('begins anew after a restart with a grace time only if it ran out meanwhile', () => {
+      const restored = { type: 'restored', excusedMs: 30_000 } as const;
+      expect([9, 40].map((seconds) => after(seconds, reported, restored).checkMs)).to.deep.equal([
+        [16_000],
+        [25_000],
+      ]);
+    });
+
     it('does not count the time in which a stopped agent could take no renewal', () => {
       const passing = recordOf(put({ check: { ttl: 5, endAfterCritical: 25 } }));
       expect(after(99, passing, { type: 'restored' }).checkMs).to.deep.equal([25_000]);

@@ -5,7 +5,7 @@ import type { Contact } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import type { CheckStatus } from '../../../registry/check.js';
 import type { Report } from '../../../registry/check-state.js';
-import { consulId } from '../../../registry/consul-id.js';
+import { consulId, REPORTED_FAILURE } from '../../../registry/consul-id.js';
 import type { WriteOptions } from '../../../registry/preconditions.js';
 import { reply } from '../../answer.js';
 import { bytesOf, readObject } from '../../body.js';
@@ -18,7 +18,6 @@ import { type Asked, flagIn, NAME, nameIn, queryOf, type Routes, refuseQuery } f
 import { readDefinition } from './service-definition.js';
 
 const REPORTS = { pass: 'passing', warn: 'warning', fail: 'critical' } as const;
-const REPORTED_FAILURE = 'the service has reported a failure';
 
 export function addWrites(routes: Routes, parts: AgentParts): void {
   const { node, registry } = parts;
