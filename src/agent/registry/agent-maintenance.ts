@@ -8,7 +8,7 @@ import type { Store } from '../store/store.js';
 import type { Records } from './records.js';
 
 /** Rows to publish at once. Other work runs between two pages. */
-const PAGE = 250;
+const PAGE = 100;
 
 export interface AgentMaintenanceParts {
   readonly rows: AgentRows;

@@ -20,7 +20,7 @@ export interface Instance {
 export interface InstancesParts {
   readonly node: { readonly id: ContactId };
   readonly cluster: Cluster;
-  readonly registry: Pick<Registry, 'put' | 'delete' | 'supersede' | 'unlisted' | 'rowsOf'>;
+  readonly registry: Pick<Registry, 'put' | 'record' | 'delete' | 'supersede' | 'unlisted' | 'rowsOf'>;
 }
 
 export class Instances {
@@ -79,10 +79,10 @@ export class Instances {
     const newer = unlisted.find((row) => row.status === 'failing' && entryOf(row).last_update > last_update);
     if (newer !== undefined) return entryOf(newer);
     const older = unlisted.filter((row) => entryOf(row).last_update < last_update);
-    const health = older.find(({ origin }) => origin === node.id)?.state?.health;
+    const own = older.find(({ origin }) => origin === node.id);
     await registry.put(
       { id: this.#idOf(instance), service, data: { address, last_update } },
-      { maintenance: health?.status === 'maintenance' ? health : undefined },
+      { maintenance: own && registry.record(own.contact.id)?.maintenance },
     );
     // The put has succeeded. If a delete fails, the older entry is withdrawn once both are listed.
     await Promise.allSettled(older.map(({ contact }) => registry.delete(contact.id)));

@@ -136,6 +136,18 @@ describe('an agent in maintenance', () => {
   );
 
   it(
+    'leaves no maintenance to a server that was replaced meanwhile',
+    story(async ({ a }) => {
+      const server = { address: '127.0.0.9:80', app_name: 'web' };
+      await a.ask('PUT', '/v1/maintenance');
+      for (const last_update of [1, 2])
+        await a.ask('POST', '/registry/register_instance', { ...server, last_update });
+      await a.ask('DELETE', '/v1/maintenance');
+      expect(a.agent.instances.get(server.address)?.last_update).to.equal(2);
+    }),
+  );
+
+  it(
     'is not in it after a write that has failed, also after a restart',
     story(async ({ a, sleep, agreed }) => {
       await put(a, 'db', { data: 1 });
