@@ -16,7 +16,7 @@ const registerWeb = (api: Api, ID: string, Port: number) =>
     Check: { TTL: '10m', Status: 'passing' },
   });
 
-/** Traefik must follow two instances through a failed check, both kinds of maintenance and their end. */
+/** Traefik must follow two instances through a failed check, both kinds of maintenance, and a new port. */
 async function follow({ near, application }: Catalog, traefik: Traefik): Promise<void> {
   const [blue, green] = [await application('blue'), await application('green')];
   const servers = serversOf(traefik);
@@ -35,6 +35,9 @@ async function follow({ near, application }: Catalog, traefik: Traefik): Promise
   await eventually(servers, {});
   await near.put('agent/maintenance?enable=false');
   await eventually(servers, { web: [blue.url] });
+  await near.put('agent/service/deregister/blue');
+  await registerWeb(near, 'blue', green.port);
+  await eventually(servers, { web: [green.url] });
   await near.put('agent/service/deregister/blue');
   await eventually(servers, {});
 }

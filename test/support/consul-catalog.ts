@@ -14,8 +14,9 @@ import type { Agent } from '../../src/agent/index.js';
 import { startBeside } from './agents.js';
 import { startConsul } from './consul-programs.js';
 
-const STEP_MS = 25;
-const MAX_STEPS = 2_400;
+/** The pause between two reads grows to this. All steps take about a minute. */
+const MAX_PAUSE_MS = 250;
+const MAX_STEPS = 250;
 
 // biome-ignore lint/suspicious/noExplicitAny: the JSON of an answer
 export type Json = any;
@@ -135,7 +136,9 @@ export async function withCatalog(use: (catalog: Catalog) => Promise<void>, toke
     const origins = await (process.env.DISGOVER_TEST_CONSUL ? startConsuls : startAgents)(atEnd, token);
     const headers = token === undefined ? {} : { 'X-Consul-Token': token };
     const [near, far] = origins.map((http) => new Api(http, headers, ended.signal)) as [Api, Api];
-    for (const api of [near, far]) await eventually(async () => (await api.get('catalog/nodes')).length, 2);
+    // An agent answers 503 until it is ready.
+    for (const api of [near, far])
+      await eventually(async () => (await api.ask('GET', 'catalog/nodes')).body.length, 2);
     await use({ near, far, application: (name) => startApplication(atEnd, name) });
   } finally {
     ended.abort();
@@ -146,8 +149,8 @@ export async function withCatalog(use: (catalog: Catalog) => Promise<void>, toke
 /** Reads until the result is the expected one. Otherwise it fails with the last difference. */
 export async function eventually(read: () => unknown, expected: unknown): Promise<void> {
   let actual = await read();
-  for (let step = 0; step < MAX_STEPS && !isDeepStrictEqual(actual, expected); step++) {
-    await sleep(STEP_MS);
+  for (let step = 1; step <= MAX_STEPS && !isDeepStrictEqual(actual, expected); step++) {
+    await sleep(Math.min(10 * step, MAX_PAUSE_MS));
     actual = await read();
   }
   expect(actual).to.deep.equal(expected);
