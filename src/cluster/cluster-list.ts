@@ -318,7 +318,8 @@ export class ClusterList {
   }
 
   #emit(news: ClusterNews): ClusterChange {
-    const change = { ...news, number: this.#feed.last + 1 };
+    // A spread that adds a field would give each change a hidden class of its own.
+    const change = Object.assign({}, news, { number: this.#feed.last + 1 });
     this.#feed.push(change);
     return change;
   }

@@ -78,7 +78,9 @@ export class ServiceList {
       number++;
       const [nameBefore, name] = [serviceOf(before), serviceOf(contact)];
       if (nameBefore !== undefined && nameBefore !== name) add(nameBefore, id, undefined);
-      if (name !== undefined) add(name, id, contact?.contact);
+      if (name === undefined) continue;
+      contact?.pinParsed();
+      add(name, id, contact?.contact);
     }
     for (const [name, changed] of news) this.#set(name, changed);
   }

@@ -59,6 +59,8 @@ async function restoreRecord(
   const contact = EncodedContact.from(
     isSigned ? stored.contact : relocated(host, stored.contact, hasNewFields),
   );
+  // The service list will keep it. Pinned now, it is parsed only once.
+  if (stored.contact.service !== undefined) contact.pinParsed();
   const record = withCheckList({ ...stored, contact }, host.contact.id);
   if (rivals.isDeleted(record) || rivals.winnerOver(record) !== undefined) records.saveLater(contact.id);
   else if (!isSigned) await records.restore(record, hasNewFields);

@@ -53,10 +53,14 @@ class ParsedHere extends Carrier {
   }
 }
 
-/** CANONICAL: this process encoded the bytes. KEPT: `keep` has moved them. SHARED: the object is interned. */
+/**
+ * CANONICAL: this process encoded the bytes. KEPT: `keep` has moved them. SHARED: the object is interned.
+ * PINNED: the parsed form stays.
+ */
 const CANONICAL = 1;
 const KEPT = 2;
 const SHARED = 4;
+const PINNED = 8;
 
 export class EncodedContact {
   /** The content never changes, but `keep` replaces the array. */
@@ -220,9 +224,14 @@ export class EncodedContact {
     return typeof json === 'string' ? { id: this.id, ...JSON.parse(json) } : copyOfJson(this.contact);
   }
 
-  /** Drops the parsed form to save memory. It is parsed again on demand. */
+  /** For a caller that stores the parsed contact. To forget it would then only lead to a second copy. */
+  pinParsed(): void {
+    this.#marks |= PINNED;
+  }
+
+  /** Drops the parsed form to save memory, unless it is pinned. It is parsed again on demand. */
   forgetParsed(): void {
-    this.#parsed = undefined;
+    if ((this.#marks & PINNED) === 0) this.#parsed = undefined;
     this.#addresses = undefined;
     this.#idBytes = undefined;
   }
