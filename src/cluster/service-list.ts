@@ -28,9 +28,14 @@ interface Changed {
 /** Used instead of a name for changes of all services. No service can have this name. */
 export const ANY_SERVICE = '';
 
+/** For more changes of one service, sorting it again is faster. */
+const MAX_SPLICES = 100;
+
 export class ServiceList {
   // Bounded by the rows of the directory.
   readonly #services = new Map<string, Instances>();
+  // Arrays of `#services` that no reader has got, which can change in place. Bounded likewise.
+  readonly #unread = new Map<string, Contact[]>();
   // Only for services with readers. Bounded by the readers.
   readonly #feeds = new Map<string, { readonly feed: Feed<Instances>; readers: number }>();
   // Numbers of the last changes of services that have ended.
@@ -61,6 +66,7 @@ export class ServiceList {
   }
 
   get(name: string): Instances {
+    this.#unread.delete(name);
     const number = this.#ended.get(name) ?? this.#numberOfOthers;
     return this.#services.get(name) ?? { name, number, instances: [] };
   }
@@ -108,8 +114,12 @@ export class ServiceList {
     for (const { feed } of this.#feeds.values()) feed.end();
   }
 
-  #set(name: string, { number, instances }: Changed): void {
-    const service = { name, number, instances: replaced(this.get(name).instances, instances) };
+  #set(name: string, { number, instances: changed }: Changed): void {
+    const instances = replaced(this.#unread.get(name) ?? this.get(name).instances.slice(), changed);
+    const service = { name, number, instances };
+    if (instances.length === 0 || this.#feeds.has(name) || this.#feeds.has(ANY_SERVICE))
+      this.#unread.delete(name);
+    else this.#unread.set(name, instances);
     this.#number = number;
     this.#ended.delete(name);
     if (service.instances.length === 0) this.#end(service);
@@ -129,20 +139,16 @@ function serviceOf(contact: EncodedContact | undefined): string | undefined {
   return typeof name === 'string' && name !== ANY_SERVICE ? name : undefined;
 }
 
-/** The list with the changed instances replaced, added or removed. */
-function replaced(
-  instances: readonly Contact[],
-  changed: ReadonlyMap<ContactId, Contact | undefined>,
-): readonly Contact[] {
-  if (changed.size > 1) {
+/** Replaces, adds or removes the changed instances. It may change the given array. */
+function replaced(instances: Contact[], changed: ReadonlyMap<ContactId, Contact | undefined>): Contact[] {
+  if (changed.size > MAX_SPLICES) {
     const others = instances.filter(({ id }) => !changed.has(id));
     const living = [...changed.values()].filter((instance) => instance !== undefined);
-    return [...others, ...living].sort((a, b) => (a.id < b.id ? -1 : 1));
+    return others.concat(living).sort((a, b) => (a.id < b.id ? -1 : 1));
   }
-  const copy = instances.slice();
   for (const [id, instance] of changed) {
     const at = firstIndex(instances, (other) => other.id >= id);
-    copy.splice(at, Number(instances[at]?.id === id), ...(instance === undefined ? [] : [instance]));
+    instances.splice(at, Number(instances[at]?.id === id), ...(instance === undefined ? [] : [instance]));
   }
-  return copy;
+  return instances;
 }

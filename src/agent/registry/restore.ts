@@ -1,5 +1,6 @@
 // Loads and republishes the stored records at the start.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { NodeExtensionHost } from '../../base/contracts/extension.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
@@ -41,7 +42,8 @@ export async function restore(parts: RestoreParts): Promise<void> {
       log.warn({ id: contact.id, code }, `a stored registration is refused: ${message}`);
     }
   };
-  for (const page of store.records()) {
+  // A signature covers the address, so signed contacts are read as they were stored.
+  for (const page of store.records(host.refusalOf === undefined ? host.contact.transport : undefined)) {
     await Promise.all(page.map((stored) => records.run(stored.contact.id, () => restoreOne(stored))));
     parts.rows.own.draft();
     // The node answers other members between two pages.
@@ -77,7 +79,8 @@ async function restoreRecord(
 
 function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boolean): Contact {
   const { transport } = host.contact;
-  if (transport !== undefined && !hasNewFields) return { ...stored, transport };
+  if (transport !== undefined && !hasNewFields)
+    return isDeepStrictEqual(stored.transport, transport) ? stored : { ...stored, transport };
   // A node that cannot be dialled has the addresses of its relays, or none.
   const { transport: _, ...fields } = stored;
   return { ...host.versions.next(stored, undefined).contact, ...fields };

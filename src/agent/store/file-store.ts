@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import type { Database } from 'libsql';
 import type { Logger } from '../../base/contracts/logger.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import { jsonOf } from '../../cluster/contact-json.js';
+import { canonicalJson } from '../../base/wire/json.js';
+import { contactOfJson, jsonOf } from '../../cluster/contact-json.js';
 import type { Tombstone } from '../../cluster/directory/tombstones.js';
 import type { Contact, ContactId, DisgoverError, Runtime } from '../../index.js';
 import { shared } from '../registry/contact-versions.js';
@@ -16,6 +17,11 @@ import type { LegacyRecord, Store, StoredRecord } from './store.js';
 
 /** Registrations to read at once. Writes are committed between two pages. */
 const PAGE = 1_000;
+/** SQLite leaves the rest of a contact's text as it is, so it stays canonical. */
+const SELECT_PAGE = `
+  SELECT id, iif(:transport IS NULL, contact, json_replace(contact, '$.transport', json(:transport))),
+    ttl, expires_at, health, state
+  FROM registrations WHERE id > :after ORDER BY id LIMIT ${PAGE}`;
 
 type SavedRegistration = [
   id: ContactId,
@@ -36,9 +42,7 @@ export class FileStore implements Store {
     this.#database = database;
     this.#commits = commits;
     this.#statements = {
-      registrations: database
-        .prepare(`SELECT * FROM registrations WHERE id > ? ORDER BY id LIMIT ${PAGE}`)
-        .raw(),
+      registrations: database.prepare(SELECT_PAGE).raw(),
       keep: database.prepare('INSERT OR REPLACE INTO registrations VALUES (?, ?, ?, ?, ?, ?)'),
       tombstones: database.prepare('SELECT * FROM tombstones ORDER BY at').raw(),
       keepTombstone: database.prepare('INSERT INTO tombstones VALUES (?, ?, ?, ?, ?)'),
@@ -61,9 +65,10 @@ export class FileStore implements Store {
     return new FileStore(database, await GroupCommit.on(database, join(folder, FILE), runtime, log));
   }
 
-  *records(): Generator<readonly (StoredRecord | LegacyRecord)[]> {
+  *records(addresses?: Contact['transport']): Generator<readonly (StoredRecord | LegacyRecord)[]> {
+    const transport = addresses === undefined ? null : canonicalJson(addresses);
     for (let after: string | undefined = ''; after !== undefined; ) {
-      const page = this.#statements.registrations.all(after) as SavedRegistration[];
+      const page = this.#statements.registrations.all({ transport, after }) as SavedRegistration[];
       yield page.map(recordOf);
       after = page.length === PAGE ? page.at(-1)?.[0] : undefined;
     }
@@ -158,9 +163,11 @@ function columnsOf({ contact, ttl, expiresAt, ...state }: RegistrationRecord): S
   return [contact.id, jsonOf(contact), ttl ?? null, expiresAt ?? null, null, JSON.stringify(state)];
 }
 
-function recordOf([, contact, ttl, expiresAt, check, state]: SavedRegistration): StoredRecord | LegacyRecord {
+function recordOf([id, contact, ttl, expiresAt, check, state]: SavedRegistration):
+  | StoredRecord
+  | LegacyRecord {
   const record = state === null ? {} : JSON.parse(state);
-  record.contact = JSON.parse(contact);
+  record.contact = state === null ? JSON.parse(contact) : contactOfJson(id, contact);
   if (state !== null) record.filled = shared(record.filled);
   if (ttl !== null) record.ttl = ttl;
   if (expiresAt !== null) record.expiresAt = expiresAt;

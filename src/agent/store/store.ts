@@ -7,7 +7,7 @@ import type { Check } from '../registry/check.js';
 import type { RegistrationRecord } from '../registry/record.js';
 import type { SingleCheck } from '../registry/single-check.js';
 
-/** A record as it is read. Its contact has the address that the agent had then. */
+/** A record as it is read. Its contact may have an earlier address of the agent. */
 export interface StoredRecord extends Omit<RegistrationRecord, 'contact'>, SingleCheck {
   readonly contact: Contact;
 }
@@ -28,8 +28,8 @@ export interface LegacyRecord {
  * `ERR_OUTCOME_UNKNOWN` the whole change may have been.
  */
 export interface Store {
-  /** All stored records, in pages. */
-  records(): Iterable<readonly (StoredRecord | LegacyRecord)[]>;
+  /** All stored records, in pages. `transport` may replace the stored addresses, which spares the caller that. */
+  records(transport?: Contact['transport']): Iterable<readonly (StoredRecord | LegacyRecord)[]>;
   tombstones(): readonly Tombstone[];
   /** The highest stamp of a deleted record. */
   lastStamp(): number;

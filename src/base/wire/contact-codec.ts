@@ -129,7 +129,11 @@ export class EncodedContact {
     const id = given ?? checkContactId(fields.id);
     if (id instanceof Refusal) return id;
     const refusal = given === undefined ? checkTransport(fields.transport) : undefined;
-    if (refusal !== undefined) return refusal;
+    return refusal ?? EncodedContact.ofCanonical(id, json, fields.data);
+  }
+
+  /** Encodes fields that `encode` has written as JSON, without validating them again. `data` is for messages. */
+  static ofCanonical(id: ContactId, json: string, data?: unknown): EncodedContact | Refusal {
     const idBytes = bytesOfContactId(id);
     scratch[0] = idBytes.length;
     scratch.set(idBytes, 1);
@@ -137,10 +141,7 @@ export class EncodedContact {
     const fieldsEnd = json === '{}' ? fieldsAt : utf8Into(json, scratch, fieldsAt);
     if (fieldsEnd === undefined || fieldsEnd > limits.contactBytes) {
       const length = fieldsAt + utf8(json).length;
-      return new Refusal(
-        'CONTACT_TOO_LARGE',
-        `${length} B > ${limits.contactBytes} B${sizeOfData(fields.data)}`,
-      );
+      return new Refusal('CONTACT_TOO_LARGE', `${length} B > ${limits.contactBytes} B${sizeOfData(data)}`);
     }
     const encoded = new EncodedContact(copyOf(scratch, 0, fieldsEnd));
     encoded.#id = id;
