@@ -23,6 +23,8 @@ export interface Launch {
   readonly listen?: string;
   /** The group of the process, by which a firewall can tell its connections. */
   readonly gid?: number;
+  /** Options of Node.js. */
+  readonly execArgv?: readonly string[];
   /** An open file for its notices. */
   readonly stderr?: number;
 }
@@ -53,12 +55,12 @@ export class AgentProcess {
   }
 
   static async launch(
-    { main = built, listen = 'tcp://127.0.0.1:0', gid, stderr }: Launch,
+    { main = built, listen = 'tcp://127.0.0.1:0', gid, execArgv = [], stderr }: Launch,
     args: readonly string[],
   ): Promise<AgentProcess> {
     const startedAt = performance.now();
     const own = ['agent', '--json', '--http', '127.0.0.1:0', '--listen', listen];
-    const child = spawn(process.execPath, [main, ...own, ...args], {
+    const child = spawn(process.execPath, [...execArgv, main, ...own, ...args], {
       env: { ...process.env, ...unlimited },
       stdio: ['ignore', 'pipe', stderr ?? 'ignore'],
       gid,

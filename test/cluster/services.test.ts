@@ -54,6 +54,40 @@ const urls = (instances: readonly { readonly data?: { url: string } }[]) =>
   instances.map(({ data }) => data?.url);
 
 describe('Services', () => {
+  it('leaves the lists that readers have got unchanged', async () => {
+    const { services, list, end } = started();
+    const register = (name: string) => services.register(printing, { id: { name }, data: { url: name } });
+    for (const name of ['b', 'a']) await register(name);
+    const read = list.get(printing);
+    await register('c');
+    const { feed } = list.feed(printing);
+    end('a');
+    await register('d');
+    const lists = [read, ...(feed.after(0) ?? [])].map(({ instances }) => urls(instances as never).join(''));
+    expect(lists).to.deep.equal(['ab', 'bc', 'bcd']);
+  });
+
+  it('sorts many changes of one batch into a service', () => {
+    const list = new ServiceList();
+    const contacts = Array.from({ length: 400 }, (_, i) =>
+      EncodedContact.from({ id: idOf(`${i}`), service: printing }),
+    );
+    const added = contacts.map((contact) => ({ id: contact.id, before: undefined, contact }));
+    const ended = contacts.map((before) => ({ id: before.id, before, contact: undefined }));
+    list.change(added.slice(0, 200), 200);
+    list.change([...ended.slice(0, 50), ...added.slice(200)], 450);
+    const ids = (all: readonly { id: string }[]) => all.map(({ id }) => id);
+    expect(ids(list.get(printing).instances)).to.deep.equal(ids(contacts.slice(50)).sort());
+  });
+
+  it('shares one parsed contact with the other readers of an instance', async () => {
+    const { services } = started();
+    const instance = await services.register(printing);
+    const encoded = EncodedContact.from(instance);
+    encoded.forgetParsed();
+    expect(encoded.contact).to.equal(services.find(printing)[0]);
+  });
+
   it('finds instances in the order of their ids, until they end or their host dies', async () => {
     const { services, end, die } = started();
     await services.register(printing, { id: { name: 'b' }, data: { url: 'http://b' } });

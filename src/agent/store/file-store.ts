@@ -17,9 +17,10 @@ import type { LegacyRecord, Store, StoredRecord } from './store.js';
 
 /** Registrations to read at once. Writes are committed between two pages. */
 const PAGE = 1_000;
-/** SQLite leaves the rest of a contact's text as it is, so it stays canonical. */
+/** Replaces other addresses than `:transport`, unless that is NULL. The contact's text stays canonical. */
 const SELECT_PAGE = `
-  SELECT id, iif(:transport IS NULL, contact, json_replace(contact, '$.transport', json(:transport))),
+  SELECT id,
+    iif(instr(contact, :transport) = 0, json_replace(contact, '$.transport', json(:transport)), contact),
     ttl, expires_at, health, state
   FROM registrations WHERE id > :after ORDER BY id LIMIT ${PAGE}`;
 

@@ -67,6 +67,21 @@ describe('FileStore', () => {
       await after.close();
     }));
 
+  it('reads contacts in their canonical encoding, at the stored address or at a given one', () =>
+    withDataFolder(async (folder) => {
+      const data = { 9: 1e-7, 10: 'é"\n\u0001😀', list: [0.1, -1, null], transport: 'of the client' };
+      const at = (port: number) => ({ type: 'tcp', port, host: '127.0.0.1' });
+      const encodedAt = (port: number) =>
+        EncodedContact.from({ id: lamp.contact.id, data, transport: at(port), vectorClock: 3 });
+      const store = await openStore(folder);
+      await keep(store, { ...lamp, contact: encodedAt(1) });
+      const read = (port?: number) =>
+        EncodedContact.from([...store.records(port === undefined ? port : at(port))].flat()[0]?.contact)
+          .bytes;
+      expect([read(), read(1), read(2)]).to.deep.equal([1, 1, 2].map((port) => encodedAt(port).bytes));
+      await store.close();
+    }));
+
   it('reads more registrations than fit in one page', () =>
     withDataFolder(async (folder) => {
       const store = await openStore(folder);
