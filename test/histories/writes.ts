@@ -17,7 +17,7 @@ export const SERVER = '127.0.0.9:80';
 
 /** `isSure`: the write was acknowledged. `mayCount`: it was not refused. */
 async function send(scene: Scene, machine: Machine, ...request: Parameters<Machine['ask']>) {
-  const wasOutside = ['guest', 'refused'].includes(machine.cluster.control.state);
+  const wasOutside = scene.control && ['guest', 'refused'].includes(machine.cluster.control.state);
   const answer = await machine.ask(...request);
   const { status, json } = answer;
   const [method, url, ...rest] = request;
