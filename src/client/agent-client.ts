@@ -219,7 +219,7 @@ export class AgentClient {
     return unlessUnknown(this.#field(`contacts/${segment(id)}/checks`, 'checks', call));
   }
 
-  /** Sets the status of a TTL check until the next report or renewal. False if this agent has no such check. */
+  /** Sets the status of a TTL check until the next report or renewal. False if this agent lacks it. */
   async report(id: IdInput, report: Report, call: CallOptions = {}): Promise<boolean> {
     return isFound(
       this.#connection.json(`contacts/${segment(id)}/report`, { ...call, method: 'POST', body: report }),

@@ -55,7 +55,7 @@ export interface PutOptions extends CallOptions {
   /** While the check fails, lists and finds leave the contact out. */
   readonly check?: Check | undefined;
   /**
-   * Several checks, after `check` if that is given, too. The worst one decides. An agent of an earlier release
+   * Several checks, which follow `check`. The worst one decides. An agent of an earlier release
    * answers `ERR_UNKNOWN_FIELD`.
    */
   readonly checks?: readonly Check[] | undefined;

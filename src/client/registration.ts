@@ -42,8 +42,8 @@ export class Registration {
     input: ContactInput,
     given: RegisterOptions,
   ): Promise<Registration> {
-    // As in the HTTP interface, `ttl`, `check` and `checks` may be fields of the contact. They set the renewal
-    // interval.
+    // As in the HTTP interface, `ttl`, `check` and `checks` may be fields of the contact. They set the
+    // renewal interval.
     const options = {
       ...given,
       ttlMs: given.ttlMs ?? (typeof input.ttl === 'number' ? 1_000 * input.ttl : undefined),
