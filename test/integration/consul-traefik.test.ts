@@ -1,3 +1,4 @@
+import { expect } from 'chai';
 import { type Api, type Catalog, eventually, withCatalog, withoutConsul } from '../support/consul-catalog.js';
 import { startTraefik, type Traefik, withRunning } from '../support/consul-programs.js';
 import { suiteNeeds } from '../support/needs.js';
@@ -59,6 +60,16 @@ describe('Traefik with consulCatalog', () => {
         follow(catalog, traefik),
       ),
     ));
+
+  // Traefik reads the catalog again only if the checks differ, and it may miss the moment without the instance.
+  it('can tell from the checks that an instance has come back on another port', () =>
+    withCatalog(async ({ near }) => {
+      await registerWeb(near, 'blue', 80);
+      const before = await near.get('health/state/any');
+      await near.put('agent/service/deregister/blue');
+      await registerWeb(near, 'blue', 81);
+      expect(await near.get('health/state/any')).not.to.deep.equal(before);
+    }));
 
   it('follows an ordinary service beside services with odd names', () =>
     withCatalog(async ({ near, far }) => {
