@@ -6,21 +6,27 @@ import type { CheckState } from './check-state.js';
 type Checks = readonly CheckState[] | undefined;
 
 export class CheckIndex {
-  // Bounded by the checks of the records.
-  readonly #holders = new Map<string, Set<ContactId>>();
+  // Bounded by the checks of the records. Most checks have one holder, and a set for each would take 200 bytes.
+  readonly #holders = new Map<string, ContactId | Set<ContactId>>();
 
   get(checkId: string): Iterable<ContactId> {
-    return this.#holders.get(checkId) ?? [];
+    const holders = this.#holders.get(checkId) ?? [];
+    return typeof holders === 'string' ? [holders] : holders;
   }
 
   update(id: ContactId, before: Checks = [], after: Checks = []): void {
     for (const { check } of before) {
       if (check.id === undefined || after.some((state) => state.check.id === check.id)) continue;
       const holders = this.#holders.get(check.id);
-      if (holders?.delete(id) && holders.size === 0) this.#holders.delete(check.id);
+      const wasLast = holders instanceof Set ? holders.delete(id) && holders.size === 0 : holders === id;
+      if (wasLast) this.#holders.delete(check.id);
     }
-    for (const { check } of after)
-      if (check.id !== undefined)
-        this.#holders.set(check.id, (this.#holders.get(check.id) ?? new Set()).add(id));
+    for (const { check } of after) if (check.id !== undefined) this.#add(check.id, id);
+  }
+
+  #add(checkId: string, id: ContactId): void {
+    const holders = this.#holders.get(checkId) ?? id;
+    if (holders instanceof Set) holders.add(id);
+    else this.#holders.set(checkId, holders === id ? id : new Set([holders, id]));
   }
 }

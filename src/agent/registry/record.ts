@@ -202,7 +202,8 @@ function changedChecks(
     const state = isUnchanged ? kept : withResult({ ...kept, check, remote }, kept.result, now);
     return isHeartbeat ? passed(state, now) : extended(state, now);
   });
-  const checks = [...others, ...states];
+  // A spread would reserve room for 17 checks in each record.
+  const checks = others.concat(states);
   const checkMs = checks.map((state) => {
     // An unchanged check keeps its timer. Otherwise frequent puts would postpone its probes for ever.
     if (before?.checks?.includes(state)) return undefined;

@@ -23,7 +23,7 @@ export class Timers {
   readonly #alarms: Alarms;
   // Both bounded by the records.
   readonly #leases = new Map<ContactId, Alarm>();
-  readonly #checks = new Map<ContactId, readonly CheckTimer[]>();
+  readonly #checks = new Map<ContactId, readonly (CheckTimer | undefined)[]>();
 
   constructor(parts: TimersParts) {
     this.#parts = parts;
@@ -50,13 +50,13 @@ export class Timers {
 
   #setChecks(id: ContactId, { record, checkMs }: Transition): void {
     const before = this.#checks.get(id);
-    const timers = record?.checks?.flatMap((state, index) => {
+    const timers = record?.checks?.map((state, index) => {
       const { check } = state;
       const ms = checkMs?.[index];
-      if (ms === undefined) return before?.find((timer) => timer.check === check) ?? [];
+      if (ms === undefined) return before?.find((timer) => timer?.check === check);
       return { check, alarm: this.#after(ms, id, state) };
     });
-    for (const timer of before ?? []) if (!timers?.includes(timer)) timer.alarm.cancel();
+    for (const timer of before ?? []) if (!timers?.includes(timer)) timer?.alarm.cancel();
     if (timers === undefined) this.#checks.delete(id);
     else this.#checks.set(id, timers);
   }

@@ -1,5 +1,6 @@
 // `disgover agent`: runs a member of the cluster with an HTTP interface until a signal ends it.
 
+import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
 import { type Configuration, configure, type Sources } from '../../agent/config/configure.js';
 import { exampleOfConfiguration } from '../../agent/config/example.js';
@@ -27,6 +28,9 @@ When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM withdraw
 its registrations and end it. SIGHUP reads the configuration again, with its
 secrets, tokens and certificates.
 `;
+
+/** By default, V8 lets the heap grow to four times its live size (bench: `agent --what growth`). */
+const HEAP_GROWTH_PERCENT = 30;
 
 /** Headings of the help, by table of the configuration file. The many limits are hidden. */
 const headings = {
@@ -80,6 +84,8 @@ async function run(
     });
     handleHangUp(reloader(starting, configuration, sources, log));
     agent = await starting;
+    // Set after the start, which it would slow down.
+    setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
     log.watch(agent, settings.expect);
     const isSecond = agent.cluster.twin?.isFirst === false;
     const isGuest = agent.cluster.control.state === 'guest' && !isSecond;
