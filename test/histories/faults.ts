@@ -11,13 +11,14 @@ const STORED_MS = 100;
 
 export const linkOf = (a: Machine, b: Machine) => [a.slot, b.slot].sort().join();
 
-export async function stop(scene: Scene, machine: Machine, choose: Choose): Promise<void> {
-  const how = choose(['close', 'kill', 'power cut'] as const);
+export async function stop(scene: Scene, machine: Machine, choose: Choose, graceMs = 0): Promise<void> {
+  const how = graceMs > 0 ? 'close' : choose(['close', 'kill', 'power cut'] as const);
   const isStored =
     machine.disk.fault === undefined && scene.now > (scene.heardAt.get(machine) ?? 0) + STORED_MS;
-  scene.note(machine, how);
+  scene.note(machine, graceMs > 0 ? 'close with a grace time' : how);
+  machine.graceMs ||= graceMs;
   scene.control?.decisions.staying.delete(machine.node.id);
-  await machine.stop(how);
+  await machine.stop(how, { graceMs });
   if (machine.kind === 'program') scene.model.restore(machine.slot, []);
   else if (!isStored) scene.model.forget(machine.slot);
 }
@@ -33,11 +34,12 @@ export async function start(scene: Scene, machine: Machine, choose?: Choose): Pr
     machine.disk.flushed = backup.image;
     model.restore(machine.slot, backup.entries);
   }
-  // Between two runs only the wall clock tells how much of a lease is left. In maintenance it may begin anew.
+  // Between two runs only the wall clock tells how much of a lease is left. In maintenance, or with
+  // a grace time, it may begin anew.
   for (const entry of model.entries)
     if (
       entry.slot === machine.slot &&
-      (machine.clockMs !== 0 || entry.isOut) &&
+      (machine.clockMs !== 0 || machine.graceMs > 0 || entry.isOut) &&
       (entry.leaseMs ?? entry.heartbeatMs)
     )
       entry.isStateUnsure = true;

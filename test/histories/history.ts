@@ -19,6 +19,7 @@ const weights = {
   stop: 6,
   start: 8,
   restart: 4,
+  grace: 4,
   blackout: 1,
   partition: 3,
   pause: 1,

@@ -60,6 +60,8 @@ export class Machine {
   port = 7_000;
   key = 0;
   clockMs = 0;
+  /** The grace time of the next process. */
+  graceMs = 0;
   /** Replaces the world's store for the controller of the next process. */
   controlStore: ControlStore | undefined;
   isUp = false;
@@ -117,6 +119,7 @@ export class Machine {
         name: `m${slot}`,
         dataDir: '.',
         http: { host, port: 0 },
+        graceMs: this.graceMs,
         ...agentOptions(slot),
         ...options,
       };
@@ -133,9 +136,9 @@ export class Machine {
     this.isUp = true;
   }
 
-  async stop(how: 'close' | 'kill' | 'power cut' = 'kill'): Promise<void> {
+  async stop(how: 'close' | 'kill' | 'power cut' = 'kill', options?: { graceMs: number }): Promise<void> {
     this.isUp = false;
-    if (how === 'close') await (this.agent ?? this.node).close();
+    if (how === 'close') await (this.agent?.close(options) ?? this.node.close());
     if (how === 'kill') this.disk.sync();
     this.#process.hasEnded = true;
     this.#world.network.crash(this.host);

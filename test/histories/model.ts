@@ -144,6 +144,11 @@ export class Model {
     return this.#isKept(entry) && (entry.rivals.size === 0 || entry.kind === 'program');
   }
 
+  /** Whether a restart within a grace time certainly begins the entry's lease and heartbeat anew. */
+  isRenewable(entry: Entry): boolean {
+    return this.exists(entry) && !this.#isOver(entry, 'heartbeatMs', -MARGIN_MS);
+  }
+
   /**
    * Whether a member must not list the value at any moment, since it knows of its end or failure. `isOwn`: false
    * for a row under an earlier key of the machine, which counts until that member is declared dead.

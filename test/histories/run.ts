@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { checkControl, checkTerms } from './control/checks.js';
 import { controlSteps, operate } from './control/steps.js';
 import { faults, start } from './faults.js';
+import { grace } from './grace.js';
 import { chooser, type History, type Kind, shrink, titleOf } from './history.js';
 import { checkSettled, checkStep } from './reads.js';
 import { type Print, Scene } from './scene.js';
@@ -37,7 +38,7 @@ async function settle(scene: Scene): Promise<void> {
   scene.outsiders.clear();
 }
 
-const actions: Record<Kind, Action> = { ...writes, ...faults, ...controlSteps, settle };
+const actions: Record<Kind, Action> = { ...writes, ...faults, ...controlSteps, grace, settle };
 
 /** Resolves to the story of the history if something is wrong in it. */
 export async function run(history: History, print?: Print): Promise<string | undefined> {
