@@ -34,6 +34,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   resolve: () => import('./resolve.js'),
   dns: () => import('./dns.js'),
   faults: () => import('./faults.js'),
+  rolling: () => import('./rolling.js'),
   upgrade: () => import('./upgrade.js'),
 };
 

@@ -21,6 +21,7 @@ export interface Launch {
   /** The command of another version. */
   readonly main?: string;
   readonly listen?: string;
+  readonly http?: string;
   /** The group of the process, by which a firewall can tell its connections. */
   readonly gid?: number;
   /** Options of Node.js. */
@@ -55,11 +56,11 @@ export class AgentProcess {
   }
 
   static async launch(
-    { main = built, listen = 'tcp://127.0.0.1:0', gid, execArgv = [], stderr }: Launch,
+    { main = built, listen = 'tcp://127.0.0.1:0', http = '127.0.0.1:0', gid, execArgv = [], stderr }: Launch,
     args: readonly string[],
   ): Promise<AgentProcess> {
     const startedAt = performance.now();
-    const own = ['agent', '--json', '--http', '127.0.0.1:0', '--listen', listen];
+    const own = ['agent', '--json', '--http', http, '--listen', listen];
     const child = spawn(process.execPath, [...execArgv, main, ...own, ...args], {
       env: { ...process.env, ...unlimited },
       stdio: ['ignore', 'pipe', stderr ?? 'ignore'],
