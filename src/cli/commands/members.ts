@@ -89,7 +89,10 @@ function defineForget(command: Command, context: Context): void {
     .description(
       'Removes dead and left members from the lists of all members. If the agent has tokens, it needs one with the scope admin. Do not use it during a partition: unless a seed links the sides, they then stay apart.',
     )
-    .argument('[names...]', 'names, ids, or starts of ids (default: all dead and left members)');
+    .argument(
+      '[names...]',
+      'names, ids, or starts of ids (default: all dead and left members, unless their grace time runs)',
+    );
   addAgentFlags(command.addOption(timeoutFlag())).action(async (names: readonly string[]) => {
     // `members` has read the flags that both commands accept, and also its own.
     const { agent, tokenFile, timeout, ...others } = { ...command.parent?.opts(), ...command.opts() };
