@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import type { Contact } from '../../src/index.js';
-import { linkOf, start, stop } from './faults.js';
+import { faults, linkOf, start, stop } from './faults.js';
 import type { Choose } from './history.js';
 import type { Machine } from './machine.js';
 import type { Entry } from './model.js';
@@ -21,9 +21,11 @@ export async function grace(scene: Scene, choose: Choose, value: number): Promis
   const { model, world } = scene;
   const machine = choose(scene.agents);
   if (machine === undefined) return;
+  const waitsForCalm = choose([false, true, true]);
+  if (waitsForCalm) await faults.heal(scene);
   const here: Choose = (items) => items.find((item) => item === machine) ?? choose(items);
   await writes.put(scene, here, value);
-  if (scene.repairs.length === 0) await world.runtime.sleep(choose([0, CALM_MS, CALM_MS]));
+  if (waitsForCalm) await world.runtime.sleep(CALM_MS + MARGIN_MS);
   const kept = isCalm(scene, machine) ? listedOf(scene, machine) : [];
   const renewable = model.entries.filter((entry) => entry.slot === machine.slot && model.isRenewable(entry));
   const witnesses = () => scene.running.filter((one) => one !== machine);
