@@ -65,6 +65,7 @@ spec:
             - --seed=tcp://disgover-0.disgover-agents:6742
             - --seed=tcp://disgover-1.disgover-agents:6742
             - --seed=tcp://disgover-2.disgover-agents:6742
+            - --grace=30s
             - --http=0.0.0.0:8642
             - --token-file=/etc/disgover/tokens
             - --allowed-host=disgover

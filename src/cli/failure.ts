@@ -92,7 +92,9 @@ export function failureOf(error: unknown): Failure {
   }
   if (error instanceof AgentError) return { exitCode: exitCodeOf(error.fault), report: reportOf(error) };
   if (error instanceof DisgoverError && error.fault !== 'INTERNAL') {
-    const exitCode = isOfSystem(error) ? exitCodes.system : exitCodeOf(error.fault);
+    // The data folder has passed the check of the configuration. SQLite does not say that inodes are lacking.
+    const mayPass = isOfSystem(error) || error.fault === 'DATA_DIR_NOT_WRITABLE';
+    const exitCode = mayPass ? exitCodes.system : exitCodeOf(error.fault);
     return { exitCode, report: reportOf(error) };
   }
   const detail = `please report: disgover ${version}, Node ${process.version}, ${quote(String(error))}`;
@@ -228,10 +230,7 @@ function meantBy(fault: FaultCode, given = ''): string | undefined {
 
 /** A busy port, a missing address, or a full or failing disk. The same start may succeed later. */
 function isOfSystem(error: DisgoverError): boolean {
-  return (
-    exitCodeOf(error.fault) === exitCodes.system ||
-    hasCause(error, /^(?:ENOSPC|EDQUOT|EIO|SQLITE_FULL|SQLITE_IOERR\w*)$/)
-  );
+  return exitCodeOf(error.fault) === exitCodes.system || hasCause(error, /^(?:ENOSPC|EDQUOT|EIO)$/);
 }
 
 function hasCause(error: unknown, code: RegExp): boolean {

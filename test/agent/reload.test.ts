@@ -5,6 +5,7 @@ import { changesForLater } from '../../src/agent/config/reload.js';
 import type { Flags } from '../../src/agent/config/settings.js';
 import { type Agent, startAgent } from '../../src/agent/index.js';
 import { tcp } from '../../transports/tcp/index.js';
+import { serverTls } from '../support/certificates.js';
 
 const http = { host: '127.0.0.1', port: 0 };
 
@@ -27,6 +28,15 @@ describe('an agent that reloads', () => {
     });
     second.reload({ node: { transport: [], seeds: [first.node.contact], secret: next }, http });
     expect(await joined).to.equal('joined');
+  });
+
+  it('keeps its certificates if the new options name no transport', async () => {
+    const agent = await startAgent({ node: { transport: tcp({ tls: serverTls }), expect: 1 }, http });
+    agents.push(agent);
+    agent.reload({ node: {} as never, http });
+    const node = { transport: tcp({ tls: serverTls }), seeds: [agent.node.contact] };
+    agents.push(await startAgent({ node, http }));
+    expect(agents[1]?.node.state).to.equal('joined');
   });
 
   it('names only the changed settings that need a restart', async () => {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import { configure } from '../../src/agent/config/configure.js';
 import { built, Command, endAll, main } from '../support/command.js';
 import { needs, suiteNeeds } from '../support/needs.js';
 import { runQuickly } from '../support/quick-command.js';
@@ -50,6 +51,15 @@ describe('an agent as a service', () => {
     expect(finalCodes)
       .to.include(await exitCodeWith('seds = 1'))
       .and.not.to.include(71);
+  });
+
+  it('has a grace time', async () => {
+    const environment = Object.fromEntries(
+      Array.from(text.matchAll(/^Environment=(\w+)=(.*)$/gm), (line) => line.slice(1)),
+    );
+    const flags = { 'http.listen': '127.0.0.1:0' };
+    const { options } = await configure({ file: undefined, environment, flags });
+    expect(options.graceMs).to.equal(30_000);
   });
 
   it('exits with 71 if its port is busy', async () => {

@@ -10,7 +10,7 @@ type Transports = Encrypted | readonly Encrypted[];
  * Each running transport takes the TLS settings of the fresh one with its name, for all later links. TLS is
  * never turned on or off, because it is part of the address that peers know.
  */
-export function renewTls(running: Transports, fresh: Transports): void {
+export function renewTls(running: Transports, fresh: Transports = []): void {
   for (const { name, tls } of [running].flat()) {
     const renewed = [fresh].flat().find((other) => other.name === name)?.tls;
     if (tls !== undefined && renewed !== undefined) Object.assign(tls, renewed);

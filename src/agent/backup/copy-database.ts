@@ -33,13 +33,14 @@ export async function copyDatabase(
   const path = await realpath(from);
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     signal?.throwIfAborted();
-    await rm(`${to}-wal`, { force: true });
+    // Overwriting the last attempt would be slow: ext4 flushes a file that was truncated and written again.
+    for (const end of ['', '-wal']) await rm(to + end, { force: true });
     const before = await generationOf(path);
     await copy(path, to);
     await copy(`${path}-wal`, `${to}-wal`).catch(ignoreMissing);
     if ((await generationOf(path)) === before) return recover(to, from);
   }
-  const detail = `${quote(from, 256)} changes faster than it can be copied: write the backup to a local disk`;
+  const detail = `${quote(from, 256)} changes faster than it can be copied: use a local disk, or a quieter time`;
   throw new DisgoverError('BACKUP_FAILED', detail);
 }
 

@@ -24,9 +24,9 @@ import { aborted, handleHangUp } from '../interruption.js';
 const NOTES = `
 Each flag is also a key of the configuration file and a variable DISGOVER_….
 disgover agent --example lists all keys, with the limits of the HTTP interface.
-When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM withdraw
-its registrations and end it. SIGHUP reads the configuration again, with its
-secrets, tokens and certificates.
+When the agent is ready, it prints its addresses. Ctrl-C and SIGTERM end it. Its
+registrations are withdrawn then, or after --grace. SIGHUP reads the
+configuration again, with its secrets, tokens and certificates.
 `;
 
 /** By default, V8 lets the heap grow to four times its live size (bench: `agent --what growth`). */
