@@ -179,6 +179,7 @@ export async function startAgentOn(
         ...defined({ store: directory, control, probeMs, compareMs }),
         restore: async () => {
           if (graceMs > 0) await catchUp(host, rows as AgentRows, formerMembers);
+          signal?.throwIfAborted();
           await registry?.restore();
         },
         ...call,
