@@ -25,8 +25,8 @@ const GATES: Partial<Record<WorkName, number>> = {
 };
 const GROWTH = 10;
 const GROWTH_GATES: Partial<Record<WorkName, number>> = { instance: 1.5, renew: 1.5, register: 1.5 };
-/** A warm-up has this many turns, or ends earlier when the server has used this much processor time. */
-const WARM_UP = { turns: 10, cpuMs: 1_500 };
+/** A warm-up ends after this time, or when the server has used this much processor time. */
+const WARM_UP = { ms: 5_000, cpuMs: 2_000 };
 /** A server is idle when it uses less than `cpuMs` in `ms`. */
 const IDLE = { ms: 100, cpuMs: 2, tries: 20 };
 
@@ -126,8 +126,8 @@ async function takeTurns(catalogs: readonly Catalog[], name: WorkName, runs: num
 }
 
 async function warmUp({ cpuMs }: Catalog, work: Work): Promise<void> {
-  const before = cpuMs();
-  for (let turn = 0; turn < WARM_UP.turns && cpuMs() - before < WARM_UP.cpuMs; turn++) {
+  const end = { ms: performance.now() + WARM_UP.ms, cpuMs: cpuMs() + WARM_UP.cpuMs };
+  while (performance.now() < end.ms && cpuMs() < end.cpuMs) {
     await work.turn();
     await work.undo?.();
   }

@@ -47,10 +47,12 @@ export function endpointOf(contact: Contact): Endpoint | undefined {
   return { ...found, weight: portOf(weight) ?? 1, contact };
 }
 
-/** The strings in `data.tags`. */
+/** The strings in `data.tags`. Callers store them, so the usual result is the contact's own array. */
 export function tagsOf({ data }: Contact): readonly string[] {
   const { tags } = Object(data) as { readonly tags?: unknown };
-  return Array.isArray(tags) ? tags.filter((tag) => typeof tag === 'string') : [];
+  if (!Array.isArray(tags)) return [];
+  const isText = (tag: unknown) => typeof tag === 'string';
+  return tags.every(isText) ? tags : tags.filter(isText);
 }
 
 /** `10.0.0.7:80`, `[::1]:80`, or only the host if there is no port. */

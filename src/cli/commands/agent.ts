@@ -30,7 +30,7 @@ configuration again, with its secrets, tokens and certificates.
 `;
 
 /** By default, V8 lets the heap grow to four times its live size (bench: `agent --what growth`). */
-const HEAP_GROWTH_PERCENT = 30;
+const HEAP_GROWTH_PERCENT = 20;
 
 /** Headings of the help, by table of the configuration file. The many limits are hidden. */
 const headings = {
