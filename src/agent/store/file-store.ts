@@ -15,8 +15,8 @@ import { GroupCommit } from './group-commit.js';
 import { closeDatabase, FILE, openDatabase } from './open-database.js';
 import type { LegacyRecord, Store, StoredRecord } from './store.js';
 
-/** Registrations to read at once. Writes are committed between two pages. */
-const PAGE = 1_000;
+/** Registrations to read at once. The event loop has a turn between two pages (bench: `agent --what rows`). */
+const PAGE = 400;
 /** Replaces other addresses than `:transport`, unless that is NULL. The contact's text stays canonical. */
 const SELECT_PAGE = `
   SELECT id,
