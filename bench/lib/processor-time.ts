@@ -7,7 +7,12 @@ import { readdirSync, readFileSync } from 'node:fs';
  * total of the process has steps of 10 ms.
  */
 export function cpuMsOf(pid: number | undefined): number {
-  const nanosOf = (thread: string) =>
-    Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
+  const nanosOf = (thread: string) => {
+    try {
+      return Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
+    } catch {
+      return 0; // the thread has just ended
+    }
+  };
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nanosOf(thread), 0) / 1e6;
 }
