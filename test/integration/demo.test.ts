@@ -96,10 +96,11 @@ describe('disgover demo', () => {
 
     beforeEach(async () => {
       demo = new Command(['demo']);
-      pids = await nextPids(demo, 5);
+      pids = await nextPids(demo, 2);
     });
 
     it('shows every step, and then answers the commands that it suggests until Ctrl-C', async () => {
+      pids.push(...(await nextPids(demo, 3)));
       const [, host, port, name = ''] =
         /dig @(\S+) -p (\d+) (\S+) SRV$/.exec(await demo.line(/^ +dig /)) ?? [];
       const resolver = new Resolver();

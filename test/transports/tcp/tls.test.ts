@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, createServer, type TLSSocket } from 'node:tls';
 import { expect } from 'chai';
+import sinon from 'sinon';
 import { type Link, type LinkCloseReason, limits, type TransportInfo } from '../../../src/plugin.js';
 import { type TcpOptions, type TlsOptions, tcp } from '../../../transports/tcp/index.js';
 import { mutualTls, pair, pem, serverTls } from '../../support/certificates.js';
@@ -235,9 +236,11 @@ describe('tcp with tls', () => {
       const { info } = await listen();
       const before = process.env.NODE_TLS_REJECT_UNAUTHORIZED;
       process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
+      const warn = sinon.stub(process, 'emitWarning');
       try {
         await expectCode(dial(info, { ca: pem('other-ca.crt') }), 'ERR_TLS_FAILED');
       } finally {
+        warn.restore();
         if (before === undefined) delete process.env.NODE_TLS_REJECT_UNAUTHORIZED;
         else process.env.NODE_TLS_REJECT_UNAUTHORIZED = before;
       }
