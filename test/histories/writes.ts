@@ -227,7 +227,7 @@ export const writes = {
     if (machine === undefined) return;
     const { model } = scene;
     const { slot } = machine;
-    const key = `consul ${slot} ${machine.key}`;
+    const key = `consul ${slot}`;
     const entries = model.hosted(key, slot);
     if (entries.length === 0) {
       const body = { Name: 'shop', Port: value, Check: { TTL: `${HEARTBEAT_SECONDS}s` } };

@@ -1,11 +1,17 @@
 // The contact id of a service that was registered through Consul's API.
 
 import { createHash } from 'node:crypto';
-import { type ContactId, contactIdOfBytes } from '../../index.js';
+import { type ContactId, type ContactInput, contactIdOfBytes } from '../../index.js';
 
 /** It includes the node's id, since several Consul agents can have services with the same id. */
 export function consulId(node: string, serviceId: string): ContactId {
   return contactIdOfBytes(createHash('sha256').update(`consul ${node} ${serviceId}`).digest());
+}
+
+/** Whether the contact is that of a Consul service at this node. `data.id` is the id of the service. */
+export function hasConsulId({ id, data }: Pick<ContactInput, 'id' | 'data'>, node: string): boolean {
+  const serviceId = Object(data).id;
+  return typeof serviceId === 'string' && id === consulId(node, serviceId);
 }
 
 /** A service without a check holds a reported failure as a maintenance with this reason. */

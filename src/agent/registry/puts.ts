@@ -14,6 +14,7 @@ import {
   type Runtime,
 } from '../../index.js';
 import { type Check, checkCount, checkTtl, readChecks } from './check.js';
+import { hasConsulId } from './consul-id.js';
 import { contains, digestOf, filledFields, type Given, nextVersion } from './contact-versions.js';
 import { etagOf } from './etag.js';
 import { readHandle, writeHandle } from './handle.js';
@@ -159,7 +160,8 @@ export class Puts {
     const stamp = isSame ? same.stamp : next;
     const handle = options.handle === undefined ? next : readHandle(options.handle).handle;
     const filled = same?.filled ?? filledFields(given, contact);
-    const terms = { contact, stamp, handle, digest, filled, isStandby, ttl };
+    const isOfConsul = hasConsulId(given, this.#parts.rows.host.contact.id) || undefined;
+    const terms = { contact, stamp, handle, digest, filled, isStandby, isOfConsul, ttl };
     const answer = contact.contact;
     const record = (await this.#records.apply(
       id,

@@ -32,6 +32,8 @@ export interface Terms {
   /** The fields of the contact that the arbiter has filled in. */
   readonly filled: readonly string[];
   readonly isStandby?: boolean | undefined;
+  /** The id is a `consulId`, so it changes with the key of the agent. */
+  readonly isOfConsul?: boolean | undefined;
   /** Length of the lease in seconds. */
   readonly ttl?: number | undefined;
 }

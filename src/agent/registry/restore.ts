@@ -6,18 +6,20 @@ import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
-import type { Contact, DisgoverError, Logger } from '../../index.js';
+import { isLiving as isRunning } from '../../cluster/members/state.js';
+import type { Contact, ContactId, DisgoverError, Logger } from '../../index.js';
+import { defined } from '../defined.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
-import { consulId } from './consul-id.js';
-import { digestOf, filledFields, nextVersion, versionAfter } from './contact-versions.js';
-import type { RegistrationRecord } from './record.js';
+import { consulId, hasConsulId } from './consul-id.js';
+import { digestOf, filledFields, type Given, nextVersion, versionAfter } from './contact-versions.js';
+import type { RegistrationRecord, Terms } from './record.js';
 import type { Records } from './records.js';
-import type { Rivals } from './rivals.js';
+import { isLiving, type Rivals } from './rivals.js';
 import { type SingleCheck, withCheckList } from './single-check.js';
 
 export interface RestoreParts {
   readonly host: NodeExtensionHost;
-  readonly rows: Pick<AgentRows, 'own'>;
+  readonly rows: Pick<AgentRows, 'own' | 'members' | 'rules'>;
   readonly records: Records;
   readonly rivals: Rivals;
   readonly store: Store;
@@ -28,10 +30,13 @@ export async function restore(parts: RestoreParts): Promise<void> {
   const { host, records, store, log } = parts;
   // The first record tells whether the arbiter was changed to one that fills in other fields.
   let hasNewFields: boolean | undefined;
-  const restoreOne = async (stored: StoredRecord | LegacyRecord) => {
+  const restoreOne = async (stored: StoredRecord | LegacyRecord, id: ContactId) => {
     const { contact } = stored;
     try {
       if (!('stamp' in stored)) return await restoreLegacy(parts, stored);
+      if (id !== contact.id) return await move(parts, stored, id);
+      // It was moved here from an earlier page.
+      if (records.get(id)) return;
       hasNewFields ??= Object.keys(host.versions.next(contact, undefined).contact).some(
         (name) => !(name in contact),
       );
@@ -44,7 +49,13 @@ export async function restore(parts: RestoreParts): Promise<void> {
   };
   // A signature covers the address, so signed contacts are read as they were stored.
   for (const page of store.records(host.refusalOf === undefined ? host.contact.transport : undefined)) {
-    await Promise.all(page.map((stored) => records.run(stored.contact.id, () => restoreOne(stored))));
+    await Promise.all(
+      page.map((stored) => {
+        const { id: storedId, data } = stored.contact;
+        const id = 'isOfConsul' in stored ? consulId(host.contact.id, Object(data).id) : storedId;
+        return records.run(id, () => restoreOne(stored, id));
+      }),
+    );
     parts.rows.own.draft();
     // The node answers other members between two pages.
     await sleep(host.runtime, 0);
@@ -63,9 +74,11 @@ async function restoreRecord(
   );
   // The service list will keep it. Pinned now, it is parsed only once.
   if (stored.contact.service !== undefined) contact.pinParsed();
-  const record = withCheckList({ ...stored, contact }, host.contact.id);
+  // Schema 2 did not mark the services of Consul.
+  const mark = !stored.isOfConsul && hasConsulId(stored.contact, host.contact.id) && { isOfConsul: true };
+  const record = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
   if (rivals.isDeleted(record) || rivals.winnerOver(record) !== undefined) records.saveLater(contact.id);
-  else if (!isSigned) await records.restore(record, hasNewFields);
+  else if (!isSigned) await records.restore(record, hasNewFields || mark !== false);
   else {
     // The last process has signed a withdrawal, or may have. The new version has to follow that.
     const withdrawal = versionAfter(host, record, stored.contact);
@@ -75,6 +88,25 @@ async function restoreRecord(
   // end its primary.
   if (host.versions.own(contact.id) === undefined && !(isSigned && stored.isStandby))
     host.versions.retract(contact);
+}
+
+/** Restores a Consul service that was stored under an earlier key of the agent. */
+async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): Promise<void> {
+  const { records, rivals, rows } = parts;
+  const { id: former, service, data } = stored.contact;
+  const isDeleted = rivals.isDeleted({ ...stored, contact: EncodedContact.from(stored.contact) });
+  if (isDeleted || records.get(id)) return records.saveLater(former);
+  const terms = termsOf(parts, defined({ id, service, data }) as Given);
+  // Both writes begin in one turn, so they share a transaction.
+  records.saveLater(former);
+  await records.restore({ ...stored, ...terms }, true);
+  if (records.isUnsaved(id)) return;
+  // A grace time would keep the former row listed. A host that still runs keeps its row: this is a copy of it.
+  const kept = rivals.all(former).filter((row) => isLiving(row) && !isRunning(rows.members.get(row.origin)));
+  for (const { origin, contact, state } of kept) {
+    const tombstone = state && rows.rules.tombstoneFor(origin, contact, state.stamp);
+    if (tombstone) rows.rules.tombstones.add(tombstone);
+  }
 }
 
 function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boolean): Contact {
@@ -94,27 +126,32 @@ function restoreLegacy(parts: RestoreParts, stored: LegacyRecord): Promise<void>
   return hasRival ? records.saveLater(record.contact.id) : records.restore(record, true);
 }
 
-function migrated(
-  { host, records }: RestoreParts,
-  { contact: given, ttl, expiresAt, check }: LegacyRecord,
-): RegistrationRecord & SingleCheck {
+/** The terms of a new registration. */
+function termsOf({ host, records }: RestoreParts, given: Given): Terms {
   const contact = nextVersion(host, given);
   const stamp = records.nextStamp(given.id);
-  const terms = {
+  return {
     contact,
     stamp,
     handle: stamp,
     digest: digestOf(given),
     filled: filledFields(given, contact),
+    isOfConsul: hasConsulId(given, host.contact.id) || undefined,
   };
+}
+
+function migrated(
+  parts: RestoreParts,
+  { contact: given, ttl, expiresAt, check }: LegacyRecord,
+): RegistrationRecord & SingleCheck {
+  const terms = termsOf(parts, given);
   // Schema 1 kept the TTL check of a Consul service as a lease.
-  if (ttl !== undefined && given.id === consulId(host.contact.id, Object(given.data).id))
-    return { ...terms, check: { ttl }, dueAt: expiresAt };
+  if (ttl !== undefined && terms.isOfConsul) return { ...terms, check: { ttl }, dueAt: expiresAt };
   return {
     ...terms,
     ttl,
     expiresAt,
     check,
-    dueAt: check?.ttl && wallClock(host.runtime) + 1_000 * check.ttl,
+    dueAt: check?.ttl && wallClock(parts.host.runtime) + 1_000 * check.ttl,
   };
 }

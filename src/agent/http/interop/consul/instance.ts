@@ -5,7 +5,7 @@ import type { Member } from '../../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../../index.js';
 import { endpointOf, tagsOf } from '../../../../resolve/endpoint.js';
 import { kindOf } from '../../../registry/check.js';
-import { consulId } from '../../../registry/consul-id.js';
+import { hasConsulId } from '../../../registry/consul-id.js';
 import { instanceOf as serverOf } from '../../../registry/instances.js';
 import type { RegistrationRecord } from '../../../registry/record.js';
 import { detailsOf, textsOf } from '../service-instances.js';
@@ -154,8 +154,7 @@ function instanceOf(
 ): Instance | undefined {
   const { id, service: name, data } = contact;
   if (typeof name !== 'string' || !fitsInPath(name)) return undefined;
-  const serviceId = Object(data).id;
-  const isOfConsul = typeof serviceId === 'string' && id === consulId(host.node.ID, serviceId);
+  const isOfConsul = hasConsulId(contact, host.node.ID);
   const service = isOfConsul ? serviceOf(contact, name, data as ServiceData) : nativeServiceOf(contact, name);
   return service && { id, host, service, checks: checksOf(service), server: serverOf(contact)?.address };
 }
