@@ -1,7 +1,7 @@
 // Data folders that the agents of commit 0232e7f left when they were killed. The README of the fixture lists
 // their entries.
 
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
@@ -127,6 +127,15 @@ describe('a data folder of schema 1, killed while writing', () => {
       const north = await start('north', 30);
       expect((await ask(north, 'PUT', '/v1/agent/service/deregister/shop-1')).status).to.equal(200);
       expect(hasShop(north)).to.equal(false);
+    }));
+
+  it('keeps its Consul service if the agent gets a new key after the upgrade', () =>
+    withFolders(async (start) => {
+      const { id, dataDir = '' } = await start('north');
+      rmSync(join(dataDir, 'node.key'));
+      const north = await start('north', 20);
+      expect(north.id).to.not.equal(id);
+      expect(await (await ask(north, 'GET', '/v1/agent/services')).json()).to.have.property('shop-1');
     }));
 
   it('lists a Consul service again at its next pass, if the upgrade has outlasted its TTL', () =>
