@@ -38,7 +38,7 @@ export function worstOf(states: readonly CheckState[]): Health | undefined {
 
 /** A new check, before its first result. */
 export function begun(state: CheckState, now: number): CheckState {
-  const { status = 'passing', ttl } = state.check;
+  const { ttl, status = ttl === undefined ? 'critical' : 'passing' } = state.check;
   const reason = ttl === undefined ? 'not probed yet' : 'the service has not reported yet';
   return withResult(state, status === 'passing' ? undefined : { status, reason }, now);
 }

@@ -8,6 +8,7 @@ import type { Preconditions, WriteOptions } from './preconditions.js';
 import type { Records } from './records.js';
 import { HOST_MS, isLiving, type Rivals } from './rivals.js';
 import { deleteByTakeOver } from './take-over.js';
+import type { WriteOrder } from './write-order.js';
 
 /** How long a delete of an unknown id waits for a row that may be on its way. */
 const IN_FLIGHT_MS = 300;
@@ -16,6 +17,7 @@ export interface DeletesParts {
   readonly node: Disgover;
   readonly rows: AgentRows;
   readonly records: Records;
+  readonly order: WriteOrder;
   readonly rivals: Rivals;
   readonly preconditions: Preconditions;
   readonly whyNotAdmitted: () => string | undefined;
@@ -37,8 +39,12 @@ export class Deletes {
 
   /** As `Registry.delete`, without a handle. */
   async delete(id: ContactId, options: WriteOptions): Promise<boolean> {
-    const attempt = () => this.#records.run(id, () => this.#delete(id, options));
-    const ended = (await attempt()) ?? ((await this.#appears(id, options)) ? await attempt() : undefined);
+    let ended = await this.#parts.order.run(id, () => this.#delete(id, options));
+    if (ended === undefined && (await this.#appears(id, options)))
+      // A record that is here by now comes from a later put.
+      ended = await this.#records.run(id, async () =>
+        this.#records.get(id) ? undefined : this.#delete(id, options),
+      );
     if (ended === undefined || ended.length === 0) return ended !== undefined;
     await this.#rivals.dropped(ended);
     // The host's answer may reveal changes and moves that were in flight when the delete began.

@@ -24,6 +24,7 @@ import type { Prober } from './probes/prober.js';
 import { type CheckChange, keptState, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { isLiving, type Rivals } from './rivals.js';
+import type { WriteOrder } from './write-order.js';
 
 export interface PutOptions extends WriteOptions {
   /** Length of the lease in seconds, an integer from 5 to 86400. Default: no expiry. */
@@ -66,6 +67,7 @@ export interface PutsParts {
   readonly runtime: Runtime;
   readonly prober: Prober;
   readonly records: Records;
+  readonly order: WriteOrder;
   readonly rivals: Rivals;
   readonly preconditions: Preconditions;
 }
@@ -92,9 +94,8 @@ export class Puts {
       contact.id === undefined
         ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
-    // The first probe runs outside the id's queue, so a concurrent delete is ordered before this put.
-    if (unprobed(this.#records.get(id), checked).length > 0) await this.#probe(id, checked, options);
-    const { ended, ...registered } = await this.#records.run(id, () =>
+    const probe = () => this.#probe(id, checked, options);
+    const { ended, ...registered } = await this.#parts.order.runProbed(id, checked.checks, probe, () =>
       this.#put({ ...contact, id }, checked, options),
     );
     if (ended.length > 0) await this.#rivals.dropped(ended);
@@ -108,8 +109,8 @@ export class Puts {
     options: Pick<PutOptions, 'authorize' | 'from'>,
   ): Promise<boolean> {
     const checked = this.#admit({ ...options, check });
-    if (this.#records.get(id)) await this.#probe(id, checked, options);
-    return this.#records.run(id, async () => {
+    const probe = async () => this.#records.get(id) && this.#probe(id, checked, options);
+    return this.#parts.order.runProbed(id, checked.checks, probe, async () => {
       const record = this.#preconditions.check(id, options);
       if (record)
         await this.#records.apply(id, { type: 'checks', ...checked, others: othersOf(record, checked) });
@@ -129,13 +130,9 @@ export class Puts {
   ): Promise<Registered & { readonly ended: readonly Listing[] }> {
     const { id } = given;
     const { ttl, standby, isHeartbeat = true, maintenance } = options;
-    let before = this.#preconditions.check(id, options, !standby);
+    const before = this.#preconditions.check(id, options, !standby);
     const notReady = options.handle !== undefined && before === undefined && options.whyNotReady?.();
     if (notReady) throw notReady;
-    if (unprobed(before, checked).length > 0) {
-      await this.#probe(id, checked, options);
-      before = this.#preconditions.check(id, options, !standby);
-    }
     const others = options.keepsOtherChecks ? othersOf(before, checked) : undefined;
     const isStandby = standby || undefined;
     const isNew = this.#rivals.current(id, before) === undefined;
@@ -181,10 +178,17 @@ export class Puts {
     };
   }
 
-  async #probe(id: ContactId, checked: Checked, { authorize }: PutOptions): Promise<void> {
-    const checks = unprobed(this.#preconditions.check(id, { authorize }), checked);
-    for (const [check, result] of await this.#parts.prober.first(checks, checked.remote))
-      checked.results.set(check, result);
+  /** Probes the new checks that have no initial status. Each result counts as soon as it is known. */
+  async #probe(
+    id: ContactId,
+    { checks, remote, results }: Checked,
+    { authorize }: PutOptions,
+  ): Promise<void> {
+    const record = this.#preconditions.check(id, { authorize });
+    const fresh = checks.filter((check) => !check.ttl && !check.status && !keptState(record, check));
+    await Promise.all(
+      fresh.map(async (check) => results.set(check, await this.#parts.prober.first(check, remote))),
+    );
   }
 
   /** The arbiter's choice between the client's contact and that of the record. */
@@ -217,13 +221,6 @@ export class Puts {
     const next = nextVersion(this.#parts.rows.host, { id, ...(data !== undefined && { data }) });
     return this.#rivals.decide(rival.contact, next).equals(next);
   }
-}
-
-/** The new checks of a put that still need a first result. */
-function unprobed(record: RegistrationRecord | undefined, { checks, results }: Checked): readonly Check[] {
-  return checks.filter(
-    (check) => !check.ttl && !check.status && !results.has(check) && !keptState(record, check),
-  );
 }
 
 /** The checks of the record that those of a put do not replace. @throws DisgoverError `ERR_BAD_CHECK`. */

@@ -83,8 +83,8 @@ export class Records {
     return this.#records.values();
   }
 
-  withCheck(checkId: string): readonly RegistrationRecord[] {
-    return Array.from(this.#checkIndex.get(checkId), (id) => this.get(id) as RegistrationRecord);
+  withCheck(checkId: string): Iterable<ContactId> {
+    return this.#checkIndex.get(checkId);
   }
 
   healthOf(record: RegistrationRecord | undefined): Health | undefined {

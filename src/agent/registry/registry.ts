@@ -34,8 +34,14 @@ import { Records } from './records.js';
 import { restore } from './restore.js';
 import { isLiving, Rivals } from './rivals.js';
 import { StoredTombstones } from './stored-tombstones.js';
+import { WriteOrder } from './write-order.js';
 
 export type { Lease, PutOptions, Registered, WriteOptions };
+
+export interface ReportOptions extends WriteOptions {
+  /** A probed check counts as absent. Default false. */
+  readonly needsTtl?: boolean;
+}
 
 export interface RegistryParts {
   readonly node: Disgover;
@@ -55,6 +61,7 @@ export interface RegistryParts {
 export class Registry implements RowListener {
   readonly #parts: RegistryParts;
   readonly #records: Records;
+  readonly #order: WriteOrder;
   readonly #rivals: Rivals;
   readonly #preconditions: Preconditions;
   readonly #puts: Puts;
@@ -73,7 +80,8 @@ export class Registry implements RowListener {
       prober,
       onPublished: (id, cause) => this.#reconciler.onPublished(id, cause),
     });
-    const shared = { ...parts, records: this.#records, rivals: this.#rivals };
+    this.#order = new WriteOrder({ ...parts, records: this.#records });
+    const shared = { ...parts, records: this.#records, order: this.#order, rivals: this.#rivals };
     const preconditions = new Preconditions(shared);
     this.#preconditions = preconditions;
     this.#puts = new Puts({ ...shared, preconditions, prober });
@@ -109,9 +117,9 @@ export class Registry implements RowListener {
     return this.#records.all();
   }
 
-  /** The records that have a check with this id. */
-  withCheck(checkId: string): readonly RegistrationRecord[] {
-    return this.#records.withCheck(checkId);
+  /** The ids that have a check with this id, or get one from a write under way. */
+  withCheck(checkId: string): ReadonlySet<ContactId> {
+    return new Set([...this.#records.withCheck(checkId), ...this.#order.withCheck(checkId)]);
   }
 
   /** Calls the listener when a record begins, ends or changes, except for renewals that change nothing. */
@@ -188,7 +196,7 @@ export class Registry implements RowListener {
 
   /** Resolves to false if this agent has no such check. */
   removeCheck(id: ContactId, checkId: string, options: WriteOptions = {}): Promise<boolean> {
-    return this.#records.run(id, async () => {
+    return this.#order.run(id, async () => {
       const record = this.#preconditions.check(id, options);
       if (record === undefined || stateOf(record, checkId) === undefined) return false;
       const others = record.checks?.filter(({ check }) => check.id !== checkId);
@@ -207,14 +215,18 @@ export class Registry implements RowListener {
    * Sets the result of one check, and renews the lease. Resolves to false if this agent has no such check.
    * @throws DisgoverError `ERR_OUTCOME_UNKNOWN` for a failure that counts now but is not stored.
    */
-  async report(id: ContactId, report: Report, options: WriteOptions = {}): Promise<boolean> {
-    const record = await this.#change(id, { type: 'report', report }, options);
-    if (record === undefined || stateOf(record, report.check) === undefined) return false;
-    if (!this.#records.isUnsaved(id)) return true;
-    throw new DisgoverError(
-      'OUTCOME_UNKNOWN',
-      'the failure is not stored, so a restart may undo it: repeat it',
-    );
+  report(id: ContactId, report: Report, options: ReportOptions = {}): Promise<boolean> {
+    return this.#order.run(id, async () => {
+      const record = this.#preconditions.check(id, options);
+      const state = record && stateOf(record, report.check);
+      if (state === undefined || (options.needsTtl && state.check.ttl === undefined)) return false;
+      await this.#records.apply(id, { type: 'report', report });
+      if (!this.#records.isUnsaved(id)) return true;
+      throw new DisgoverError(
+        'OUTCOME_UNKNOWN',
+        'the failure is not stored, so a restart may undo it: repeat it',
+      );
+    });
   }
 
   /** Begins maintenance, or ends it without a reason. @throws DisgoverError `ERR_HOSTED_ELSEWHERE`. */
@@ -233,7 +245,7 @@ export class Registry implements RowListener {
 
   /** Deletes the record of this agent, and no other. Resolves to false if there is none. */
   release(id: ContactId, options: WriteOptions = {}): Promise<boolean> {
-    return this.#records.run(id, async () => {
+    return this.#order.run(id, async () => {
       if (this.#preconditions.check(id, options) === undefined) return false;
       await this.#records.apply(id, { type: 'delete' });
       return true;
@@ -276,7 +288,7 @@ export class Registry implements RowListener {
   }
 
   #change(id: ContactId, event: RecordEvent, options: WriteOptions): Promise<RegistrationRecord | undefined> {
-    return this.#records.run(
+    return this.#order.run(
       id,
       async () => this.#preconditions.check(id, options) && this.#records.apply(id, event),
     );

@@ -204,19 +204,6 @@ describe("a write to Consul's API", () => {
   );
 
   it(
-    'of a check does not bring back a service that was deregistered during the first probe',
-    story(async ({ world, a, sleep }) => {
-      await register(a, { Name: 'web' });
-      world.probeMs = 1_000;
-      const added = write(a, 'check/register', { Name: 'port', ServiceID: 'web', TCP: '127.0.0.1:80' });
-      await sleep(100);
-      await write(a, 'service/deregister/web');
-      expect(outcome(await added)).to.equal('404 ERR_CONTACT_NOT_FOUND');
-      expect(await read(a, 'agent/services')).to.deep.equal({});
-    }),
-  );
-
-  it(
     'reaches the only check of a service as service:ID, whatever its id',
     story(async ({ a }) => {
       await register(a, { Name: 'web', Check: { ...TTL, CheckID: 'beat' } });

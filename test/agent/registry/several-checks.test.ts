@@ -68,7 +68,7 @@ describe('a registration with several checks', () => {
       await registry.setCheck(id, port);
       await registry.renew(id);
       await report(a, { status: 'warning' });
-      expect([changes, registry.withCheck('port').length]).to.deep.equal([2, 1]);
+      expect([changes, registry.withCheck('port').size]).to.deep.equal([2, 1]);
       await registry.put({ id, data: 2 }, { check: { id: 'disk', ttl: 600 }, keepsOtherChecks: true });
       expect(await statuses(a)).to.deep.equal(['warning', 'critical', 'passing']);
       expect([await registry.removeCheck(id, 'port'), await registry.removeCheck(id, 'port')]).to.deep.equal([
@@ -76,7 +76,7 @@ describe('a registration with several checks', () => {
         false,
       ]);
       await sleep(3_000);
-      expect([await agreed('db'), registry.withCheck('port')]).to.deep.equal([2, []]);
+      expect([await agreed('db'), registry.withCheck('port').size]).to.deep.equal([2, 0]);
     }),
   );
 

@@ -80,9 +80,8 @@ const ofEntities: readonly Route[] = [
     answers: { 204: { description: 'The check has the status.' } },
     run: async (call, { registry }) => {
       const report = readReport(call.body());
-      const states = registry.record(call.id)?.checks ?? [];
-      const isTtl = states.some(({ check }) => check.ttl && (report.check ?? check.id) === check.id);
-      if (isTtl && (await registry.report(call.id, report, optionsOf(call)))) return reply(null, {}, 204);
+      if (await registry.report(call.id, report, { ...optionsOf(call), needsTtl: true }))
+        return reply(null, {}, 204);
       throw notHere(call, report.check === undefined ? 'TTL check' : `TTL check ${quote(report.check)}`);
     },
   }),

@@ -42,10 +42,9 @@ export class Prober {
     return remote;
   }
 
-  /** Probes new checks together, while their client waits. */
-  async first(checks: readonly Check[], remote: string | undefined): Promise<Map<Check, Health | undefined>> {
-    const results = await Promise.all(checks.map((check) => this.probe(check, remote, FIRST_PROBE_MS)));
-    return new Map(checks.map((check, index) => [check, results[index]]));
+  /** Probes a new check, while its client waits. */
+  first(check: Check, remote: string | undefined): Promise<Health | undefined> {
+    return this.probe(check, remote, FIRST_PROBE_MS);
   }
 
   probe(check: Check, remote: string | undefined, maxMs = Infinity): Promise<Health | undefined> {

@@ -62,10 +62,10 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
   });
   put(`check/deregister/${NAME}`, async (asked) => {
     const checkId = nameIn(asked);
-    const records = registry.withCheck(checkId);
-    if (records.length === 0)
-      throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
-    for (const { contact } of records) await registry.removeCheck(contact.id, checkId, rightsOf(asked));
+    let isKnown = false;
+    for (const id of registry.withCheck(checkId))
+      if (await registry.removeCheck(id, checkId, rightsOf(asked))) isKnown = true;
+    if (!isKnown) throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
   });
   put(`check/update/${NAME}`, (asked) => {
     const fields: Fields = new Fields(bodyOf(asked));
@@ -76,10 +76,9 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
 
   async function report(asked: Asked, status: CheckStatus, output: string | undefined): Promise<void> {
     const [check, rights] = [nameIn(asked), rightsOf(asked)];
-    const records = registry.withCheck(check);
-    let isKnown = records.length === 0 && (await reportOfService(check, { status, output }, rights));
-    for (const { contact } of records)
-      if (await registry.report(contact.id, { check, status, output }, rights)) isKnown = true;
+    const ids = registry.withCheck(check);
+    let isKnown = ids.size === 0 && (await reportOfService(check, { status, output }, rights));
+    for (const id of ids) if (await registry.report(id, { check, status, output }, rights)) isKnown = true;
     // Clients look for these words of Consul, and then register again.
     if (!isKnown)
       throw new DisgoverError('CONTACT_NOT_FOUND', `CheckID ${quote(check)} does not have associated TTL`);

@@ -1,0 +1,81 @@
+// Applies the clients' writes of each id in the order of their arrival. A write keeps its place while it waits
+// for first probes. The id's timers and rivals do not wait for it, since they use only the queue of `Records`.
+
+import type { ContactId, Runtime } from '../../index.js';
+import type { Check } from './check.js';
+import { Queues } from './queues.js';
+import type { Records } from './records.js';
+
+/** How long a write waits for the first probes of earlier writes. */
+const PATIENCE_MS = 500;
+
+interface Pending {
+  readonly id: ContactId;
+  readonly checks: readonly Check[];
+  /** Another write of the id has arrived. */
+  readonly hurry: () => void;
+}
+
+export interface WriteOrderParts {
+  readonly runtime: Pick<Runtime, 'setTimer'>;
+  readonly records: Records;
+}
+
+export class WriteOrder {
+  readonly #parts: WriteOrderParts;
+  readonly #queues = new Queues();
+  // The writes that bring checks. Bounded by the calls under way.
+  readonly #pending = new Set<Pending>();
+
+  constructor(parts: WriteOrderParts) {
+    this.#parts = parts;
+  }
+
+  /** As `Records.run`, after the earlier writes of the id. */
+  run<Result>(id: ContactId, task: () => Promise<Result>): Promise<Result> {
+    return this.#queue(id, () => this.#parts.records.run(id, task));
+  }
+
+  /** As `run`, but the task first waits for `probe`, unless a later write would have to wait long. */
+  async runProbed<Result>(
+    id: ContactId,
+    checks: readonly Check[],
+    probe: () => Promise<unknown>,
+    task: () => Promise<Result>,
+  ): Promise<Result> {
+    if (checks.length === 0) return this.run(id, task);
+    const { runtime, records } = this.#parts;
+    let timer: ReturnType<Runtime['setTimer']> | undefined;
+    let hurry = () => {};
+    const hurried = new Promise<void>((resolve) => {
+      hurry = () => {
+        timer ??= runtime.setTimer(PATIENCE_MS, resolve);
+      };
+    });
+    const result = this.#queue(id, async () => {
+      records.checkOpen();
+      await Promise.race([probe(), hurried]);
+      return records.run(id, task);
+    });
+    const pending = { id, checks, hurry };
+    this.#pending.add(pending);
+    try {
+      return await result;
+    } finally {
+      this.#pending.delete(pending);
+      timer?.cancel();
+    }
+  }
+
+  /** The ids whose writes under way bring a check with this id. */
+  withCheck(checkId: string): readonly ContactId[] {
+    return [...this.#pending]
+      .filter(({ checks }) => checks.some(({ id }) => id === checkId))
+      .map(({ id }) => id);
+  }
+
+  #queue<Result>(id: ContactId, write: () => Promise<Result>): Promise<Result> {
+    for (const pending of this.#pending) if (pending.id === id) pending.hurry();
+    return this.#queues.run(id, write);
+  }
+}
