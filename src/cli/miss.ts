@@ -1,4 +1,4 @@
-// Explains why an id is missing: its check fails, it is in maintenance, or its name is that of a service.
+// Explains why an id is missing: its check fails, it is in maintenance, or a service or an instance has its name.
 
 import { quote } from '../base/errors.js';
 import { nameMeantBy } from '../base/id/name.js';
@@ -11,26 +11,35 @@ export interface Miss {
   readonly health?: EntryHealth | undefined;
   /** Whether a service with living instances has the name. */
   readonly isService?: boolean;
+  /** Whether a contact has the name as `data.id`, as the instances of Consul's clients do. */
+  readonly isInstance?: boolean;
 }
 
-export function notFound(id: ContactId, { health, isService }: Miss): NegativeAnswer {
+export function notFound(id: ContactId, { health, isService, isInstance }: Miss): NegativeAnswer {
   if (health !== undefined) return new NegativeAnswer('NOT_FOUND', failingText(id, health));
   const name = nameMeantBy(id) ?? id;
   const word = /^\w[\w.-]*$/.test(name) ? name : quote(name);
   const hint = isService
     ? `; a service has this name: try disgover services ${word}, or disgover resolve ${word}`
     : '';
-  return new NegativeAnswer('NOT_FOUND', `${notFoundText(id)}${hint}`);
+  const instance = isInstance
+    ? `; an instance has this data.id: for its id try disgover ls --health any --where data.id=${word}`
+    : '';
+  return new NegativeAnswer('NOT_FOUND', `${notFoundText(id)}${hint}${instance}`);
 }
 
 /** Empty if the agent refuses the requests. */
 export async function missAtAgent(agent: AgentClient, id: ContactId, call: Call): Promise<Miss> {
-  const [health, services] = await Promise.all([
+  const meant = nameMeantBy(id);
+  const [health, services, instances] = await Promise.all([
     healthAtAgent(agent, id, call),
     unlessRefused(agent.services(call)),
+    meant === undefined
+      ? undefined
+      : unlessRefused(agent.page({ ...call, health: 'any', where: { 'data.id': meant }, limit: 1 })),
   ]);
-  const meant = nameMeantBy(id);
-  return { health, isService: services?.some(({ name }) => name === meant) ?? false };
+  const isService = services?.some(({ name }) => name === meant) ?? false;
+  return { health, isService, isInstance: instances?.contacts[0] !== undefined };
 }
 
 /** Also undefined if the agent refuses: it is of an earlier release, or the token may not read. */

@@ -94,6 +94,17 @@ describe('names on the command line', () => {
     });
   }
 
+  it('says how to get the id of a Consul service which maintenance misses', async () => {
+    const body = JSON.stringify({ Name: 'shop', ID: 'shop-1' });
+    await fetch(new URL('/v1/agent/service/register', client.url), { method: 'PUT', body });
+    const ask = (...words: readonly string[]) => run(...words, '--agent', client.url);
+    const list = 'ls --health any --where data.id=shop-1';
+    expect((await ask('maintenance', 'on', '--name', 'shop-1')).message).to.include(`disgover ${list}`);
+    const [id = ''] = /\S{43}=/.exec((await ask(...list.split(' '))).lines.join('\n')) ?? [];
+    expect(await ask('maintenance', 'on', id)).to.include({ exitCode: 0 });
+    await ask('deregister', id);
+  });
+
   it('says that a service has the name which deregister or trace misses', async () => {
     expect((await run('trace', '--name', 'site', '--seed', seedOf(agent.node))).message).to.include(
       'a service has',

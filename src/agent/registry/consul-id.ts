@@ -1,4 +1,4 @@
-// The contact id of a service that was registered through Consul's API.
+// The ids that Consul's API gives to services and checks.
 
 import { createHash } from 'node:crypto';
 import { type ContactId, type ContactInput, contactIdOfBytes } from '../../index.js';
@@ -12,6 +12,10 @@ export function consulId(node: string, serviceId: string): ContactId {
 export function hasConsulId({ id, data }: Pick<ContactInput, 'id' | 'data'>, node: string): boolean {
   const serviceId = Object(data).id;
   return typeof serviceId === 'string' && id === consulId(node, serviceId);
+}
+
+export function defaultCheckId(serviceId: string, index = 0, count = 1): string {
+  return count === 1 ? `service:${serviceId}` : `service:${serviceId}:${index + 1}`;
 }
 
 /** A service without a check holds a reported failure as a maintenance with this reason. */

@@ -21,7 +21,7 @@ import { readHandle, writeHandle } from './handle.js';
 import { type Lease, leaseOf } from './lease.js';
 import type { Preconditions, WriteOptions } from './preconditions.js';
 import type { Prober } from './probes/prober.js';
-import { type CheckChange, keptState, type RegistrationRecord } from './record.js';
+import { type CheckChange, checksWithout, keptState, type RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import { isLiving, type Rivals } from './rivals.js';
 import type { WriteOrder } from './write-order.js';
@@ -225,7 +225,8 @@ export class Puts {
 
 /** The checks of the record that those of a put do not replace. @throws DisgoverError `ERR_BAD_CHECK`. */
 function othersOf(record: RegistrationRecord | undefined, { checks }: Checked): CheckChange['others'] {
-  const others = record?.checks?.filter((state) => checks.every(({ id }) => id !== state.check.id)) ?? [];
+  const ids = checks.map(({ id }) => id);
+  const others = record ? checksWithout(record, ids) : [];
   checkCount(others.length + checks.length);
   return others;
 }

@@ -19,6 +19,7 @@ import {
   withResult,
   worstOf,
 } from './check-state.js';
+import { defaultCheckId, REPORTED_FAILURE } from './consul-id.js';
 
 /** The fields of a record that a put sets. */
 export interface Terms {
@@ -117,7 +118,8 @@ export function transition(
       );
     case 'checks': {
       const { checks, checkMs } = changedChecks(record, event, now);
-      return { record: { ...record, checks }, checkMs, store: 'first' };
+      const maintenance = keptMaintenance(record, checks);
+      return { record: { ...record, checks, maintenance }, checkMs, store: 'first' };
     }
     case 'report':
       return report(record, event.report, now);
@@ -150,8 +152,24 @@ export function healthOf(record: RegistrationRecord | undefined, ofAgent?: Healt
 /** The check that a report is about. */
 export function stateOf(record: RegistrationRecord, id: string | undefined): CheckState | undefined {
   const { checks = [] } = record;
-  if (id !== undefined) return checks.find(({ check }) => check.id === id);
+  if (id !== undefined) return checks.find(({ check }, index) => (check.id ?? idAt(record, index)) === id);
   return checks.find(({ check }) => check.ttl !== undefined) ?? checks[0];
+}
+
+/** The checks that have none of these ids. Each keeps the id that it had by its position. */
+export function checksWithout(
+  record: RegistrationRecord,
+  ids: readonly (string | undefined)[],
+): readonly CheckState[] {
+  const named = (record.checks ?? []).map((state, index) =>
+    state.check.id === undefined ? { ...state, check: { ...state.check, id: idAt(record, index) } } : state,
+  );
+  return named.filter(({ check }) => !ids.includes(check.id));
+}
+
+/** The id that Consul's API shows for a check without one. */
+function idAt({ contact, isOfConsul, checks }: RegistrationRecord, index: number): string {
+  return defaultCheckId(isOfConsul ? Object(contact.contact.data).id : contact.id, index, checks?.length);
 }
 
 /** The state that a put of this check keeps. */
@@ -182,10 +200,18 @@ function put(
   now: number,
 ): Transition {
   const { terms } = event;
-  const maintenance = before?.maintenance ?? event.maintenance;
   const { checks, checkMs } = changedChecks(before, event, now, event.isHeartbeat);
+  const maintenance = keptMaintenance(before, checks) ?? event.maintenance;
   const next = renewed(maintenance ? { ...terms, maintenance } : terms, checks, now);
   return checks ? { ...next, checkMs } : next;
+}
+
+/** A reported failure only stands in for a check, so it ends when the record gets one. */
+function keptMaintenance(
+  before: RegistrationRecord | undefined,
+  checks: RegistrationRecord['checks'],
+): Health | undefined {
+  return checks && before?.maintenance?.reason === REPORTED_FAILURE ? undefined : before?.maintenance;
 }
 
 function changedChecks(

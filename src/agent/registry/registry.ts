@@ -29,7 +29,7 @@ import { CheckPolicy } from './probes/policy.js';
 import { Prober } from './probes/prober.js';
 import { type PutOptions, Puts, type Registered } from './puts.js';
 import { Reconciler } from './reconciler.js';
-import { type RecordEvent, type RegistrationRecord, stateOf } from './record.js';
+import { checksWithout, type RecordEvent, type RegistrationRecord, stateOf } from './record.js';
 import { Records } from './records.js';
 import { restore } from './restore.js';
 import { isLiving, Rivals } from './rivals.js';
@@ -199,7 +199,7 @@ export class Registry implements RowListener {
     return this.#order.run(id, async () => {
       const record = this.#preconditions.check(id, options);
       if (record === undefined || stateOf(record, checkId) === undefined) return false;
-      const others = record.checks?.filter(({ check }) => check.id !== checkId);
+      const others = checksWithout(record, [checkId]);
       await this.#records.apply(id, { type: 'checks', checks: [], others });
       return true;
     });

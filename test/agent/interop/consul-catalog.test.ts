@@ -204,6 +204,51 @@ describe("a write to Consul's API", () => {
   );
 
   it(
+    'ends the failure of a service without a check when the service gets one',
+    story(async ({ a }) => {
+      for (const Name of ['db', 'web']) {
+        await register(a, { Name });
+        await write(a, `check/fail/service:${Name}`);
+      }
+      await register(a, { Name: 'db', Check: TTL });
+      await write(a, 'check/register', { Name: 'beat', ServiceID: 'web', ...TTL });
+      expect(await statuses(a, 'health/checks/db')).to.deep.equal(['service:db passing']);
+      expect(await statuses(a, 'health/checks/web')).to.deep.equal(['beat passing']);
+    }),
+  );
+
+  it(
+    'makes no second instance with the ID of a native registration',
+    story(async ({ a }) => {
+      await put(a, 'n', { service: 'web', data: { port: 80 } });
+      expect(outcome(await register(a, { Name: 'web', ID: 'bg==' }))).to.equal('400 ERR_BAD_FIELD');
+      expect(await read(a, 'health/service/web')).to.have.length(1);
+    }),
+  );
+
+  it(
+    'reaches the checks of a native registration by the ids that it shows for them',
+    story(async ({ a, sleep }) => {
+      const checks = [{ ttl: 600 }, { tcp: '127.0.0.1:80' }, { tcp: '127.0.0.1:81' }];
+      await put(a, 'n', { service: 'web', data: { port: 80 }, checks });
+      const [first, second, third] = [1, 2, 3].map((n) => `service:bg==:${n}`);
+      await write(a, `check/fail/${first}`);
+      await write(a, `check/fail/${third}`);
+      await write(a, `check/deregister/${second}`);
+      expect(await statuses(a, 'health/checks/web')).to.deep.equal([
+        `${first} critical`,
+        `${third} critical`,
+      ]);
+      await write(a, 'check/register', { ID: first, Name: 'new', ServiceID: 'bg==', ...TTL });
+      await sleep(11_000);
+      expect(await statuses(a, 'health/checks/web')).to.have.members([
+        `${first} critical`,
+        `${third} passing`,
+      ]);
+    }),
+  );
+
+  it(
     'reaches the only check of a service as service:ID, whatever its id',
     story(async ({ a }) => {
       await register(a, { Name: 'web', Check: { ...TTL, CheckID: 'beat' } });

@@ -106,6 +106,13 @@ describe('the definition of a service, as clients of Consul send it', () => {
       const error = expectThrowsCode(() => readDefinition({ Name: 'web', ...service }), 'ERR_BAD_FIELD');
       expect(error.message).to.contain(message);
     });
+
+  it('is refused without the values that may hold secrets', () => {
+    for (const field of [{ Header: 'Key: 4711' }, { Body: 4711 }, { HTTP: 4711 }]) {
+      const read = () => checkOf({ HTTP: 'http://a/', ...field });
+      expect(expectThrowsCode(read, 'ERR_BAD_FIELD').message).not.to.contain('4711');
+    }
+  });
 });
 
 describe('parseGoDuration', () => {

@@ -28,6 +28,19 @@ async function overlap({ world, a, sleep }: Story, first: Write, later: Write): 
   await sleep(2 * PROBE_MS);
 }
 
+describe('a delete that waits for the row of an unknown id', () => {
+  it(
+    'leaves a later put at its agent alone',
+    story(async ({ a, b, sleep }) => {
+      const deleted = remove(a, 'db');
+      await sleep(10);
+      await put(a, 'db', { data: 1, standby: true });
+      await put(b, 'db', { data: 2 });
+      expect([(await deleted).status, a.agent.registry.size]).to.deep.equal([404, 1]);
+    }),
+  );
+});
+
 describe('a write that arrives during the first probe', () => {
   const slowPut: Write = (a) => put(a, 'db', { data: 1, checks });
   for (const [what, later, expected] of [

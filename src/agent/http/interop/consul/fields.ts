@@ -4,6 +4,9 @@
 import { DisgoverError, quote, shown, typeName } from '../../../../base/errors.js';
 import { parseGoDuration } from './go-duration.js';
 
+/** Error messages do not repeat these values, which may hold secrets. */
+const SECRET = ['HTTP', 'Header', 'Body'];
+
 const keyOf = (name: string) => name.toLowerCase().replaceAll('_', '');
 
 /** All methods throw DisgoverError `ERR_BAD_FIELD`. */
@@ -35,7 +38,7 @@ export class Fields {
   valid<Value>(name: string, expected: string, isValid: (value: unknown) => boolean): Value | undefined {
     const value = this.take(name);
     if (value === undefined || isValid(value)) return value as Value | undefined;
-    return this.refuse(`${name} must be ${expected}, got ${shown(value)}`);
+    return this.refuse(`${name} must be ${expected}${SECRET.includes(name) ? '' : `, got ${shown(value)}`}`);
   }
 
   text(name: string): string | undefined {

@@ -5,7 +5,7 @@ import type { Member } from '../../../../cluster/index.js';
 import type { Contact, ContactId } from '../../../../index.js';
 import { endpointOf, tagsOf } from '../../../../resolve/endpoint.js';
 import { kindOf } from '../../../registry/check.js';
-import { hasConsulId } from '../../../registry/consul-id.js';
+import { defaultCheckId, hasConsulId } from '../../../registry/consul-id.js';
 import { instanceOf as serverOf } from '../../../registry/instances.js';
 import type { RegistrationRecord } from '../../../registry/record.js';
 import { detailsOf, textsOf } from '../service-instances.js';
@@ -136,10 +136,6 @@ export function ownInstance(record: RegistrationRecord, host: Host): Instance | 
     const shown = states.length === 0 && ID === contact.id ? PASSING : states;
     return maintenance === undefined ? shown : [...shown, maintenanceCheck(ID, maintenance)];
   });
-}
-
-export function defaultCheckId(serviceId: string, index = 0, count = 1): string {
-  return count === 1 ? `service:${serviceId}` : `service:${serviceId}:${index + 1}`;
 }
 
 function maintenanceCheck(serviceId: string, { reason }: Health): CheckState {

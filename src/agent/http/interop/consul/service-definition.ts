@@ -2,9 +2,10 @@
 
 import { defined } from '../../../defined.js';
 import type { Check } from '../../../registry/check.js';
+import { defaultCheckId } from '../../../registry/consul-id.js';
 import { readCheck } from './check-definition.js';
 import { Fields, isEmpty, isTextList } from './fields.js';
-import { defaultCheckId, fitsInPath, MAX_NAME_BYTES, type ServiceData } from './instance.js';
+import { fitsInPath, MAX_NAME_BYTES, type ServiceData } from './instance.js';
 
 export interface ServiceDefinition {
   readonly name: string;

@@ -2,8 +2,9 @@
 
 import type { Member } from '../../../../cluster/index.js';
 import { isServing } from '../../../../cluster/members/state.js';
+import { defaultCheckId } from '../../../registry/consul-id.js';
 import { version } from '../../../version.js';
-import { type CheckState, DATACENTER, defaultCheckId, type Host, hostOf, type Instance } from './instance.js';
+import { type CheckState, DATACENTER, type Host, hostOf, type Instance } from './instance.js';
 
 export type HealthCheck = ReturnType<typeof checkOf>;
 

@@ -5,15 +5,14 @@ import type { Contact } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import type { CheckStatus } from '../../../registry/check.js';
 import type { Report } from '../../../registry/check-state.js';
-import { consulId, REPORTED_FAILURE } from '../../../registry/consul-id.js';
+import { consulId, defaultCheckId, REPORTED_FAILURE } from '../../../registry/consul-id.js';
 import type { WriteOptions } from '../../../registry/preconditions.js';
 import { reply } from '../../answer.js';
 import { bytesOf, readObject } from '../../body.js';
 import { callerOf } from '../../guards/guard.js';
 import { readCheck, statusIn } from './check-definition.js';
 import { Fields } from './fields.js';
-import { defaultCheckId } from './instance.js';
-import { contactIdOfService, noSuchService, recordOf } from './own-records.js';
+import { contactIdOfService, holdersOf, noSuchService, recordOf } from './own-records.js';
 import { type Asked, flagIn, NAME, nameIn, queryOf, type Routes, refuseQuery } from './request.js';
 import { readDefinition } from './service-definition.js';
 
@@ -35,6 +34,11 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
     const keepsOtherChecks = !flagIn(query, 'replace-existing-checks') && !isOfEarlierVersion;
     const rights = rightsOf(asked);
     rights.authorize(contact);
+    if (contactIdOfService(parts, data.id) !== contact.id)
+      throw new DisgoverError(
+        'BAD_FIELD',
+        `a native registration has the ID ${quote(data.id)}: change it at /v1/contacts, or deregister it first`,
+      );
     return registry.put(contact, { ...rights, checks, keepsOtherChecks, isHeartbeat: false });
   });
   put(`service/deregister/${NAME}`, async (asked) => {
@@ -63,7 +67,7 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
   put(`check/deregister/${NAME}`, async (asked) => {
     const checkId = nameIn(asked);
     let isKnown = false;
-    for (const id of registry.withCheck(checkId))
+    for (const id of holdersOf(parts, checkId))
       if (await registry.removeCheck(id, checkId, rightsOf(asked))) isKnown = true;
     if (!isKnown) throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
   });
@@ -76,7 +80,7 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
 
   async function report(asked: Asked, status: CheckStatus, output: string | undefined): Promise<void> {
     const [check, rights] = [nameIn(asked), rightsOf(asked)];
-    const ids = registry.withCheck(check);
+    const ids = holdersOf(parts, check);
     let isKnown = ids.size === 0 && (await reportOfService(check, { status, output }, rights));
     for (const id of ids) if (await registry.report(id, { check, status, output }, rights)) isKnown = true;
     // Clients look for these words of Consul, and then register again.
