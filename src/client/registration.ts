@@ -35,6 +35,7 @@ export class Registration {
   readonly #options: RegisterOptions;
   readonly #released = new AbortController();
   #registered: Registered;
+  #isLeftToExpire = false;
 
   /** @throws as `Connection.json`. */
   static async begin(
@@ -71,6 +72,11 @@ export class Registration {
   /** The contact that the agent returned. */
   get contact(): Entry {
     return this.#registered.contact;
+  }
+
+  /** Whether the release has not reached the agent, so that the contact stays until its lease ends. */
+  get isLeftToExpire(): boolean {
+    return this.#isLeftToExpire;
   }
 
   /** Withdraws this registration, never a successor. Idempotent. Without an agent, the lease expires. */
@@ -132,8 +138,9 @@ export class Registration {
     try {
       await this.#connection.json(path, { method: 'DELETE', headers: this.#registered.headers });
     } catch (error) {
-      // The lease has run out, or will.
-      if (!isGone(error) && !isSuperseded(error) && !isTransient(error)) throw error;
+      if (isGone(error) || isSuperseded(error)) return;
+      if (!isTransient(error)) throw error;
+      this.#isLeftToExpire = true;
     }
   }
 }

@@ -1,6 +1,9 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { expect } from 'chai';
 import type { Agent } from '../../src/agent/index.js';
 import { AgentClient, type Fetch } from '../../src/client/index.js';
+import { withServer } from '../agent/registry/servers.js';
 import { startBeside } from '../support/agents.js';
 import { expectCode } from '../support/expect-code.js';
 import { until } from '../support/until.js';
@@ -61,6 +64,26 @@ describe('a registration of AgentClient', () => {
     await first.deregister({ name });
     await expectCode(old.ended, 'ERR_SUPERSEDED');
     await allFind('new');
+  });
+
+  it('says whether its release has reached the agent', async () => {
+    const [early, late] = [await second.register({ name }), await second.register({ name: 'other' })];
+    await early.release();
+    await agents[1].close();
+    await late.release();
+    expect([early.isLeftToExpire, late.isLeftToExpire]).to.deep.equal([false, true]);
+  });
+
+  it('ends its probe under way when it is released', async () => {
+    const server = createServer();
+    await withServer(server, async (port) => {
+      const asked = once(server, 'request');
+      const check = { http: `http://127.0.0.1:${port}`, timeout: 3_600, status: 'critical' } as const;
+      const registration = await first.register({ name }, { check });
+      const [{ socket }] = await asked;
+      await registration.release();
+      await until(() => socket.destroyed);
+    });
   });
 
   it('is listed as a standby only after the other registration has ended', async () => {

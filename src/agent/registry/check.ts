@@ -62,7 +62,7 @@ export const fields = {
   ),
   headers: {
     schema: { type: 'object', additionalProperties: { type: ['string', 'array'] } },
-    expected: 'an object of header names, each with a line of text or a list of lines',
+    expected: 'an object of header names, each with a line of Latin-1 text or a list of lines',
     accepts: (value) => typeName(value) === 'object' && Object.entries(value as object).every(isHeader),
   },
   body: text(16_384),
@@ -171,6 +171,12 @@ export function isSameCheck(a: Check, b: Check): boolean {
   return (
     kind === 'ttl' || [kind, ...kinds[kind].request].every((name) => isDeepStrictEqual(a[name], b[name]))
   );
+}
+
+/** Whether both are probed checks that send the same request at the same times. */
+export function isSameProbe(a: Check, b: Check): boolean {
+  const times = ['interval', 'timeout', 'endAfterCritical'] as const;
+  return a.ttl === undefined && isSameCheck(a, b) && times.every((name) => a[name] === b[name]);
 }
 
 function faultOf(check: Check): string | undefined {

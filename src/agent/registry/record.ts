@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Health, RowState } from '../../cluster/directory/row-state.js';
-import { type Check, isSameCheck } from './check.js';
+import { type Check, isSameCheck, isSameProbe } from './check.js';
 import {
   begun,
   type CheckState,
@@ -233,8 +233,10 @@ function changedChecks(
   // A spread would reserve room for 17 checks in each record.
   const checks = others.concat(states);
   const checkMs = checks.map((state) => {
-    // An unchanged check keeps its timer. Otherwise frequent puts would postpone its probes for ever.
-    if (before?.checks?.includes(state)) return undefined;
+    // An unchanged probe keeps its timer. Otherwise frequent puts would postpone its probes for ever.
+    const goesOn = (old: CheckState) =>
+      old === state || (old.remote === state.remote && isSameProbe(old.check, state.check));
+    if (before?.checks?.some(goesOn)) return undefined;
     return timerMs(state, now, isCritical(state) && state.streak === undefined ? 0 : 1);
   });
   return checks.length === 0 ? {} : { checks, checkMs };

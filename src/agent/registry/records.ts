@@ -63,7 +63,7 @@ export class Records {
     this.#timers = new Timers({
       runtime,
       prober,
-      onEvent: (id, event) => this.later(id, () => this.apply(id, event)),
+      onEvent: (id, event) => this.later(id, () => this.apply(id, event())),
     });
     store.onRecovered(() => {
       for (const id of this.#unsaved) this.saveLater(id);

@@ -2,20 +2,24 @@
 
 import { type Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { ContactId, Runtime } from '../../index.js';
-import type { Check } from './check.js';
+import { type Check, isSameProbe } from './check.js';
 import type { CheckState } from './check-state.js';
-import type { Prober } from './probes/prober.js';
+import type { Prober, Probing } from './probes/prober.js';
 import type { TimerEvent, Transition } from './record.js';
 
 export interface TimersParts {
   readonly runtime: Runtime;
   readonly prober: Prober;
-  readonly onEvent: (id: ContactId, event: TimerEvent) => void;
+  /** `event` is called when the earlier changes of the record are done. */
+  readonly onEvent: (id: ContactId, event: () => TimerEvent) => void;
 }
 
 interface CheckTimer {
-  readonly check: Check;
+  /** A put may replace it with one that has the same probe. */
+  check: Check;
   readonly alarm: Alarm;
+  /** The probe under way. */
+  probing: Probing | undefined;
 }
 
 export class Timers {
@@ -44,7 +48,7 @@ export class Timers {
     if (expiresAt !== undefined && leaseMs === undefined) return;
     this.#leases.get(id)?.cancel();
     if (expiresAt === undefined) return void this.#leases.delete(id);
-    const ring = () => this.#parts.onEvent(id, { type: 'lease end', expiresAt });
+    const ring = () => this.#parts.onEvent(id, () => ({ type: 'lease end', expiresAt }));
     this.#leases.set(id, this.#alarms.after(leaseMs as number, ring));
   }
 
@@ -53,20 +57,35 @@ export class Timers {
     const timers = record?.checks?.map((state, index) => {
       const { check } = state;
       const ms = checkMs?.[index];
-      if (ms === undefined) return before?.find((timer) => timer?.check === check);
-      return { check, alarm: this.#after(ms, id, state) };
+      if (ms !== undefined) return this.#after(ms, id, state);
+      const kept = before?.find(
+        (timer) => timer && (timer.check === check || isSameProbe(timer.check, check)),
+      );
+      if (kept) kept.check = check;
+      return kept;
     });
-    for (const timer of before ?? []) if (!timers?.includes(timer)) timer?.alarm.cancel();
+    for (const timer of before ?? []) if (timer && !timers?.includes(timer)) cancel(timer);
     if (timers === undefined) this.#checks.delete(id);
     else this.#checks.set(id, timers);
   }
 
-  #after(ms: number, id: ContactId, state: CheckState): Alarm {
+  #after(ms: number, id: ContactId, state: CheckState): CheckTimer {
     const { prober, onEvent } = this.#parts;
     const { check, remote } = state;
-    return this.#alarms.after(ms, async () => {
-      if (check.ttl !== undefined) return onEvent(id, { type: 'overdue', state });
-      onEvent(id, { type: 'probed', check, result: await prober.probe(check, remote) });
+    const alarm = this.#alarms.after(ms, async () => {
+      if (check.ttl !== undefined) return onEvent(id, () => ({ type: 'overdue', state }));
+      timer.probing = prober.begin(check, remote);
+      const result = await timer.probing.result;
+      if (timer.probing === undefined) return;
+      onEvent(id, () => ({ type: 'probed', check: timer.check, result }));
     });
+    const timer: CheckTimer = { check, alarm, probing: undefined };
+    return timer;
   }
+}
+
+function cancel(timer: CheckTimer): void {
+  timer.alarm.cancel();
+  timer.probing?.end();
+  timer.probing = undefined;
 }

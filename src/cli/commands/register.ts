@@ -91,6 +91,8 @@ export function define(command: Command, context: Context): void {
 
           throw new DisgoverError('SUPERSEDED', `the registration of ${what} has ended: ${detailOf(error)}`);
         });
+        if (registration?.isLeftToExpire)
+          output.notice(`the agent has not withdrawn ${what}: it stays until its lease ends`);
       };
       await askOnlyAgent(flags, context, register);
       throwIfInterrupted(interruption);

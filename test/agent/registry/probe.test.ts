@@ -66,6 +66,33 @@ describe('the probe of a TCP check', () => {
 });
 
 describe('the probe of an HTTP check', () => {
+  for (const [what, head] of [
+    ['bare line feeds', 'HTTP/1.1 200 OK\nContent-Length: 0\n\n'],
+    ['long headers', `HTTP/1.1 200 OK\r\nX: ${'a'.repeat(20_000)}\r\n\r\n`],
+    [
+      'a length and chunks',
+      'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+    ],
+  ] as const)
+    it(`passes at an answer with ${what}`, () =>
+      withHttp(
+        ({ socket }) => socket.end(head),
+        async (http) => void expect(await outcome({ http })).to.equal('passing'),
+      ));
+
+  it('sends no body to another host', async () => {
+    const bodies: string[] = [];
+    await withHttp(
+      async (request, response) => {
+        bodies.push(await text(request));
+        const Location = `http://app.test:${request.socket.localPort}/next`;
+        response.writeHead(request.url === '/' ? 307 : 200, { Location }).end();
+      },
+      async (http) => void (await outcome({ http, method: 'POST', body: 'secret', redirects: true })),
+    );
+    expect(bodies).to.deep.equal(['secret', '']);
+  });
+
   it('passes at 2xx, warns at 429, and otherwise fails', () =>
     withHttp(
       ({ url = '' }, response) => response.writeHead(Number(url.slice(1)), { Location: '/200' }).end(),

@@ -13,6 +13,36 @@ const statuses = async (machine: Machine) =>
     ({ status }: { status: string }) => status,
   );
 
+describe('a probed check', () => {
+  it(
+    'keeps its timer and its count of failures through puts that change its notes',
+    story(async ({ world, a, sleep }) => {
+      const check = { ...port, failuresBeforeCritical: 2 };
+      await put(a, 'db', { check });
+      world.failing.add(PORT);
+      world.probeMs = 400;
+      for (let i = 0; i < 12; i++) {
+        await put(a, 'db', { check: { ...check, notes: `put ${i}` } });
+        await sleep(300);
+      }
+      expect(await statuses(a)).to.deep.equal(['critical']);
+    }),
+  );
+
+  it(
+    'is probed again if its failure comes long after its timeout, as after a pause of the agent',
+    story(async ({ world, a, sleep }) => {
+      await put(a, 'db', { check: { tcp: PORT } });
+      world.failing.add(PORT);
+      world.probeMs = 4_000;
+      await sleep(15_000);
+      expect(await statuses(a)).to.deep.equal(['passing']);
+      await sleep(4_000);
+      expect(await statuses(a)).to.deep.equal(['critical']);
+    }),
+  );
+});
+
 describe('a registration with several checks', () => {
   it(
     'is listed while none is critical, and keeps the state of each through a kill',

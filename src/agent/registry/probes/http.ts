@@ -34,7 +34,9 @@ function send(attempt: Attempt, hop: Hop): void {
   const { url } = target;
   const socket = attempt.open(target, url.protocol === 'https:' ? ['http/1.1'] : undefined);
   const path = url.pathname + url.search;
-  const sent = request({ createConnection: () => socket, method, path, setHost: false });
+  // Only the status counts and the connection is used once, so a lenient parser does no harm.
+  const parser = { insecureHTTPParser: true, maxHeaderSize: ANSWER_BYTES };
+  const sent = request({ createConnection: () => socket, method, path, setHost: false, ...parser });
   let isRedirected = false;
   sent.on('error', (error) => isRedirected || attempt.fail(error));
   sent.setHeader('Host', url.host).setHeader('Accept', 'text/plain, */*');
@@ -69,11 +71,11 @@ function read(attempt: Attempt, answer: IncomingMessage, status: number): void {
   });
 }
 
-/** Headers may hold secrets, so they do not follow to another host, or from HTTPS to HTTP. */
+/** Headers and the body may hold secrets, so they do not follow to another host, or from HTTPS to HTTP. */
 function redirected(hop: Hop, target: Target, status: number): Hop {
   const isDowngrade = hop.target.url.protocol === 'https:' && target.url.protocol === 'http:';
-  const headers = target.host === hop.target.host && !isDowngrade ? hop.headers : {};
-  const next = { ...hop, target, headers, redirects: hop.redirects + 1 };
+  const { headers = {}, body } = target.host === hop.target.host && !isDowngrade ? hop : {};
+  const next = { ...hop, target, headers, body, redirects: hop.redirects + 1 };
   // Only 307 and 308 repeat the method and the body (RFC 9110 §15.4).
   return status >= 307 ? next : { ...next, method: hop.method === 'HEAD' ? 'HEAD' : 'GET', body: undefined };
 }

@@ -10,11 +10,19 @@ import type { CheckPolicy } from './policy.js';
 const TIMEOUT_SECONDS = 2;
 /** Longest wait for the first result of a check. Clients give up after 10 seconds. */
 const FIRST_PROBE_MS = 5_000;
+/** A timeout that comes this late shows a pause of the agent, in which it could not read the answer. */
+const LATE_MS = 250;
 
 export interface ProberParts {
   readonly runtime: Runtime;
   readonly probe: Probe;
   readonly policy: CheckPolicy;
+}
+
+export interface Probing {
+  readonly result: Promise<Health | undefined>;
+  /** Closes the connection. The result is then a failure. */
+  readonly end: () => void;
 }
 
 export class Prober {
@@ -44,14 +52,25 @@ export class Prober {
 
   /** Probes a new check, while its client waits. */
   first(check: Check, remote: string | undefined): Promise<Health | undefined> {
-    return this.probe(check, remote, FIRST_PROBE_MS);
+    return this.begin(check, remote, FIRST_PROBE_MS).result;
   }
 
-  probe(check: Check, remote: string | undefined, maxMs = Infinity): Promise<Health | undefined> {
+  begin(check: Check, remote: string | undefined, maxMs = Infinity): Probing {
     const { probe, runtime, policy } = this.#parts;
     const timeoutMs = Math.min(maxMs, 1_000 * (check.timeout ?? TIMEOUT_SECONDS));
     const refusalOf = (address: string) => policy.refusalOf(address, remote);
-    return probe(check, { runtime, timeoutMs, refusalOf, running: this.#running });
+    const running = new Set<() => void>();
+    const attempt = () => probe(check, { runtime, timeoutMs, refusalOf, running });
+    const end = () => {
+      this.#running.delete(end);
+      for (const giveUp of running) giveUp();
+    };
+    this.#running.add(end);
+    const lateAt = runtime.now() + timeoutMs + LATE_MS;
+    const result = attempt().then((found) =>
+      found?.status === 'critical' && runtime.now() > lateAt && this.#running.has(end) ? attempt() : found,
+    );
+    return { result: result.finally(end), end };
   }
 
   /** Ends the probes under way. */
