@@ -1,4 +1,4 @@
-// Explains why an id is missing: its check fails, it is in maintenance, or a service or an instance has its name.
+// Explains why an id is missing: it fails, it is in maintenance, or a service or an instance has its name.
 
 import { quote } from '../base/errors.js';
 import { nameMeantBy } from '../base/id/name.js';

@@ -1,5 +1,5 @@
-// Applies the clients' writes of each id in the order of their arrival. A write keeps its place while it waits
-// for first probes. The id's timers and rivals do not wait for it, since they use only the queue of `Records`.
+// Applies the clients' writes of each id in the order of their arrival. A write keeps its place while it
+// waits for first probes. Timers and rivals do not wait for it: they use only the queue of `Records`.
 
 import type { ContactId, Runtime } from '../../index.js';
 import type { Check } from './check.js';
