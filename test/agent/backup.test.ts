@@ -1,6 +1,15 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -161,6 +170,33 @@ describe('backups', () => {
       for (const name of names) expect(statSync(at('monday', name)).mode & 0o777, name).to.equal(0o600);
     });
 
+    it('keeps the paths of files in the data folder, also through a symbolic link', async () => {
+      await stopped();
+      mkdirSync(at('data', 'keys'));
+      symlinkSync(at('data'), at('link'));
+      const log = new Sqlite(at('data', 'log'));
+      log.exec('PRAGMA journal_mode = WAL; CREATE TABLE decisions (n); INSERT INTO decisions VALUES (7)');
+      for (const name of ['data/keys/own', 'data/secret', 'group']) writeFileSync(at(name), name);
+      const { stdout } = await backup(
+        ...['--control', `sqlite:${at('data', 'log')}`, '--key-file', at('link', 'keys', 'own')],
+        ...['--token-file', at('data', 'secret'), '--secret-file', at('group'), '--json'],
+      ).finally(() => log.close());
+      expect(JSON.parse(stdout).files).to.have.keys(
+        'disgover.db',
+        'log',
+        'keys/own',
+        'secret',
+        'outside-secret',
+      );
+      const texts = ['keys/own', 'secret', 'outside-secret'].map((name) =>
+        readFileSync(at('monday', name), 'utf8'),
+      );
+      expect(texts).to.deep.equal(['data/keys/own', 'data/secret', 'group']);
+      expect(new Sqlite(at('monday', 'log')).prepare('SELECT n FROM decisions').raw().get()).to.deep.equal([
+        7,
+      ]);
+    });
+
     it('points to the snapshot of etcd', async () => {
       await stopped();
       const { code, stderr } = await backup('--control', 'etcd://127.0.0.1:1');
@@ -194,7 +230,7 @@ describe('backups', () => {
 
     it('lets only one of two backups take a name', async () => {
       writeFileSync(at('a'), 'a');
-      const both = ['one', 'two'].map((name) => writeBackup({ [name]: at('a') }, at('monday')));
+      const both = ['one', 'two'].map((name) => writeBackup([{ name, original: at('a') }], at('monday')));
       const codes = await Promise.all(both.map((one) => one.catch(({ code }) => code)));
       expect(codes).to.have.members([undefined, 'ERR_BACKUP_FAILED']);
       expect(readdirSync(folder)).to.have.members(['a', 'monday']);

@@ -1,8 +1,8 @@
 // Finds the files that restore an agent, from its configuration.
 
 import { existsSync } from 'node:fs';
-import { access, constants } from 'node:fs/promises';
-import { join } from 'node:path';
+import { access, constants, realpath } from 'node:fs/promises';
+import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { defaultDataFolder } from '../config/data-folder.js';
@@ -11,10 +11,10 @@ import { ConfigurationError } from '../config/problem.js';
 import { type Given, readSettings } from '../config/settings.js';
 import { defined } from '../defined.js';
 import { FILE } from '../store/open-database.js';
-import type { BackupFiles } from './write-backup.js';
+import type { BackupFile } from './write-backup.js';
 
 export interface BackupPlan {
-  readonly files: BackupFiles;
+  readonly files: readonly BackupFile[];
   /** What a restore needs in addition to the files. */
   readonly notes: readonly string[];
 }
@@ -30,7 +30,7 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
     throw new DisgoverError('BAD_OPTION', 'an agent with the HTTP port 0 has no data folder without --data');
   const ownLog = join(folder, 'control.db');
   const { control = existsSync(ownLog) ? 'sqlite' : '' } = settings;
-  const files = defined({
+  const originals = defined({
     [FILE]: join(folder, FILE),
     'node.key': settings.key_file ?? join(folder, 'node.key'),
     'control.db': control === 'sqlite' ? ownLog : /^sqlite:(?!:memory:$)(.+)/s.exec(control)?.[1],
@@ -41,7 +41,8 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
     'tls.key': settings['tls.key_file'],
     'ca.crt': settings['tls.ca_file'],
   });
-  for (const path of Object.values(files)) await checkReadable(path);
+  for (const path of Object.values(originals)) await checkReadable(path);
+  const files = await named(originals, folder);
   const notes = [
     ...(control.startsWith('etcd')
       ? ['the control log is in etcd: save it with "etcdctl snapshot save"']
@@ -49,6 +50,30 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
     ...(given.environment.DISGOVER_SECRET ? ['DISGOVER_SECRET is not in the backup'] : []),
   ];
   return { files, notes };
+}
+
+/** A file in the data folder keeps its path, where the restored agent looks for it. Others get their usual name. */
+async function named(originals: Readonly<Record<string, string>>, folder: string): Promise<BackupFile[]> {
+  const files = await Promise.all(
+    Object.entries(originals).map(async ([usual, original]) => ({
+      usual,
+      original,
+      path: await pathIn(folder, original),
+    })),
+  );
+  const taken = new Set(files.map(({ path }) => path?.split(sep)[0]));
+  return files.map(({ usual, original, path }) => {
+    let name = usual;
+    while (taken.has(name)) name = `outside-${name}`;
+    return { name: path ?? name, original, isDatabase: usual.endsWith('.db') };
+  });
+}
+
+/** The path of a file from the folder, if it is inside. Either may be named through a symbolic link. */
+async function pathIn(folder: string, file: string): Promise<string | undefined> {
+  const real = join(await realpath(dirname(file)), basename(file));
+  const paths = [relative(folder, file), relative(await realpath(folder), real)];
+  return paths.find((path) => path.split(sep)[0] !== '..' && !isAbsolute(path));
 }
 
 async function checkReadable(path: string): Promise<void> {

@@ -1,31 +1,40 @@
 // Writes a backup: a new private folder, which gets its name only when it is complete and on the disk.
 
 import { existsSync } from 'node:fs';
-import { mkdtemp, open, rename, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, rename, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { reasonOf } from '../../io/files/read-file.js';
 import { syncFolder } from '../../io/files/sync-folder.js';
 import { copyDatabase, copyPrivately } from './copy-database.js';
 
-/** The paths of the originals, by their names in the backup. Names that end in `.db` are SQLite databases. */
-export type BackupFiles = Readonly<Record<string, string>>;
+export interface BackupFile {
+  /** Its path in the backup. */
+  readonly name: string;
+  readonly original: string;
+  readonly isDatabase?: boolean;
+}
 
 /** @throws DisgoverError `ERR_BACKUP_FAILED`, `ERR_PACKAGE_MISSING`; the signal's reason. */
-export async function writeBackup(files: BackupFiles, folder: string, signal?: AbortSignal): Promise<void> {
+export async function writeBackup(
+  files: readonly BackupFile[],
+  folder: string,
+  signal?: AbortSignal,
+): Promise<void> {
   const target = resolve(folder);
   if (existsSync(target))
     throw new DisgoverError('BACKUP_FAILED', `${quote(folder, 256)} exists: name a new folder`);
   let partial: string | undefined;
   try {
     partial = await mkdtemp(`${target}.partial-`);
-    for (const [name, original] of Object.entries(files)) {
+    for (const { name, original, isDatabase } of files) {
       const copy = join(partial, name);
-      await (name.endsWith('.db') ? copyDatabase(original, copy, { signal }) : copyPrivately(original, copy));
+      await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
+      await (isDatabase ? copyDatabase(original, copy, { signal }) : copyPrivately(original, copy));
       const file = await open(copy, 'r+');
       await file.sync().finally(() => file.close());
+      for (let at = dirname(copy); at.startsWith(partial); at = dirname(at)) await syncFolder(at);
     }
-    await syncFolder(partial);
     signal?.throwIfAborted();
     // This fails if another backup has taken the name meanwhile.
     await rename(partial, target);

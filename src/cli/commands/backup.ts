@@ -43,7 +43,10 @@ export function define(command: Command, { output, interruption }: Context): voi
     });
     await writeBackup(files, folder, interruption);
     for (const note of notes) output.notice(note);
-    const rows = Object.entries(files).map(([name, original]) => [`  ${name}`, `from ${original}`]);
-    output.result({ folder, files }, () => [`saved in ${folder}:`, ...aligned(rows)].map(printable));
+    const rows = files.map(({ name, original }) => [`  ${name}`, `from ${original}`]);
+    const originals = Object.fromEntries(files.map(({ name, original }) => [name, original]));
+    output.result({ folder, files: originals }, () =>
+      [`saved in ${folder}:`, ...aligned(rows)].map(printable),
+    );
   });
 }
