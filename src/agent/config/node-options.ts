@@ -2,6 +2,7 @@
 
 import { asDisgoverError, detailOf } from '../../base/errors.js';
 import type { DisgoverOptions } from '../../index.js';
+import { certificateNotes } from './certificate-notes.js';
 import type { Findings } from './findings.js';
 import { groupOptions } from './group-options.js';
 import type { KeyName, Settings } from './keys.js';
@@ -28,5 +29,6 @@ export async function nodeOptions(
     findings.refuse(keys[0] ?? named ?? 'listen', keys[0] === 'advertise' ? 'BAD_ADVERTISE' : code, detail);
     return [];
   });
+  if (transport.length > 0) findings.notes.push(...certificateNotes({ listen, advertise, tls }, nameOf));
   return { transport, seeds, ...(expect !== undefined && { expect }), ...options };
 }

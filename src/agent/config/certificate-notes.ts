@@ -1,0 +1,61 @@
+// Warns of a certificate that the other agents would refuse. Open sessions would hide that until they end.
+// These are no errors, because the others may trust other authorities, or expect another name.
+
+import type { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import { pems, readCertificates } from '../../../transports/sockets/certificates.js';
+import type { Pem, TlsOptions } from '../../../transports/sockets/tls-options.js';
+import { quote } from '../../base/errors.js';
+import type { KeyName } from './keys.js';
+import { DEFAULT_LISTEN, type Listening } from './transports.js';
+
+/** Call it only with options that the transports have accepted. */
+export function certificateNotes(listening: Listening, nameOf: (key: KeyName) => string): string[] {
+  const { cert, ca, servername }: TlsOptions = listening.tls ?? {};
+  if (cert === undefined) return [];
+  const chain = certificatesIn(cert);
+  const [leaf] = chain as [X509Certificate];
+  const authorities = ca === undefined ? undefined : certificatesIn(ca);
+  const [certFile, caFile] = [nameOf('tls.cert_file'), nameOf('tls.ca_file')];
+  const notes = [...new Set(servername === undefined ? hostsOf(listening) : [servername])]
+    .filter((host) => (isIP(host) ? leaf.checkIP(host) : leaf.checkHost(host)) === undefined)
+    .map((host) => `${certFile} does not name ${quote(host)}: other agents will refuse new sessions`);
+  if (authorities && !isTrusted(leaf, chain, authorities))
+    notes.push(
+      `${certFile} is from no authority in ${caFile}: agents with that file will refuse new sessions`,
+    );
+  if (
+    authorities &&
+    [ca ?? []]
+      .flat()
+      .map((pem) => Buffer.from(pem))
+      .join()
+      .split('CERTIFICATE-----').length >
+      2 * authorities.length + 1
+  )
+    notes.push(`${caFile} has an incomplete certificate, which is ignored`);
+  return notes;
+}
+
+function certificatesIn(given: Pem): X509Certificate[] {
+  return pems('tls', given).flatMap((pem) => readCertificates('tls', pem));
+}
+
+/** The hosts that others dial, as far as the configuration names them. */
+function hostsOf({ listen = DEFAULT_LISTEN, advertise = [] }: Listening): string[] {
+  return listen
+    .map((own) => advertise.find(({ type }) => type === own.type)?.host ?? own.host ?? '')
+    .filter((host) => !['', '0.0.0.0', '::'].includes(host));
+}
+
+function isTrusted(
+  certificate: X509Certificate,
+  intermediates: readonly X509Certificate[],
+  authorities: readonly X509Certificate[],
+): boolean {
+  const hasSigned = (issuer: X509Certificate) => certificate.verify(issuer.publicKey);
+  if (authorities.some(hasSigned)) return true;
+  const others = intermediates.filter((one) => one !== certificate);
+  const issuer = others.find(hasSigned);
+  return issuer !== undefined && isTrusted(issuer, others, authorities);
+}
