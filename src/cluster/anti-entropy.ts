@@ -185,7 +185,7 @@ export class AntiEntropy {
     if (position.origin !== CONTROL && !this.#sources.isAsked(peer)) return;
     const [other] = this.#withoutOwn([position]);
     if (other !== undefined && other.number > this.#parts.directory.upTo(other.origin))
-      this.#deliveries.want(peer, other.origin);
+      this.#deliveries.want(peer, other);
   }
 
   /** Asks the peer for the rows of an origin that are missing here. */

@@ -30,12 +30,25 @@ interface Awaited {
   readonly resolve: () => void;
 }
 
+/** The highest number of an origin that a member has told of. */
+interface Wanted {
+  peer: ContactId;
+  number: number;
+  /** A request has been sent, and no rows have come since. */
+  isAsked: boolean;
+  /** Rows or news of that number have come since the last request, so another one may bring more. */
+  hasNews: boolean;
+  alarm: Alarm;
+}
+
 export class Deliveries {
   readonly #parts: DeliveriesParts;
   // One for each pair of member and origin.
   readonly #underWay = new Map<string, Promise<void>>();
-  // Requested origins, until their rows arrive or the time is over.
-  readonly #wanted = new Map<ContactId, Alarm>();
+  // The deliveries under way for which the member has asked again.
+  readonly #askedAgain = new Set<string>();
+  // Requested origins, until their rows have arrived or a request stays unanswered.
+  readonly #wanted = new Map<ContactId, Wanted>();
   // One for each comparison.
   readonly #awaited = new Set<Awaited>();
 
@@ -44,13 +57,14 @@ export class Deliveries {
   }
 
   /** Asks the member for the missing rows of an origin, unless they are on their way. */
-  want(peer: ContactId, origin: ContactId): void {
-    if (this.#wanted.has(origin) || this.#isAwaited(origin)) return;
-    this.#wanted.set(
-      origin,
-      this.#patience(() => this.#wanted.delete(origin)),
-    );
-    this.request(peer, origin);
+  want(peer: ContactId, { origin, number }: Position): void {
+    const wanted = this.#wanted.get(origin) ?? {
+      ...{ peer, number: 0, isAsked: false, hasNews: false },
+      alarm: this.#patience(() => this.#askAgain(origin)),
+    };
+    this.#wanted.set(origin, wanted);
+    if (number >= wanted.number) Object.assign(wanted, { peer, number, hasNews: true });
+    if (!wanted.isAsked && !this.#isAwaited(origin)) this.#ask(peer, origin, wanted);
   }
 
   request(peer: ContactId, origin: ContactId): void {
@@ -62,9 +76,18 @@ export class Deliveries {
   /** Sends the member all rows after a position. */
   deliver(peer: ContactId, { origin, number }: Position): void {
     const key = `${peer} ${origin}`;
-    if (this.#underWay.has(key)) return;
-    const delivery = this.#deliver(peer, origin, number).finally(() => this.#underWay.delete(key));
-    this.#underWay.set(key, delivery);
+    if (this.#underWay.has(key)) return void this.#askedAgain.add(key);
+    const deliverAll = async () => {
+      // A request during a delivery is for the rows that were written after it began.
+      for (let after = number, isAsked = true; isAsked; ) {
+        const upTo = this.#parts.directory.upTo(origin);
+        const isDelivered = await this.#deliver(peer, origin, after);
+        isAsked = this.#askedAgain.delete(key) && isDelivered;
+        after = upTo;
+      }
+      this.#underWay.delete(key);
+    };
+    this.#underWay.set(key, deliverAll());
   }
 
   /** Resolves when the member has all rows that it has asked for so far, or no longer answers. */
@@ -83,14 +106,35 @@ export class Deliveries {
   }
 
   onRows(origin: ContactId): void {
-    this.#wanted.get(origin)?.cancel();
-    this.#wanted.delete(origin);
+    const wanted = this.#wanted.get(origin);
+    if (wanted === undefined || this.#parts.directory.upTo(origin) >= wanted.number) {
+      wanted?.alarm.cancel();
+      this.#wanted.delete(origin);
+    } else this.#wait(origin, Object.assign(wanted, { isAsked: false, hasNews: true }));
     for (const awaited of this.#awaited) {
       if (!awaited.positions.some((position) => position.origin === origin)) continue;
       awaited.alarm.cancel();
       awaited.alarm = this.#patience(() => this.#end(awaited));
       this.#check(awaited);
     }
+  }
+
+  #ask(peer: ContactId, origin: ContactId, wanted: Wanted): void {
+    this.#wait(origin, Object.assign(wanted, { isAsked: true, hasNews: peer !== wanted.peer }));
+    this.request(peer, origin);
+  }
+
+  #wait(origin: ContactId, wanted: Wanted): void {
+    wanted.alarm.cancel();
+    wanted.alarm = this.#patience(() => this.#askAgain(origin));
+  }
+
+  /** No rows have come for a while. Gossip tells of a number only once, so nothing else would fetch the rest. */
+  #askAgain(origin: ContactId): void {
+    const wanted = this.#wanted.get(origin);
+    if (wanted?.hasNews && this.#parts.directory.upTo(origin) < wanted.number)
+      this.#ask(wanted.peer, origin, wanted);
+    else this.#wanted.delete(origin);
   }
 
   #isAwaited(origin: ContactId): boolean {
@@ -114,16 +158,17 @@ export class Deliveries {
     awaited.resolve();
   }
 
-  async #deliver(peer: ContactId, origin: ContactId, after: number): Promise<void> {
+  /** Resolves to false if the member has stopped taking the rows. */
+  async #deliver(peer: ContactId, origin: ContactId, after: number): Promise<boolean> {
     const { directory } = this.#parts;
     const inFlight = new Set<Promise<boolean>>();
     for (const batch of directory.batches(origin, after, limits.partsBytes)) {
       const sent = this.#send(peer, itemBytes({ type: 'batch', batch })).finally(() => inFlight.delete(sent));
       void sent.then((isTaken) => isTaken && this.#parts.onSent(peer, batch.rows.length));
       inFlight.add(sent);
-      if (inFlight.size >= MAX_IN_FLIGHT && !(await Promise.race(inFlight))) break;
+      if (inFlight.size >= MAX_IN_FLIGHT && !(await Promise.race(inFlight))) return false;
     }
-    await Promise.all(inFlight);
+    return (await Promise.all(inFlight)).every(Boolean);
   }
 
   /** Resolves to whether to send more. A timeout does not stop it: a busy member is only late. */
