@@ -166,6 +166,7 @@ export async function startAgentOn(
     const host = node;
     const hasCompared = () => rows?.hasCompared() === true;
     const formerMembers = store.peers().map(({ id }) => id as ContactId);
+    const formerId = store.nodeId();
     const control = controllerOf(options, openControl, runtime, log);
     const cluster = await joinAs(
       node,
@@ -199,8 +200,10 @@ export async function startAgentOn(
         });
         return registry;
       },
-      formerMembers,
+      { formerMembers, formerId },
     );
+    // After a failed write, the next start tries again.
+    if (formerId !== node.id) await store.keepNodeId(node.id).catch(() => {});
     // An `alone` node has no seed but itself. A joined node that has met no member is the first member.
     const isFirst = node.state === 'alone' || (node.state === 'joined' && cluster.members().length === 1);
     const mayBeAlone = options.node.expect === 1 || !automatic || (isFirst && formerMembers.length === 0);

@@ -15,7 +15,7 @@ import { DIGEST_BYTES, type Item, MessageBuilder, type Position, readItems } fro
 import { Deliveries } from './deliveries.js';
 import { CONTROL } from './directory/control-origin.js';
 import type { Directory } from './directory/directory.js';
-import type { Graces } from './graces.js';
+import type { Grace, Graces } from './graces.js';
 import type { KnownMembers, Member } from './members/member-list.js';
 import { ProbeOrder } from './members/probe-order.js';
 import type { RowRules } from './row-rules.js';
@@ -46,7 +46,7 @@ export interface AntiEntropyParts {
   readonly members: KnownMembers;
   readonly directory: Directory;
   readonly rules: RowRules;
-  readonly graces: Pick<Graces, 'get' | 'ids'>;
+  readonly graces: Pick<Graces, 'get' | 'recent'>;
   /** Whether the peer is a guest, with which no lists are exchanged. */
   readonly isGuest?: (peer: ContactId) => boolean;
   /** Called when both sides know the same members. Resolves to false if a twin holds this node's id. */
@@ -324,13 +324,14 @@ export class AntiEntropy {
     }
   }
 
-  /** The grace times that still run. Two members with equal lists may differ in these. */
+  /** The grace times that run or have ended early. Two members with equal lists may differ in these. */
   #graces(): Item[] {
-    const { graces } = this.#parts;
-    return [...graces.ids()].flatMap((id): Item | [] => {
-      const grace = graces.get(id);
-      return grace?.ms ? { type: 'grace', grace } : [];
-    });
+    const { graces, members } = this.#parts;
+    // Each member waits for the rows of one that is back.
+    const isBack = ({ id, incarnation }: Grace) => (members.list.get(id)?.incarnation ?? 0) > incarnation;
+    return graces
+      .recent()
+      .flatMap((grace) => (grace.ms > 0 || !isBack(grace) ? { type: 'grace', grace } : []));
   }
 
   /** A member's grace time comes first, so that no message has the claim of its departure without it. */

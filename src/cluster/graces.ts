@@ -21,7 +21,9 @@ interface Countdown {
   readonly deadline: number;
   /** The same moment in milliseconds since the Unix epoch. */
   readonly endsAt: number;
-  /** Absent when the time is over. */
+  /** The deadline before it was shortened. */
+  readonly firstDeadline: number;
+  /** Absent when the grace time has ended. */
   timer: Timer | undefined;
 }
 
@@ -29,6 +31,14 @@ interface Countdown {
 export function graceOf({ contact, state, incarnation }: Claim): Grace | undefined {
   const { id, grace: ms } = contact.contact;
   return state === 'left' && typeof ms === 'number' && ms > 0 ? { id, incarnation, ms } : undefined;
+}
+
+/** The grace time that a member ends, because it is the same agent with a new key. */
+export function replacedBy({ contact }: Pick<Claim, 'contact'>): Omit<Grace, 'ms'> | undefined {
+  const { id, incarnation } = Object(contact.contact.replaces);
+  return typeof id === 'string' && typeof incarnation === 'number'
+    ? { id: id as ContactId, incarnation }
+    : undefined;
 }
 
 export class Graces {
@@ -42,7 +52,7 @@ export class Graces {
     this.#onOver = onOver;
   }
 
-  /** Starts a countdown. A known one can only get shorter. */
+  /** Starts a countdown. A known one can only get shorter, and one that has ended does not begin again. */
   take({ id, incarnation, ms: given }: Grace): void {
     const runtime = this.#runtime();
     const ms = Math.min(given, limits.graceMs);
@@ -50,22 +60,48 @@ export class Graces {
     const known = this.#countdowns.get(id);
     if (known === undefined && this.#countdowns.size >= limits.members) return;
     if (known !== undefined && (incarnation - known.incarnation || known.deadline - deadline) <= 0) return;
+    const same = known?.incarnation === incarnation ? known : undefined;
+    const isRunning = ms > 0 && (same === undefined || same.timer !== undefined);
     known?.timer?.cancel();
     const end = () => {
       countdown.timer = undefined;
       this.#onOver(id);
     };
-    const timer = ms > 0 ? runtime.setTimer(ms, end) : undefined;
-    const countdown: Countdown = { incarnation, deadline, endsAt: Math.ceil(wallClock(runtime) + ms), timer };
+    const countdown: Countdown = {
+      incarnation,
+      deadline,
+      firstDeadline: same?.firstDeadline ?? deadline,
+      endsAt: Math.ceil(wallClock(runtime) + ms),
+      timer: isRunning ? runtime.setTimer(ms, end) : undefined,
+    };
     this.#countdowns.set(id, countdown);
   }
 
-  /** The last grace time of a member, also one that is over. */
+  /** Ends a grace time here at once. The other members are told of that after `ms`. */
+  end(grace: Grace): void {
+    this.take(grace);
+    const countdown = this.#countdowns.get(grace.id);
+    if (countdown?.incarnation !== grace.incarnation) return;
+    countdown.timer?.cancel();
+    countdown.timer = undefined;
+  }
+
+  /** The grace times that other members may still count down, including those that have ended early here. */
+  recent(): Grace[] {
+    const now = this.#runtime().now();
+    return [...this.#countdowns].flatMap(([id, { firstDeadline }]) =>
+      firstDeadline > now ? (this.get(id) ?? []) : [],
+    );
+  }
+
+  /** The last grace time of a member as the others are told, also one that is over. */
   get(id: ContactId): Grace | undefined {
     const countdown = this.#countdowns.get(id);
     if (countdown === undefined) return undefined;
     const ms = Math.max(0, Math.ceil(countdown.deadline - this.#runtime().now()));
-    return { id, incarnation: countdown.incarnation, ms };
+    return ms > 0 && countdown.timer === undefined
+      ? undefined
+      : { id, incarnation: countdown.incarnation, ms };
   }
 
   /** The countdown of a member, until its time is over. */

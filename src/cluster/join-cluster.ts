@@ -35,6 +35,13 @@ import { WantedRoles } from './wanted-roles.js';
 
 export type ClusterOptions = JoinOptions<Cluster>;
 
+/** What an agent has stored about its last run. */
+export interface LastRun {
+  readonly formerMembers?: readonly ContactId[];
+  /** It differs from the node's id if the agent has a new key. */
+  readonly formerId?: ContactId | undefined;
+}
+
 /** Codes of seeds that accept only members. */
 const TURNED_AWAY: ReadonlySet<unknown> = new Set(['ERR_NOT_ADMITTED', 'ERR_GUEST'] satisfies ErrorCode[]);
 
@@ -57,7 +64,7 @@ export class Cluster {
     node: Disgover,
     options: ClusterOptions,
     agent?: (rows: AgentRows) => RowListener,
-    formerMembers: readonly ContactId[] = [],
+    { formerMembers = [], formerId }: LastRun = {},
   ) {
     const { performs = [], requires = [], needs = [], tags = {}, automatic = true, store } = options;
     const { probeMs = 1_000, compareMs = 30_000 } = options;
@@ -132,6 +139,8 @@ export class Cluster {
         if (member !== undefined) this.#agent?.onMember(member.contact.id);
         if ((member ?? before)?.contact.id !== contact.id) this.#list.onMember(member, before);
         else if (member !== undefined && before !== undefined) this.#list.onOwn(member, before);
+        const isFormerSelf = formerId !== contact.id && member?.contact.id === formerId;
+        if (isFormerSelf && formerId !== undefined && before === undefined) this.#replace(formerId);
         this.#wantedRoles.onMember(member, before);
         this.#admissions.onMember(member, before);
       },
@@ -163,7 +172,10 @@ export class Cluster {
       },
       onRun: (run) => this.#describe({ run, born: startOf(members.me.contact) }),
       isHeld: options.restore !== undefined,
-      onRows: (after) => this.#exchange.onRows(contact.id, after),
+      onRows: (after) => {
+        this.#exchange.onRows(contact.id, after);
+        this.#list.runs.onRows(contact.id);
+      },
     });
     const vet = (copy: EncodedContact) => this.#list.vet(copy, automatic);
     this.#displacements = new Displacements({ host, directory, ownRows: this.#ownRows, vet });
@@ -364,6 +376,15 @@ export class Cluster {
     await this.#ask(hasJoined);
   }
 
+  /** Makes this member's rows end the grace time of its former id. A copy of a running agent finds none. */
+  #replace(id: ContactId): void {
+    const { runs } = this.#list;
+    const grace = runs.graces.running(id);
+    if (grace === undefined) return;
+    this.#describe({ replaces: { id, incarnation: grace.incarnation } });
+    runs.onRows(this.#node.contact.id as ContactId);
+  }
+
   #describe(fields: object): void {
     const { members } = this.#exchange;
     members.describe(EncodedContact.from({ ...members.me.contact.contact, ...fields }));
@@ -388,17 +409,17 @@ export function joinCluster(node: Disgover, options: ClusterOptions = {}): Promi
   return joinAs(node, options);
 }
 
-/** Like `joinCluster`. `agent` is called before joining. `formerMembers` are those of the last run. */
+/** Like `joinCluster`. `agent` is called before joining. */
 export async function joinAs(
   node: Disgover,
   options: ClusterOptions,
   agent?: (rows: AgentRows) => RowListener,
-  formerMembers?: readonly ContactId[],
+  lastRun?: LastRun,
 ): Promise<Cluster> {
   checkJoin(options);
   const { signal } = options;
   signal?.throwIfAborted();
-  const cluster = new Cluster(node, options, agent, formerMembers);
+  const cluster = new Cluster(node, options, agent, lastRun);
   try {
     await cluster.join(node.snapshot().nodes, options);
     return cluster;

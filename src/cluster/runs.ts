@@ -9,13 +9,15 @@ import { LatestMap } from '../base/runtime/latest-map.js';
 import { placeOf } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Directory } from './directory/directory.js';
-import { type Grace, Graces, graceOf } from './graces.js';
+import { type Grace, Graces, graceOf, replacedBy } from './graces.js';
 import { LONG_AGO } from './members/claim.js';
 import type { Member, MemberList } from './members/member-list.js';
 import { hasEnded, isLiving } from './members/state.js';
 
 /** Longest time for which the rows of a returning member wait for a comparison. */
 const CATCH_UP_MS = 3_000;
+/** The time in which the rows of an agent with a new key reach the other members, once one has them. */
+const SPREAD_MS = 10_000;
 
 /** The number from which the member's process counts its rows. Members of earlier releases name none. */
 export function runOf(member: Pick<Member, 'contact'> | undefined): number | undefined {
@@ -61,7 +63,10 @@ export class Runs {
 
   isHidden(origin: ContactId): boolean {
     if (this.#returning.has(origin)) return true;
-    return !this.#kept.has(origin) && (this.#living(origin) === undefined || this.#restarted.has(origin));
+    const kept = this.#kept.get(origin);
+    // The agent may have left before all of its rows had told of the maintenance.
+    if (kept !== undefined) return kept.contact.maintenance !== undefined;
+    return this.#living(origin) === undefined || this.#restarted.has(origin);
   }
 
   /** When the rows of a member that has left end, in milliseconds since the Unix epoch. */
@@ -126,14 +131,17 @@ export class Runs {
         this.#await(id, run, runOf(before) ?? 0);
     }
     this.#turn(id);
+    this.#endReplaced(id);
   }
 
-  /** A batch of the origin was applied. */
+  /** The origin has new rows. */
   onRows(origin: ContactId): void {
     const { directory } = this.#parts;
-    if (directory.upTo(origin) < (this.#restarted.get(origin) ?? Number.POSITIVE_INFINITY)) return;
-    this.#restarted.delete(origin);
-    this.#turn(origin);
+    if (directory.upTo(origin) >= (this.#restarted.get(origin) ?? Number.POSITIVE_INFINITY)) {
+      this.#restarted.delete(origin);
+      this.#turn(origin);
+    }
+    this.#endReplaced(origin);
   }
 
   /** The lists were compared with another member. */
@@ -160,6 +168,16 @@ export class Runs {
     return member.incarnation <= grace.incarnation && member.endedAt !== LONG_AGO;
   }
 
+  /** When the rows of an agent with a new key are here, those of its former id end. */
+  #endReplaced(successor: ContactId): void {
+    const member = this.#parts.known().get(successor);
+    const former = member && replacedBy(member);
+    if (former === undefined || this.#parts.directory.upTo(successor) < (runOf(member) ?? 0)) return;
+    if (this.graces.running(former.id)?.incarnation !== former.incarnation) return;
+    this.graces.end({ ...former, ms: SPREAD_MS });
+    this.#reviewGrace(former.id);
+  }
+
   #reviewGrace(id: ContactId): void {
     if (this.#isInGrace(id) === this.#kept.has(id)) return;
     const member = this.#parts.known().get(id);
@@ -176,6 +194,9 @@ export class Runs {
       this.#kept.set(id, kept ?? (known().get(id) as Member).contact);
     } else if (kept !== undefined) {
       this.#kept.delete(id);
+      const { incarnation = Number.POSITIVE_INFINITY } = this.graces.running(id) ?? {};
+      // The grace time of a later departure may arrive before its claim.
+      if (incarnation <= (known().get(id)?.incarnation ?? 0)) this.graces.end({ id, incarnation, ms: 0 });
       const successor = this.#living(id)?.contact;
       if (successor === undefined || placeOf(successor) !== placeOf(kept)) this.#vacate(kept);
     }

@@ -7,6 +7,7 @@ import { memory } from '../../transports/memory/index.js';
 import { identityOf, type Machine, type World } from '../histories/machine.js';
 import { dnsOf } from '../support/responders.js';
 import { outcome, put, remove, type Story, story } from '../support/simulated-agents.js';
+import { sized } from '../support/size.js';
 
 const GRACE_MS = 30_000;
 const db = { service: 'sql', data: { port: 5432 } };
@@ -95,6 +96,100 @@ describe('an agent with a grace time', () => {
         expect(b.cluster.hosts(idOf('db'))).to.eql([a.node.id]);
       }, options),
     );
+
+  it(
+    'hands its entries to its new key, so that later changes count at all members',
+    withGrace(async ({ world, a, sleep, agreed }) => {
+      await put(a, 'lease', { ...db, ttl: 3 });
+      await a.stop('close');
+      a.key++;
+      await a.start();
+      expect(outcome(await a.ask('PUT', '/v1/names/db/maintenance'))).to.equal(204);
+      await sleep(1_000);
+      await world.add();
+      await sleep(3_000);
+      expect([await agreed('db'), await agreed('lease')]).to.eql([undefined, undefined]);
+    }),
+  );
+
+  it(
+    'hands its entries to a new key that meets the cluster only after its start',
+    withGrace(async ({ world, a, b, c, sleep }) => {
+      await a.stop('close');
+      a.key++;
+      const heal = world.partition([a], [b, c]);
+      await a.start();
+      await a.ask('PUT', '/v1/names/db/maintenance');
+      heal();
+      await sleep(15_000);
+      expect(memberAt(b, a)).to.include({ state: 'alive' });
+      expect([lists(a), lists(b), lists(c)]).to.eql([false, false, false]);
+    }),
+  );
+
+  it(
+    'keeps its entries while a copy of its data folder restarts with another key',
+    withGrace(async ({ a, b, c, sleep }) => {
+      await c.stop('close');
+      c.disk.flushed = a.disk.flushed;
+      await c.start();
+      await put(a, 'api', db);
+      await Promise.all([a.stop('close'), c.stop('close')]);
+      await c.start();
+      await sleep(15_000);
+      expect(lists(b, 'api')).to.equal(true);
+    }),
+  );
+
+  it(
+    'gets no rest of the time after it has returned and was killed',
+    withGrace(async ({ a, b, sleep }) => {
+      await a.stop('close');
+      await a.start();
+      await sleep(1_000);
+      await a.stop('kill');
+      await sleep(10_000);
+      const signal = new AbortController();
+      const starting = a.start({ needs: ['absent'] }, signal.signal).catch(() => a.stop('kill'));
+      await sleep(4_000);
+      expect([memberAt(b, a)?.state, lists(b)]).to.eql(['alive', false]);
+      signal.abort();
+      await starting;
+      expect(lists(b)).to.equal(false);
+    }),
+  );
+
+  it(
+    'keeps no entry listed if it stops in maintenance, even before its rows have arrived',
+    withGrace(async ({ world, a, b, c, sleep }) => {
+      await Promise.all(Array.from({ length: 300 }, (_, i) => put(a, `n${i}`, { data: 'x'.repeat(1_500) })));
+      await sleep(1_000);
+      world.network.latencyMs = 150;
+      await a.ask('PUT', '/v1/maintenance');
+      await a.stop('close');
+      await sleep(1_000);
+      expect([b.cluster.size, c.cluster.size]).to.eql([0, 0]);
+      expect(memberAt(b, a)).to.have.property('graceEndsAt');
+    }),
+  );
+
+  sized<Mocha.TestFunction | undefined>(undefined, it)?.(
+    'returns with more signed entries than a member checks in a second',
+    withGrace(
+      async ({ a, b, c, sleep }) => {
+        await c.stop('close');
+        await Promise.all(Array.from({ length: 1_500 }, (_, i) => put(a, `n${i}`, {})));
+        await sleep(5_000);
+        const ends = endsAt(b);
+        await a.stop('close');
+        await a.start();
+        await sleep(2_000);
+        expect(ends()).to.be.at.most(500);
+        expect(b.cluster.size).to.equal(1_501);
+      },
+      { node: () => signed({ identity: owner }) },
+    ),
+  ).timeout(120_000);
 
   it(
     'ends at the same time at members that have started meanwhile, whatever their clocks say',
@@ -310,6 +405,46 @@ describe('an agent with a grace time', () => {
         await a.stop('close');
         await sleep(GRACE_MS + 6_000);
         expect([b.cluster.control.members, lists(b)]).to.eql([3, false]);
+      }),
+    );
+
+    it(
+      'keeps its entries through a new epoch',
+      controlled(async ({ a, b, sleep }, { agent }) => {
+        await a.stop('close');
+        await agent.controller?.newEpoch();
+        await sleep(15_000);
+        expect([b.cluster.control.epoch, lists(b)]).to.eql([2, true]);
+      }),
+    );
+
+    it(
+      'loses its entries if the control log is lost',
+      controlled(async ({ world, a, b, sleep }, controller) => {
+        await Promise.all([a.stop('close'), controller.stop('close')]);
+        world.controlStore.restore();
+        await controller.start({ control: 'simulated' });
+        await sleep(15_000);
+        expect([b.cluster.control.epoch, lists(b)]).to.eql([2, false]);
+      }),
+    );
+
+    it(
+      'does not get its entries back from a log that predates its removal',
+      controlled(async ({ world, a, b, c, sleep }, controller) => {
+        const backup = world.controlStore.backup();
+        await a.stop('close', { graceMs: 600_000 });
+        const heal = world.partition([c], [b, controller]);
+        await controller.agent.controller?.deny(a.node.id);
+        await sleep(1_000);
+        await controller.stop('close');
+        world.controlStore.restore(backup);
+        await controller.start({ control: 'simulated' });
+        await sleep(15_000);
+        expect([b.cluster.control.epoch, lists(b), lists(controller)]).to.eql([2, false, false]);
+        heal();
+        await sleep(90_000);
+        expect([lists(b), lists(c), lists(controller)]).to.eql([false, false, false]);
       }),
     );
 

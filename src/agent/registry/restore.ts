@@ -6,7 +6,6 @@ import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { AgentRows } from '../../cluster/agent-rows.js';
-import { isLiving as isRunning } from '../../cluster/members/state.js';
 import type { Contact, ContactId, DisgoverError, Logger } from '../../index.js';
 import { defined } from '../defined.js';
 import type { LegacyRecord, Store, StoredRecord } from '../store/store.js';
@@ -14,12 +13,12 @@ import { consulId, hasConsulId } from './consul-id.js';
 import { digestOf, filledFields, type Given, nextVersion, versionAfter } from './contact-versions.js';
 import type { RegistrationRecord, Terms } from './record.js';
 import type { Records } from './records.js';
-import { isLiving, type Rivals } from './rivals.js';
+import type { Rivals } from './rivals.js';
 import { type SingleCheck, withCheckList } from './single-check.js';
 
 export interface RestoreParts {
   readonly host: NodeExtensionHost;
-  readonly rows: Pick<AgentRows, 'own' | 'members' | 'rules'>;
+  readonly rows: Pick<AgentRows, 'own'>;
   readonly records: Records;
   readonly rivals: Rivals;
   readonly store: Store;
@@ -92,7 +91,7 @@ async function restoreRecord(
 
 /** Restores a Consul service that was stored under an earlier key of the agent. */
 async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): Promise<void> {
-  const { records, rivals, rows } = parts;
+  const { records, rivals } = parts;
   const { id: former, service, data } = stored.contact;
   const isDeleted = rivals.isDeleted({ ...stored, contact: EncodedContact.from(stored.contact) });
   if (isDeleted || records.get(id)) return records.saveLater(former);
@@ -100,13 +99,6 @@ async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): P
   // Both writes begin in one turn, so they share a transaction.
   records.saveLater(former);
   await records.restore({ ...stored, ...terms }, true);
-  if (records.isUnsaved(id)) return;
-  // A grace time would keep the former row listed. A host that still runs keeps its row: this is a copy of it.
-  const kept = rivals.all(former).filter((row) => isLiving(row) && !isRunning(rows.members.get(row.origin)));
-  for (const { origin, contact, state } of kept) {
-    const tombstone = state && rows.rules.tombstoneFor(origin, contact, state.stamp);
-    if (tombstone) rows.rules.tombstones.add(tombstone);
-  }
 }
 
 function relocated(host: NodeExtensionHost, stored: Contact, hasNewFields: boolean): Contact {

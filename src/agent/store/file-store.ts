@@ -143,6 +143,17 @@ export class FileStore implements Store {
     });
   }
 
+  nodeId(): ContactId | undefined {
+    return (this.#database.prepare('SELECT id FROM node').raw().all() as [ContactId][])[0]?.[0];
+  }
+
+  keepNodeId(id: ContactId): Promise<void> {
+    return this.#commits.write(() => {
+      this.#database.exec('DELETE FROM node');
+      this.#database.prepare('INSERT INTO node VALUES (?)').run(id);
+    });
+  }
+
   maintenance(): string | undefined {
     return (this.#database.prepare('SELECT reason FROM maintenance').raw().all() as [string][])[0]?.[0];
   }

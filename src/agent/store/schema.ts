@@ -27,6 +27,7 @@ export const steps: readonly string[] = [
    INSERT INTO stamps VALUES (0);`,
   // From here on, checks are a list in `state`. Only older registrations have the column `health`.
   'CREATE TABLE maintenance (reason TEXT NOT NULL);',
+  'CREATE TABLE node (id TEXT NOT NULL);',
 ];
 
 /** @throws DisgoverError `ERR_SCHEMA_TOO_NEW`. After any error the file is unchanged. */

@@ -48,6 +48,9 @@ export interface Store {
   /** The members of the last run, as seeds if no other seed answers. */
   peers(): readonly Contact[];
   keepPeers(peers: readonly Contact[]): Promise<void>;
+  /** The id with which the agent has last run. */
+  nodeId(): ContactId | undefined;
+  keepNodeId(id: ContactId): Promise<void>;
   /** The reason for the maintenance of the whole agent, while it lasts. */
   maintenance(): string | undefined;
   keepMaintenance(reason: string | undefined): Promise<void>;
@@ -68,6 +71,8 @@ export const noStore: Store = Object.freeze({
   directory: () => undefined,
   peers: () => [],
   keepPeers: async () => {},
+  nodeId: () => undefined,
+  keepNodeId: async () => {},
   maintenance: () => undefined,
   keepMaintenance: async () => {},
   commits: 0,
