@@ -129,7 +129,7 @@ export class Deliveries {
     wanted.alarm = this.#patience(() => this.#askAgain(origin));
   }
 
-  /** No rows have come for a while. Gossip tells of a number only once, so nothing else would fetch the rest. */
+  /** No rows have come for a while. Gossip tells of a number only once, so this node has to ask again. */
   #askAgain(origin: ContactId): void {
     const wanted = this.#wanted.get(origin);
     if (wanted?.hasNews && this.#parts.directory.upTo(origin) < wanted.number)

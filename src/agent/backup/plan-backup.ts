@@ -52,7 +52,7 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
   return { files, notes };
 }
 
-/** A file in the data folder keeps its path, where the restored agent looks for it. Others get their usual name. */
+/** A file in the data folder keeps its path, where the agent looks for it. Others get their usual name. */
 async function named(originals: Readonly<Record<string, string>>, folder: string): Promise<BackupFile[]> {
   const files = await Promise.all(
     Object.entries(originals).map(async ([usual, original]) => ({
