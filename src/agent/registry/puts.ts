@@ -42,6 +42,8 @@ export interface PutOptions extends WriteOptions {
   readonly maintenance?: Health | undefined;
   /** Its error refuses a handle whose record is gone, because a successor may not be known yet. */
   readonly whyNotReady?: () => DisgoverError | undefined;
+  /** Whether the client has stopped waiting for the answer. */
+  readonly isAbandoned?: () => boolean;
   /** The address of the client. It decides what checks may connect to. Default: this machine. */
   readonly from?: string | undefined;
 }
@@ -94,10 +96,17 @@ export class Puts {
       contact.id === undefined
         ? contactIdOfBytes(this.#parts.runtime.randomBytes(ID_BYTES))
         : parseContactId(contact.id);
-    const probe = () => this.#probe(id, checked, options);
-    const { ended, ...registered } = await this.#parts.order.runProbed(id, checked.checks, probe, () =>
-      this.#put({ ...contact, id }, checked, options),
-    );
+    let known: readonly number[] | undefined;
+    const probe = () => {
+      known = this.#otherWrites(id);
+      return this.#probe(id, checked, options);
+    };
+    const { ended, ...registered } = await this.#parts.order.runProbed(id, checked.checks, probe, () => {
+      // A client that has given up may have sent its next write to another agent.
+      if (known && options.isAbandoned?.() && this.#otherWrites(id).some((stamp) => !known?.includes(stamp)))
+        throw new DisgoverError('SUPERSEDED', 'another agent took a write of this id during the first probe');
+      return this.#put({ ...contact, id }, checked, options);
+    });
     if (ended.length > 0) await this.#rivals.dropped(ended);
     return registered;
   }
@@ -116,6 +125,12 @@ export class Puts {
         await this.#records.apply(id, { type: 'checks', ...checked, others: othersOf(record, checked) });
       return record !== undefined;
     });
+  }
+
+  /** The stamps of the id's tombstones, and of its rows at other agents. */
+  #otherWrites(id: ContactId): readonly number[] {
+    const states = this.#rivals.all(id).flatMap(({ state }) => (state && !state.isStandby ? state : []));
+    return [...states, ...this.#parts.rows.rules.tombstones.of(id)].map(({ stamp }) => stamp);
   }
 
   #admit({ check, checks: more, from }: PutOptions): Checked {

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { idOf } from '../../../src/index.js';
 import type { Machine } from '../../histories/machine.js';
 import { outcome, put, remove, type Story, story } from '../../support/simulated-agents.js';
 
@@ -39,6 +40,26 @@ describe('a delete that waits for the row of an unknown id', () => {
       expect([(await deleted).status, a.agent.registry.size]).to.deep.equal([404, 1]);
     }),
   );
+});
+
+describe('a put whose client gives up during the first probe', () => {
+  for (const [what, later, expected] of [
+    ['yields to a move', (b) => put(b, 'db', { data: 3 }), 3],
+    ['yields to a delete at another agent', (b) => remove(b, 'db'), undefined],
+    ['takes effect if nothing follows', (b) => b.ask('GET', '/v1/names/db'), 2],
+  ] satisfies [string, Write, unknown][])
+    it(
+      what,
+      story(async ({ world, a, b, sleep, agreed }) => {
+        await put(a, 'db', { data: 1 });
+        await sleep(1_000);
+        world.probeMs = PROBE_MS;
+        const slow = a.agent.registry.put({ id: idOf('db'), data: 2 }, { checks, isAbandoned: () => true });
+        await Promise.allSettled([slow, later(b)]);
+        await sleep(PROBE_MS);
+        expect(await agreed('db')).to.equal(expected);
+      }),
+    );
 });
 
 describe('a write that arrives during the first probe', () => {

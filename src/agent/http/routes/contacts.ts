@@ -86,6 +86,7 @@ async function put(
     ...terms,
     ...optionsOf(call),
     from: call.client,
+    isAbandoned: () => call.outgoing.destroyed,
     whyNotReady,
   });
   const headers = {
