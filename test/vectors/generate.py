@@ -913,6 +913,7 @@ def place(position):
 def cluster():
     member = {'contact': {**NODE, 'roles': ['printer'], 'tags': {'zone': 'a'}}, 'state': 'alive', 'incarnation': 1767225600000, 'suspectedBy': [], 'endedAt': 0}
     first = 1767225600000000
+    agent = {**NODE, 'run': first, 'states': True}
 
     def row(offset, called, **state):
         return {'number': first + offset, 'id': name(called), 'contact': {'id': name(called)}, 'state': {'stamp': first + 1000 * offset, **state}}
@@ -940,7 +941,7 @@ def cluster():
         ('its answer', {'type': 'probed', 'id': OTHER['id'], 'hasAnswered': True}),
         ('a node that asks to be let in', {'type': 'ask', 'contact': {'id': NODE['id'], 'roles': ['printer']}}),
         ('what it is told', {'type': 'answer', 'contact': {'id': NODE['id'], 'standing': 'member', 'member': 17}}),
-        ('an agent with its run', {'type': 'claim', 'claim': {**member, 'contact': {**NODE, 'run': first, 'states': True}}}),
+        ('an agent with its run', {'type': 'claim', 'claim': {**member, 'contact': agent}}),
         ('rows of an agent: one passes, one warns, one has ended, one is of a program', agent_rows(
             row(1, 'db'), row(2, 'api', health={'status': 'warning', 'reason': 'slow'}), {'number': first + 3, 'id': name('job')},
             {'number': first + 4, 'id': ACTOR['id'], 'contact': ACTOR})),
@@ -957,6 +958,10 @@ def cluster():
         ('the offer of a claim', {'type': 'offer', 'fingerprint': 820703447}),
         ('a question for two offered claims', {'type': 'wantClaims', 'fingerprints': [820703447, 3799597219]}),
         ('the rest of a grace time', {'type': 'grace', 'grace': {'id': 'b25l', 'incarnation': 1767225600001, 'ms': 12500}}),
+        ('an agent that has left in maintenance, with a grace time', {'type': 'claim', 'claim': {
+            **member, 'contact': {**agent, 'maintenance': 'défrag', 'grace': 30000}, 'state': 'left', 'incarnation': 1767225600001, 'endedAt': 1767225660}}),
+        ('an agent that has returned with a new key', {'type': 'claim', 'claim': {
+            **member, 'contact': {**agent, 'replaces': {'id': 'b25l', 'incarnation': 1767225600001}}}}),
     ]
 
     def bytes_of(item):
