@@ -167,6 +167,12 @@ export class Records {
     await this.apply(record.contact.id, { type: 'superseded' });
   }
 
+  /** As `drop`, for a stored record at the start. */
+  dropStored(record: RegistrationRecord, why: string): void {
+    this.#log('info', record, `is not restored: it ${why}`);
+    this.saveLater(record.contact.id);
+  }
+
   /** Loads a stored record at the start. `isChanged`: it differs from the one on the disk. */
   async restore(record: RegistrationRecord, isChanged: boolean): Promise<void> {
     const { id } = record.contact;

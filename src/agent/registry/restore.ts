@@ -16,6 +16,9 @@ import type { Records } from './records.js';
 import type { Rivals } from './rivals.js';
 import { type SingleCheck, withCheckList } from './single-check.js';
 
+const DELETED = 'was deleted or moved at another agent, or under another key of this one';
+const LOST = 'has lost to the registration of another host';
+
 export interface RestoreParts {
   readonly host: NodeExtensionHost;
   readonly rows: Pick<AgentRows, 'own'>;
@@ -76,7 +79,8 @@ async function restoreRecord(
   // Schema 2 did not mark the services of Consul.
   const mark = !stored.isOfConsul && hasConsulId(stored.contact, host.contact.id) && { isOfConsul: true };
   const record = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
-  if (rivals.isDeleted(record) || rivals.winnerOver(record) !== undefined) records.saveLater(contact.id);
+  if (rivals.isDeleted(record)) records.dropStored(record, DELETED);
+  else if (rivals.winnerOver(record) !== undefined) records.dropStored(record, LOST);
   else if (!isSigned) await records.restore(record, hasNewFields || mark !== false);
   else {
     // The last process has signed a withdrawal, or may have. The new version has to follow that.
@@ -93,8 +97,9 @@ async function restoreRecord(
 async function move(parts: RestoreParts, stored: StoredRecord, id: ContactId): Promise<void> {
   const { records, rivals } = parts;
   const { id: former, service, data } = stored.contact;
-  const isDeleted = rivals.isDeleted({ ...stored, contact: EncodedContact.from(stored.contact) });
-  if (isDeleted || records.get(id)) return records.saveLater(former);
+  const record = { ...stored, contact: EncodedContact.from(stored.contact) };
+  if (rivals.isDeleted(record)) return records.dropStored(record, DELETED);
+  if (records.get(id)) return records.saveLater(former);
   const terms = termsOf(parts, defined({ id, service, data }) as Given);
   // Both writes begin in one turn, so they share a transaction.
   records.saveLater(former);
@@ -115,7 +120,7 @@ function restoreLegacy(parts: RestoreParts, stored: LegacyRecord): Promise<void>
   const { records, rivals } = parts;
   const record = withCheckList(migrated(parts, stored), parts.host.contact.id);
   const hasRival = rivals.of(record.contact).length > 0;
-  return hasRival ? records.saveLater(record.contact.id) : records.restore(record, true);
+  return hasRival ? records.dropStored(record, LOST) : records.restore(record, true);
 }
 
 /** The terms of a new registration. */

@@ -63,6 +63,43 @@ describe('a name that moves while its agent is down', () => {
   );
 });
 
+describe('a stored registration that is not restored', () => {
+  const notRestored = (log: readonly string[]) => log.filter((line) => line.includes('is not restored'));
+
+  it(
+    'is named in the log if it was deleted meanwhile',
+    story(async ({ a, b, sleep }) => {
+      for (const name of ['db', 'api']) await put(a, name, { data: 1 });
+      await sleep(1_000);
+      await a.stop('close');
+      await remove(b, 'db');
+      await a.start();
+      expect(notRestored(a.log).map((line) => line.split(' ')[0])).to.eql(['"db"']);
+    }),
+  );
+
+  it(
+    'is named in the log if it is from a backup, and has moved to a later key of the agent',
+    story(async ({ a, sleep, agreed }) => {
+      for (const name of ['db', 'api']) await put(a, name, { data: 1 });
+      await sleep(1_000);
+      await a.stop('close');
+      const backup = a.disk.flushed;
+      a.key++;
+      await a.start();
+      await put(a, 'db', { data: 2 });
+      await sleep(1_000);
+      await a.stop('close');
+      a.key--;
+      a.disk.flushed = backup;
+      await a.start();
+      await sleep(5_000);
+      expect([await agreed('db'), await agreed('api')]).to.eql([undefined, 1]);
+      expect(notRestored(a.log).map((line) => line.split(' ')[0])).to.eql(['"db"']);
+    }),
+  );
+});
+
 describe('a deleted name', () => {
   it(
     'stays deleted when its agent was cut off',
