@@ -128,6 +128,27 @@ describe('an agent with a grace time', () => {
   );
 
   it(
+    'returns from a backup with its former key, and the later key keeps its entries until it is forgotten',
+    withGrace(async ({ a, b, sleep, agreed }) => {
+      await a.stop('close');
+      const backup = a.disk.flushed;
+      a.key++;
+      await a.start();
+      const later = a.node.id;
+      await put(a, 'api', db);
+      await a.stop('close');
+      a.key--;
+      a.disk.flushed = backup;
+      await a.start();
+      await sleep(1_000);
+      expect(await agreed('api')).to.eql(db.data);
+      expect(b.cluster.forget(later)).to.equal(true);
+      await sleep(3_000);
+      expect([await agreed('db'), await agreed('api')]).to.eql([db.data, undefined]);
+    }),
+  );
+
+  it(
     'keeps its entries while a copy of its data folder restarts with another key',
     withGrace(async ({ a, b, c, sleep }) => {
       await c.stop('close');

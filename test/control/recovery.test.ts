@@ -231,6 +231,29 @@ describe('a restored backup', () => {
       }),
     );
 
+  it(
+    'keeps the members that it lacks waiting under manual joins, until their approvals are repeated',
+    recovering(async (world) => {
+      const first = await world.begin('a', MANUAL);
+      const backup = world.store.backup();
+      for (const name of 'bcd') {
+        await first.approve(world.idOf(name));
+        await world.join(name, ['a']);
+      }
+      await world.expectOne('abcd');
+      await world.stop('a');
+      world.store.restore(backup);
+      const second = await world.lead('a', [], MANUAL);
+      await world.runtime.sleep(30_000);
+      // Any node could claim to have later decisions.
+      expect(world.member('a').control).to.include({ epoch: 1, members: 1 });
+      expect(world.member('a').guests).to.have.length(3);
+      for (const name of 'bcd') await second.approve(world.idOf(name));
+      await world.until(['a'], ({ control }) => control.epoch === 2, 30_000);
+      await world.expectOne('abcd');
+    }),
+  );
+
   for (const name of ['a', 'b'])
     it(
       `gets a denial that is repeated at once, at the controller ${name}`,
