@@ -83,11 +83,11 @@ export class AntiEntropy {
     this.#parts = parts;
     const ids = () => Array.from(parts.members.list, ({ contact }) => contact.id);
     this.#partners = new ProbeOrder(parts.host.runtime, () => ids().filter((id) => this.#isPartner(id)));
-    const { alarms, host, members, directory } = parts;
+    const { alarms, host, members, directory, hear } = parts;
     this.tombstones = new TombstoneSync(host, parts.rules);
     this.#sources = new RowSources(host.runtime, members);
     const onSent = (peer: ContactId, rows: number) => this.#count(peer, 'sent', rows);
-    this.#deliveries = new Deliveries({ alarms, host, members, directory, onSent });
+    this.#deliveries = new Deliveries({ alarms, host, members, directory, hear, onSent });
   }
 
   /** Compares with a random member every `periodMs`. */

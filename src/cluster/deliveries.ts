@@ -5,7 +5,7 @@ import { DisgoverError } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import type { Alarm, Alarms } from '../base/runtime/alarms.js';
-import { itemBytes, type Position } from './codec.js';
+import { type Item, itemBytes, type Position, readItems } from './codec.js';
 import type { Directory } from './directory/directory.js';
 import type { KnownMembers } from './members/member-list.js';
 import { hasEnded } from './members/state.js';
@@ -20,6 +20,8 @@ export interface DeliveriesParts {
   readonly host: ExtensionHost;
   readonly members: KnownMembers;
   readonly directory: Directory;
+  /** Applies the gossip that an answer carries. The member counts it as delivered. */
+  hear(peer: ContactId, items: readonly Item[]): void;
   /** The member has received this many rows. */
   onSent(peer: ContactId, rows: number): void;
 }
@@ -173,14 +175,15 @@ export class Deliveries {
 
   /** Resolves to whether to send more. A timeout does not stop it: a busy member is only late. */
   async #send(peer: ContactId, bytes: Uint8Array): Promise<boolean> {
-    const { members, host } = this.#parts;
+    const { members, host, hear } = this.#parts;
     const member = members.list.get(peer);
     if (member !== undefined && hasEnded(member)) return false;
     // An observer is not in the list of members, but it has a session.
     const contact = member?.contact.contact ?? host.peers().find(({ id }) => id === peer);
     if (contact === undefined) return false;
     try {
-      await host.ask(contact, bytes);
+      const answer = await host.ask(contact, bytes);
+      if (answer !== undefined) hear(peer, readItems(answer));
       return true;
     } catch (error) {
       return error instanceof DisgoverError && error.code === 'ERR_TIMEOUT';

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { World } from '../histories/machine.js';
 import { put, remove, story } from '../support/simulated-agents.js';
 
 describe('an agent that lacks rows', () => {
@@ -14,6 +15,17 @@ describe('an agent that lacks rows', () => {
       expect([b.cluster.size, c.cluster.size]).to.eql([240, 240]);
     }),
   );
+
+  for (const seed of [1, 2, 3, 4])
+    it(`hears of new ones in the answers to its own deliveries (seed ${seed})`, () => {
+      const world = new World(seed);
+      return world.runtime.run(async () => {
+        const [host, newcomer] = [await world.add(), await world.add()];
+        await Promise.all(Array.from({ length: 25 }, () => host.cluster.services.register('web')));
+        await world.runtime.sleep(1_000);
+        expect(newcomer.cluster.size).to.equal(25);
+      });
+    });
 
   it(
     'asks again after a pause, since a member that takes it for dead sends none',

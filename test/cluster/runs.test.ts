@@ -47,7 +47,8 @@ describe('a set with leases', () => {
       async ({ world, a, sleep }) => {
         const { network, runtime } = world;
         const transport = memory({ network, host: '127.1.0.99', port: 1 });
-        const outsider = await Disgover.start({ transport, runtime, seeds: [a.node.contact], ...set() });
+        const options = { transport, runtime, seeds: [a.node.contact], withdrawOnClose: false };
+        const outsider = await Disgover.start({ ...options, ...set() });
         const [kept, killed, restarted] = [a, await world.add('program'), await world.add('program')];
         for (const [name, { node }] of Object.entries({
           kept,
@@ -57,6 +58,8 @@ describe('a set with leases', () => {
         }))
           await node.register({ id: idOf('pool'), data: { hosts: [name] } });
         await sleep(1_000);
+        // As a holder, it would still report the parts of killed members.
+        await outsider.close();
         await killed.stop();
         await restart(restarted);
         await sleep(20_000);
