@@ -13,7 +13,13 @@ export interface HttpBindings {
   readonly outgoing: ServerResponse;
 }
 
-export function dispatch(app: Hono, incoming: IncomingMessage, outgoing: ServerResponse, log: Logger): void {
+/** Returns a promise while the route runs. */
+export function dispatch(
+  app: Hono,
+  incoming: IncomingMessage,
+  outgoing: ServerResponse,
+  log: Logger,
+): Promise<void> | undefined {
   const answer = (response: Response) => send(response, outgoing);
   const fail = (error: unknown) => {
     const response = failure(error, { log });
@@ -22,9 +28,10 @@ export function dispatch(app: Hono, incoming: IncomingMessage, outgoing: ServerR
   };
   try {
     const response = app.fetch(requestOf(incoming), { incoming, outgoing });
-    (response instanceof Promise ? response.then(answer) : answer(response))?.catch(fail);
+    return (response instanceof Promise ? response.then(answer) : answer(response))?.catch(fail);
   } catch (error) {
     fail(error);
+    return undefined;
   }
 }
 

@@ -10,6 +10,7 @@ import { hasBody, readBody, refusalOfBody } from './guards/body.js';
 import type { Connections } from './guards/connections.js';
 import type { Guard } from './guards/guard.js';
 import { type LogRefusal, OverLimit } from './guards/over-limit.js';
+import { isRead, RequestOrder } from './request-order.js';
 
 /**
  * After a refusal the rest of the body is read and dropped, up to these limits. Closing at once could reset
@@ -36,6 +37,7 @@ export interface Front {
 
 export function makeFront(options: FrontOptions): Front {
   const { app, connections, guard, bodyBytes, setTimer, log, logRefusal } = options;
+  const order = new RequestOrder();
   return { handle, recheck };
 
   function handle(incoming: IncomingMessage, outgoing: ServerResponse): void {
@@ -46,22 +48,30 @@ export function makeFront(options: FrontOptions): Front {
     if (refusal !== undefined) return refuse(incoming, outgoing, refusal);
     if (incoming.method === 'OPTIONS' && incoming.headers['access-control-request-method'] !== undefined)
       return answerPreflight(outgoing);
-    if (!hasBody(incoming.headers)) return dispatch(app, incoming, outgoing, log);
+    const route = () => dispatch(app, incoming, outgoing, log);
+    if (!hasBody(incoming.headers)) return order.run(outgoing, route);
     const error = refusalOfBody(incoming, bodyBytes());
     if (error !== undefined) return refuse(incoming, outgoing, error);
     if (isAwaited(incoming)) outgoing.writeContinue();
-    readBody(incoming, bodyBytes(), (body) => {
-      if (body instanceof Refusal) return refuse(incoming, outgoing, body);
-      // `bytesOf` reads this property.
-      (incoming as { rawBody?: Buffer }).rawBody = body;
-      dispatch(app, incoming, outgoing, log);
-    });
+    order.run(outgoing, route, takeBody(incoming, outgoing));
+  }
+
+  /** Resolves to false if the body is refused. */
+  function takeBody(incoming: IncomingMessage, outgoing: ServerResponse): Promise<boolean> {
+    return new Promise((resolve) =>
+      readBody(incoming, bodyBytes(), (body) => {
+        if (body instanceof Refusal) refuse(incoming, outgoing, body);
+        // `bytesOf` reads this property.
+        else (incoming as { rawBody?: Buffer }).rawBody = body;
+        resolve(!(body instanceof Refusal));
+      }),
+    );
   }
 
   function recheck(): void {
     for (const outgoing of connections.unanswered()) {
       const { req: incoming } = outgoing;
-      if (outgoing.writableEnded || (incoming.method !== 'GET' && incoming.method !== 'HEAD')) continue;
+      if (outgoing.writableEnded || !isRead(incoming)) continue;
       const refusal = guard().refusalOf(incoming);
       if (refusal === undefined) continue;
       // Either way the answer closes, and its route stops waiting.
