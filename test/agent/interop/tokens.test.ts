@@ -39,4 +39,27 @@ describe('a token for one service', () => {
       expect(await put(web, 'service/register', { Name: 'web' })).to.equal(200);
       expect(await put(web, 'service/deregister/web')).to.equal(200);
     }));
+
+  for (const names of [
+    ['web', 'api'],
+    ['api', 'web'],
+  ])
+    it(`changes only its own check if ${names.join(' and ')} share a CheckID`, () =>
+      withAgents(1, { http: { host: '127.0.0.1', port: 0, tokens } }, async ([agent]) => {
+        const put = (token: string, path: string, body?: object) =>
+          statusOf(token)(agent, `PUT /v1/agent/${path}`, body);
+        const checks = async () => {
+          const { body } = await ask(agent, 'GET /v1/health/state/any', undefined, { 'X-Consul-Token': all });
+          return (body as Record<string, string>[])
+            .filter(({ CheckID }) => CheckID === 'alive')
+            .map(({ ServiceID, Status }) => `${ServiceID} ${Status}`);
+        };
+        for (const Name of names)
+          await put(all, 'service/register', { Name, Check: { CheckID: 'alive', TTL: '1h' } });
+        expect(await put(web, 'check/fail/alive')).to.equal(200);
+        expect(await checks()).to.have.members(['web critical', 'api passing']);
+        expect(await put(web, 'check/deregister/alive')).to.equal(200);
+        expect(await put(web, 'check/fail/alive')).to.equal(403);
+        expect(await checks()).to.deep.equal(['api passing']);
+      }));
 });

@@ -1,7 +1,7 @@
 // The writes of Consul's API: clients register services and checks, report results, and begin maintenance.
 
 import { DisgoverError, quote } from '../../../../base/errors.js';
-import type { Contact } from '../../../../index.js';
+import type { Contact, ContactId } from '../../../../index.js';
 import type { AgentParts } from '../../../parts.js';
 import type { CheckStatus } from '../../../registry/check.js';
 import type { Report } from '../../../registry/check-state.js';
@@ -66,9 +66,9 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
   });
   put(`check/deregister/${NAME}`, async (asked) => {
     const checkId = nameIn(asked);
-    let isKnown = false;
-    for (const id of holdersOf(parts, checkId))
-      if (await registry.removeCheck(id, checkId, rightsOf(asked))) isKnown = true;
+    const isKnown = await writeEach(holdersOf(parts, checkId), (id) =>
+      registry.removeCheck(id, checkId, rightsOf(asked)),
+    );
     if (!isKnown) throw new DisgoverError('CONTACT_NOT_FOUND', `no check has the id ${quote(checkId)}`);
   });
   put(`check/update/${NAME}`, (asked) => {
@@ -81,8 +81,10 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
   async function report(asked: Asked, status: CheckStatus, output: string | undefined): Promise<void> {
     const [check, rights] = [nameIn(asked), rightsOf(asked)];
     const ids = holdersOf(parts, check);
-    let isKnown = ids.size === 0 && (await reportOfService(check, { status, output }, rights));
-    for (const id of ids) if (await registry.report(id, { check, status, output }, rights)) isKnown = true;
+    const isKnown =
+      ids.size === 0
+        ? await reportOfService(check, { status, output }, rights)
+        : await writeEach(ids, (id) => registry.report(id, { check, status, output }, rights));
     // Clients look for these words of Consul, and then register again.
     if (!isKnown)
       throw new DisgoverError('CONTACT_NOT_FOUND', `CheckID ${quote(check)} does not have associated TTL`);
@@ -100,6 +102,26 @@ export function addWrites(routes: Routes, parts: AgentParts): void {
     const reason = other ?? (report.status === 'critical' ? REPORTED_FAILURE : undefined);
     return registry.setMaintenance(contact.id, reason, rights);
   }
+}
+
+/**
+ * Writes to those holders of a check that the token may change. All writes begin at once, so that each keeps its
+ * place among the writes of its id. Resolves to false if none has the check.
+ * @throws DisgoverError `ERR_FORBIDDEN` only if nothing has changed.
+ */
+async function writeEach(
+  ids: Iterable<ContactId>,
+  write: (id: ContactId) => Promise<boolean>,
+): Promise<boolean> {
+  let refusal: DisgoverError | undefined;
+  const skipForbidden = (error: unknown) => {
+    if (!(error instanceof DisgoverError) || error.fault !== 'FORBIDDEN') throw error;
+    refusal ??= error;
+    return false;
+  };
+  const isWritten = (await Promise.all([...ids].map((id) => write(id).catch(skipForbidden)))).includes(true);
+  if (!isWritten && refusal !== undefined) throw refusal;
+  return isWritten;
 }
 
 const bodyOf = ({ env }: Asked) => readObject(bytesOf(env.incoming));
