@@ -214,7 +214,9 @@ export class Puts {
   ): EncodedContact {
     const { host } = this.#parts.rows;
     const next = nextVersion(host, given);
-    if (before === undefined || isStandby || host.isPart(next.contact)) return next;
+    if (before === undefined || isStandby) return next;
+    // A put replaces this agent's part of a set, also if it has no set any more.
+    if (host.isPart(next.contact) || host.isPart(before.contact.contact)) return next;
     const kept = this.#rivals.decide(before.contact, next);
     if (!kept.equals(before.contact)) return kept;
     if (contains(kept.contact, { ...given, transport: kept.contact.transport }) || this.#rivals.isPart(kept))

@@ -65,6 +65,27 @@ describe('an agent that is killed and returns at another port', () => {
 
   const set = () => gSet({ path: 'hosts', leases: true });
 
+  for (const others of [undefined, ['b']])
+    it(
+      `ends its part of a set with a put that has no set, ${others ? 'beside another part' : 'as the only host'}`,
+      story(
+        async (told) => {
+          const { a, b, sleep, agreed } = told;
+          const find = await outsider(told, set());
+          await put(a, 'pool', { data: { hosts: ['a'] } });
+          if (others) await put(b, 'pool', { data: { hosts: others } });
+          await sleep(1_000);
+          expect((await put(a, 'pool', { data: {} })).status).to.equal(200);
+          await sleep(10_000);
+          expect([await agreed('pool'), await find('pool')]).to.deep.equal(
+            Array(2).fill(others ? { hosts: others } : {}),
+          );
+          expect([a.agent.registry.size, b.agent.registry.size]).to.deep.equal([1, others ? 1 : 0]);
+        },
+        { node: set },
+      ),
+    );
+
   it(
     'deletes its part of a set at all holders',
     story(
