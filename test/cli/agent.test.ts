@@ -195,6 +195,9 @@ describe('disgover agent', () => {
     await write('b');
     agent.signal('SIGHUP');
     expect(await agent.errorLine(/need a restart/)).to.include('these changes need a restart: name');
+    await agent.errorLine(/was reloaded/);
+    agent.signal('SIGHUP');
+    expect(await agent.errorLine(/need a restart|was reloaded/)).to.include('need a restart: name');
     expect((await members(new_)).members).to.have.lengthOf(1);
     const refusal = await members(old).catch((fault) => fault);
     expect(refusal).to.include({ code: 'ERR_UNAUTHENTICATED' });

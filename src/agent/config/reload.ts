@@ -3,7 +3,7 @@
 import type { Configuration } from './configure.js';
 import { type Key, type KeyName, keyNames, keys } from './keys.js';
 
-/** Changed keys that take effect at the next start. */
+/** Changed keys that take effect at the next start. `before` is the configuration of the last start. */
 export function changesForLater(before: Configuration, after: Configuration): readonly KeyName[] {
   const keepsTls = hasTls(before) && hasTls(after);
   return keyNames.filter((name) => {

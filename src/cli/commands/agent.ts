@@ -129,7 +129,6 @@ function reloader(
   sources: Sources,
   log: AgentLog,
 ): () => void {
-  let before = first;
   let last = Promise.resolve();
   const again = async () => {
     try {
@@ -137,11 +136,10 @@ function reloader(
       const after = await configure(sources, { isRunning: true });
       agent.reload(after.options);
       await log.setLevel(after.settings['log.level']);
-      const others = changesForLater(before, after);
-      before = after;
+      const others = changesForLater(first, after);
       for (const note of after.notes) log.warn(note);
-      log.info('the configuration was reloaded');
       if (others.length > 0) log.warn(`these changes need a restart: ${others.join(', ')}`);
+      log.info('the configuration was reloaded');
     } catch (error) {
       const why =
         error instanceof ConfigurationError
