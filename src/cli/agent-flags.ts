@@ -4,7 +4,7 @@
 import type { Command } from 'commander';
 import { checkNotEmpty, DisgoverError, quote } from '../base/errors.js';
 import { AgentClient } from '../client/index.js';
-import { readFileBytes } from '../io/files/read-file.js';
+import { readSecretFile } from '../io/files/read-secret-file.js';
 import { fetchByHttp } from './fetch-by-http.js';
 import { flag, tokenFlag } from './flags.js';
 
@@ -43,7 +43,7 @@ export async function agentOf({ agent, tokenFile, timeout }: AgentFlags): Promis
 /** Reads the first word of the file, so that the token file of an agent works as well. */
 async function readToken(file: string): Promise<string> {
   checkNotEmpty('BAD_OPTION', '--token-file', file);
-  const bytes = await readFileBytes(file, 'TOKEN_FILE_MISSING', MAX_BYTES, 'TOKEN_FILE_TOO_LARGE');
+  const bytes = await readSecretFile(file, 'TOKEN_FILE_MISSING', MAX_BYTES, 'TOKEN_FILE_TOO_LARGE');
   const [token] = new TextDecoder()
     .decode(bytes)
     .replace(/^\s*#.*$/gm, '')

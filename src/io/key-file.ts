@@ -9,7 +9,8 @@ import { Identity } from '../base/identity/identity.js';
 import { limits } from '../base/limits.js';
 import { decodeText } from './files/decode-text.js';
 import { pemOf } from './files/pem.js';
-import { readFileBytes, reasonOf } from './files/read-file.js';
+import { reasonOf } from './files/read-file.js';
+import { readSecretFile } from './files/read-secret-file.js';
 import { syncFolder } from './files/sync-folder.js';
 
 export interface KeyFileOptions {
@@ -143,7 +144,7 @@ function secretOf(text: string, where: string): Uint8Array {
 }
 
 async function read(path: string, { onWarning }: KeyFileOptions): Promise<Uint8Array> {
-  const bytes = await readFileBytes(path, 'KEY_FILE_UNREADABLE', limits.keyFileBytes, 'BAD_KEY');
+  const bytes = await readSecretFile(path, 'KEY_FILE_UNREADABLE', limits.keyFileBytes, 'BAD_KEY');
   const { mode } = await stat(path).catch(() => ({ mode: OWNER_ALONE }));
   // Windows reports mode 0666 for every file.
   if ((mode & OTHERS) === 0 || process.platform === 'win32') return bytes;

@@ -220,6 +220,14 @@ describe('backups', () => {
       expect(stderr).to.match(/^FILE_NOT_FOUND: .*disgover\.db/);
     });
 
+    it('does not quote a secret that is given in place of its file', async () => {
+      await stopped();
+      const { stderr } = await backup('--secret-file', 'Q'.repeat(44));
+      expect(stderr)
+        .to.match(/^FILE_NOT_FOUND: .*…": ENOENT/)
+        .and.not.to.include('QQ');
+    });
+
     it('leaves nothing behind if a database is damaged', async () => {
       await stopped();
       writeFileSync(at('data', 'control.db'), randomBytes(8_192));

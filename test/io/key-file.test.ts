@@ -284,3 +284,11 @@ describe('key files', () => {
     });
   });
 });
+
+describe('a secret in place of a path', () => {
+  it('is neither in the error nor in its cause', async () => {
+    const error = await expectCode(loadSecrets(`ab/${'Q'.repeat(40)}=`), 'ERR_KEY_FILE_UNREADABLE');
+    expect(inspect(error)).not.to.match(/ab\/Q|QQ/);
+    expect(error.cause).to.include({ code: 'ENOENT' });
+  });
+});

@@ -5,6 +5,7 @@ import { access, constants, realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { reasonOf } from '../../io/files/read-file.js';
+import { withoutSecret } from '../../io/files/read-secret-file.js';
 import { defaultDataFolder } from '../config/data-folder.js';
 import { DEFAULT_HTTP } from '../config/http-options.js';
 import { ConfigurationError } from '../config/problem.js';
@@ -41,7 +42,8 @@ export async function planBackup(given: Given): Promise<BackupPlan> {
     'tls.key': settings['tls.key_file'],
     'ca.crt': settings['tls.ca_file'],
   });
-  for (const path of Object.values(originals)) await checkReadable(path);
+  for (const [name, path] of Object.entries(originals))
+    await checkReadable(path, name === 'secret' || name === 'tokens');
   const files = await named(originals, folder);
   const notes = [
     ...(control.startsWith('etcd')
@@ -76,7 +78,7 @@ async function pathIn(folder: string, file: string): Promise<string | undefined>
   return paths.find((path) => path.split(sep)[0] !== '..' && !isAbsolute(path));
 }
 
-async function checkReadable(path: string): Promise<void> {
+async function checkReadable(path: string, mayBeSecret: boolean): Promise<void> {
   try {
     await access(path, constants.R_OK);
   } catch (cause) {
@@ -84,6 +86,11 @@ async function checkReadable(path: string): Promise<void> {
       (cause as NodeJS.ErrnoException).code === 'ENOENT'
         ? (['FILE_NOT_FOUND', "give the agent's --config, --data and --key-file"] as const)
         : (['FILE_UNREADABLE', "run the command as the agent's user, or as root"] as const);
-    throw new DisgoverError(code, `${quote(path, 256)}: ${reasonOf(cause)}: ${advice}`, { cause });
+    const shown = mayBeSecret ? withoutSecret(path) : path;
+    throw new DisgoverError(
+      code,
+      `${quote(shown, 256)}: ${reasonOf(cause)}: ${advice}`,
+      shown === path ? { cause } : {},
+    );
   }
 }

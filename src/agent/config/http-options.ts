@@ -4,7 +4,7 @@ import { isLoopback } from '../../base/address/host.js';
 import { DisgoverError, quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { decodeText } from '../../io/files/decode-text.js';
-import { readFileBytes } from '../../io/files/read-file.js';
+import { readSecretFile } from '../../io/files/read-secret-file.js';
 import { defined } from '../defined.js';
 import { parseTokens, type Token } from '../http/guards/tokens.js';
 import type { HttpLimits, HttpOptions } from '../http/options.js';
@@ -39,7 +39,7 @@ export async function httpOptions(settings: Settings, findings: Findings): Promi
 
 /** @throws DisgoverError `ERR_TOKEN_FILE_…`, `ERR_BAD_ENCODING`, `ERR_BAD_TOKEN`. */
 async function readTokens(path: string): Promise<readonly Token[]> {
-  const bytes = await readFileBytes(path, 'TOKEN_FILE_MISSING', TOKEN_FILE_BYTES, 'TOKEN_FILE_TOO_LARGE');
+  const bytes = await readSecretFile(path, 'TOKEN_FILE_MISSING', TOKEN_FILE_BYTES, 'TOKEN_FILE_TOO_LARGE');
   const { text, fault } = decodeText(bytes);
   if (fault !== undefined) throw new DisgoverError('BAD_ENCODING', `${quote(path)}: ${fault}`);
   return parseTokens(text, quote(path));

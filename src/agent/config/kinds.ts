@@ -60,7 +60,12 @@ export const path = ofTexts((value, { folder }) =>
 /** The path of a file with secrets, tokens, keys or certificates. */
 export const credentialPath: Kind<string> = {
   ...path,
-  read: (value, where) => path.read(checkNotEmpty('BAD_OPTION', where.name, value), where),
+  read: (value, where) => {
+    // A key would appear in messages, or become the name of a new key file.
+    if (typeof value === 'string' && value.includes('-----BEGIN '))
+      throw new DisgoverError('BAD_OPTION', `${where.name} must be the path of a file, got its content`);
+    return path.read(checkNotEmpty('BAD_OPTION', where.name, value), where);
+  },
 };
 
 /** Case-insensitive. */

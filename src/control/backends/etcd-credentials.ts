@@ -47,7 +47,7 @@ export class EtcdCredentials {
     const { user: name, password, passwordFile = '' } = this.#given;
     if (name === undefined) return undefined;
     if (password !== undefined) return { name, password };
-    const [line = ''] = decodeText(read(passwordFile)).text.split(/\r?\n/);
+    const [line = ''] = decodeText(readPassword(passwordFile)).text.split(/\r?\n/);
     if (line !== '') return { name, password: line };
     throw new DisgoverError(
       'KEY_FILE_UNREADABLE',
@@ -84,6 +84,20 @@ function certificatesIn(path: string): string {
     throw new DisgoverError('TLS_KEY_MISMATCH', `etcd: ${quote(path, 256)} holds no certificate in PEM`, {
       cause,
     });
+  }
+}
+
+/** The error has no path, because that may be the password itself. */
+function readPassword(path: string): Uint8Array {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const cause = Object.assign(new Error(reasonOf(error)), { code: (error as NodeJS.ErrnoException).code });
+    throw new DisgoverError(
+      'KEY_FILE_UNREADABLE',
+      `etcd: the password file cannot be read: ${cause.message}`,
+      { cause },
+    );
   }
 }
 

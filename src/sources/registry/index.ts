@@ -8,6 +8,7 @@ import { sleep } from '../../base/runtime/sleep.js';
 import { decodeText } from '../../io/files/decode-text.js';
 import { pemOf } from '../../io/files/pem.js';
 import { readFileBytes } from '../../io/files/read-file.js';
+import { readSecretFile } from '../../io/files/read-secret-file.js';
 import { agentFor } from '../http/agent.js';
 import { get, type HttpContext, type HttpOptions, parseJson, readText } from '../http/request.js';
 import { SeedChanges } from '../seed-changes.js';
@@ -119,7 +120,7 @@ async function credentialsOf({ tokenFile, caFile }: RegistryOptions): Promise<Ht
 }
 
 async function readToken(path: string): Promise<string> {
-  const token = decodeText(await readFileBytes(path, 'KEY_FILE_UNREADABLE')).text.trim();
+  const token = decodeText(await readSecretFile(path, 'KEY_FILE_UNREADABLE')).text.trim();
   if (token !== '') return token;
   throw new DisgoverError('KEY_FILE_UNREADABLE', `tokenFile: ${quote(path)} holds no token`);
 }

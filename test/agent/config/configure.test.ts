@@ -167,6 +167,21 @@ const refused: [title: string, toml: string, ...told: (string | RegExp)[]][] = [
     /^1 BAD_KEY: secret_file: .*need 32 bytes in base64, got 16/,
   ],
   ['a secret that is not there', 'secret_file = "absent"', /^1 KEY_FILE_UNREADABLE: secret_file: .*ENOENT/],
+  [
+    'a secret in place of its file, without quoting it',
+    `secret_file = "ab/${SECRET.slice(3)}"`,
+    /^1 KEY_FILE_UNREADABLE: secret_file: "(?!.*(?:ab\/|BwcH)).*…" cannot be read: ENOENT/,
+  ],
+  [
+    'a token in place of its file, without quoting it',
+    'http.token_file = "/0123456789abcdef"',
+    /^1 TOKEN_FILE_MISSING: http.token_file: "\/…" cannot be read: ENOENT[^0]*$/,
+  ],
+  [
+    'a key in place of its file, without quoting it',
+    'key_file = "-----BEGIN PRIVATE KEY-----\\nMC4C"',
+    '1 BAD_OPTION: key_file must be the path of a file, got its content',
+  ],
   ['a key that is none', 'key_file = "short"', /^1 BAD_KEY: key_file: .* holds no Ed25519 key/],
   [
     'a certificate without its key',

@@ -36,6 +36,11 @@ describe('access to etcd', () => {
       expectThrowsCode(open(options), 'ERR_TLS_KEY_MISMATCH');
     const error = expectThrowsCode(open({ endpoints: ['http://u:secret@10.0.0.1'] }), 'ERR_BAD_URL');
     expect(error.message).not.to.include('secret');
+    const misplaced = expectThrowsCode(
+      open({ user: 'u', passwordFile: 'hunter2' }),
+      'ERR_KEY_FILE_UNREADABLE',
+    );
+    expect(inspect(misplaced)).not.to.include('hunter2');
   });
 
   it('names a gateway that is switched off', async function () {
