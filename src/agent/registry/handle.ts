@@ -10,6 +10,13 @@ export function writeHandle({ handle, stamp, isStandby }: Handle): string {
   return `${handle.toString(36)}.${stamp.toString(36)}${isStandby ? '.s' : ''}`;
 }
 
+/** Whether the record is an earlier registration than that of the handle, as in a restored backup. */
+export function precedes(record: Handle, held: Handle): boolean {
+  // A put that repeats a contact gets a new handle, and may keep the stamp.
+  const lastPut = ({ handle, stamp }: Handle) => Math.max(handle, stamp);
+  return record.handle !== held.handle && lastPut(record) < lastPut(held);
+}
+
 /** @throws DisgoverError `ERR_BAD_REQUEST`. */
 export function readHandle(text: string): Handle {
   const [, handle, stamp, standby] = /^([0-9a-z]{1,11})\.([0-9a-z]{1,11})(\.s)?$/.exec(text) ?? [];

@@ -2,7 +2,7 @@
 
 import { isFailing } from '../../cluster/directory/row-state.js';
 import { type Contact, type ContactId, DisgoverError } from '../../index.js';
-import { readHandle } from './handle.js';
+import { precedes, readHandle } from './handle.js';
 import type { RegistrationRecord } from './record.js';
 import type { Records } from './records.js';
 import type { Rivals } from './rivals.js';
@@ -36,8 +36,9 @@ export class Preconditions {
   }
 
   /**
-   * Checks rights, handle and conditions. Returns the record, unless a tombstone has just ended it.
-   * Conditions refer to a standby or failing record of this agent, unless the write takes over the name.
+   * Checks rights, handle and conditions. Returns the record, unless a tombstone has just ended it or it
+   * precedes the handle. Conditions refer to a standby or failing record of this agent, unless the write
+   * takes over the name.
    */
   check(
     id: ContactId,
@@ -45,10 +46,11 @@ export class Preconditions {
     isTakeOver = false,
   ): RegistrationRecord | undefined {
     const stored = this.#records.get(id);
-    const record = stored && !this.#rivals.isDeleted(stored) ? stored : undefined;
+    const living = stored && !this.#rivals.isDeleted(stored) ? stored : undefined;
     if (authorize !== undefined)
-      for (const { contact } of [record ?? [], this.#rivals.all(id)].flat()) authorize(contact.contact);
+      for (const { contact } of [living ?? [], this.#rivals.all(id)].flat()) authorize(contact.contact);
     const held = handle === undefined ? undefined : readHandle(handle);
+    const record = living && held && precedes(living, held) ? undefined : living;
     if (held !== undefined && held.handle !== record?.handle) {
       const successor = this.#rivals.successorOf(id, held);
       const place = record ? 'this agent' : successor && this.#rivals.hostOf(successor);

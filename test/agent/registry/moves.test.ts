@@ -243,6 +243,48 @@ describe('a handle', () => {
     );
   }
 
+  for (const data of ['old', 'new'])
+    it(
+      `registers again in place of a predecessor from a backup, which has ${data === 'old' ? 'the same' : 'other'} data`,
+      story(async ({ a, sleep, agreed }) => {
+        const old = handleOf(await put(a, 'api', { data: 'old', ttl: 300 }));
+        await a.stop('close');
+        const backup = a.disk.flushed;
+        await a.start();
+        const handle = handleOf(await put(a, 'api', { data, ttl: 300 }));
+        await a.stop('close');
+        a.disk.flushed = backup;
+        await a.start();
+        await sleep(1_000);
+        const renew = (headers: typeof old) => a.ask('POST', '/v1/names/api/renew', undefined, headers);
+        expect([(await renew(handle)).status, (await remove(a, 'api', handle)).status]).to.eql([404, 404]);
+        expect(await agreed('api')).to.equal('old');
+        const again = handleOf(await put(a, 'api', { data, ttl: 300 }, handle));
+        await sleep(1_000);
+        expect(await agreed('api')).to.equal(data);
+        expect([await renew(again), await renew(old)].map(outcome)).to.eql([200, '409 ERR_SUPERSEDED']);
+      }),
+    );
+
+  it(
+    'stays valid when another agent restores a predecessor from a backup',
+    story(async ({ a, b, sleep, agreed }) => {
+      for (const data of [1, 2, 'old']) await put(a, 'api', { data });
+      await a.stop('close');
+      const backup = a.disk.flushed;
+      await a.start();
+      await remove(a, 'api');
+      await sleep(1_000);
+      const handle = handleOf(await put(b, 'api', { data: 'new', ttl: 300 }));
+      await a.stop('close');
+      a.disk.flushed = backup;
+      await a.start();
+      await sleep(5_000);
+      expect(await agreed('api')).to.equal('new');
+      expect(outcome(await b.ask('POST', '/v1/names/api/renew', undefined, handle))).to.equal(200);
+    }),
+  );
+
   it(
     'waits at an agent that has lost its data and cannot know of a successor yet',
     story(async ({ world, a, b, c, sleep }) => {
