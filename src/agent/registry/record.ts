@@ -223,7 +223,9 @@ function changedChecks(
   const states = given.map((check) => {
     const kept = keptState(before, check);
     if (kept === undefined) {
-      const state = begun({ check, remote }, now);
+      const isPassed = isHeartbeat && check.ttl !== undefined;
+      const failure = check.status && !isPassed ? failureOf(before, check.id) : undefined;
+      const state = failure ? withResult({ check, remote }, failure, now) : begun({ check, remote }, now);
       return results?.has(check) ? probed(state, results.get(check), now) : extended(state, now);
     }
     const isUnchanged = kept.remote === remote && isDeepStrictEqual(kept.check, check);
@@ -240,6 +242,11 @@ function changedChecks(
     return timerMs(state, now, isCritical(state) && state.streak === undefined ? 0 : 1);
   });
   return checks.length === 0 ? {} : { checks, checkMs };
+}
+
+/** A known failure outranks the initial status of a check that replaces the failing one. */
+function failureOf(record: RegistrationRecord | undefined, id: string | undefined): Health | undefined {
+  return record?.checks?.find((state) => state.check.id === id && isCritical(state))?.result;
 }
 
 function passed(state: CheckState, now: number): CheckState {

@@ -122,6 +122,12 @@ export class Registry implements RowListener {
     return new Set([...this.#records.withCheck(checkId), ...this.#order.withCheck(checkId)]);
   }
 
+  /** Whether several records have a check with this id. */
+  isSharedCheck(checkId: string): boolean {
+    const [, second] = this.#records.withCheck(checkId);
+    return second !== undefined;
+  }
+
   /** Calls the listener when a record begins, ends or changes, except for renewals that change nothing. */
   onChange(listener: (id: ContactId) => void): void {
     this.#records.onChange(listener);

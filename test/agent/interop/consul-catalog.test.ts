@@ -218,6 +218,28 @@ describe("a write to Consul's API", () => {
   );
 
   it(
+    'shows the worst of the checks that share an id',
+    story(async ({ a }) => {
+      for (const [i, Status] of ['passing', 'critical', 'warning', 'passing'].entries())
+        await register(a, { Name: `s${i}`, Check: { ...TTL, CheckID: 'alive', Status } });
+      expect((await read(a, 'agent/checks')).alive).to.include({ ServiceID: 's1', Status: 'critical' });
+      expect((await read(a, 'agent/checks?filter=ServiceID==s2')).alive).to.include({ Status: 'warning' });
+    }),
+  );
+
+  it(
+    'keeps a failure until the first report when a TTL check replaces a critical probe',
+    story(async ({ a, world }) => {
+      world.failing.add('127.0.0.1:5432');
+      await register(a, { Name: 'db', Check: { TCP: '127.0.0.1:5432' } });
+      await register(a, { Name: 'db', Check: { ...TTL, Status: 'passing' } });
+      expect(await statuses(a, 'health/checks/db')).to.deep.equal(['service:db critical']);
+      await write(a, 'check/pass/service:db');
+      expect(await statuses(a, 'health/checks/db')).to.deep.equal(['service:db passing']);
+    }),
+  );
+
+  it(
     'makes no second instance with the ID of a native registration',
     story(async ({ a }) => {
       await put(a, 'n', { service: 'web', data: { port: 80 } });

@@ -140,6 +140,14 @@ describe('the probe of an HTTP check', () => {
     });
   });
 
+  it('sends no Content-Length of the check', async () => {
+    const listener: RequestListener = ({ headers }, response) =>
+      void response.writeHead(headers['content-length'] === undefined ? 200 : 400).end();
+    await withHttp(listener, async (http) => {
+      expect(await outcome({ http, headers: { 'Content-Length': '5' } })).to.equal('passing');
+    });
+  });
+
   it('reads an answer in parts to its end', async () => {
     let isWhole = false;
     const listener: RequestListener = (_request, response) =>

@@ -30,6 +30,21 @@ describe('a probed check', () => {
   );
 
   it(
+    'stays critical until its first result if it replaces a critical one, whatever its initial status',
+    story(async ({ world, a, sleep }) => {
+      const check = { ...port, interval: 60, status: 'passing' };
+      world.failing.add(PORT);
+      await put(a, 'db', { check });
+      await sleep(61_000);
+      world.probeMs = 400;
+      await put(a, 'db', { check: { ...check, tcp: '127.0.0.1:5433' } });
+      expect(await statuses(a)).to.deep.equal(['critical']);
+      await sleep(1_000);
+      expect(await statuses(a)).to.deep.equal(['passing']);
+    }),
+  );
+
+  it(
     'is probed again if its failure comes long after its timeout, as after a pause of the agent',
     story(async ({ world, a, sleep }) => {
       await put(a, 'db', { check: { tcp: PORT } });

@@ -41,7 +41,9 @@ function send(attempt: Attempt, hop: Hop): void {
   sent.on('error', (error) => isRedirected || attempt.fail(error));
   sent.setHeader('Host', url.host).setHeader('Accept', 'text/plain, */*');
   sent.setHeader('User-Agent', 'disgover health check');
-  for (const [name, value] of Object.entries(hop.headers)) sent.setHeader(name, value);
+  // With a wrong length, the target would wait for a body.
+  for (const [name, value] of Object.entries(hop.headers))
+    if (name.toLowerCase() !== 'content-length') sent.setHeader(name, value);
   if (body !== undefined) sent.setHeader('Content-Length', Buffer.byteLength(body));
   sent.end(body).on('response', (answer) => {
     const { statusCode: status = 0 } = answer;

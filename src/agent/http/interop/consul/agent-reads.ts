@@ -54,8 +54,7 @@ export function addAgentReads(routes: Routes, parts: HttpParts, catalog: () => C
   });
   routes.get('/v1/agent/checks', (asked) => {
     const filter = filterIn(queryOf(asked), checksOf(SAMPLE)[0] as HealthCheck);
-    const write = (check: HealthCheck) => (filter(check) ? entryOf(check.CheckID, check) : '');
-    return longJson(ownChecks(), write, { around: ['{', '}'] });
+    return longJson(ownChecks(filter), (check) => entryOf(check.CheckID, check), { around: ['{', '}'] });
   });
   routes.get(`/v1/agent/service/${NAME}`, async (asked) => {
     const [query, id] = [queryOf(asked), nameIn(asked)];
@@ -114,9 +113,18 @@ export function addAgentReads(routes: Routes, parts: HttpParts, catalog: () => C
     }
   }
 
-  async function* ownChecks(): AsyncGenerator<HealthCheck> {
-    yield* maintenanceChecksOf(ownHost());
-    for await (const instance of ownInstances()) yield* checksOf(instance);
+  /** The answer has one check for each id, so the worst stands for all that share an id. */
+  async function* ownChecks(filter: (check: HealthCheck) => boolean): AsyncGenerator<HealthCheck> {
+    yield* maintenanceChecksOf(ownHost()).filter(filter);
+    const shared = new Map<string, HealthCheck>();
+    for await (const instance of ownInstances())
+      for (const check of checksOf(instance).filter(filter)) {
+        const other = shared.get(check.CheckID);
+        if (other === undefined && !registry.isSharedCheck(check.CheckID)) yield check;
+        else if (other === undefined || worstOf([other.Status, check.Status]) !== other.Status)
+          shared.set(check.CheckID, check);
+      }
+    yield* shared.values();
   }
 }
 
