@@ -330,6 +330,7 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
         'src/resolve/http.ts',
         'src/resolve/pool.ts',
         'src/io/files/read-file.ts',
+        'src/io/files/read-secret-file.ts',
         'src/io/files/sync-folder.ts',
         'src/io/key-file.ts',
         'src/base/platform/',
