@@ -82,7 +82,7 @@ export class Deletes {
         );
       if (ended.length + earlier.length === 0) return undefined;
     }
-    const tombstones = rivals.tombstonesFor(ended);
+    const tombstones = rivals.tombstonesFor(ended, record !== undefined);
     if (tombstones.length + earlier.length > 0) this.#preconditions.checkAdmitted();
     else if (record === undefined) return undefined;
     await this.#records.apply(id, { type: 'delete' }, tombstones);

@@ -161,7 +161,7 @@ export class Puts {
     if (before === undefined) this.#rivals.checkOwner(contact);
     const ended = isStandby ? [] : this.#rivals.of(contact);
     for (const rival of ended) this.#checkWins(contact, rival);
-    const tombstones = this.#rivals.tombstonesFor(ended);
+    const tombstones = this.#rivals.tombstonesFor(ended, before !== undefined);
     if (tombstones.length > 0 || (ended.length > 0 && (!before || before.isStandby)))
       this.#preconditions.checkAdmitted();
     const next = this.#records.nextStamp(id);

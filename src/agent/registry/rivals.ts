@@ -81,12 +81,16 @@ export class Rivals {
     });
   }
 
-  /** Tombstones for the rows of agents. @throws as `checkOwner`. */
-  tombstonesFor(listings: readonly Listing[]): readonly Tombstone[] {
+  /**
+   * Tombstones for the rows of agents. `hasRecord`: this agent has the id already, as after a change of its
+   * key, so the key of a stopped agent cannot refuse the write. @throws as `checkOwner`.
+   */
+  tombstonesFor(listings: readonly Listing[], hasRecord: boolean): readonly Tombstone[] {
     return listings.flatMap((listing) => {
       const { origin, contact, state } = listing;
       const tombstone = state && this.#rows.rules.tombstoneFor(origin, contact, state.stamp);
-      if (tombstone === undefined && state !== undefined) this.#refuseOtherKey(listing);
+      const isOfOtherKey = tombstone === undefined && state !== undefined;
+      if (isOfOtherKey && (!hasRecord || isLiving(listing))) this.#refuseOtherKey(listing);
       return tombstone ?? [];
     });
   }

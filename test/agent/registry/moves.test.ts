@@ -223,6 +223,30 @@ describe('a deleted name', () => {
   );
 });
 
+describe('a name that is signed with the key of its agent', () => {
+  for (const graceMs of [0, 30_000])
+    it(
+      `can be changed and deleted at that agent after it got a new key, with a grace time of ${graceMs} ms`,
+      story(
+        async ({ a, b, sleep, agreed }) => {
+          for (const name of ['db', 'api']) await put(a, name, { data: 1 });
+          await sleep(1_000);
+          await a.stop('close');
+          a.key++;
+          await a.start();
+          await sleep(1_000);
+          const answers = [await put(a, 'db', { data: 2 }), await remove(a, 'api')];
+          expect(answers.map(outcome)).to.eql([200, 204]);
+          await sleep(15_000);
+          expect([await agreed('db'), await agreed('api')]).to.eql([2, undefined]);
+          for (const name of ['db', 'api'])
+            expect(outcome(await put(b, name, { data: 3 }))).to.equal('409 ERR_HOSTED_ELSEWHERE');
+        },
+        { node: () => signed(), agent: { graceMs } },
+      ),
+    );
+});
+
 describe('a handle', () => {
   for (const place of ['a', 'b'] as const) {
     it(
