@@ -1,6 +1,7 @@
 // Stores the other members, so that a restarted agent finds its cluster even without seeds.
 
 import type { BootstrapSource } from '../base/contracts/bootstrap-source.js';
+import type { Timer } from '../base/contracts/runtime.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import { limits } from '../base/limits.js';
 import { sleep } from '../base/runtime/sleep.js';
@@ -45,15 +46,15 @@ export async function catchUp(
   await rows.compareWithSeveral();
 }
 
-/** Stores the current members, and again whenever nodes are added. Returns a function that stops it. */
+/** Stores the members, and again whenever nodes are added. Returns a function that flushes and stops it. */
 export function keepPeers({
   node,
   cluster,
   store,
   runtime,
 }: Pick<AgentParts, 'node' | 'cluster' | 'store' | 'runtime'>): () => void {
+  /** Returns false if there is no other member. */
   const keep = () => {
-    timer = undefined;
     // Includes ended members: if the whole cluster was stopped, they start again as well.
     const others = cluster.members().filter(({ id, transport }) => id !== node.id && transport !== undefined);
     const [living, ended] = [true, false].map((lives) =>
@@ -63,14 +64,31 @@ export function keepPeers({
     const contacts = peers.map(({ id, transport }) => ({ id, ...(transport && { transport }) }));
     // After a failed write, the next change writes the whole list again.
     if (contacts.length > 0) store.keepPeers(contacts).catch(() => {});
+    return contacts.length > 0;
   };
-  let timer: ReturnType<typeof runtime.setTimer> | undefined;
+  let first: Timer | undefined;
+  let removeNext = () => {};
+  // The first member is stored at once. Without it, a restarted agent would take itself for a new cluster.
+  const keepFirst = () => {
+    if (keep()) return;
+    removeNext = cluster.changes.onNext(() => {
+      first = runtime.setTimer(0, keepFirst);
+    });
+  };
+  let timer: Timer | undefined;
   const removeListener = node.on('nodeAdded', () => {
-    timer ??= runtime.setTimer(GATHER_MS, keep);
+    timer ??= runtime.setTimer(GATHER_MS, () => {
+      timer = undefined;
+      keep();
+    });
   });
-  keep();
+  keepFirst();
   return () => {
     removeListener();
+    removeNext();
+    first?.cancel();
     timer?.cancel();
+    if (timer !== undefined) keep();
+    timer = undefined;
   };
 }

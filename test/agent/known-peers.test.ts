@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { World } from '../histories/machine.js';
 import { startBeside } from '../support/agents.js';
 import { withDataFolder } from '../support/data-folder.js';
 import { until } from '../support/until.js';
@@ -21,4 +22,25 @@ describe('an agent that starts again', () => {
         await Promise.all([after.close(), other.close()]);
       }
     }));
+
+  for (const [how, earlier] of [
+    ['kill', 0],
+    ['close', 0],
+    ['close', 1],
+  ] as const)
+    it(`knows a member that joined just before its end: ${how}, after ${earlier} other members`, () => {
+      const world = new World(1, (slot) => (slot === 0 ? { seeds: [] } : {}));
+      return world.runtime.run(async () => {
+        const seed = await world.add();
+        for (let i = 0; i < earlier; i++) await world.add();
+        await world.runtime.sleep(5_000);
+        const last = await world.add();
+        await world.runtime.sleep(100);
+        await seed.stop(how);
+        for (const other of world.machines.slice(1, -1)) await other.stop();
+        await world.runtime.sleep(60_000);
+        await seed.start();
+        expect(seed.cluster.members().map(({ id }) => id)).to.include(last.node.id);
+      });
+    });
 });
