@@ -41,6 +41,8 @@ describe('an entity at a node over TCP that does not listen', () => {
   it('answers pings through the remaining relays and a new one after a relay closes', async () => {
     const nodes = await startMany(6);
     const browser = await start(false, nodes[0]);
+    // On a busy machine the start may end before the node has met enough relays.
+    await until(() => browser.snapshot().nodes.length >= 4);
     const registered = await browser.register({ id, data: 'here' });
     const [lost] = registered.transport as readonly TransportInfo[];
     const relay = nodes.find((node) => node.id === lost?.via) as Disgover;

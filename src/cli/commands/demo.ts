@@ -13,7 +13,7 @@ import { NegativeAnswer } from '../failure.js';
 import { aborted, bounded, throwIfInterrupted } from '../interruption.js';
 
 /** A generous limit for slow machines. The tour takes some seconds. */
-const STORY_MS = 60_000;
+const STORY_MS = 180_000;
 
 export function define(command: Command, { output, interruption }: Context): void {
   command
