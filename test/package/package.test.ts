@@ -155,7 +155,10 @@ describe('the package', function () {
         typeRoots: [inModules('@types')],
         types: ['node'],
       };
-      await writeFile(join(consumer, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
+      await writeFile(
+        join(consumer, 'tsconfig.json'),
+        JSON.stringify({ compilerOptions, include: ['program.ts'] }),
+      );
     });
 
     it('offers each sub-path, as types and at run time', async () => {
@@ -206,7 +209,6 @@ describe('the package', function () {
         await runNode([tsc, '-p', 'tsconfig.page.json'], consumer);
         await runNode([tsc, '-p', 'tsconfig.page.json', '--customConditions', 'browser'], consumer);
       }
-      await rm(join(consumer, 'page.ts'));
     });
 
     it('starts two nodes over TCP, and one finds a contact of the other', async () => {

@@ -6,17 +6,18 @@ import { type Health, unhealthy } from '../../cluster/directory/row-state.js';
 import type { Runtime } from '../../index.js';
 import { type Check, kindOf, type ProbedKind, type Target, targetOf } from './check.js';
 import type { Attempt } from './probes/attempt.js';
-import { type DialRules, dial, ProbeFailure } from './probes/dial.js';
+import { dial, ProbeFailure } from './probes/dial.js';
 import { probeGrpc } from './probes/grpc.js';
 import { probeHttp } from './probes/http.js';
+import type { ProbeRules } from './probes/probe-rules.js';
 
 export type Probe = typeof probe;
 
-export interface ProbeOptions extends Pick<DialRules, 'refusalOf'> {
+export interface ProbeOptions extends Pick<ProbeRules, 'refusalOf'> {
   readonly runtime: Pick<Runtime, 'setTimer'>;
   readonly timeoutMs: number;
   /** Default: the resolver of the system. */
-  readonly lookup?: DialRules['lookup'];
+  readonly lookup?: ProbeRules['lookup'];
   /** Holds a function that ends the probe, for as long as the probe runs. */
   readonly running?: Set<() => void>;
 }

@@ -1,6 +1,5 @@
 // Opens the connections of probes, only to addresses that the policy allows.
 
-import type { LookupAddress } from 'node:dns';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import {
   checkServerIdentity,
@@ -9,13 +8,7 @@ import {
   type SecureContext,
 } from 'node:tls';
 import type { Check, Target } from '../check.js';
-
-export interface DialRules {
-  /** Resolves a name to all its addresses. */
-  readonly lookup: (name: string) => Promise<readonly LookupAddress[]>;
-  /** Why the probe must not connect to an IP address, if it must not. */
-  readonly refusalOf: (address: string) => string | undefined;
-}
+import type { ProbeRules } from './probe-rules.js';
 
 /** An error whose message is safe to publish as a reason. */
 export class ProbeFailure extends Error {}
@@ -24,7 +17,7 @@ export class ProbeFailure extends Error {}
 let secureContext: SecureContext | undefined;
 
 /** `protocols`: connects with TLS, and offers these by ALPN. @throws ProbeFailure for a refused address. */
-export function dial({ host, port }: Target, check: Check, rules: DialRules, protocols?: string[]): Socket {
+export function dial({ host, port }: Target, check: Check, rules: ProbeRules, protocols?: string[]): Socket {
   const isName = isIP(host) === 0;
   const refusal = isName ? undefined : rules.refusalOf(host);
   if (refusal !== undefined) throw new ProbeFailure(refusal);
@@ -44,7 +37,7 @@ export function dial({ host, port }: Target, check: Check, rules: DialRules, pro
 }
 
 /** The socket connects to the very addresses that were judged, so a name cannot change in between. */
-function allowedBy({ lookup, refusalOf }: DialRules): LookupFunction {
+function allowedBy({ lookup, refusalOf }: ProbeRules): LookupFunction {
   return (name, _options, done) =>
     lookup(name).then(
       (all) => {
