@@ -58,7 +58,9 @@ export function extended(state: CheckState, now: number): CheckState {
 export function reported(state: CheckState, { status, output }: Report, now: number): CheckState {
   if (state.check.ttl === undefined && status !== 'critical') return state;
   const result = status === 'passing' ? undefined : unhealthy(status, output || `reported as ${status}`);
-  const next = changed(state, { output: output?.slice(0, OUTPUT_LENGTH) || undefined });
+  // The good probes before a reported failure do not count.
+  const streak = state.check.ttl === undefined ? 0 : undefined;
+  const next = changed(state, { streak, output: output?.slice(0, OUTPUT_LENGTH) || undefined });
   return extended(withResult(next, result, now), now);
 }
 

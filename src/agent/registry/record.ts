@@ -258,7 +258,10 @@ function report(record: RegistrationRecord, report: Report, now: number): Transi
   if (target === undefined) return { record };
   const checks = record.checks?.map((state) => (state === target ? reported(state, report, now) : state));
   const next = renewed(record, checks, now);
-  return report.status === 'critical' ? { ...next, store: 'later' } : next;
+  if (report.status !== 'critical') return next;
+  // A new timer also ends a probe under way, whose result would be older than the report.
+  const checkMs = checks?.map((state, i) => (state === record.checks?.[i] ? undefined : timerMs(state, now)));
+  return { ...next, checkMs, store: 'later' };
 }
 
 /** Restarts the lease, and the timers of the TTL checks that have changed. */

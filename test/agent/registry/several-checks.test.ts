@@ -45,6 +45,20 @@ describe('a probed check', () => {
   );
 
   it(
+    'recovers from a reported failure only by enough probes that begin after the report',
+    story(async ({ world, a, sleep }) => {
+      await put(a, 'db', { check: { ...port, interval: 10, successesBeforePassing: 2 } });
+      world.probeMs = 1_000;
+      await sleep(10_500);
+      await a.ask('PUT', '/v1/agent/check/fail/port');
+      await sleep(15_000);
+      expect(await statuses(a)).to.deep.equal(['critical']);
+      await sleep(10_000);
+      expect(await statuses(a)).to.deep.equal(['passing']);
+    }),
+  );
+
+  it(
     'is probed again if its failure comes long after its timeout, as after a pause of the agent',
     story(async ({ world, a, sleep }) => {
       await put(a, 'db', { check: { tcp: PORT } });
