@@ -1,4 +1,4 @@
-// A pure function that finds the new holders of a contact after churn, and decides who sends it to them.
+// Finds the new holders of a contact after churn, and the earlier holders that send it to each of them.
 
 import { closestOf } from '../../base/id/closest-list.js';
 import type { ContactId } from '../../base/id/contact-id.js';
