@@ -23,7 +23,7 @@ export const exitCodes = Object.freeze({
   protocol: 76,
   /** The configuration of the agent is invalid. A restart does not help. */
   configuration: 78,
-  /** The group refuses the node (secret, group name, key, `admit`), or the agent refuses the token. */
+  /** The group refuses the node, the agent refuses the token or the write, or etcd refuses the controller. */
   refused: 77,
   /** Added to the number of the signal that ended the command. */
   signal: 128,
@@ -81,6 +81,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'CONFIG_IS_DIRECTORY',
     'KEY_FILE_UNREADABLE',
     'SEED_FILE_UNREADABLE',
+    'CONTROL_FILE_UNREADABLE',
     'FILE_UNREADABLE',
     'FILE_NOT_FOUND',
     'ARBITER_LOAD_FAILED',
@@ -112,6 +113,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
   ],
   refused: [
     'SUPERSEDED',
+    'REVISION_CONFLICT',
     'HOSTED_ELSEWHERE',
     'BAD_SECRET',
     'NOT_ADMITTED',
@@ -124,6 +126,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'UNAUTHENTICATED',
     'FORBIDDEN',
     'HOST_NOT_ALLOWED',
+    'CONTROL_DENIED',
   ],
   unavailable: [
     'NO_NODES',
