@@ -1,7 +1,10 @@
 // Checks the line coverage of each folder against its minimum. It reads c8's summary in coverage/.
+// .c8rc.json includes `file:/**`, because c8 names the sources of a bundle by their URLs. Without that
+// pattern, every line of a loaded chunk counts as covered.
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { transformSync } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const strict = new Set([
@@ -15,9 +18,7 @@ const strict = new Set([
 /** Files with only types have no code to cover. Browser versions have code, and run only in the bundle. */
 const isTypesOnly = (file) =>
   !file.endsWith('.browser.ts') &&
-  readFileSync(join(root, 'dist', file.replace(/ts$/, 'js')), 'utf8')
-    .replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '')
-    .trim() === 'export {};';
+  transformSync(readFileSync(join(root, file)), { loader: 'ts' }).code === '';
 
 const groups = new Map();
 const summary = JSON.parse(readFileSync(join(root, 'coverage', 'coverage-summary.json'), 'utf8'));

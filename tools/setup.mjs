@@ -86,10 +86,9 @@ const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfi
 const sources = ['src', 'transports', 'arbiters'];
 const isMadeFrom = (path, digest) => existsSync(path) && readFileSync(path, 'utf8') === digest;
 const stampOf = (directory, part = 'disgover') => join(directory, `.${part}-stamp`);
-const bundlers = { command: join('tools', 'bundle-command.mjs'), browser: join('tools', 'browser') };
-const digest = digestOf(
-  ...[...sources, 'page', ...Object.values(bundlers), ...settings].map((name) => inRoot(name)),
-);
+const bundlers = { node: join('tools', 'bundle-node.mjs'), browser: join('tools', 'browser') };
+const inputs = [...sources, 'page', join('tools', 'internals.ts'), ...Object.values(bundlers), ...settings];
+const digest = digestOf(...inputs.map((name) => inRoot(name)));
 
 if (!isMadeFrom(stampOf(dist), digest)) {
   // Build in another folder and rename it. `dist` is then never half built, and keeps no output of deleted
@@ -98,7 +97,7 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   process.on('exit', () => rmSync(fresh, { recursive: true, force: true }));
   const compiler = inRoot('node_modules', 'typescript', 'bin', 'tsc');
   run('building', process.execPath, [compiler, '-p', 'tsconfig.build.json', '--outDir', fresh]);
-  run('bundling the command', process.execPath, [bundlers.command, join(fresh, 'cli')]);
+  run('bundling for Node', process.execPath, [bundlers.node, fresh]);
   // `npx disgover` in a clone needs it.
   chmodSync(join(fresh, 'cli', 'main.js'), 0o755);
 
@@ -106,8 +105,8 @@ if (!isMadeFrom(stampOf(dist), digest)) {
   const forNode = ['agent', 'cli', 'control', 'testing'].map((name) => inRoot('src', name));
   const shared = sources.flatMap((name) => filesOf(inRoot(name)));
   const forBrowsers = shared.filter((file) => !forNode.some((folder) => file.startsWith(join(folder, '/'))));
-  const build = (title, name, inputs, command) => {
-    const digest = digestOf(...forBrowsers, ...[...inputs, ...settings].map((input) => inRoot(input)));
+  const build = (title, name, own, command) => {
+    const digest = digestOf(...forBrowsers, ...[...own, ...settings].map((input) => inRoot(input)));
     const directory = join(fresh, name);
     if (isMadeFrom(stampOf(dist, name), digest)) {
       cpSync(join(dist, name), directory, { recursive: true });

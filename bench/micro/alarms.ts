@@ -1,7 +1,7 @@
 // Deadlines: nearly all are cancelled before they ring.
 
+import { Alarms } from '../lib/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
-import { Alarms } from './engine.js';
 
 /** Timers that are set and never ring: what is timed is what is ours. */
 const still = {

@@ -1,8 +1,8 @@
 // Which of two keys is closer, and lists in that order.
 
+import { bucketIndex, ClosestList, closestOf, compareDistance, type Key } from '../lib/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyKey } from './contacts.js';
-import { bucketIndex, ClosestList, closestOf, compareDistance, type Key } from './engine.js';
 
 const target = anyKey();
 const [a, b] = [anyKey(), anyKey()];

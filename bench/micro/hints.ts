@@ -1,8 +1,8 @@
 // Hints as a walk reads them, and as replies write them, with all places of the default budget taken.
 
+import { closestOf, Hints } from '../lib/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, anyKey } from './contacts.js';
-import { closestOf, Hints } from './engine.js';
 
 const BUDGET = 4 * 1_024 * 1_024;
 /** As many as a walk takes. */

@@ -1,8 +1,8 @@
 // The lookup's state machine alone: whole walks whose answers are there at once.
 
+import { closestOf, type EncodedContact, Lookup, limits, SeededRandom } from '../lib/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact } from './contacts.js';
-import { closestOf, type EncodedContact, Lookup, limits, SeededRandom } from './engine.js';
 
 const K = 20;
 const random = new SeededRandom(2);

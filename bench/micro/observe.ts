@@ -1,9 +1,16 @@
 // The single writer, and the arbiters behind it.
 
+import {
+  Arbitration,
+  Contacts,
+  type EncodedContact,
+  gSet,
+  lastWriteWins,
+  vectorClock,
+} from '../lib/internals.js';
 import { partsOfHolder } from '../lib/played-node.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, fresh } from './contacts.js';
-import { Arbitration, Contacts, type EncodedContact, gSet, lastWriteWins, vectorClock } from './engine.js';
 
 const now = () => 1_000_000;
 const own = anyContact();

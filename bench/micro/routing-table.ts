@@ -1,8 +1,8 @@
 // The table as lookups and replies use it.
 
+import { closestOf, RoutingTable } from '../lib/internals.js';
 import { holds, type MicroCase } from '../lib/time-case.js';
 import { anyContact, anyKey } from './contacts.js';
-import { closestOf, RoutingTable } from './engine.js';
 
 const targets = Array.from({ length: 64 }, anyKey);
 

@@ -1,23 +1,10 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { built, Command } from '../support/command.js';
 import { freePort } from '../support/free-port.js';
+import { loadedBy } from '../support/loaded.js';
 
-/** Packages take longer to load than the command takes to work. */
-async function packagesLoadedBy(...args: readonly string[]): Promise<string[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'disgover-loaded-'));
-  try {
-    // What V8 writes down of coverage names each file that was loaded.
-    await new Command(args, { NODE_V8_COVERAGE: folder }).ended;
-    const reports = readdirSync(folder).map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')));
-    const urls: string[] = reports.flatMap(({ result }) => result.map(({ url }: { url: string }) => url));
-    const names = urls.flatMap((url) => /\/node_modules\/([^/]+)/.exec(url)?.[1] ?? []);
-    return [...new Set(names)].sort();
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+async function packagesLoadedBy(...args: readonly string[]): Promise<readonly string[]> {
+  return (await loadedBy((env) => new Command(args, env).ended)).packages;
 }
 
 describe('disgover loads', () => {

@@ -8,8 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-/** V8 tells what is covered of a module, and not of the parts of a bundle. */
-export const main = join(root, process.env.NODE_V8_COVERAGE ? 'dist/src/cli/main.js' : 'dist/cli/main.js');
+export const main = join(root, 'dist/cli/main.js');
 
 /** Builds what is not built yet. From sources through tsx each process would start much more slowly. */
 export const built = () => promisify(execFile)(process.execPath, ['tools/setup.mjs'], { cwd: root });

@@ -1,0 +1,73 @@
+import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect } from 'chai';
+import { built } from '../support/command.js';
+import { loadedBy } from '../support/loaded.js';
+import { root } from '../support/programs.js';
+
+/** Runs a program that imports the package by its name, and resolves to its output. */
+async function run(program: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
+  const options = { cwd: root, env: { ...process.env, ...env } };
+  const args = ['--input-type=module', '--eval', program];
+  return (await promisify(execFile)(process.execPath, args, options)).stdout.trim();
+}
+
+describe('the bundle for Node', () => {
+  before(built);
+
+  it('loads few files and packages for a node over TCP', async () => {
+    const program = `import 'disgover'; import 'disgover/transports/tcp';`;
+    const { files, packages } = await loadedBy((env) => run(program, env));
+    expect(files).to.have.length.within(2, 7);
+    expect(packages).to.deep.equal(['k-bucket', 'lru-cache', 'multiformats', 'randombytes']);
+  });
+
+  it('loads no engine for the client of an agent', async () => {
+    const { files } = await loadedBy((env) => run(`import 'disgover/client';`, env));
+    expect(files).to.have.length.within(1, 6);
+    expect(files.filter((url) => url.endsWith('/engine.js'))).to.deep.equal([]);
+  });
+
+  it('contains each source file once', () => {
+    const dist = join(root, 'dist');
+    const sources = readdirSync(dist, { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.js.map') && !/^(browser|page)\b/.test(file))
+      .flatMap((file) => JSON.parse(readFileSync(join(dist, file), 'utf8')).sources as string[])
+      .map((source) => source.replace(/^(\.\.\/)+/, ''));
+    expect(sources).to.include.members(['src/base/errors.ts', 'src/cli/main.ts']);
+    expect(sources.filter((source, i) => sources.indexOf(source) !== i)).to.deep.equal([]);
+  });
+
+  it('shares its classes between the entries', async () => {
+    const program = `
+      import { DisgoverError, Identity } from 'disgover';
+      import { AgentClient } from 'disgover/client';
+      import * as plugin from 'disgover/plugin';
+      import { tcp } from 'disgover/transports/tcp';
+      const isShared = (fail) => {
+        try { fail(); } catch (error) { return error instanceof DisgoverError; }
+      };
+      console.log(
+        isShared(() => tcp({ port: -1 })),
+        isShared(() => new AgentClient({ url: 'no url' })),
+        plugin.Identity === Identity,
+      );
+    `;
+    expect(await run(program)).to.equal('true true true');
+  });
+
+  it('keeps the names of the exported classes and functions', async () => {
+    const program = `
+      import { readFileSync } from 'node:fs';
+      const paths = Object.keys(JSON.parse(readFileSync('package.json', 'utf8')).exports);
+      const entries = paths.filter((path) => !path.endsWith('.json')).map((path) => import('disgover' + path.slice(1)));
+      const functions = (await Promise.all(entries)).flatMap(Object.entries).filter(([, value]) => value instanceof Function);
+      console.log(JSON.stringify(functions.map(([name, value]) => [name, value.name])));
+    `;
+    const names: [exported: string, own: string][] = JSON.parse(await run(program));
+    expect(names).to.deep.include(['DisgoverError', 'DisgoverError']);
+    expect(names.filter(([exported, own]) => exported !== own)).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,60 @@
+// Bundles the library and the command for Node: `bundle-node.mjs DIRECTORY`. Node needs about a millisecond
+// to load a file, and the sources have hundreds. All entries share their chunks, so each class exists once.
+//
+// The bundler is Rolldown, as in Vite. esbuild cannot be told what goes into a chunk, and it renames classes.
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'rolldown';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const [directory] = process.argv.slice(2);
+const { exports, imports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+
+/** Output path → source, both without extension. `dist` mirrors the sources, as the declarations do. */
+const entries = { 'cli/main': 'src/cli/main', 'tools/internals': 'tools/internals' };
+for (const target of [...Object.values(exports), ...Object.values(imports)]) {
+  const [, path] = /^\.\/dist\/(.+)\.js$/.exec(target.default) ?? [];
+  if (path !== undefined) entries[path] = path;
+}
+// A worker is started by a path that is relative to a chunk.
+for (const file of readdirSync(join(root, 'src'), { recursive: true })) {
+  if (file.endsWith('worker.ts')) entries[`chunks/${basename(file, '.ts')}`] = join('src', file.slice(0, -3));
+}
+
+/**
+ * Chunk → sources. The first match counts, and a chunk also takes the imports that no earlier one has. Other
+ * sources are split by the entries that use them, which would cut these into 40 files.
+ */
+const chunks = {
+  // `disgover --version` needs nothing else of `base`.
+  errors: /^src\/base\/(errors|option-names)\.ts/,
+  base: /^src\/(base\/|plugin\.ts|dht\/bootstrap\/seed\.ts)/,
+  engine: /^src\/(net\/|dht\/|node\/|index\.ts)/,
+  sockets: /^transports\/(sockets|tcp)\//,
+};
+const sourceOf = (id) => id.slice(root.length).replaceAll('\\', '/');
+
+await build({
+  cwd: root,
+  input: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)])),
+  // For `node`, each entry would load `node:module`.
+  platform: 'neutral',
+  external: (id, importer, isResolved) => importer !== undefined && !isResolved && /^[@a-z]/.test(id),
+  resolve: { conditionNames: ['disgover-source'] },
+  output: {
+    dir: directory,
+    chunkFileNames: 'chunks/[name].js',
+    codeSplitting: {
+      groups: Object.entries(chunks).map(([name, sources]) => ({
+        name,
+        test: (id) => sources.test(sourceOf(id)),
+      })),
+    },
+    // Only top-level names that clash are restored, once, when the chunk loads.
+    keepNames: true,
+    minifyInternalExports: false,
+    comments: { jsdoc: false },
+    sourcemap: true,
+  },
+});

@@ -1,0 +1,41 @@
+// An entry for the parts that bench/ measures by themselves. It shares its chunks with the other entries, so
+// bench/ runs the shipped code. The package does not contain it.
+
+export { gSet } from '../arbiters/g-set.js';
+export { lastWriteWins } from '../arbiters/last-write-wins.js';
+export { vectorClock } from '../arbiters/vector-clock.js';
+export { ClosestList, closestOf } from '../src/base/id/closest-list.js';
+export { bucketIndex, compareDistance } from '../src/base/id/distance.js';
+export { type Key, keyOf, keyOfBytes } from '../src/base/id/key.js';
+export { Identity } from '../src/base/identity/identity.js';
+export { limits } from '../src/base/limits.js';
+export { AbortScope } from '../src/base/runtime/abort.js';
+export { Alarms } from '../src/base/runtime/alarms.js';
+export { SystemRuntime } from '../src/base/runtime/system-runtime.js';
+export { EncodedContact } from '../src/base/wire/contact-codec.js';
+export { decode } from '../src/base/wire/decode.js';
+export { encode } from '../src/base/wire/encode.js';
+export { GossipTimer } from '../src/cluster/gossip-timer.js';
+export { claimBytes } from '../src/cluster/members/claim.js';
+export { Members } from '../src/cluster/members/members.js';
+export { areNeighbours, hashOf } from '../src/cluster/members/neighbours.js';
+export { StateMachine } from '../src/control/log/state.js';
+export { nextOrders } from '../src/control/orders/next-orders.js';
+export { defaultSizes } from '../src/control/orders/order-sizes.js';
+export { Arbitration } from '../src/dht/contacts/arbitrate.js';
+export { Contacts } from '../src/dht/contacts/contacts.js';
+export { converge } from '../src/dht/lookup/converge.js';
+export { DisjointLookup } from '../src/dht/lookup/disjoint-lookup.js';
+export { likelyHolders } from '../src/dht/lookup/holders.js';
+export { Lookup } from '../src/dht/lookup/lookup.js';
+export { LookupRunner } from '../src/dht/lookup/lookup-runner.js';
+export { Sweep } from '../src/dht/registrar/sweep/sweep.js';
+export { Hints } from '../src/dht/routing/hints.js';
+export { RoutingTable } from '../src/dht/routing/routing-table.js';
+export { GroupSecrets } from '../src/net/session/group-secrets.js';
+export { PeerKeyCache } from '../src/net/session/peer-key-cache.js';
+export { RoundTrip } from '../src/net/session/round-trip.js';
+export { SeenNonces } from '../src/net/session/seen-nonces.js';
+export { SessionPool } from '../src/net/session/session-pool.js';
+export { SeededRandom } from '../src/testing/seeded-random.js';
+export { TimerHeap } from '../src/testing/timer-heap.js';
