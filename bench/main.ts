@@ -18,6 +18,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   lookup: () => import('./lookup.js'),
   dead: () => import('./dead.js'),
   join: () => import('./join.js'),
+  start: () => import('./start.js'),
   directory: () => import('./directory.js'),
   handshake: () => import('./handshake.js'),
   memory: () => import('./memory.js'),
