@@ -3,13 +3,15 @@
 //
 // The bundler is Rolldown, as in Vite. esbuild cannot be told what goes into a chunk, and it renames classes.
 import { readdirSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
+import { esmExternalRequirePlugin } from 'rolldown/plugins';
+import { writeNotices } from './notices.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const [directory] = process.argv.slice(2);
-const { exports, imports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const { exports, imports, dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
 /** Output path → source, both without extension. `dist` mirrors the sources, as the declarations do. */
 const entries = { 'cli/main': 'src/cli/main', 'tools/internals': 'tools/internals' };
@@ -33,15 +35,18 @@ const chunks = {
   engine: /^src\/(net\/|dht\/|node\/|index\.ts)/,
   sockets: /^transports\/(sockets|tcp)\//,
 };
-const sourceOf = (id) => id.slice(root.length).replaceAll('\\', '/');
+const sourceOf = (id) => relative(root, id).replaceAll('\\', '/');
 
-await build({
+const { output } = await build({
   cwd: root,
   input: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)])),
   // For `node`, each entry would load `node:module`.
   platform: 'neutral',
-  external: (id, importer, isResolved) => importer !== undefined && !isResolved && /^[@a-z]/.test(id),
-  resolve: { conditionNames: ['disgover-source'] },
+  // The engine's small packages are bundled: to find and load them would take a quarter of its import.
+  external: [/^node:/, ...Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`))],
+  // `k-bucket` requires these modules of Node.
+  plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],
+  resolve: { conditionNames: ['disgover-source', 'node', 'import'], mainFields: ['main'] },
   output: {
     dir: directory,
     chunkFileNames: 'chunks/[name].js',
@@ -58,3 +63,5 @@ await build({
     sourcemap: true,
   },
 });
+const inputs = output.flatMap(({ moduleIds = [] }) => moduleIds.map(sourceOf));
+writeNotices(join(directory, 'chunks'), inputs);

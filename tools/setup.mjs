@@ -82,7 +82,13 @@ if (process.argv.includes('--bench') && existsSync(inRoot('bench', 'package-lock
 
 const dist = inRoot('dist');
 if (process.argv.includes('--build')) rmSync(dist, { recursive: true, force: true });
-const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
+const settings = [
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'tsconfig.build.json',
+  join('tools', 'notices.mjs'),
+];
 const sources = ['src', 'transports', 'arbiters'];
 const isMadeFrom = (path, digest) => existsSync(path) && readFileSync(path, 'utf8') === digest;
 const stampOf = (directory, part = 'disgover') => join(directory, `.${part}-stamp`);

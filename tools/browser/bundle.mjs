@@ -1,9 +1,10 @@
 // Bundles the browser entries into plain ES modules: `bundle.mjs DIRECTORY`. Shared code goes into chunks,
 // because a class that is bundled twice would break `instanceof`.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { writeNotices } from '../notices.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const [directory] = process.argv.slice(2);
@@ -64,15 +65,4 @@ const built = [
   await build({ ...settings, entryPoints: pointsOf(alone) }),
 ];
 const inputs = built.flatMap(({ metafile }) => Object.keys(metafile.inputs));
-
-/** The bundled packages. Their licences must accompany every copy. */
-const packages = new Set(
-  inputs.flatMap((path) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []),
-);
-const notices = [...packages].sort().map((name) => {
-  const folder = join(root, 'node_modules', name);
-  const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const licence = readdirSync(folder).find((file) => /^licen[cs]e/i.test(file));
-  return `${name} ${version}\n\n${readFileSync(join(folder, licence), 'utf8').trim()}\n`;
-});
-writeFileSync(join(directory, 'NOTICES.txt'), notices.join(`\n${'-'.repeat(80)}\n\n`));
+writeNotices(directory, inputs);
