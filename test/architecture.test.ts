@@ -5,6 +5,8 @@ import { expect } from 'chai';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+/** The build contains these packages, so users do not install them. */
+const bundled = ['k-bucket', 'lru-cache', 'multiformats'];
 
 interface Import {
   readonly specifier: string;
@@ -344,9 +346,13 @@ const rules: Record<string, [offender: string, offends: (arrow: Arrow) => boolea
       !/^(?:src\/plugin|transports\/ws\/(?:.+\.browser|url|closing))\.ts$/.test(to),
   ],
   // Files for browsers are bundled with the packages that they need; nobody installs those.
-  'packages are dependencies': [
+  'packages are dependencies, or bundled': [
     'src/node/disgover.ts → mocha',
-    ({ from, to }) => isPackage(to) && !Object.hasOwn(dependencies, to) && !from.endsWith('.browser.ts'),
+    ({ from, to }) =>
+      isPackage(to) &&
+      !Object.hasOwn(dependencies, to) &&
+      !bundled.includes(to) &&
+      !from.endsWith('.browser.ts'),
   ],
   'lru-cache is for maps that say their bound': [
     'src/base/wire/contact-codec.ts → lru-cache',

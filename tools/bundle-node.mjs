@@ -42,7 +42,7 @@ const { output } = await build({
   input: Object.fromEntries(Object.entries(entries).map(([name, path]) => [name, join(root, `${path}.ts`)])),
   // For `node`, each entry would load `node:module`.
   platform: 'neutral',
-  // The engine's small packages are bundled: to find and load them would take a quarter of its import.
+  // Other packages are bundled. They are the engine's, whose import would take half as long again.
   external: [/^node:/, ...Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`))],
   // `k-bucket` requires these modules of Node.
   plugins: [esmExternalRequirePlugin({ external: ['crypto', 'events'] })],

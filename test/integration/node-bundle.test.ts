@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import { build } from 'esbuild';
 import { built } from '../support/command.js';
 import { loadedBy } from '../support/loaded.js';
 import { root } from '../support/programs.js';
@@ -10,24 +11,24 @@ import { root } from '../support/programs.js';
 /** Runs a program that imports the package by its name, and resolves to its output. */
 async function run(program: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
   const options = { cwd: root, env: { ...process.env, ...env } };
-  const args = ['--input-type=module', '--eval', program];
-  return (await promisify(execFile)(process.execPath, args, options)).stdout.trim();
+  const running = promisify(execFile)(process.execPath, ['--input-type=module'], options);
+  running.child.stdin?.end(program);
+  return (await running).stdout.trim();
 }
 
 describe('the bundle for Node', () => {
   before(built);
 
-  it('loads few files and packages for a node over TCP', async () => {
+  it('loads few files and no package for a node over TCP', async () => {
     const program = `import 'disgover'; import 'disgover/transports/tcp';`;
     const { files, packages } = await loadedBy((env) => run(program, env));
-    expect(files).to.have.length.within(2, 7);
-    expect(packages).to.deep.equal(['k-bucket', 'lru-cache', 'multiformats', 'randombytes']);
+    expect(files).to.include('chunks/engine.js').and.to.have.length.at.most(7);
+    expect(packages).to.deep.equal([]);
   });
 
   it('loads no engine for the client of an agent', async () => {
     const { files } = await loadedBy((env) => run(`import 'disgover/client';`, env));
-    expect(files).to.have.length.within(1, 6);
-    expect(files.filter((url) => url.endsWith('/engine.js'))).to.deep.equal([]);
+    expect(files).to.include('src/client/index.js').and.not.to.include('chunks/engine.js');
   });
 
   it('contains each source file once', () => {
@@ -38,6 +39,33 @@ describe('the bundle for Node', () => {
       .map((source) => source.replace(/^(\.\.\/)+/, ''));
     expect(sources).to.include.members(['src/base/errors.ts', 'src/cli/main.ts']);
     expect(sources.filter((source, i) => sources.indexOf(source) !== i)).to.deep.equal([]);
+  });
+
+  it('comes with the licence of each package that it contains', () => {
+    const notices = readFileSync(join(root, 'dist/chunks/NOTICES.txt'), 'utf8');
+    const packages = notices.match(/^[a-z-]+(?= \d+\.\d+\.\d+$)/gm);
+    expect(packages).to.deep.equal(['k-bucket', 'lru-cache', 'multiformats', 'randombytes']);
+  });
+
+  it('works within the bundle of an application', async () => {
+    const contents = `
+      import { Disgover } from 'disgover';
+      import { tcp } from 'disgover/transports/tcp';
+      const host = await Disgover.start({ transport: tcp({ host: '127.0.0.1' }) });
+      const guest = await Disgover.start({ transport: tcp({ listen: false }), seeds: [host.contact] });
+      const { id } = await host.register({ data: 'found' });
+      console.log((await guest.find(id)).data);
+      await Promise.all([guest.close(), host.close()]);
+    `;
+    const { outputFiles } = await build({
+      stdin: { contents, resolveDir: root },
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      write: false,
+      logLevel: 'error',
+    });
+    expect(await run(outputFiles[0]?.text ?? '')).to.equal('found');
   });
 
   it('shares its classes between the entries', async () => {

@@ -98,10 +98,10 @@ describe('the package', function () {
 
   it('contains only the files that users need', () => {
     const needed =
-      /^(?:(?:README|CHANGELOG|CONTRIBUTING|bench\/[A-Z-]+)\.md|LICENSE|package\.json|disgover\.example\.toml|(?:docs|examples|packaging)\/.+|dist\/(?:chunks|cli|src|transports|arbiters|browser)\/.+\.(?:js|js\.map|d\.ts)|dist\/(?:browser|page)\/NOTICES\.txt|dist\/page\/(?:index\.html|assets\/.+))$/;
+      /^(?:(?:README|CHANGELOG|CONTRIBUTING|bench\/[A-Z-]+)\.md|LICENSE|package\.json|disgover\.example\.toml|(?:docs|examples|packaging)\/.+|dist\/(?:chunks|cli|src|transports|arbiters|browser)\/.+\.(?:js|js\.map|d\.ts)|dist\/(?:browser|chunks|page)\/NOTICES\.txt|dist\/page\/(?:index\.html|assets\/.+))$/;
     expect(contents.filter((path) => !needed.test(path))).to.deep.equal([]);
     expect(contents).to.include.members(['README.md', 'CHANGELOG.md', 'LICENSE', 'package.json']);
-    expect(contents).to.include('dist/page/index.html');
+    expect(contents).to.include.members(['dist/page/index.html', 'dist/chunks/NOTICES.txt']);
   });
 
   it('has one sub-path for each part, and none for internal modules', () => {

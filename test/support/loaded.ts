@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 export interface Loaded {
-  /** The URLs of our own files. */
+  /** Our own files, as paths within `dist`. */
   readonly files: readonly string[];
   readonly packages: readonly string[];
 }
@@ -20,7 +20,8 @@ export async function loadedBy(run: (env: NodeJS.ProcessEnv) => Promise<unknown>
     const urls: string[] = reports.flatMap(({ result }) => result.map(({ url }: { url: string }) => url));
     const names = urls.flatMap((url) => /\/node_modules\/([^/]+)/.exec(url)?.[1] ?? []);
     const dist = new URL('../../dist/', import.meta.url).href;
-    return { files: urls.filter((url) => url.startsWith(dist)), packages: [...new Set(names)].sort() };
+    const files = urls.filter((url) => url.startsWith(dist)).map((url) => url.slice(dist.length));
+    return { files, packages: [...new Set(names)].sort() };
   } finally {
     rmSync(folder, { recursive: true });
   }
