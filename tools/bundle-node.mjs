@@ -30,7 +30,7 @@ for (const file of readdirSync(join(root, 'src'), { recursive: true })) {
  */
 const chunks = {
   // `disgover --version` needs nothing else of `base`.
-  errors: /^src\/base\/(errors|option-names)\.ts/,
+  errors: /^src\/(base\/errors|base\/option-names|client\/agent-error|agent\/config\/problem)\.ts/,
   base: /^src\/(base\/|plugin\.ts|dht\/bootstrap\/seed\.ts)/,
   engine: /^src\/(net\/|dht\/|node\/|index\.ts)/,
   sockets: /^transports\/(sockets|tcp)\//,
