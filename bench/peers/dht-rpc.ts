@@ -1,4 +1,5 @@
 // dht-rpc finds nodes. Its own lookup goes on until the k closest have answered; `early` leaves it at the first answer that names the id.
+// It has no entities. `dhtRpcStore` adds them with two commands, in the way that its manual describes.
 
 import { randomBytes } from 'node:crypto';
 import { freePort } from '../lib/free-port.js';
@@ -6,6 +7,7 @@ import { installed } from '../lib/installed.js';
 import type { Address, Library, PeerNode, StartOptions } from './peer.js';
 
 const HOST = '127.0.0.1';
+const [PUT, GET] = [0, 1];
 
 interface From {
   readonly id: Buffer | null;
@@ -16,6 +18,15 @@ interface From {
 interface Reply {
   readonly from: From;
   readonly closerNodes: readonly From[] | null;
+  readonly value: Buffer | null;
+}
+
+interface Request {
+  readonly command: number;
+  readonly target: Buffer;
+  readonly token: Buffer | null;
+  readonly value: Buffer;
+  reply(value: Buffer | null): void;
 }
 
 interface Query extends AsyncIterable<Reply> {
@@ -32,6 +43,8 @@ interface DhtRpc {
   fullyBootstrapped(): Promise<void>;
   ping(to: Pick<From, 'host' | 'port'>): Promise<Reply>;
   findNode(target: Buffer): Query;
+  query(request: Partial<Request>, options?: { readonly commit: boolean }): Query;
+  on(event: 'request', listener: (request: Request) => void): void;
   destroy(): Promise<void>;
 }
 
@@ -42,26 +55,35 @@ interface DhtRpcClass {
 
 const { default: Dht } = (await installed('dht-rpc')) as { readonly default: DhtRpcClass };
 
-export const dhtRpc = library('dht-rpc', false);
-export const dhtRpcEarly = library('dht-rpc-early', true);
+export const dhtRpc = library('dht-rpc', 'nodes', (dht) => nodeOf(dht, untilClosest));
+export const dhtRpcEarly = library('dht-rpc-early', 'nodes', (dht) => nodeOf(dht, untilNamed));
+export const dhtRpcStore = library('dht-rpc-store', 'entities', storeOf);
 
-function library(name: string, isEarly: boolean): Library {
+function library(name: string, finds: Library['finds'], adapt: (dht: DhtRpc) => PeerNode): Library {
   return {
     name,
-    finds: 'nodes',
+    finds,
     k: 20,
     keyOf: (id) => Buffer.from(id, 'hex'),
-    unusedId: () => randomBytes(32).toString('hex'),
-    start: (options) => start(options, isEarly ? untilNamed : untilClosest),
+    unusedId,
+    start: async (options) => adapt(await start(options)),
   };
 }
 
-async function start({ seeds }: StartOptions, find: typeof untilNamed): Promise<PeerNode> {
+function unusedId(): string {
+  return randomBytes(32).toString('hex');
+}
+
+async function start({ seeds }: StartOptions): Promise<DhtRpc> {
   const dht =
     seeds.length === 0
       ? Dht.bootstrapper(await freePort(), HOST, { host: HOST })
       : new Dht({ host: HOST, ephemeral: false, firewalled: false, bootstrap: seeds.map(endOf) });
   await dht.fullyBootstrapped();
+  return dht;
+}
+
+function nodeOf(dht: DhtRpc, find: typeof untilNamed): PeerNode {
   const { port } = dht.address();
   const id = dht.id.toString('hex');
   return {
@@ -88,6 +110,38 @@ async function start({ seeds }: StartOptions, find: typeof untilNamed): Promise<
     },
     die: () => void dht.destroy(),
     close: () => dht.destroy(),
+  };
+}
+
+/** An entity is the host's address, stored at the k nodes closest to its id. A find ends at the first copy. */
+function storeOf(dht: DhtRpc): PeerNode {
+  const node = nodeOf(dht, untilNamed);
+  const values = new Map<string, Buffer>();
+  dht.on('request', (request) => {
+    const id = request.target.toString('hex');
+    // Only the requests that commit a query have a token.
+    if (request.command === PUT && request.token !== null) values.set(id, Buffer.from(request.value));
+    request.reply(request.command === GET ? (values.get(id) ?? null) : null);
+  });
+  const find = async (id: string) => {
+    for await (const { value } of dht.query({ command: GET, target: Buffer.from(id, 'hex') }))
+      if (value !== null) return value.toString();
+    return undefined;
+  };
+  return {
+    ...node,
+    register: async () => {
+      const id = unusedId();
+      const request = {
+        command: PUT,
+        target: Buffer.from(id, 'hex'),
+        value: Buffer.from(node.address.where),
+      };
+      await dht.query(request, { commit: true }).finished();
+      return id;
+    },
+    find,
+    misses: async (id) => (await find(id)) === undefined,
   };
 }
 

@@ -2,6 +2,9 @@
 // the cache would have known. `closest` follows absent ids to all of the k closest nodes, where a find ends sooner.
 
 import { createHash, randomBytes } from 'node:crypto';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { CountingTransport } from '../lib/counting-transport.js';
 import { type Contact, Disgover, Hub, memory, type Transport, tcp, ws } from '../lib/disgover.js';
 import { FaultyTransport } from '../lib/faulty-transport.js';
@@ -16,9 +19,17 @@ export const overWs = library('disgover-ws', () => ws());
 export const inMemory = library('disgover-memory', () => memory({ network: hub }));
 
 /** Over TCP, and what is pinged is an object of the application's, which is checked and encoded at each call. */
-export const startByHand = (): Promise<Pingable> => start(tcp(), { seeds: [] }, true);
+export const startByHand = (): Promise<Pingable> => start(Disgover, tcp(), { seeds: [] }, true);
 
-function library(name: string, transport: () => Transport, toClosest = false): Library {
+/** Another build of disgover, over TCP. */
+export async function ofPackage(folder: string): Promise<Library> {
+  const { resolve } = createRequire(join(folder, 'package.json'));
+  const load = (subPath: string) => import(pathToFileURL(resolve(`disgover${subPath}`)).href);
+  const [main, transport] = [await load(''), await load('/transports/tcp')];
+  return library(folder, () => transport.tcp(), false, main.Disgover);
+}
+
+function library(name: string, transport: () => Transport, toClosest = false, engine = Disgover): Library {
   return {
     name,
     finds: 'entities',
@@ -26,7 +37,7 @@ function library(name: string, transport: () => Transport, toClosest = false): L
     keyOf: (id) => createHash('sha256').update(id, 'base64').digest(),
     unusedId,
     start: async (options) => {
-      const { misses, ...node } = await start(transport(), options);
+      const { misses, ...node } = await start(engine, transport(), options);
       return { ...node, ...(!toClosest && { misses }) };
     },
   };
@@ -37,6 +48,7 @@ function unusedId(): string {
 }
 
 async function start(
+  engine: typeof Disgover,
   plain: Transport,
   options: StartOptions,
   isByHand = false,
@@ -45,7 +57,7 @@ async function start(
   const spared = isCrowded && plain.name !== 'memory' ? new SparingTransport(plain) : plain;
   const counting = counts ? new CountingTransport(spared) : undefined;
   const faulty = breaks ? new FaultyTransport(counting ?? spared) : undefined;
-  const node = await Disgover.start({
+  const node = await engine.start({
     transport: faulty ?? counting ?? spared,
     seeds: seeds.map(contactOf),
     ...(!proves && { id: unusedId() }),

@@ -56,13 +56,15 @@ async function untilIdle(nodes: readonly PeerNode[], ms: number): Promise<number
  * After garbage collection, and without what V8 holds beyond the objects that are left: pages that the busiest moment took, and up to 48 MiB
  * for new objects, which may be there before the nodes start, after, or both.
  */
-async function used(): Promise<{ readonly resident: number; readonly heap: number }> {
+export async function used(
+  pauseMs = LOOK_MS / 4,
+): Promise<{ readonly resident: number; readonly heap: number }> {
   const { gc: collectGarbage } = globalThis as { readonly gc?: () => void };
   setFlagsFromString('--compact-on-every-full-gc');
   // What finalizers let go of is collected by the next; freed pages go back to the system a little later.
   for (let i = 0; i < 4; i++) {
     collectGarbage?.();
-    await sleep(LOOK_MS / 4);
+    await sleep(pauseMs);
   }
   setFlagsFromString('--no-compact-on-every-full-gc');
   const { rss, heapUsed, external } = process.memoryUsage();

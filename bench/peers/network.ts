@@ -13,11 +13,12 @@ export async function startNetwork(
   library: Library,
   count: number,
   options: Omit<StartOptions, 'seeds' | 'isCrowded'>,
+  isCrowded = true,
 ): Promise<readonly PeerNode[]> {
   const nodes: PeerNode[] = [];
   for (let i = 0; i < count; i++) {
     const seeds = nodes.slice(0, 1).map(({ address }) => address);
-    nodes.push(await library.start({ ...options, seeds, isCrowded: true }));
+    nodes.push(await library.start({ ...options, seeds, isCrowded }));
   }
   return nodes;
 }
