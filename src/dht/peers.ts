@@ -19,6 +19,7 @@ import type { Session } from '../net/session/session.js';
 import type { SessionPool } from '../net/session/session-pool.js';
 import type { SeedAnswer } from './bootstrap/join.js';
 import { ConcurrentJoins } from './concurrent-joins.js';
+import { DeferredSelfLookup } from './deferred-self-lookup.js';
 import type { LookupRunner } from './lookup/lookup-runner.js';
 import type { ResolvedOptions } from './options.js';
 import type { OwnNode } from './own-node.js';
@@ -47,12 +48,17 @@ export class Peers {
   /** Sessions whose peer refused a request because we were a guest. Its next answer adds it to the table. */
   readonly #turnedAway = new WeakSet<Session>();
   readonly #concurrentJoins: ConcurrentJoins;
+  readonly #deferred: DeferredSelfLookup;
 
   constructor(parts: PeersParts) {
     this.#parts = parts;
     this.#concurrentJoins = new ConcurrentJoins({
       alarms: parts.alarms,
       checks: () => parts.routing.settled(),
+    });
+    this.#deferred = new DeferredSelfLookup(parts.alarms, async (named) => {
+      await this.selfLookup(named, true);
+      void parts.routing.joined();
     });
   }
 
@@ -132,12 +138,19 @@ export class Peers {
     return session !== undefined && !session.hasAnswered && session.pending.size > 0;
   }
 
-  /** The nodes that a lookup starts from: the closest in our table, for each transport. */
+  /**
+   * The nodes that a lookup starts from: the closest in our table, for each transport. Before a deferred
+   * self-lookup, the table has little but the seed, so the nodes that it has named are added.
+   */
   start(target: Key, count: number): readonly EncodedContact[] {
-    const { options, routing } = this.#parts;
+    const { options, routing, lookupRunner } = this.#parts;
     const { transports } = options;
-    if (transports.length === 1) return routing.start(target, count);
-    return transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
+    const known =
+      transports.length === 1
+        ? routing.start(target, count)
+        : transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
+    const { named } = this.#deferred;
+    return named.length === 0 ? known : [...known, ...named.filter((node) => lookupRunner.isEligible(node))];
   }
 
   /** Checks that a node of the table is alive. Resolves to its own contact. @throws as `RpcClient.ping`. */
@@ -204,6 +217,7 @@ export class Peers {
    */
   async selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<void> {
     const { self, options, lookupRunner } = this.#parts;
+    if (self.isDialOnly && this.#deferred.defer(named)) return;
     const { key } = self.contact;
     const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
     const start = [...eligible, ...this.start(key, options.k)];
@@ -216,6 +230,11 @@ export class Peers {
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
+  }
+
+  /** Resolves when this node knows its neighbours, even if it only dials. Never rejects. */
+  meetNeighbours(): Promise<void> {
+    return this.#deferred.run();
   }
 
   /** Verifies a few bridges (nodes with a transport that we lack), even if the table has no room for them. */

@@ -228,8 +228,9 @@ export class Disgover {
     if (isIdAlone(target)) return this.#pingHost(target, signal);
     const asked = EncodedContact.from(withId(target));
     if (engine.isHostOf(asked)) return Promise.resolve(engine.contacts.hosted(asked.id)?.contact);
-    const answer = askHost(asked, engine, signal, (contact) => this.#pinged(asked, contact));
-    return abortable(answer, this.#closed);
+    const answer = askHost(asked, engine, signal ?? this.#closed, (contact) => this.#pinged(asked, contact));
+    // A request has only one signal. A second one costs three promises (bench: `rpc`).
+    return signal === undefined ? answer : abortable(answer, this.#closed);
   }
 
   async #pingHost(id: IdInput, signal: AbortSignal | undefined): Promise<Contact | undefined> {

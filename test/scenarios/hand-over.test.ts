@@ -170,6 +170,8 @@ describe('a contact whose holders change', () => {
             await nodes.start(name, ['node-0']);
             await nodes.runtime.sleep(SOON_MS);
           }
+          // Within this time the former holders meet the closer nodes.
+          await nodes.runtime.sleep(3 * MINUTE);
           await change(nodes.get('host'));
           await Promise.all(closer.map((name) => stop(nodes, name)));
           await nodes.runtime.sleep(100);

@@ -71,6 +71,7 @@ export class Bootstrap implements BootstrapView {
       ask: (seed, fallback) => peers.askSeed(seed, fallback),
       selfLookup: (named) => peers.selfLookup(named, true),
       hasNodes: () => routing.size > 0,
+      isDialOnly: () => parts.self.isDialOnly,
       isKnown: (seed, id) => this.#isKnown(seed, id),
       idAt: (seed) => peers.idAt(seed),
       hasNewNeighbour: (named) => this.#hasNewNeighbour(named),

@@ -33,6 +33,7 @@ export interface JoinParts {
   /** Looks up our own key, starting from the nodes that a seed has returned. Does not reject. */
   readonly selfLookup: (named: readonly EncodedContact[]) => Promise<unknown>;
   readonly hasNodes: () => boolean;
+  readonly isDialOnly: () => boolean;
   /** Whether the routing table has the seed's node. `id` is set once the seed has answered. */
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
   /** The id of the peer with a session at the seed's address, even if it has refused our request. */
@@ -49,7 +50,7 @@ export interface JoinParts {
 
 /**
  * A node with several seeds probably starts together with many others, so it waits up to START_MS at random.
- * With the option `expect`, the window grows with the size of the group.
+ * A node that only dials does not wait. With the option `expect`, the window grows with the group.
  */
 const START_MS = 300;
 const START_MS_PER_NODE = 120;
@@ -156,9 +157,9 @@ export class Join {
   }
 
   get #startMs(): number {
-    const { expected } = this.#parts;
+    const { expected, isDialOnly } = this.#parts;
     if (expected !== undefined) return Math.min(expected * START_MS_PER_NODE, MAX_START_MS);
-    return this.seeds.others.length > 1 ? START_MS : 0;
+    return this.seeds.others.length > 1 && !isDialOnly() ? START_MS : 0;
   }
 
   #randomTimeWithin(ms: number): number {
@@ -256,9 +257,11 @@ export class Join {
       // A seed enters the table as soon as it answers, but the first join also waits for the self-lookup.
       if (this.#pendingSelfLookup !== undefined && !this.#wasJoined) return;
       const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
-      const waitUntil = Math.max(0, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
-      if (!this.#hasRunSelfLookup && waitUntil > this.#now) return this.#updateStateAt(waitUntil);
-      return this.#joined();
+      if (this.#hasRunSelfLookup || (asked.length === 0 && this.#round === undefined)) return this.#joined();
+      // A seed's answer starts the self-lookup. If a peer has dialled us, it also starts without an answer.
+      const at = Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
+      this.#stateAlarm = this.#parts.alarms.at(at, () => this.#selfLookup([]).then(() => this.#askDue()));
+      return;
     }
     if (this.#round !== undefined) {
       if (this.#isUndecided(this.#round)) return;

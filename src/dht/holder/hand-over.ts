@@ -18,7 +18,7 @@ import { StaleReplicas } from './stale-replicas.js';
 
 /** The constructor may use only the parts that `Engine` has already created. */
 export interface HandOverParts extends HandOverSenderParts, SetCompletionParts {
-  readonly self: Pick<OwnNode, 'contact' | 'canDial'>;
+  readonly self: Pick<OwnNode, 'contact' | 'canDial' | 'isDialOnly'>;
   readonly routing: Pick<Routing, 'closest' | 'isTooFarToHold' | 'known' | 'size'>;
   readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'handedOver'>;
   readonly client: Pick<RpcClient, 'ping' | 'findNode' | 'confirm'>;
@@ -121,7 +121,8 @@ export class HandOver {
   greetNeighbours(): Promise<void> | undefined {
     const { alarms, options, self, routing, contacts, client, pool } = this.#parts;
     const isVisitor = contacts.held.size === 0 && options.runtime.now() - this.#startedAt < VISIT_MS;
-    if (isVisitor || routing.size < 2) return undefined;
+    // No routing table has a node that only dials.
+    if (isVisitor || self.isDialOnly || routing.size < 2) return undefined;
     const neighbours = routing.closest(self.contact.key, GOODBYE_NODES);
     const unconnected = neighbours.filter((node) => pool.get(node) === undefined);
     if (unconnected.length === 0) return undefined;

@@ -64,7 +64,7 @@ export interface LookupRunnerParts {
   readonly peers: { start(target: Key, count: number): readonly EncodedContact[] };
   readonly pool: {
     get(contact: EncodedContact): { readonly isOpen: boolean } | undefined;
-    roundTripOf(id: ContactId): { readonly lateMs: number };
+    roundTripOf(id: ContactId): { readonly lateMs: number; readonly ms?: number | undefined };
   };
   readonly routing: Pick<Routing, 'isCalm' | 'isQuarantined' | 'networkSize' | 'settled' | 'lookedUp'>;
   /** `toldBy` is the node that returned the contact. It is absent for a start node. */
@@ -77,6 +77,9 @@ export interface LookupRunnerParts {
   /** Asks the node to look for the target on our behalf. */
   findThrough(bridge: EncodedContact, target: Target, signal: Abortable): Promise<Nodes>;
 }
+
+/** A new session needs one round trip to connect, and one more if the handshake must end first. */
+const DIAL_ROUND_TRIPS = 2;
 
 export class LookupRunner {
   readonly k: number;
@@ -99,7 +102,7 @@ export class LookupRunner {
     this.#driver = {
       now: () => runtime.now(),
       alarms: parts.alarms,
-      lateMs: (id) => parts.pool.roundTripOf(id).lateMs,
+      lateMs: (contact) => this.#lateMs(contact),
       isEligible: (contact) => this.isEligible(contact),
     };
   }
@@ -237,6 +240,12 @@ export class LookupRunner {
       isConnected: (contact) => pool.get(contact)?.isOpen === true,
       denials: routing.isCalm ? denials : undefined,
     };
+  }
+
+  #lateMs(contact: EncodedContact): number {
+    const { pool } = this.#parts;
+    const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
+    return pool.get(contact)?.isOpen ? lateMs : lateMs + DIAL_ROUND_TRIPS * ms;
   }
 
   #kindsOf(contact: EncodedContact): readonly string[] {

@@ -4,7 +4,6 @@
 // than the step itself (bench: `lookup`).
 
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
-import type { ContactId } from '../../base/id/contact-id.js';
 import { type Abortable, AbortScope, unwait, type Waiter, wait } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -37,7 +36,7 @@ export interface DriverParts {
   /** Sends the request. Rejects when the peer does not answer. */
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
   /** The time after which a request to the peer counts as late. */
-  readonly lateMs: (id: ContactId) => number;
+  readonly lateMs: (contact: EncodedContact) => number;
   /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
@@ -158,7 +157,7 @@ class Driver implements Waiter {
   #ask(peer: LookupPeer): void {
     const { now, lateMs, findNode } = this.#parts;
     const sentAt = now();
-    this.#lookup.asked(peer, sentAt + lateMs(peer.contact.id));
+    this.#lookup.asked(peer, sentAt + lateMs(peer.contact));
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
       (error) => this.#arrive({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),

@@ -8,6 +8,7 @@ import type { Contacts } from '../contacts/contacts.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
+import type { Peers } from '../peers.js';
 import type { Bridges } from '../relay/bridges.js';
 import type { Reports } from '../reports.js';
 import type { Routing } from '../routing/routing.js';
@@ -23,6 +24,7 @@ export interface RegistrarParts {
   readonly contacts: Contacts;
   readonly routing: Routing;
   readonly bridges: Bridges;
+  readonly peers: Pick<Peers, 'meetNeighbours'>;
   readonly client: RpcClient;
   readonly lookupRunner: LookupRunner;
   /** Sends FIND-NODE to a node that another node has named. @throws if the request fails. */

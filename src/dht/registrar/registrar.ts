@@ -133,12 +133,13 @@ export class Registrar {
   }
 
   #createRelays(): Relays {
-    const { options, self, contacts, alarms, routing, bridges, client } = this.#node;
+    const { options, self, contacts, alarms, routing, bridges, client, peers } = this.#node;
     const { key } = self.contact;
     return new Relays({
       now: () => options.runtime.now(),
       alarms,
       isNeeded: () => self.isDialOnly && contacts.registrations.size > 0,
+      meetNeighbours: () => peers.meetNeighbours(),
       candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
       ping: (relay) => client.ping(relay, relay.idBytes, {}, (_pong, session) => session),
       announceAll: async (relay) => {

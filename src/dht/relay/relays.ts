@@ -17,6 +17,8 @@ export interface RelaysParts {
   readonly alarms: Alarms;
   /** Whether this node has registrations that can be reached only through relays. */
   readonly isNeeded: () => boolean;
+  /** Resolves when the nodes near our own key are known. Does not reject. */
+  readonly meetNeighbours: () => Promise<void>;
   /** Verified nodes near our own key, closest first. */
   readonly candidates: () => readonly EncodedContact[];
   /** Resolves to the session over which the node has answered. Rejects if it does not answer. */
@@ -80,6 +82,7 @@ export class Relays {
   /** Call before a registration. Resolves once relays are found or all candidates failed. Does not reject. */
   async ready(): Promise<void> {
     if (this.#isClosed || this.#addresses.length > 0) return;
+    await this.#parts.meetNeighbours();
     await this.#checkNow();
   }
 

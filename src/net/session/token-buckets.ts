@@ -10,11 +10,15 @@ export interface Allowance {
   readonly perSecond: number;
 }
 
+/** Full buckets are forgotten at most this often. A sweep for each request is slow (bench: `rpc`). */
+const SWEEP_MS = 1_000;
+
 /** Names that hash to the same slot share a bucket. */
 export class TokenBuckets {
-  // The time at which each bucket is full again, least recently used first. Bounded by limits.tokenBuckets.
+  // The time at which each bucket is full again. Bounded by limits.tokenBuckets.
   readonly #fullAt = new Map<number, number>();
   readonly #slots: SaltedSlots;
+  #sweepAt = 0;
 
   constructor(randomBytes: (count: number) => Uint8Array, slots: number = limits.tokenBuckets) {
     this.#slots = new SaltedSlots(slots, randomBytes);
@@ -34,9 +38,8 @@ export class TokenBuckets {
     const fullAt = Math.max(now, this.#fullAt.get(slot) ?? 0) + (1_000 * count) / perSecond;
     // The negation also rejects NaN, which results from a rate of 0.
     if (!(fullAt - now <= (1_000 * atOnce) / perSecond)) return false;
-    this.#fullAt.delete(slot);
     this.#fullAt.set(slot, fullAt);
-    this.#dropFull(now);
+    if (now >= this.#sweepAt) this.#dropFull(now);
     return true;
   }
 
@@ -46,9 +49,7 @@ export class TokenBuckets {
   }
 
   #dropFull(now: number): void {
-    for (const [slot, fullAt] of this.#fullAt) {
-      if (fullAt > now) return;
-      this.#fullAt.delete(slot);
-    }
+    this.#sweepAt = now + SWEEP_MS;
+    for (const [slot, fullAt] of this.#fullAt) if (fullAt <= now) this.#fullAt.delete(slot);
   }
 }

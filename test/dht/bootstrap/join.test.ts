@@ -33,6 +33,7 @@ class Joining {
     this.runtime = new VirtualRuntime({ seed });
     const startMs = this.runtime.now();
     this.join = new Join({
+      isDialOnly: () => false,
       runtime: this.runtime,
       alarms: new Alarms(this.runtime),
       expected: undefined,

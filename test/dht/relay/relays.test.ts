@@ -28,6 +28,7 @@ class World {
   readonly faults = new Map<string, DisgoverError>();
   isNeeded = true;
   readonly relays = new Relays({
+    meetNeighbours: async () => {},
     now: () => this.runtime.now(),
     alarms: new Alarms(this.runtime),
     isNeeded: () => this.isNeeded,

@@ -1,0 +1,129 @@
+// What a start and a find cost in dials and round trips.
+
+import { promiseHooks } from 'node:v8';
+import { expect } from 'chai';
+import { idOf } from '../support/ids.js';
+import { SimulatedNodes } from '../support/simulated-nodes.js';
+import { sized } from '../support/size.js';
+
+const NODES = sized(45, 80);
+const ROUND_TRIP_MS = 50;
+const SILENCE_MS = 70_000;
+
+const world = (scenario: (nodes: SimulatedNodes) => Promise<void>, options = {}) => {
+  const nodes = new SimulatedNodes(3, options, { latencyMs: ROUND_TRIP_MS / 2 });
+  return nodes.run(async () => {
+    await nodes.startMany(NODES);
+    await nodes.runtime.sleep(SILENCE_MS);
+    await scenario(nodes);
+  });
+};
+
+describe('a node that has started far from its seed', () => {
+  it('is found as soon as it says that it has joined', () =>
+    world(async (nodes) => {
+      for (const ms of [140, 600]) {
+        nodes.network.latencyMs = (_, from, to) => (`${from}${to}`.includes('far') ? ms / 2 : 1);
+        for (let i = 1; i <= 4; i++) {
+          const node = await nodes.start(`far-${ms}-${i}`, ['node-0']);
+          expect(node.state).to.equal('joined');
+          expect(await nodes.get(`node-${i}`).find(node.id), `${ms} ms`).to.deep.equal(node.contact);
+        }
+      }
+    }));
+});
+
+describe('a node whose seed is silent while a peer dials it', () => {
+  it('knows its neighbours when its start resolves', () =>
+    world(async (nodes) => {
+      await nodes.start('silent');
+      nodes.network.freeze('silent');
+      const starting = nodes.start('newcomer', ['silent']);
+      await nodes.runtime.sleep(10);
+      nodes
+        .get('node-0')
+        .add({ id: idOf('newcomer'), transport: { type: 'memory', host: 'newcomer', port: 1 } });
+      expect((await starting).routing.size).to.be.at.least(20);
+      nodes.network.thaw('silent');
+    }));
+});
+
+describe('a find without open sessions', () => {
+  const groups = { 'without a secret': {}, 'with a secret': { secret: new Uint8Array(32).fill(7) } };
+  for (const [group, options] of Object.entries(groups))
+    it(`does not ask a second node while it dials the first, ${group}`, () =>
+      world(async (nodes) => {
+        const { id } = await nodes.get('node-0').register({});
+        await nodes.runtime.sleep(SILENCE_MS);
+        let [finds, dials] = [0, 0];
+        for (const [name, node] of nodes.byName) {
+          const [before, began] = [nodes.network.trafficOf(name).dials, nodes.runtime.now()];
+          expect(await node.find(id)).to.include({ id });
+          if (nodes.runtime.now() === began) continue;
+          finds++;
+          dials += nodes.network.trafficOf(name).dials - before;
+        }
+        expect(dials / finds).to.be.within(0.5, 1.25);
+      }, options));
+});
+
+describe('a node that only dials', () => {
+  const client = (nodes: SimulatedNodes, seeds = ['node-0']) =>
+    nodes.start('client', seeds, { listen: false });
+  const dialsOf = (nodes: SimulatedNodes) => nodes.network.trafficOf('client').dials;
+
+  it('starts and finds an entity with a few dials, and does not wait for one of several seeds', () =>
+    world(async (nodes) => {
+      const { id } = await nodes.get('node-9').register({});
+      const began = nodes.runtime.now();
+      const node = await client(nodes, ['node-0', 'node-1', 'node-2']);
+      expect([node.state, nodes.runtime.now() - began]).to.deep.equal(['joined', 2 * ROUND_TRIP_MS]);
+      expect(await node.find(id)).to.include({ id });
+      expect(nodes.runtime.now() - began).to.be.at.most(6 * ROUND_TRIP_MS);
+      await node.close();
+      expect(dialsOf(nodes)).to.be.at.most(5);
+    }));
+
+  it('finds an entity although its seed has crashed right after the start', () =>
+    world(async (nodes) => {
+      const { id } = await nodes.get('node-9').register({});
+      const node = await client(nodes);
+      nodes.network.crash('node-0');
+      expect(await node.find(id)).to.include({ id });
+    }));
+
+  it('meets its neighbours if it stays, even without its seed, and dials none of them to say goodbye', () =>
+    world(async (nodes) => {
+      const node = await client(nodes);
+      expect(node.routing.size).to.equal(1);
+      nodes.network.crash('node-0');
+      await nodes.runtime.sleep(10_000);
+      expect(node.routing.size).to.be.at.least(20);
+      await nodes.runtime.sleep(3 * SILENCE_MS);
+      const before = dialsOf(nodes);
+      await node.close();
+      expect(dialsOf(nodes)).to.equal(before);
+    }));
+
+  it('has three relays for an entity that it registers right after the start', () =>
+    world(async (nodes) => {
+      const contact = await (await client(nodes)).register({});
+      expect(contact.transport).to.have.length(3);
+      expect(await nodes.get('node-9').ping(contact)).to.deep.equal(contact);
+    }));
+});
+
+describe('a ping over an open session', () => {
+  it('makes one promise', async () => {
+    const nodes = new SimulatedNodes(1);
+    await nodes.run(async () => {
+      const { contact } = await nodes.start('first');
+      const node = await nodes.start('second', ['first']);
+      let promises = 0;
+      const stop = promiseHooks.onInit(() => promises++);
+      const answer = node.ping(contact);
+      stop();
+      expect([promises, await answer]).to.deep.equal([1, contact]);
+    });
+  });
+});
