@@ -5,11 +5,11 @@ import { writeFileSync } from 'node:fs';
 import { type CaseName, caseNames, cases } from './churn/cases.js';
 import type { ChurnCase, Sizes } from './churn/churn-case.js';
 import { isMissed, printOutcome } from './churn/print.js';
+import { churnPage } from './churn/report.js';
 import { type Outcome, runCase } from './churn/run-case.js';
 import { file, type Given, integer, seed, word } from './lib/parameters.js';
 import { provenance, record } from './lib/results.js';
 import { UsageError } from './lib/usage-error.js';
-import { churnPage } from './report/churn.js';
 
 export const flags = {
   scenarios: word(`which, with spaces between them, none for all of ${caseNames.join(', ')}`),

@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import type { HopsFigure, HopsOptions, HopsResult } from '../src/testing/index.js';
 import { type Compared, compare, compared, type Standing } from './gate/compare.js';
-import type { Measured } from './hops/figures.js';
-import { type HopsOptions, flags as hopsFlags, hopsOf } from './hops/options.js';
-import { measureHops } from './hops.js';
+import { flags as hopsFlags, hopsOf } from './hops/options.js';
+import { measureHops } from './lib/disgover.js';
 import { flag, type Given, parametersOf } from './lib/parameters.js';
 import { digits, printTable } from './lib/report.js';
 import { writeJson } from './lib/results.js';
@@ -41,13 +41,13 @@ export async function run({ update }: Given<typeof flags>): Promise<void> {
 
 async function measure(line: string): Promise<Standing> {
   const [options] = hopsOf(parametersOf(line.split(' '), hopsFlags)) as [HopsOptions];
-  const [measured] = (await measureHops(options)) as [Measured];
+  const [measured] = (await measureHops(options)) as [HopsResult];
   const figures = compared.map(([row]): [Compared, Standing['figures'][Compared]] => {
-    const { mean, interval } = measured.figures[row];
+    const { mean, interval = 0 } = measured.figures[row] as HopsFigure;
     return [row, { mean: rounded(mean), interval: rounded(interval) }];
   });
   return {
-    found: measured.found / measured.lookups,
+    found: measured.found / measured.cell.lookups,
     figures: Object.fromEntries(figures) as Record<Compared, Standing['figures'][Compared]>,
   };
 }

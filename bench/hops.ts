@@ -1,42 +1,42 @@
-// What a lookup costs, in the simulated engine or in the model: exact under its seed.
+// The cost of a lookup, by the harness of `disgover hops`. The bench adds gates, and records the machine.
 
 import { writeFileSync } from 'node:fs';
-import { type Measured, measuredOf, rowsOf } from './hops/figures.js';
+import { reportPage } from '../src/cli/hops/report/page.js';
+import { terminalLines } from '../src/cli/hops/terminal.js';
+import type { HopsOptions, HopsResult } from '../src/testing/index.js';
 import { passesGate } from './hops/gates.js';
-import { measureInEngine } from './hops/in-engine.js';
-import { measureInModel } from './hops/in-model.js';
-import { flags, type HopsOptions, hopsOf } from './hops/options.js';
-import { printMeasured } from './hops/print.js';
-import { countsOf } from './lib/histogram.js';
+import { flags, hopsOf } from './hops/options.js';
+import { measureHops } from './lib/disgover.js';
 import type { Given } from './lib/parameters.js';
+import { progress } from './lib/progress.js';
 import { provenance, record } from './lib/results.js';
-import { reportPage } from './report/page.js';
+import { UsageError } from './lib/usage-error.js';
 
 export { flags };
 
 export async function run(given: Given<typeof flags>): Promise<void> {
-  const all: Measured[] = [];
-  for (const options of hopsOf(given)) {
-    for (const measured of await measureHops(options)) {
-      if (all.push(measured) > 1) console.log();
-      printMeasured(measured);
-      if (!passesGate(measured)) process.exitCode = 1;
-    }
+  const results: HopsResult[] = [];
+  for (const options of hopsOf(given)) results.push(...(await measure(options)));
+  const { command, commit = 'of an unknown commit' } = provenance();
+  const origin = { version: commit, command: `npm run bench -- ${command}` };
+  for (const line of terminalLines(results, origin)) console.log(line);
+  for (const result of results) if (!passesGate(result)) process.exitCode = 1;
+  record(given.json, { runs: results.map(asRun) });
+  if (given.report !== undefined) writeFileSync(given.report, reportPage(results, origin));
+}
+
+async function measure(options: HopsOptions): Promise<HopsResult[]> {
+  const { tell, end } = progress();
+  const onProgress = (share: number) => tell(() => `${options.nodes} nodes: ${Math.floor(100 * share)} %`);
+  try {
+    return await measureHops(options, { onProgress });
+  } catch (error) {
+    throw Object(error).code === 'ERR_BAD_OPTION' ? new UsageError((error as Error).message) : error;
+  } finally {
+    end();
   }
-  record(given.json, { runs: all.map(asResult) });
-  if (given.report !== undefined) writeFileSync(given.report, reportPage(all, provenance()));
 }
 
-/** Of all nodes; and, where some are busy, of these alone. */
-export async function measureHops(options: HopsOptions): Promise<Measured[]> {
-  if (options.isModel) return [measuredOf(options, measureInModel(options))];
-  const { all, busy } = await measureInEngine(options);
-  const ofAll = measuredOf({ ...options, busy: 0 }, all);
-  return busy.length === 0 ? [ofAll] : [ofAll, measuredOf(options, busy)];
-}
-
-function asResult(measured: Measured) {
-  const { options, lookups, found, figures, hops } = measured;
-  const shown = Object.fromEntries(rowsOf(measured).map((row) => [row, figures[row]]));
-  return { options, lookups, found, figures: shown, hops: Object.fromEntries(countsOf(hops)) };
+function asRun({ cell, found, figures, histogram, ideal }: HopsResult) {
+  return { options: cell, lookups: cell.lookups, found, figures, hops: { ...histogram }, ideal };
 }

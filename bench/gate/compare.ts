@@ -1,16 +1,16 @@
 // One case beside its baseline: what is worse than it may be.
 
-import type { Row } from '../hops/figures.js';
+import type { HopsFigures } from '../../src/testing/index.js';
 
 /** What is compared, and which way is worse. */
 export const compared = [
   ['hops', 1],
-  ['requestsToFind', 1],
+  ['requests', 1],
   ['requestsToEnd', 1],
-  ['bytesToFind', 1],
+  ['bytes', 1],
   ['bytesToEnd', 1],
   ['recall', -1],
-] as const satisfies readonly (readonly [Row, 1 | -1])[];
+] as const satisfies readonly (readonly [keyof HopsFigures, 1 | -1])[];
 export type Compared = (typeof compared)[number][0];
 
 /**

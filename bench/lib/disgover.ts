@@ -8,7 +8,7 @@ export const { joinCluster } = (await load('/cluster')) as typeof import('../../
 export const { startAgent } = (await load('/agent')) as typeof import('../../src/agent/index.js');
 export const { AgentClient } = (await load('/client')) as typeof import('../../src/client/index.js');
 export const { resolver } = (await load('/resolve')) as typeof import('../../src/resolve/index.js');
-export const { runScenario, SimulatedNetwork, VirtualRuntime } = (await load(
+export const { measureHops, runScenario, SimulatedNetwork, VirtualRuntime } = (await load(
   '/testing',
 )) as typeof import('../../src/testing/index.js');
 export const { seedFile } = (await load(

@@ -73,6 +73,7 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'INPUT_TOO_LARGE',
     'BAD_FIELD',
     'UNKNOWN_FIELD',
+    'BAD_MATRIX',
     'BAD_TTL',
     'BAD_CHECK',
     'BODY_TOO_LARGE',
@@ -145,7 +146,13 @@ const codesOf: Partial<Record<keyof typeof exitCodes, readonly FaultCode[]>> = {
     'NOT_LEADER',
   ],
   internal: ['INTERNAL', 'ARBITER_THREW', 'ARBITER_BAD_RESULT'],
-  system: ['ADDRESS_IN_USE', 'ADDRESS_NOT_AVAILABLE', 'BACKUP_FAILED'],
+  system: [
+    'ADDRESS_IN_USE',
+    'ADDRESS_NOT_AVAILABLE',
+    'BACKUP_FAILED',
+    'FILE_UNWRITABLE',
+    'NOT_ENOUGH_MEMORY',
+  ],
   timeout: ['TIMEOUT', 'LOOKUP_TIMEOUT', 'HANDSHAKE_TIMEOUT', 'BUSY', 'RATE_LIMITED', 'TOO_MANY_WATCHERS'],
 };
 

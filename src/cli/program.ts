@@ -33,6 +33,7 @@ const commands: readonly [name: string, summary: string, load: () => Promise<{ d
   ['doctor', 'explain why a node joins or does not join', () => import('./commands/doctor.js')],
   ['backup', 'copy the data and the keys of an agent', () => import('./commands/backup.js')],
   ['arbiter', 'check an arbiter that you have written', () => import('./commands/arbiter.js')],
+  ['hops', 'measure what lookups cost in a simulated network', () => import('./commands/hops.js')],
   ['completions', 'print completions for bash, zsh or fish', () => import('./commands/completions.js')],
 ];
 

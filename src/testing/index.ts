@@ -1,4 +1,4 @@
-// `disgover/testing`: test suites for plugins, and the network simulator.
+// `disgover/testing`: test suites for plugins, the network simulator, and the cost of lookups.
 
 export { type ArbiterCheckOptions, assertArbiter, checkArbiter } from './arbiter-kit/check-arbiter.js';
 export type { LawName } from './arbiter-kit/laws.js';
@@ -6,6 +6,11 @@ export type { ArbiterCall, ArbiterReport, Counterexample } from './arbiter-kit/r
 export type { CreateBackend } from './backend-suite/fixture.js';
 export { backendSuite } from './backend-suite.js';
 export type { Distribution } from './distribution.js';
+export type { HopsOptions } from './hops/cells.js';
+export type { HopsFigure, HopsFigures, HopsLookup } from './hops/figures.js';
+export type { HopsIdeal } from './hops/ideal.js';
+export { type HopsResult, type MeasureHopsOptions, measureHops } from './hops/measure-hops.js';
+export type { HopsCell, HopsParameters } from './hops/parameters.js';
 export type { HostTraffic } from './host.js';
 export type { Latency } from './latency.js';
 export { type NetworkCounts, SimulatedNetwork, type SimulatedNetworkOptions } from './network.js';

@@ -171,6 +171,11 @@ describe('the documents', () => {
     expect(printed.join()).to.match(/^still here in \d+ frames$/);
   });
 
+  it('have a program that measures hops', async () => {
+    const printed = await linesOf(inline(program('docs/HOPS.md', 'measureHops')));
+    expect(printed.join()).to.match(/^1000 50 \d,100000 50 \d$/);
+  });
+
   describe('mention every public name', () => {
     const manual = readdirSync(join(root, 'docs')).map((name) => readInRoot(`docs/${name}`));
     const text = [readInRoot('README.md'), ...manual].join('\n');
@@ -188,7 +193,7 @@ describe('the documents', () => {
       expect(unnamed(eventNames)).to.deep.equal([]);
     });
 
-    for (const name of ['node', 'find', 'trace', 'ping', 'doctor', 'arbiter', 'demo']) {
+    for (const name of ['node', 'find', 'trace', 'ping', 'doctor', 'arbiter', 'demo', 'hops']) {
       it(`of a flag of disgover ${name}`, async () => {
         const { define } = await import(`../../src/cli/commands/${name}.js`);
         const command = new Command(name);

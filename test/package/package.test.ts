@@ -277,6 +277,20 @@ describe('the package', function () {
       expect(await askForPage(consumer)).to.match(/^200 assets/);
     });
 
+    it('measures hops, and writes the same files on one core and on two', async () => {
+      const sweep = '--no disgover hops --nodes 20,40 --k 4 --lookups 50 --csv hops.csv --report hops.html';
+      const measure = async (jobs: number) => [
+        await run('npx', [...sweep.split(' '), '--jobs', String(jobs)], consumer),
+        await readFile(join(consumer, 'hops.csv'), 'utf8'),
+        await readFile(join(consumer, 'hops.html'), 'utf8'),
+      ];
+      const [printed, csv = '', report] = await measure(2);
+      expect(printed).to.include('real engine, 40 nodes').and.to.include('found 50 of 50');
+      expect(csv.trimEnd().split('\n')).to.have.length(101);
+      expect(report).to.include('<svg');
+      expect(await measure(1)).to.deep.equal([printed, csv, report]);
+    });
+
     it('has the command', async () => {
       expect(await run('npx', ['--no', 'disgover', 'demo', '--once'], consumer)).to.include(WENT_RIGHT);
     });

@@ -1,4 +1,4 @@
-// Measures the cost of an operation at one node: FIND-NODE requests, bytes in both directions, and time.
+// Measures the cost of an operation at one node: FIND-NODE requests, dials, bytes in both directions, and time.
 
 import { Kind } from '../../base/wire/messages.js';
 import type { ScenarioNetwork } from './scenario-network.js';
@@ -6,6 +6,7 @@ import type { ScenarioNode } from './scenario-node.js';
 
 export interface Cost {
   readonly requests: number;
+  readonly dials: number;
   readonly bytes: number;
   readonly ms: number;
 }
@@ -15,9 +16,11 @@ export function meter({ runtime, network }: ScenarioNetwork, { name }: ScenarioN
   const traffic = network.trafficOf(name);
   const startMs = runtime.now();
   const requests = traffic.byKind[Kind.findNode] as number;
+  const { dials } = traffic;
   const bytes = traffic.bytes + traffic.receivedBytes;
   return () => ({
     requests: (traffic.byKind[Kind.findNode] as number) - requests,
+    dials: traffic.dials - dials,
     bytes: traffic.bytes + traffic.receivedBytes - bytes,
     ms: runtime.now() - startMs,
   });
@@ -30,7 +33,7 @@ export class Costs {
   readonly bytes: number[] = [];
   readonly ms: number[] = [];
 
-  add({ requests, bytes, ms }: Cost): void {
+  add({ requests, bytes, ms }: Omit<Cost, 'dials'>): void {
     this.requests.push(requests);
     this.bytes.push(bytes);
     this.ms.push(ms);

@@ -5,9 +5,9 @@ const standing = (figures: Partial<Record<Compared, number>> = {}, found = 1): S
   const figure = (mean: number) => ({ mean, interval: 0.05 });
   const means = {
     hops: 1.3,
-    requestsToFind: 4,
+    requests: 4,
     requestsToEnd: 22,
-    bytesToFind: 6_000,
+    bytes: 6_000,
     bytesToEnd: 36_000,
     recall: 0.95,
   };

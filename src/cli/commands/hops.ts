@@ -1,0 +1,125 @@
+// `disgover hops`: measures what lookups cost, for each combination of its parameters.
+
+import { realpath } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
+import { type Command, Option } from 'commander';
+import { checkArbiter } from '../../agent/config/arbiter-name.js';
+import { version } from '../../agent/version.js';
+import { DisgoverError, quote } from '../../base/errors.js';
+import { cellsOf, type HopsOptions } from '../../testing/hops/cells.js';
+import type { Context } from '../context.js';
+import { flag, parseInteger } from '../flags.js';
+import { csvOf } from '../hops/csv.js';
+import { flagOf, parameterFlags, parseList } from '../hops/flags.js';
+import { digestOfArbiter, digestOfProgram, type InputFlags, readSetting } from '../hops/inputs.js';
+import { memoryOfProcess, planOf } from '../hops/memory.js';
+import { checkWritable, replaceFiles } from '../hops/output-files.js';
+import { reportPage } from '../hops/report/page.js';
+import { digestOf, SavedCells } from '../hops/saved-cells.js';
+import { runSweep } from '../hops/sweep.js';
+import { terminalLines } from '../hops/terminal.js';
+
+/** The flags that decide the results. */
+type SweepFlags = Omit<HopsOptions, keyof InputFlags> & InputFlags;
+
+interface Flags extends SweepFlags {
+  readonly csv?: string;
+  readonly report?: string;
+  readonly jobs?: number;
+}
+
+const NOTES = `
+A <list> is one value, or several with commas between them. The command measures
+each combination, called a cell. The same flags give the same results.
+
+With --csv or --report, each finished cell is saved in the folder FILE.partial.
+After an interruption, the same command resumes from there.
+
+  disgover hops --nodes 100,300 --k 8,20 --csv hops.csv --report hops.html
+  disgover hops --model --nodes 1e3,1e4,1e5,1e6 --dead 0,0.3
+`;
+
+export function define(hops: Command, context: Context): void {
+  const addParameters = (only: string | undefined) => {
+    for (const { flag: name, help, isSwitch } of parameterFlags.filter(({ mode }) => mode === only))
+      hops.addOption(isSwitch ? new Option(name, help) : flag(`${name} <list>`, help, parseList));
+  };
+  hops.description('Measures what lookups cost, in a simulated network of the real engine or in a model.');
+  addParameters(undefined);
+  hops
+    .option('--model', 'use ideal routing tables instead of whole nodes, for large networks')
+    .addOption(flag('--csv <file>', 'write one row for each lookup', String))
+    .addOption(flag('--report <file>', 'write an HTML page with plots', String))
+    .addOption(
+      flag('--jobs <count>', 'cells at once (default: one for each core)', parseInteger('--jobs', 1)),
+    )
+    .optionsGroup('Options of the real engine:')
+    .addOption(flag('--latency <file>', 'a CSV matrix of round trips between sites, in ms', String))
+    .addOption(
+      flag('--arbiter <arbiter>', 'vector-clock (default), last-write-wins, g-set:PATH or ./FILE', (text) =>
+        checkArbiter('--arbiter', text),
+      ),
+    );
+  addParameters('engine');
+  hops.optionsGroup('Options of the model:');
+  addParameters('model');
+  hops.addHelpText('after', NOTES).action((flags: Flags) => run(flags, context));
+}
+
+async function run(
+  { csv, report, jobs = availableParallelism(), ...flags }: Flags,
+  context: Context,
+): Promise<void> {
+  const { latency, arbiter, ...options } = flags;
+  const setting = await readSetting(flags);
+  const cells = cellsOf({ ...options, ...setting }, flagOf);
+  const plan = planOf(cells, jobs, memoryOfProcess());
+  const [csvPath, reportPath] = await checkOutputs([csv, report], [latency, arbiter]);
+
+  const arbiterDigest = await digestOfArbiter(arbiter);
+  const inputs = digestOf(await digestOfProgram(), arbiterDigest, JSON.stringify(setting.latency ?? []));
+  const first = csv ?? report;
+  const saved = first === undefined ? undefined : new SavedCells(`${first}.partial`, inputs);
+  await saved?.open();
+  try {
+    const sweep = { ...plan, cells, latency: setting.latency, arbiter, arbiterDigest, saved };
+    const results = await runSweep(sweep, context);
+    const origin = { version, command: commandOf(flags), latency, arbiter };
+    const contents = new Map<string, string | Iterable<string>>();
+    if (csvPath) contents.set(csvPath, csvOf(results, origin));
+    if (reportPath) contents.set(reportPath, reportPage(results, origin));
+    await replaceFiles(contents);
+    await saved?.clear();
+    const summaries = results.map(({ lookups: _, ...summary }) => summary);
+    context.output.result({ ...origin, results: summaries }, () => terminalLines(results, origin));
+  } finally {
+    await saved?.close();
+  }
+}
+
+/** Returns the real paths. @throws DisgoverError `ERR_FILE_UNWRITABLE`, `ERR_BAD_OPTION`. */
+async function checkOutputs(
+  outputs: readonly (string | undefined)[],
+  inputs: readonly (string | undefined)[],
+): Promise<(string | undefined)[]> {
+  const taken = await Promise.all(inputs.map((path) => path && realpath(path).catch(() => undefined)));
+  for (const path of outputs) {
+    const real = path === undefined ? undefined : await checkWritable(path);
+    if (real !== undefined && taken.includes(real))
+      throw new DisgoverError('BAD_OPTION', `two flags name the file ${quote(real, 256)}`);
+    taken.push(real);
+  }
+  return taken.slice(inputs.length);
+}
+
+/** The command line for a POSIX shell. */
+function commandOf(flags: SweepFlags): string {
+  const words = Object.entries(flags).flatMap(([name, value]) => [
+    flagOf(name),
+    ...(value === true ? [] : [`${value}`]),
+  ]);
+  const quoted = words.map((word) =>
+    /^[\w.,:/+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`,
+  );
+  return ['disgover hops', ...quoted].join(' ');
+}

@@ -1,0 +1,20 @@
+// The parameters of a sweep as flags. `npm run bench -- hops` has them, too.
+
+import { parameterNames, parameters } from '../../testing/hops/parameters.js';
+import { spelled } from './labels.js';
+
+/** `hintBytes` → `--hint-bytes`. */
+export const flagOf = (option: string): string => `--${spelled(option, '-')}`;
+
+export const parameterFlags = parameterNames.map((name) => {
+  const { about, values, usual, mode } = parameters[name];
+  const choices = values.type === 'choice' ? `: ${values.choices.join(', ')}` : '';
+  const help = `${about}${choices}${usual ? ` (default: ${usual})` : ''}`;
+  return { name, flag: flagOf(name), help, mode, isSwitch: values.type === 'switch' };
+});
+
+/** `100,1e6` → `[100, 1000000]`. Other items stay texts, so `cellsOf` refuses the `000` in `10,000`. */
+export function parseList(text: string): (number | string)[] {
+  const items = text.split(',').map((item) => item.trim());
+  return items.map((item) => (/^(?!0\d)\d*\.?\d+(?:e[-+]?\d+)?$/.test(item) ? Number(item) : item));
+}

@@ -1,0 +1,48 @@
+// Measures a cell in a new worker thread, so that no cell inherits anything from another.
+
+import { on } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import { DisgoverError, quote } from '../../base/errors.js';
+import type { HopsResult } from '../../testing/hops/measure-hops.js';
+import type { CellMessage, CellRequest } from './hops-worker.js';
+import { digits } from './labels.js';
+import { MIB, YOUNG_BYTES } from './memory.js';
+
+export const workerUrl = new URL('./hops-worker.js', import.meta.url);
+
+export interface ThreadOptions {
+  readonly heapBytes: number;
+  readonly onProgress: (share: number) => void;
+  readonly signal: AbortSignal;
+}
+
+/** @throws DisgoverError of `measureCell` and of the arbiter, `ERR_NOT_ENOUGH_MEMORY`; the signal's reason. */
+export async function measureInThread(
+  request: CellRequest,
+  { heapBytes, onProgress, signal }: ThreadOptions,
+): Promise<HopsResult> {
+  const resourceLimits = {
+    maxOldGenerationSizeMb: Math.floor(heapBytes / MIB),
+    maxYoungGenerationSizeMb: YOUNG_BYTES / MIB,
+  };
+  const worker = new Worker(workerUrl, { workerData: request, resourceLimits, stdout: true });
+  // An arbiter may print, and stdout has the command's result.
+  worker.stdout.on('data', (chunk) => process.stderr.write(chunk));
+  try {
+    for await (const event of on(worker, 'message', { signal, close: ['exit'] })) {
+      const [message] = event as [CellMessage];
+      if (message.type === 'result') return message.result;
+      if (message.type === 'fault') throw new DisgoverError(message.fault, message.detail);
+      onProgress(message.share);
+    }
+    const advice = 'it calls process.exit(), or awaits a promise that never settles';
+    throw new DisgoverError('ARBITER_LOAD_FAILED', `${quote(request.arbiter ?? '')} ends early: ${advice}`);
+  } catch (cause) {
+    signal.throwIfAborted();
+    if (Object(cause).code !== 'ERR_WORKER_OUT_OF_MEMORY') throw cause;
+    const detail = `${digits(request.cell.nodes, 0)} nodes have filled a heap of ${digits(heapBytes / MIB, 0)} MiB`;
+    throw new DisgoverError('NOT_ENOUGH_MEMORY', `${detail}: use fewer --jobs or --nodes`, { cause });
+  } finally {
+    await worker.terminate();
+  }
+}

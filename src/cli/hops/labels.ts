@@ -1,0 +1,150 @@
+// The words and numbers that the terminal and the report show for cells and their figures.
+
+import { type FigureName, figureNames } from '../../testing/hops/figures.js';
+import type { HopsResult } from '../../testing/hops/measure-hops.js';
+import { type HopsCell, parameterNames, parameters } from '../../testing/hops/parameters.js';
+
+/** What the results come from, beyond their cells. */
+export interface Origin {
+  readonly version: string;
+  /** A command line that repeats the sweep. */
+  readonly command: string;
+  /** As the flags name them. */
+  readonly latency?: string | undefined;
+  readonly arbiter?: string | undefined;
+}
+
+export type CellField = keyof HopsCell;
+/** Cells of text. The first row is the header. */
+export type Table = readonly (readonly string[])[];
+
+export const cellFields: readonly CellField[] = ['mode', ...parameterNames];
+
+export const figureLabels: Readonly<Record<FigureName, string>> = {
+  hops: 'hops',
+  requests: 'requests',
+  dials: 'dials',
+  bytes: 'bytes',
+  roundTrips: 'round trips',
+  ms: 'milliseconds',
+  requestsToEnd: 'requests to end',
+  dialsToEnd: 'dials to end',
+  bytesToEnd: 'bytes to end',
+  roundTripsToEnd: 'round trips to end',
+  recall: 'recall',
+  table: 'routing table',
+};
+
+/** `hintBytes` → `hint-bytes`, with `-` as the separator. */
+export function spelled(name: string, separator: string): string {
+  return name.replace(/[A-Z]/g, (letter) => separator + letter.toLowerCase());
+}
+
+/** A dash for a missing value. */
+export function digits(value: number | undefined, decimals: number): string {
+  if (value === undefined || Number.isNaN(value)) return '–';
+  return value.toLocaleString('en-US', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
+}
+
+/** Never rounds up to 100 %. */
+export function percent(share: number): string {
+  return `${digits(share < 1 ? Math.min(99.9, 100 * share) : 100, 1)} %`;
+}
+
+/** The fields that tell the cells apart. A field that only follows from earlier ones is left out. */
+export function dimensionsOf(results: readonly HopsResult[]): CellField[] {
+  const kinds = (fields: readonly CellField[]) =>
+    new Set(results.map(({ cell }) => labelOf(cell, fields))).size;
+  const dimensions: CellField[] = [];
+  for (const field of cellFields)
+    if (kinds([...dimensions, field]) > kinds(dimensions)) dimensions.push(field);
+  return dimensions;
+}
+
+/** Such as `1,000 nodes, k 20`. */
+export function labelOf(cell: HopsCell, fields: readonly CellField[]): string {
+  const texts = fields.map((field) => {
+    const value = cell[field];
+    if (field === 'mode') return value === 'model' ? 'model' : 'real engine';
+    if (field === 'nodes' || field === 'lookups' || field === 'networks')
+      return `${digits(cell[field], 0)} ${value === 1 ? field.slice(0, -1) : field}`;
+    const name = spelled(field, ' ');
+    return typeof value === 'boolean' ? `${value ? '' : 'not '}${name}` : `${name} ${value}`;
+  });
+  return texts.join(', ');
+}
+
+const ALWAYS_NAMED: readonly CellField[] = ['nodes', 'k', 'target', 'seed'];
+
+/** All that the results have in common, except for rarely used parameters at their defaults. */
+export function titleOf(results: readonly HopsResult[], { latency, arbiter }: Origin): string {
+  const { cell } = results[0] as HopsResult;
+  const isWorthNaming = (field: CellField) =>
+    field === 'mode' || ALWAYS_NAMED.includes(field) || cell[field] !== parameters[field].usual;
+  const common = cellFields.filter((field) => results.every((result) => result.cell[field] === cell[field]));
+  const files = [latency && `latency ${latency}`, arbiter && `arbiter ${arbiter}`];
+  return [labelOf(cell, common.filter(isWorthNaming)), ...files].filter(Boolean).join(', ');
+}
+
+export function foundText({ found, cell }: HopsResult): string {
+  return `found ${digits(found, 0)} of ${digits(cell.lookups, 0)} (${percent(found / cell.lookups)})`;
+}
+
+/** A row for each figure of a cell. */
+export function figuresTable({ figures, ideal }: HopsResult): Table {
+  const rows = figureNames.flatMap((name) => {
+    const figure = figures[name];
+    if (figure === undefined) return [];
+    const { mean, interval, p50, p95, p99, max } = figure;
+    const decimals = /^(?:bytes|ms|table)/.test(name) ? 0 : 2;
+    const ofMean = /^(?:hops|recall)/.test(name) ? 3 : decimals;
+    const quantiles = [p50, p95, p99, max].map((value) =>
+      digits(value, /^r(?:ound|ecall)/.test(name) ? 2 : 0),
+    );
+    const best = name in ideal ? digits(ideal[name as 'hops'], 2) : '';
+    return [[figureLabels[name], digits(mean, ofMean), digits(interval, ofMean), best, ...quantiles]];
+  });
+  return [['', 'mean', '±', 'ideal', 'p50', 'p95', 'p99', 'max'], ...rows];
+}
+
+/** A row for each cell of a sweep. */
+export function overviewTable(results: readonly HopsResult[]): Table {
+  const dimensions = dimensionsOf(results);
+  const means = (['requests', 'dials', 'roundTrips'] as const).filter((name) =>
+    results.some(({ figures }) => name in figures),
+  );
+  const rows = results.map(({ cell, found, figures, ideal }) => [
+    ...dimensions.map((field) => (field === 'nodes' ? digits(cell.nodes, 0) : String(cell[field]))),
+    percent(found / cell.lookups),
+    digits(figures.hops?.mean, 3),
+    digits(figures.hops?.interval, 3),
+    digits(ideal.hops, 2),
+    digits(figures.hops?.p99, 0),
+    ...means.map((name) => digits(figures[name]?.mean, 2)),
+    digits(figures.table?.mean, 0),
+  ]);
+  const heads = ['found', 'hops', '±', 'ideal', 'p99', ...means.map((name) => figureLabels[name]), 'table'];
+  return [[...dimensions.map((field) => spelled(field, ' ')), ...heads], ...rows];
+}
+
+/** What the words in the tables mean. */
+export function glossaryOf(results: readonly HopsResult[]): Table {
+  const has = (field: CellField, value: string) => results.some(({ cell }) => cell[field] === value);
+  const terms = [
+    ['found', "a reply had the target's contact, or the asker had it; the costs are those of these lookups"],
+    ['hops', 'the depth of that reply: 1 from a node that the asker knew, 0 if no reply was needed'],
+    ['round trips', "the time until then, divided by the network's median round trip"],
+    results.some(({ figures }) => figures.recall) && [
+      'to end',
+      'until the k closest living nodes had answered; recall is the share of them that did',
+    ],
+    ['±', 'half the width of the 95 % confidence interval of the mean'],
+    ['ideal', 'the textbook lookup over ideal routing tables, without dials or failures'],
+    has('mode', 'engine') && ['real engine', 'whole nodes on a simulated network'],
+    has('mode', 'model') && [
+      'model',
+      "the engine's lookup over ideal routing tables; it has no links, and so no dials",
+    ],
+  ];
+  return terms.filter((term) => term !== false);
+}

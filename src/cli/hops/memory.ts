@@ -1,0 +1,84 @@
+// Estimates the memory of a sweep, and decides how many cells fit at once.
+
+import { freemem, totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { DisgoverError } from '../../base/errors.js';
+import type { HopsCell } from '../../testing/hops/parameters.js';
+import { digits } from './labels.js';
+
+export const MIB = 2 ** 20;
+/** A thread's heap for new objects. The default costs the engine more time in the collector. */
+export const YOUNG_BYTES = 96 * MIB;
+
+// Measured as the peak of the resident set.
+const THREAD_BYTES = 64 * MIB;
+const LOOKUP_BYTES = 400;
+const MODEL_NODE_BYTES = 20;
+const ENGINE_NODE_BYTES = 80_000;
+/** An entry of a routing table, with the session that it needs while the network forms. */
+const ENTRY_BYTES = 3_000;
+/** A replica of an entity. */
+const REPLICA_BYTES = 1_000;
+
+export interface Memory {
+  /** What the process may use in all. */
+  readonly availableBytes: number;
+  /** The limit on the heap of the main thread. */
+  readonly heapBytes: number;
+  /** Whether `--max-old-space-size` has set that limit. It then binds each worker, too. */
+  readonly isHeapFixed: boolean;
+}
+
+export interface Plan {
+  readonly jobs: number;
+  /** For each thread. */
+  readonly heapBytes: number;
+}
+
+export function memoryOfProcess(): Memory {
+  // Only Linux counts its file cache as free.
+  const free = process.platform === 'linux' ? freemem() : 0.8 * totalmem();
+  const ofControlGroup =
+    (process.constrainedMemory() || Number.POSITIVE_INFINITY) - process.memoryUsage.rss();
+  return {
+    availableBytes: Math.min(free, ofControlGroup),
+    heapBytes: getHeapStatistics().heap_size_limit,
+    isHeapFixed: /--max[-_]old[-_]space[-_]size/.test([...process.execArgv, process.env.NODE_OPTIONS].join()),
+  };
+}
+
+/** The memory of a cell's thread, without `YOUNG_BYTES`. */
+export function bytesOf({ mode, nodes, k, lookups, absent }: HopsCell): number {
+  const base = THREAD_BYTES + (lookups + absent) * LOOKUP_BYTES;
+  if (mode === 'model') return base + nodes * MODEL_NODE_BYTES;
+  const entries = k * Math.log2(1 + nodes / k);
+  return base + nodes * (ENGINE_NODE_BYTES + entries * ENTRY_BYTES) + (lookups / 5) * k * REPLICA_BYTES;
+}
+
+/** @throws DisgoverError `ERR_NOT_ENOUGH_MEMORY` if the results or the largest cell cannot fit. */
+export function planOf(cells: readonly HopsCell[], maxJobs: number, memory: Memory): Plan {
+  const lookups = cells.reduce((sum, { lookups, absent }) => sum + lookups + absent, 0);
+  const resultBytes = lookups * LOOKUP_BYTES;
+  const ofResults = `the results of ${digits(lookups, 0)} lookups`;
+  checkFit(ofResults, resultBytes, Math.min(memory.availableBytes, memory.heapBytes), 'use fewer --lookups');
+
+  const largest = cells.reduce((one, other) => (bytesOf(other) > bytesOf(one) ? other : one));
+  const [bytes, room] = [bytesOf(largest), memory.availableBytes - resultBytes];
+  const ofCell = `${digits(largest.nodes, 0)} nodes with k ${largest.k}`;
+  const advice = largest.mode === 'engine' ? 'use --model, or fewer --nodes' : 'use fewer --nodes';
+  checkFit(ofCell, bytes + YOUNG_BYTES, room, advice);
+  if (memory.isHeapFixed)
+    checkFit(ofCell, bytes, memory.heapBytes, `raise --max-old-space-size, or ${advice}`);
+
+  const jobs = Math.min(maxJobs, cells.length, Math.floor(room / (bytes + YOUNG_BYTES)));
+  return { jobs, heapBytes: room / jobs - YOUNG_BYTES };
+}
+
+function checkFit(what: string, bytes: number, room: number, advice: string): void {
+  if (bytes <= room) return;
+  const [needed, available] = [bytes, room].map((value) => `${digits(value / MIB, 0)} MiB`);
+  throw new DisgoverError(
+    'NOT_ENOUGH_MEMORY',
+    `${what} need about ${needed}, and ${available} are available: ${advice}`,
+  );
+}

@@ -1,0 +1,142 @@
+// The plots of a report on hops.
+
+import type { HopsResult } from '../../../testing/hops/measure-hops.js';
+import { parameters } from '../../../testing/hops/parameters.js';
+import { type CellField, digits, dimensionsOf, labelOf, spelled } from '../labels.js';
+import { type Axis, axisOver, type Plot, type Point, type Series, STYLES } from './svg.js';
+
+/** A figure that is plotted against a parameter. */
+export interface Trend {
+  readonly title: string;
+  readonly label: string;
+  readonly measured: (result: HopsResult) => { mean: number; interval?: number } | undefined;
+  readonly ideal?: (result: HopsResult) => number;
+}
+
+const CURVE_POINTS = 200;
+
+const units: Partial<Record<CellField, string>> = {
+  nodes: 'nodes',
+  k: 'bucket size k',
+  alpha: 'requests in flight, alpha',
+  dead: 'share of dead nodes',
+  loss: 'share of lost frames',
+  churn: 'churn (replacements per node and hour)',
+  adversaries: 'share of nodes that lie',
+  late: 'late after (median round trips)',
+};
+
+/** Plots over the number of nodes, or else over the parameter with the most values. All share their axes. */
+export function trendPlots(results: readonly HopsResult[], { label, measured, ideal }: Trend): Plot[] {
+  const dimensions = dimensionsOf(results);
+  const rank = (field: CellField) =>
+    field === 'nodes' ? results.length + 1 : groupsOf(results, [field]).length;
+  const isNumeric = (field: CellField) =>
+    field !== 'mode' && field !== 'seed' && 'min' in parameters[field].values;
+  const [across] = dimensions.filter(isNumeric).sort((a, b) => rank(b) - rank(a));
+  if (across === undefined || !results.some(measured)) return [];
+
+  const xOf = ({ cell }: HopsResult) => cell[across] as number;
+  const x = axisAt(across, results.map(xOf));
+  const tops = results.flatMap((result) => {
+    const { mean = 0, interval = 0 } = measured(result) ?? {};
+    return [mean + interval, ideal?.(result) ?? 0];
+  });
+  const y = axisOver(label, tops);
+  const others = dimensions.filter((field) => field !== across);
+  const sorted = [...results].sort((a, b) => xOf(a) - xOf(b));
+  return panelsOf(sorted, others).map(({ title, lines }) => {
+    const series = lines.map(({ name, members }, style): Series => {
+      const points = members.flatMap((result): Point[] => {
+        const figure = measured(result);
+        return figure ? [{ x: xOf(result), y: figure.mean, interval: figure.interval }] : [];
+      });
+      return { name, kind: 'points', style, points };
+    });
+    const references = lines.flatMap(({ members }, style): Series[] => {
+      if (ideal === undefined) return [];
+      const points = members.map((result) => ({ x: xOf(result), y: ideal(result) }));
+      const name = lines.length === 1 ? 'ideal' : 'ideal (hollow markers)';
+      return [{ name: style === 0 ? name : undefined, kind: 'points', style, isReference: true, points }];
+    });
+    return { title, x, y, series: [...series, ...references] };
+  });
+}
+
+/** The share of all lookups that have found their target by each time. */
+export function timePlots(results: readonly HopsResult[]): Plot[] {
+  const x = axisOver(
+    'time (median round trips)',
+    results.map(({ figures }) => figures.roundTrips?.p99 ?? 0),
+  );
+  const y = axisOver('lookups that have found the target (%)', [100]);
+  return panelsOf(results, dimensionsOf(results)).map(({ title, lines }) => {
+    const series = lines.map(({ name, members }, style): Series => {
+      const { cell, lookups } = members[0] as HopsResult;
+      const times = Float64Array.from(
+        lookups.filter(({ found }) => found),
+        ({ roundTrips = 0 }) => roundTrips,
+      ).sort();
+      let done = 0;
+      const points = Array.from({ length: CURVE_POINTS + 1 }, (_, i) => {
+        const time = (i * x.to) / CURVE_POINTS;
+        while ((times[done] ?? Number.POSITIVE_INFINITY) <= time) done++;
+        return { x: time, y: (100 * done) / cell.lookups };
+      });
+      return { name, kind: 'line', style, points };
+    });
+    return { title, x, y, series };
+  });
+}
+
+/** The share of lookups for each number of hops, beside the ideal share. `all`: the cells with the same axes. */
+export function histogramPlot(
+  { cell, histogram, found, ideal }: HopsResult,
+  all: readonly HopsResult[],
+): Plot {
+  const length = Math.max(...all.flatMap((result) => [result.histogram.length, result.ideal.shares.length]));
+  const ticks = Array.from({ length }, (_, at) => ({ at, text: String(at) }));
+  const bars = (shares: readonly number[]) =>
+    ({ kind: 'bars', style: 0, points: shares.map((share, x) => ({ x, y: 100 * share })) }) as const;
+  return {
+    title: labelOf(cell, [...new Set(['mode', ...dimensionsOf(all)] as const)]),
+    x: { label: 'hops', from: -0.5, to: length - 0.5, ticks },
+    y: axisOver('share of the found targets (%)', [100]),
+    series: [
+      { name: 'measured', ...bars(histogram.map((count) => count / found)) },
+      { name: 'ideal', isReference: true, ...bars(ideal.shares) },
+    ],
+  };
+}
+
+/** One line for each combination of the fields. The first fields move into the titles until the lines fit. */
+function panelsOf(results: readonly HopsResult[], fields: readonly CellField[]) {
+  let split = 0;
+  while (split < fields.length - 1 && groupsOf(results, fields.slice(split)).length > STYLES) split++;
+  const [ofTitle, ofLine] = [fields.slice(0, split), fields.slice(split)];
+  return groupsOf(results, ofTitle).flatMap(({ members }) => {
+    const { cell } = members[0] as HopsResult;
+    const title = labelOf(cell, fields.includes('mode') ? ofTitle : ['mode', ...ofTitle]);
+    const lines = groupsOf(members, ofLine);
+    const size = Math.ceil(lines.length / Math.ceil(lines.length / STYLES));
+    const starts = lines.map((_, i) => i).filter((i) => i % size === 0);
+    return starts.map((start) => ({ title, lines: lines.slice(start, start + size) }));
+  });
+}
+
+function groupsOf(results: readonly HopsResult[], fields: readonly CellField[]) {
+  const names = results.map(({ cell }) => labelOf(cell, fields) || 'measured');
+  return [...new Set(names)].map((name) => ({ name, members: results.filter((_, i) => names[i] === name) }));
+}
+
+/** An axis with a tick at each of the values. */
+function axisAt(field: CellField, values: readonly number[]): Axis {
+  const sorted = [...new Set(values)].sort((a, b) => a - b);
+  const [first, last] = [sorted[0] as number, sorted.at(-1) as number];
+  const label = units[field] ?? spelled(field, ' ');
+  const ticks = sorted.map((at) => ({ at, text: Number.isInteger(at) ? digits(at, 0) : String(at) }));
+  if (field !== 'nodes')
+    return { label, from: first - (last - first) / 20, to: last + (last - first) / 20, ticks };
+  const margin = (last / first) ** (1 / 20);
+  return { label: `${label} (logarithmic)`, from: first / margin, to: last * margin, isLog: true, ticks };
+}

@@ -1,0 +1,65 @@
+// Splits a table as spreadsheets and scripts save it, and reads its numbers in either notation.
+
+import { decodeText } from '../../io/files/decode-text.js';
+
+export interface Row {
+  /** From 1. */
+  readonly line: number;
+  /** Trimmed and without quotes. The last cell is not empty. */
+  readonly cells: readonly string[];
+}
+
+export interface Sheet {
+  /** Without empty rows and comments. */
+  readonly rows: readonly Row[];
+  /** `undefined` if the cell is no number, or if its notation is in doubt. It may end in `ms`. */
+  readonly numberOf: (cell: string) => number | undefined;
+}
+
+const SEPARATORS = ['\t', ';', '|', ','];
+const NUMERIC = /^[-+−]?[.,]?\d[\d.,'’\s]*(?:e[-+]?\d+)?\s*(?:ms)?$/i;
+
+/** Whether the cell is meant as a number. */
+export const isNumeric = (cell: string): boolean => NUMERIC.test(cell);
+
+/** Bytes of an old encoding can only be in names, so they are no error. */
+export function readSheet(saved: Uint8Array): Sheet {
+  const lines = decodeText(saved)
+    .text.split('\n')
+    .map((text, i) => ({ text, line: i + 1 }))
+    .filter(({ text }) => !/^\s*(?:$|#(?![,;\t])|"?sep=.)/.test(text));
+  const unquoted = lines.map(({ text }) => text.replace(/"[^"]*"/g, '').trim());
+  const isUsed = (mark: string) => 2 * unquoted.filter((text) => text.includes(mark)).length >= lines.length;
+  const separator = SEPARATORS.find(isUsed);
+  const rows = lines.map(({ text, line }) => ({ line, cells: cellsOf(text, separator) }));
+  const numbers = rows.flatMap(({ cells }) => cells.filter(isNumeric).map(bare));
+  return { rows: rows.filter(({ cells }) => cells.length > 0), numberOf: readerOf(numbers, separator) };
+}
+
+/** Without a separator, blanks separate the cells. */
+function cellsOf(line: string, separator: string | undefined): string[] {
+  const cell = separator
+    ? new RegExp(`(?<=^|[${separator}])(?: *"[^"]*"|[^${separator}])*`, 'g')
+    : /(?:"[^"]*"|\S)+/g;
+  const cells = (line.match(cell) ?? []).map((text) => text.replaceAll('"', '').trim());
+  return cells.slice(0, cells.findLastIndex((text) => text !== '') + 1);
+}
+
+function bare(cell: string): string {
+  return cell.replace(/^\+|\s*ms$|['’\s](?=\d{3}\b)/gi, '');
+}
+
+/** `1,234` has two meanings. Other numbers of the file decide, or else its separator. */
+function readerOf(numbers: readonly string[], separator: string | undefined): Sheet['numberOf'] {
+  const telling = numbers.find((text) => /[.,]/.test(text) && !/^[1-9]\d{0,2}[.,]\d{3}$/.test(text));
+  const hasCommas = telling === undefined ? separator === ';' : /,[^.]*$/.test(telling);
+  const [decimal, group] = hasCommas ? [',', '.'] : ['.', ','];
+  const whole = telling === undefined ? '\\d*' : `(?:\\d*|[1-9]\\d{0,2}(?:[${group}]\\d{3})+)`;
+  const valid = new RegExp(`^${whole}(?:[${decimal}]\\d*)?(?:e[-+]?\\d+)?$`, 'i');
+  return (cell) => {
+    const text = bare(cell);
+    return isNumeric(cell) && valid.test(text)
+      ? Number(text.replaceAll(group, '').replace(decimal, '.'))
+      : undefined;
+  };
+}

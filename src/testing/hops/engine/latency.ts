@@ -1,0 +1,23 @@
+// The latency of the simulated network: lognormal, or from a matrix of round trips.
+
+import type { Latency } from '../../latency.js';
+import { regionOf } from '../../places.js';
+import { summarize } from '../../summary.js';
+import type { HopsSetting } from '../cells.js';
+
+export interface Delays {
+  readonly latency: Latency;
+  /** The median round trip, which is the unit of `roundTrips`. */
+  readonly roundTripMs: number;
+}
+
+const LOGNORMAL: Delays = { latency: { type: 'lognormal', medianMs: 25, sigma: 0.5 }, roundTripMs: 50 };
+
+export function delaysOf(matrix: HopsSetting['latency'], seed: number): Delays {
+  if (matrix === undefined) return LOGNORMAL;
+  const siteOf = regionOf(Object.keys(matrix), undefined, seed);
+  return {
+    latency: (_random, from, to) => (matrix[Number(siteOf(from))]?.[Number(siteOf(to))] as number) / 2,
+    roundTripMs: summarize(matrix.flatMap((row) => row.filter((ms) => ms > 0))).p50,
+  };
+}

@@ -1,0 +1,95 @@
+// One lookup by a real node, and its cost. Lookups run one at a time, so the asker's traffic belongs to it.
+
+import { DisgoverError } from '../../../base/errors.js';
+import type { LookupStep } from '../../../dht/lookup/trace.js';
+import { type Cost, meter } from '../../scenario/meter.js';
+import type { ScenarioNode } from '../../scenario/scenario-node.js';
+import type { Outcome } from '../figures.js';
+import type { HopsCell } from '../parameters.js';
+import type { LiveNode, SimulatedNodes } from './simulated-nodes.js';
+
+export interface Target {
+  readonly id: string;
+  /** The node that has registered the entity, or the node itself. */
+  readonly host: ScenarioNode;
+}
+
+const FREE: Cost = { requests: 0, dials: 0, bytes: 0, ms: 0 };
+
+/** Looks up an entity or a node, until it is found. */
+export async function find(
+  nodes: SimulatedNodes,
+  asker: LiveNode,
+  { id, host }: Target,
+  { target, paths }: HopsCell,
+): Promise<Outcome> {
+  const table = asker.node.routing.size;
+  const outcome = (cost: Cost, hops?: number): Outcome => ({
+    target,
+    found: hops !== undefined,
+    table,
+    ...(hops !== undefined && { hops }),
+    ...cost,
+    roundTrips: cost.ms / nodes.roundTripMs,
+  });
+  if (target === 'entity' && nodes.closest(id, host).includes(asker.id) && (await holds(asker, id)))
+    return outcome(FREE, 0);
+  const cost = meter(nodes.scenario, asker);
+  // A reply triggers the next requests before its step is seen here, so its cost is taken on arrival.
+  let atArrival = FREE;
+  nodes.onFrame = (index) => {
+    if (index === asker.index) atArrival = cost();
+  };
+  const costsAfter = new Map<string | undefined, Cost>();
+  for await (const step of stepsOf(asker, id, paths)) {
+    costsAfter.set(step.id, atArrival);
+    if (step.found === undefined) continue;
+    if (step.id !== id) return outcome(cost(), step.hop);
+    // The engine goes on to ask the node itself. Its contact was known one step earlier.
+    return outcome(costsAfter.get(step.toldBy) ?? FREE, step.hop - 1);
+  }
+  return outcome(cost());
+}
+
+/** Looks up an id that no node has, until the k closest nodes have answered. */
+export async function miss(
+  nodes: SimulatedNodes,
+  asker: LiveNode,
+  id: string,
+  paths: number,
+): Promise<Outcome> {
+  const table = asker.node.routing.size;
+  const cost = meter(nodes.scenario, asker);
+  const reached = new Set<string>();
+  for await (const step of stepsOf(asker, id, paths)) if (step.type === 'answered') reached.add(step.id);
+  const { requests, dials, bytes, ms } = cost();
+  const closest = nodes.closest(id, asker);
+  return {
+    target: 'absent',
+    found: false,
+    table,
+    requestsToEnd: requests,
+    dialsToEnd: dials,
+    bytesToEnd: bytes,
+    roundTripsToEnd: ms / nodes.roundTripMs,
+    recall: closest.filter((other) => reached.has(other)).length / closest.length,
+  };
+}
+
+/** A find that is aborted at once succeeds only if it needs no request. */
+async function holds({ node }: LiveNode, id: string): Promise<boolean> {
+  const controller = new AbortController();
+  const finding = node.find(id, { signal: controller.signal });
+  controller.abort();
+  return (await finding.catch(() => undefined)) !== undefined;
+}
+
+/** Ends without an error if the lookup times out or reaches no node. That is a result. */
+async function* stepsOf({ node }: LiveNode, id: string, paths: number): AsyncGenerator<LookupStep> {
+  try {
+    yield* node.lookup(id, { paths });
+  } catch (error) {
+    const code = error instanceof DisgoverError && error.code;
+    if (code !== 'ERR_LOOKUP_TIMEOUT' && code !== 'ERR_NO_NODES') throw error;
+  }
+}

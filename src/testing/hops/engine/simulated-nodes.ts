@@ -1,0 +1,154 @@
+// The real nodes of one measurement: how they join, crash, lie and are replaced.
+
+import type { Logger } from '../../../base/contracts/logger.js';
+import type { Transport } from '../../../base/contracts/transport.js';
+import { DisgoverError } from '../../../base/errors.js';
+import { closestOf } from '../../../base/id/closest-list.js';
+import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
+import { keyOf } from '../../../base/id/key.js';
+import type { Disgover } from '../../../node/disgover.js';
+import { samplerOf } from '../../distribution.js';
+import { drawn } from '../../scenario/node-set.js';
+import { ScenarioNetwork } from '../../scenario/scenario-network.js';
+import type { NodeOptions, ScenarioNode, StartingNode } from '../../scenario/scenario-node.js';
+import { VirtualRuntime } from '../../virtual-runtime.js';
+import type { HopsSetting } from '../cells.js';
+import type { HopsCell } from '../parameters.js';
+import { delaysOf } from './latency.js';
+import { Lies } from './lies.js';
+import { tapped } from './tapped-transport.js';
+
+/** A node that is up. */
+export type LiveNode = ScenarioNode & { readonly node: Disgover };
+
+export const HOUR_MS = 3_600_000;
+/** The network grows by this share at a time. One by one, most of the work would be its upkeep. */
+const WAVE = 1 / 20;
+
+/** The nodes would warn of the very faults that are measured. */
+const logger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+export class SimulatedNodes {
+  readonly scenario: ScenarioNetwork;
+  readonly roundTripMs: number;
+  /** The asker and the target of the current lookup. Churn passes them over. */
+  inLookup: readonly ScenarioNode[] = [];
+  /** Called just before a node gets a frame, if the targets are nodes. */
+  onFrame: (index: number) => void = () => {};
+  /** The nodes that neither crash nor are replaced. Bounded by the nodes. */
+  readonly #spared = new Set<ScenarioNode>();
+  readonly #cell: HopsCell;
+  readonly #lies: Lies;
+  /** The indexes of the adversaries. */
+  readonly #liars: ReadonlySet<number>;
+
+  constructor(cell: HopsCell, { latency: matrix, arbiter }: HopsSetting) {
+    const { seed, nodes, k, alpha, hintBytes, adversaries } = cell;
+    const { latency, roundTripMs } = delaysOf(matrix, seed);
+    const options = (node: StartingNode): NodeOptions => ({
+      ...arbiter,
+      hintBytes,
+      logger,
+      transport: this.#transportOf(node),
+    });
+    // Proofs of ids change no hop, and signing for thousands of nodes takes long.
+    const settings = { seed, latency, loss: 0, k, alpha, identities: false, join: { seeds: 1 }, options };
+    this.scenario = new ScenarioNetwork(settings, new VirtualRuntime({ seed }), () => {});
+    this.roundTripMs = roundTripMs;
+    this.#cell = cell;
+    this.#lies = new Lies(cell);
+    const indexes = Array.from({ length: nodes }, (_, index) => index);
+    this.#liars = new Set(drawn(indexes, Math.round(adversaries * nodes), this.scenario.chance.faults));
+  }
+
+  get honest(): LiveNode[] {
+    return this.scenario.up.filter(({ index }) => !this.#liars.has(index));
+  }
+
+  get unspared(): LiveNode[] {
+    return this.scenario.up.filter((node) => !this.#spared.has(node));
+  }
+
+  /** Draws nodes that will stay up. */
+  spare(count: number, among: LiveNode[]): LiveNode[] {
+    const chosen = drawn(among, count, this.scenario.chance.faults);
+    for (const node of chosen) this.#spared.add(node);
+    return chosen;
+  }
+
+  /** Starts the nodes in waves, each through a random earlier node. */
+  async join(onProgress: (share: number) => void): Promise<void> {
+    const { nodes } = this.#cell;
+    const { up } = this.scenario;
+    while (up.length < nodes) {
+      const wave = Math.min(nodes - up.length, Math.max(1, Math.floor(up.length * WAVE)));
+      await Promise.all(Array.from({ length: wave }, () => this.#add()));
+      onProgress(up.length / nodes);
+    }
+  }
+
+  /** From now on, random nodes crash at random times, and a new node joins for each. */
+  beginChurn(): void {
+    const { runtime, chance } = this.scenario;
+    const drawGap = samplerOf({
+      type: 'exponential',
+      meanMs: HOUR_MS / (this.#cell.churn * this.#cell.nodes),
+    });
+    const plan = () =>
+      runtime.setTimer(
+        drawGap(() => chance.churn.fraction()),
+        replace,
+      );
+    const replace = () => {
+      plan();
+      const candidates = this.honest.filter(
+        (node) => !this.#spared.has(node) && !this.inLookup.includes(node),
+      );
+      const [leaving] = drawn(candidates, 1, chance.churn);
+      if (leaving)
+        Promise.all([this.scenario.crash(leaving), this.#add()]).catch((error) => this.#fail(error));
+    };
+    plan();
+  }
+
+  /** Crashes the dead nodes. From now on, frames are lost and the adversaries lie. */
+  async beginFaults(): Promise<void> {
+    const { scenario } = this;
+    const { dead, loss } = this.#cell;
+    const crashing = drawn(this.unspared, Math.round(dead * scenario.up.length), scenario.chance.faults);
+    await Promise.all(crashing.map((node) => scenario.crash(node)));
+    scenario.network.loss = loss;
+    this.#lies.begin(
+      scenario.up.filter(({ index }) => this.#liars.has(index)).map(({ node }) => node.contact),
+    );
+  }
+
+  /** The ids of the k living nodes closest to the id. */
+  closest(id: string, except?: ScenarioNode): string[] {
+    const others = this.scenario.up.filter((node) => node !== except);
+    const places = others.map((node) => ({ id: node.id, key: this.scenario.keyOf(node) }));
+    return closestOf(keyOf(bytesOfContactId(id as ContactId)), places, this.#cell.k).map((place) => place.id);
+  }
+
+  async #add(): Promise<void> {
+    const { node } = await this.scenario.add();
+    // A node survives a faulty arbiter, but its figures would mislead.
+    node?.on('arbiterFault', ({ code, detail }) => this.#fail(new DisgoverError(code, detail)));
+  }
+
+  #transportOf({ index, transport }: StartingNode): StartingNode['transport'] {
+    if (this.#liars.has(index)) return tapped(transport as Transport, (remote) => this.#lies.tapOf(remote));
+    if (this.#cell.target === 'entity') return transport;
+    return tapped(transport as Transport, () => ({
+      onFrame: () => this.onFrame(index),
+      replace: (frame) => frame,
+    }));
+  }
+
+  /** Ends the run: `VirtualRuntime.run` rejects if a timer throws. */
+  #fail(error: unknown): void {
+    this.scenario.runtime.setTimer(0, () => {
+      throw error;
+    });
+  }
+}

@@ -1,0 +1,36 @@
+// The figures to compare with: the textbook lookup over ideal routing tables, when nothing fails.
+
+import { cellsOf } from './cells.js';
+import { type HopsLookup, histogramOf } from './figures.js';
+import { Network } from './model/network.js';
+import type { HopsCell } from './parameters.js';
+
+/** Means of the textbook lookup, for the `nodes`, `k`, `alpha` and `target` of a cell. */
+export interface HopsIdeal {
+  readonly hops: number;
+  readonly requests: number;
+  readonly roundTrips: number;
+  /** The share of lookups for each number of hops, from 0. */
+  readonly shares: readonly number[];
+}
+
+/** Enough for a standard error of 0.005 hops. A small cell gets fewer, and is still much less precise. */
+const MAX_LOOKUPS = 10_000;
+const LOOKUPS_FOR_ONE = 20;
+
+export function idealOf({ nodes, k, alpha, target, lookups: measured }: HopsCell): HopsIdeal {
+  const lookups = Math.min(MAX_LOOKUPS, LOOKUPS_FOR_ONE * measured);
+  const [cell] = cellsOf({ model: true, plain: true, nodes, k, alpha, target, lookups }) as [HopsCell];
+  const finds = Array.from({ length: cell.networks }, (_, seed) => {
+    const network = new Network(cell, seed);
+    return Array.from({ length: Math.ceil(lookups / cell.networks) }, () => network.find());
+  }).flatMap((ofNetwork) => ofNetwork.filter(({ found }) => found));
+  const mean = (name: keyof HopsIdeal & keyof HopsLookup) =>
+    finds.reduce((sum, find) => sum + (find[name] as number), 0) / finds.length;
+  return {
+    hops: mean('hops'),
+    requests: mean('requests'),
+    roundTrips: mean('roundTrips'),
+    shares: histogramOf(finds).map((count) => count / finds.length),
+  };
+}

@@ -1,0 +1,65 @@
+// Drives the engine's lookup in the model. The clock jumps from reply to reply, in median round trips.
+
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import type { LookupPeer } from '../../../dht/lookup/lookup-peer.js';
+import type { LookupMachine } from '../../../dht/lookup/run-lookup.js';
+
+export interface DriveParts {
+  /** What the node answers, or `undefined` when it is dead. */
+  readonly ask: (contact: EncodedContact) => readonly EncodedContact[] | undefined;
+  /** The time until the answer or the timeout. */
+  readonly roundTrip: (answers: boolean) => number;
+  /** The time after which another node is asked in place of a silent one. */
+  readonly late: number;
+  /** Called with each answer, before the lookup hears of it. */
+  readonly onAnswer: (peer: LookupPeer, named: readonly EncodedContact[], now: number) => void;
+  /** Whether to stop before the lookup has ended. */
+  readonly isEnough: () => boolean;
+}
+
+interface Arrival {
+  readonly at: number;
+  readonly peer: LookupPeer;
+  readonly named: readonly EncodedContact[] | undefined;
+}
+
+/** Returns the time at the end. */
+export function drive(
+  lookup: LookupMachine,
+  { ask, roundTrip, late, onAnswer, isEnough }: DriveParts,
+): number {
+  let now = 0;
+  // Bounded by the requests in flight.
+  const arrivals: Arrival[] = [];
+  while (!isEnough()) {
+    const move = lookup.next(now);
+    if (move.type === 'end') break;
+    if (move.type === 'ask') {
+      const named = ask(move.peer.contact);
+      lookup.asked(move.peer, now + late);
+      arrivals.push({ at: now + roundTrip(named !== undefined), peer: move.peer, named });
+      continue;
+    }
+    const first = earliest(arrivals);
+    if (first === undefined) throw new Error('the lookup waits, and nothing is under way');
+    if (move.until !== undefined && move.until < (arrivals[first] as Arrival).at) {
+      now = move.until;
+      continue;
+    }
+    const [{ at, peer, named }] = arrivals.splice(first, 1) as [Arrival];
+    now = at;
+    if (named === undefined) lookup.failed(peer);
+    else {
+      onAnswer(peer, named, now);
+      lookup.answered(peer, named);
+    }
+  }
+  return now;
+}
+
+function earliest(arrivals: readonly Arrival[]): number | undefined {
+  let first: number | undefined;
+  for (const [i, { at }] of arrivals.entries())
+    if (first === undefined || at < (arrivals[first] as Arrival).at) first = i;
+  return first;
+}

@@ -1,0 +1,22 @@
+// The sizes of a FIND-NODE and its reply, from the engine's encoder. The model counts only messages.
+
+import { contactIdOfBytes } from '../../../base/id/contact-id.js';
+import { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { encode } from '../../../base/wire/encode.js';
+
+export interface ExchangeBytes {
+  readonly request: number;
+  readonly reply: number;
+}
+
+/** The reply has `named` contacts, like those of simulated nodes. */
+export function exchangeBytes(named: number): ExchangeBytes {
+  const id = new Uint8Array(20);
+  const transport = { type: 'memory', host: 'node-1000', port: 1 };
+  const contact = EncodedContact.from({ id: contactIdOfBytes(id), transport });
+  const contacts = Array.from({ length: named }, () => contact);
+  return {
+    request: encode({ type: 'findNode', requestId: 1, target: { id }, announced: [], withdrawn: [] }).length,
+    reply: encode({ type: 'nodes', requestId: 1, contacts, conflicts: [] }).length,
+  };
+}

@@ -1,0 +1,168 @@
+// A network of the model: its nodes, which of them are dead or lie, and the engine's lookup among them.
+
+import type { Key } from '../../../base/id/key.js';
+import { limits } from '../../../base/limits.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { DisjointLookup } from '../../../dht/lookup/disjoint-lookup.js';
+import { likelyHolders } from '../../../dht/lookup/holders.js';
+import { Lookup } from '../../../dht/lookup/lookup.js';
+import type { LookupMachine } from '../../../dht/lookup/run-lookup.js';
+import { samplerOf } from '../../distribution.js';
+import { SeededRandom } from '../../seeded-random.js';
+import { checkHonest } from '../cells.js';
+import type { Outcome } from '../figures.js';
+import type { HopsCell } from '../parameters.js';
+import { liesOf } from './adversaries.js';
+import { Contacts, indexOf } from './contacts.js';
+import { drive } from './drive.js';
+import { type ExchangeBytes, exchangeBytes } from './exchange.js';
+import { Known } from './known.js';
+import { keyOfPoint, Nodes, type Point, randomPoint } from './nodes.js';
+import { Tables } from './tables.js';
+
+/** The model's unit of time is the median round trip. */
+const drawRoundTrip = samplerOf({ type: 'lognormal', medianMs: 1, sigma: 0.5 });
+const TIMEOUT = 5;
+
+type Find = Pick<Outcome, 'hops' | 'requests' | 'bytes' | 'roundTrips'>;
+
+const LOCAL: Find = { hops: 0, requests: 0, bytes: 0, roundTrips: 0 };
+
+export class Network {
+  readonly #cell: HopsCell;
+  readonly #random: SeededRandom;
+  readonly #nodes: Nodes;
+  readonly #tables: Tables;
+  readonly #known: Known;
+  readonly #bytes: ExchangeBytes;
+  // One flag for each node.
+  readonly #isDead: Uint8Array;
+  readonly #isAdversary: Uint8Array;
+
+  /** @throws DisgoverError `ERR_BAD_OPTION` if fewer than two nodes are alive and honest. */
+  constructor(cell: HopsCell, seed: number) {
+    this.#cell = cell;
+    this.#random = new SeededRandom(seed);
+    this.#nodes = new Nodes(cell.nodes, this.#random);
+    this.#tables = new Tables(this.#nodes, cell, this.#random.next());
+    this.#known = new Known(this.#nodes, cell.known, this.#random.next());
+    // A reply names neither its sender nor the asker.
+    this.#bytes = exchangeBytes(Math.min(cell.k, cell.nodes - 2));
+    this.#isDead = this.#flags(cell.dead);
+    this.#isAdversary = this.#flags(cell.adversaries);
+    checkHonest(this.#isDead.reduce((count, _, index) => count + Number(this.#isHonest(index)), 0));
+  }
+
+  /** A random honest node looks up a random target, until it is found. */
+  find(): Outcome {
+    return this.#run(true).outcome;
+  }
+
+  /** As `find`, but the lookup goes on until the k closest nodes have answered. */
+  lookUp(): Outcome {
+    const { outcome, lookup, asker, point, time } = this.#run(false);
+    const reached = new Set(lookup.closest.map(({ contact }) => indexOf(contact)));
+    const isAlive = (index: number) => index !== asker && this.#isDead[index] === 0;
+    const closest = this.#nodes.closest(point, this.#cell.k, isAlive);
+    return {
+      ...outcome,
+      requestsToEnd: lookup.requests,
+      bytesToEnd: this.#bytesOf(lookup.requests, lookup.answers),
+      roundTripsToEnd: time,
+      recall: closest.filter((index) => reached.has(index)).length / closest.length,
+    };
+  }
+
+  #run(endsWhenFound: boolean) {
+    const { k, target, late, tellKnown } = this.#cell;
+    const nodes = this.#nodes;
+    const asker = this.#anyHonest();
+    const node = target === 'node' ? this.#anyHonest(asker) : undefined;
+    const point = node === undefined ? randomPoint(this.#random) : nodes.pointOf(node);
+    const holders = node === undefined ? nodes.closest(point, k) : [];
+    const hasTarget = (index: number, named: readonly EncodedContact[]) =>
+      holders.includes(index) || named.some((contact) => indexOf(contact) === node);
+
+    const contacts = new Contacts(nodes);
+    const lie = liesOf(this.#cell, point, { nodes, contacts, isAdversary: (index) => this.#lies(index) });
+    const start = this.#nearest(asker, point, true).map((index) => contacts.of(index));
+    const lookup = this.#newLookup(keyOfPoint(point));
+    lookup.hear(start);
+    let find = hasTarget(asker, start) ? LOCAL : undefined;
+    const time = drive(lookup, {
+      ask: (contact) => {
+        const index = indexOf(contact);
+        if (this.#isDead[index] === 1) return undefined;
+        if (this.#lies(index)) return lie();
+        return this.#nearest(index, point, tellKnown, asker).map((other) => contacts.of(other));
+      },
+      roundTrip: (answers) => (answers ? drawRoundTrip(() => this.#random.fraction()) : TIMEOUT),
+      late: late || Number.POSITIVE_INFINITY,
+      onAnswer: ({ contact, depth, exactWillDo }, named, roundTrips) => {
+        if (find !== undefined || this.#lies(indexOf(contact)) || !hasTarget(indexOf(contact), named)) return;
+        const { requests, answers } = lookup;
+        // A node that was asked for the contact alone names no other nodes.
+        find = {
+          hops: depth,
+          requests,
+          bytes: this.#bytesOf(requests, answers + Number(!exactWillDo)),
+          roundTrips,
+        };
+      },
+      isEnough: () => endsWhenFound && find !== undefined,
+    });
+    const { requests, answers } = lookup;
+    const cost = find ?? { requests, bytes: this.#bytesOf(requests, answers), roundTrips: time };
+    const outcome: Outcome = {
+      target,
+      found: find !== undefined,
+      table: this.#tables.sizeOf(asker),
+      ...cost,
+    };
+    return { outcome, lookup, asker, point, time };
+  }
+
+  #newLookup(key: Key): LookupMachine & Pick<Lookup, 'hear'> {
+    const { k, alpha, paths, target, nodes, plain, denials } = this.#cell;
+    const options = { k, alpha, maxCandidates: limits.lookupCandidates, maxRequests: limits.lookupRequests };
+    if (paths > 1)
+      return new DisjointLookup(key, paths, { ...options, maxRequests: limits.lookupPathsRequests });
+    if (plain || target === 'node') return new Lookup(key, options);
+    const isLikely = likelyHolders(key, k, nodes);
+    const holders = { isLikely, isConnected: () => false, denials: denials || undefined };
+    return new Lookup(key, { ...options, holders, burst: true });
+  }
+
+  /** The k nodes that a node names. It does not name the asker to itself. */
+  #nearest(index: number, target: Point, withKnown: boolean, asker?: number): number[] {
+    const { k } = this.#cell;
+    const entries = this.#tables.closest(index, target, k + 1);
+    const nearest = withKnown ? this.#known.joinedTo(entries, index, target, k + 1) : entries;
+    return nearest.filter((other) => other !== asker).slice(0, k);
+  }
+
+  #bytesOf(requests: number, replies: number): number {
+    return requests * this.#bytes.request + replies * this.#bytes.reply;
+  }
+
+  /** Also true for a forged contact, whose index is beyond those of the nodes. */
+  #lies(index: number): boolean {
+    return this.#isAdversary[index] !== 0;
+  }
+
+  #isHonest(index: number): boolean {
+    return this.#isDead[index] === 0 && !this.#lies(index);
+  }
+
+  #anyHonest(except?: number): number {
+    for (;;) {
+      const index = this.#random.integer(this.#nodes.count);
+      if (index !== except && this.#isHonest(index)) return index;
+    }
+  }
+
+  #flags(share: number): Uint8Array {
+    const flags = new Uint8Array(this.#nodes.count);
+    return share === 0 ? flags : flags.map(() => Number(this.#random.fraction() < share));
+  }
+}

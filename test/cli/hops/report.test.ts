@@ -1,0 +1,47 @@
+import { expect } from 'chai';
+import { reportPage } from '../../../src/cli/hops/report/page.js';
+import { terminalLines } from '../../../src/cli/hops/terminal.js';
+import { type HopsResult, measureHops } from '../../../src/testing/index.js';
+
+const origin = { version: '1.2.3', command: 'disgover hops --latency <a>.csv', latency: '<a>.csv' };
+const plotsIn = (page: string): string[] => page.match(/<svg .*?<\/svg>/gs) ?? [];
+
+describe('the results of a sweep', () => {
+  let results: HopsResult[];
+  let page: string;
+  before(async () => {
+    results = await measureHops({ model: true, nodes: [20, 200], k: [3, 4, 5], alpha: [1, 3], lookups: 2 });
+    page = reportPage(results, origin);
+  });
+
+  it('are one page that needs no other file and no script', () => {
+    expect(page).to.not.match(/src=|href="(?!data:)|url\(|@import|<script/);
+    expect(page).to.include('disgover 1.2.3').and.include('disgover hops --latency &lt;a>.csv');
+    expect(page).to.not.include('<a>');
+  });
+
+  it('have plots that name the mode, each with a link that saves it', () => {
+    const saved = Array.from(page.matchAll(/base64,([^"]+)/g), ([, text = '']) => atob(text));
+    expect(saved).to.deep.equal(plotsIn(page)).and.to.not.be.empty;
+    for (const plot of saved) expect(plot).to.match(/^<svg xmlns=.*<title>[^<]*: model/s);
+  });
+
+  it('split six lines over three plots', () => {
+    const titles = page.match(/(?<=<title>)hops \(mean\)[^<]*/g);
+    expect(titles).to.deep.equal([3, 4, 5].map((k) => `hops (mean) by nodes (logarithmic): model, k ${k}`));
+  });
+
+  it('show no broken number if nothing was found', () => {
+    const lost = results.map((result) => ({ ...result, found: 0, figures: {}, histogram: [], lookups: [] }));
+    for (const some of [lost.slice(0, 1), lost, [...lost.slice(0, 1), ...results.slice(1)]]) {
+      const text = reportPage(some, origin).replace(/base64,[^"]+/g, '') + terminalLines(some, origin).join();
+      expect(text).to.not.match(/NaN|Infinity|undefined/);
+    }
+  });
+
+  it('end in the terminal with a row for each cell, and the meaning of "found"', () => {
+    const text = terminalLines(results, origin).join('\n');
+    expect(text.match(/^ +20+ +\d +\d +100\.0 %/gm)).to.have.length(results.length);
+    expect(text).to.match(/^found +a reply had the target's contact/m);
+  });
+});

@@ -1,0 +1,143 @@
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { built, Command, run } from '../support/command.js';
+import { endAll, runQuickly } from '../support/quick-command.js';
+import { sized } from '../support/size.js';
+
+/** With the variable HOLD, it stops the second cell until the process ends. */
+const ARBITER = `
+  import { readdirSync } from 'node:fs';
+  import { isMainThread } from 'node:worker_threads';
+  if (!isMainThread && process.env.HOLD && readdirSync(process.env.HOLD).length > 0)
+    await new Promise(() => setInterval(() => {}, 1000));
+  export const arbiter = (incumbent, candidate) => candidate;
+`;
+
+describe('disgover hops', () => {
+  let folder: string;
+  const path = (name: string) => join(folder, name);
+  const read = (name: string) => readFileSync(path(name), 'utf8');
+
+  before(built);
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'disgover-'));
+  });
+  afterEach(async () => {
+    await endAll();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('writes a row for each lookup, and prints the figures of these rows', async () => {
+    writeFileSync(path('real.csv'), 'old');
+    symlinkSync(path('real.csv'), path('a.csv'));
+    const args = ['--model', '--nodes', '1e2', '--k', '4,8', '--lookups', '20', '--seed', '7'];
+    const { code, stdout, stderr } = await run('hops', ...args, '--csv', path('a.csv'), '--json');
+    expect([code, stderr]).to.deep.equal([0, '']);
+    const [names = [], ...rows] = read('real.csv')
+      .trimEnd()
+      .split('\n')
+      .map((line) => line.split(','));
+    for (const row of rows) expect(row).to.have.length(names.length);
+    const lookups = rows.map((row) => Object.fromEntries(names.map((name, i) => [name, row[i]])));
+    const { version, results } = JSON.parse(stdout);
+    expect(lookups).to.have.length(40);
+    expect(lookups[39]).to.include({
+      version,
+      mode: 'model',
+      nodes: '100',
+      k: '8',
+      seed: '7',
+      found: '1',
+      dials: '',
+    });
+    const hops = lookups.slice(20).reduce((sum, lookup) => sum + Number(lookup.hops), 0);
+    expect(results[1].cell).to.include({ mode: 'model', k: 8 });
+    expect(results[1].figures.hops.mean).to.equal(hops / 20);
+    expect(readdirSync(folder)).to.have.members(['a.csv', 'real.csv']);
+  });
+
+  context('when a sweep is interrupted', () => {
+    const argsOf = (jobs: number) => [
+      ...['hops', '--nodes', '4,5', '--k', '2', '--lookups', '5', '--jobs', String(jobs)],
+      ...['--latency', path('sites.csv'), '--arbiter', path('mine.mjs')],
+      ...['--csv', path('a.csv'), '--report', path('a.html')],
+    ];
+    const outputs = () => [read('a.csv'), read('a.html')];
+
+    async function interrupt(signal: NodeJS.Signals) {
+      const command = new Command(argsOf(1), { HOLD: path('a.csv.partial') });
+      await command.errorLine(/^1 of 2 cells/);
+      command.signal(signal);
+      return command.ended;
+    }
+
+    beforeEach(() => {
+      writeFileSync(path('mine.mjs'), ARBITER);
+      writeFileSync(path('sites.csv'), ';a;b\r\na;2;80,5\r\nb;80,5;2\r\n');
+    });
+
+    for (const signal of sized(['SIGINT'], ['SIGINT', 'SIGKILL']) as NodeJS.Signals[]) {
+      it(`keeps the old files after ${signal}, and resumes to the bytes of a run on more cores`, async () => {
+        const whole = await run(...argsOf(2));
+        expect(whole.stdout).to.match(/^real engine, 4 nodes/);
+        const expected = outputs();
+        writeFileSync(path('a.csv'), 'mine');
+        const { code, stderr } = await interrupt(signal);
+        if (signal === 'SIGINT')
+          expect([code, stderr.includes('the same command resumes')]).to.deep.equal([130, true]);
+        expect(read('a.csv')).to.equal('mine');
+        const resumed = await run(...argsOf(1));
+        expect(resumed.stderr).to.match(/^resuming: 1 of 2 cells.*\n2 of 2 cells/);
+        expect([resumed.stdout, ...outputs()]).to.deep.equal([whole.stdout, ...expected]);
+        expect(readdirSync(folder)).to.not.include('a.csv.partial');
+      });
+    }
+
+    const saved = () => path(join('a.csv.partial', readdirSync(path('a.csv.partial'))[0] as string));
+    const changes: [what: string, change: () => unknown, more?: string[]][] = [
+      ['the saved cell is cut short', () => truncateSync(saved(), 100)],
+      ['the arbiter has changed', () => writeFileSync(path('mine.mjs'), `${ARBITER};`)],
+      ['the matrix has changed', () => writeFileSync(path('sites.csv'), '5')],
+      ['the seed is another', () => {}, ['--seed', '2']],
+    ];
+    for (const [what, change, more = []] of sized(changes.slice(0, 1), changes)) {
+      it(`measures all cells again if ${what}`, async () => {
+        await interrupt('SIGKILL');
+        change();
+        const { code, stderr } = await run(...argsOf(2), ...more);
+        expect([code, stderr.includes('resuming')]).to.deep.equal([0, false]);
+        expect(readdirSync(folder)).to.not.include('a.csv.partial');
+      });
+    }
+  });
+
+  const refused: [args: () => string[], code: number, message: string][] = [
+    [() => ['--nodes', '10,000'], 64, 'BAD_OPTION: --nodes must be an integer 2..10000000, got string "000"'],
+    [() => ['--model', '--churn', '1'], 64, 'BAD_OPTION: --churn works only in the engine: remove --model'],
+    [() => ['--tell-known'], 64, 'BAD_OPTION: --tell-known works only in the model: add --model'],
+    [() => ['--report', path('kept')], 64, 'BAD_OPTION: two flags name the file'],
+    [() => ['--latency', path('kept')], 65, 'BAD_MATRIX: --latency'],
+    [() => ['--latency', path('none')], 66, 'FILE_UNREADABLE: '],
+    [() => ['--report', path('none/a.html')], 71, 'FILE_UNWRITABLE: '],
+    [() => ['--report', folder], 71, 'FILE_UNWRITABLE: '],
+    [() => ['--nodes', '1e7'], 71, 'NOT_ENOUGH_MEMORY: 10,000,000 nodes'],
+  ];
+  for (const [args, code, message] of refused) {
+    it(`exits with ${code} before it measures or writes: ${message}`, async () => {
+      writeFileSync(path('kept'), 'mine');
+      const ended = await runQuickly('hops', '--csv', path('kept'), ...args());
+      expect([ended.code, ended.stderr.slice(0, message.length)]).to.deep.equal([code, message]);
+      expect([readdirSync(folder), read('kept')]).to.deep.equal([['kept'], 'mine']);
+    });
+  }
+});

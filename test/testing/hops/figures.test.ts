@@ -1,0 +1,47 @@
+import { expect } from 'chai';
+import { figuresOf, type HopsLookup, histogramOf } from '../../../src/testing/hops/figures.js';
+
+const lookupsOf = (...networks: number[][]): HopsLookup[] =>
+  networks.flatMap((all, network) =>
+    all.map((hops) => ({ network, target: 'entity', found: true, table: 9, hops })),
+  );
+
+describe('figuresOf', () => {
+  // 1, 2, 3, 4, 5 have a standard deviation of 1.5811. Student's t for 4 degrees of freedom is 2.776.
+  const interval = (2.776 * 1.5811) / Math.sqrt(5);
+
+  it('takes the interval from the lookups if there are few networks', () => {
+    expect(figuresOf(lookupsOf([1, 2], [3, 4, 5])).hops?.interval).to.be.closeTo(interval, 0.001);
+  });
+
+  it('takes the interval from the means of five networks', () => {
+    const networks = [11, 12, 13, 14, 15].map((mean) => [mean - 10, mean + 10]);
+    expect(figuresOf(lookupsOf(...networks)).hops?.interval).to.be.closeTo(interval, 0.001);
+  });
+
+  it("uses Student's t of 2.262 for ten samples", () => {
+    const { hops } = figuresOf(lookupsOf([0, 0, 0, 0, 0, 2, 2, 2, 2, 2]));
+    expect(hops?.interval).to.be.closeTo(2.262 / 3, 0.001);
+  });
+
+  it('has no interval for one sample, and no figure for none', () => {
+    const figures = figuresOf(lookupsOf([1]));
+    expect(figures).to.have.keys('hops', 'table');
+    expect(figures.hops).to.not.have.property('interval');
+  });
+
+  it('leaves the costs of failed lookups out', () => {
+    const lookups = [true, false].map((found, i) => ({
+      ...(lookupsOf([1])[0] as HopsLookup),
+      found,
+      requests: 1 + i,
+    }));
+    expect(figuresOf(lookups).requests).to.include({ count: 1, max: 1 });
+  });
+});
+
+describe('histogramOf', () => {
+  it('has a count for each number of hops from 0', () => {
+    expect(histogramOf(lookupsOf([1, 1, 3]))).to.deep.equal([0, 2, 0, 1]);
+  });
+});

@@ -1,0 +1,131 @@
+import { expect } from 'chai';
+import { DisgoverError } from '../../../src/base/errors.js';
+import { type HopsOptions, type HopsResult, measureHops } from '../../../src/testing/index.js';
+import { expectCode } from '../../support/expect-code.js';
+import { sized } from '../../support/size.js';
+
+const small = { nodes: sized(12, 30), k: 3, lookups: sized(30, 100) };
+const measure = async (options: HopsOptions = {}) =>
+  (await measureHops({ ...small, ...options }))[0] as HopsResult;
+const remote = ({ lookups }: HopsResult) => lookups.filter(({ hops = 0 }) => hops > 0);
+
+describe('measureHops', () => {
+  let healthy: HopsResult;
+  before(async () => {
+    healthy = await measure();
+  });
+
+  it('finds every entity in a healthy network, and has a record of each lookup', () => {
+    expect(healthy.found).to.equal(small.lookups);
+    expect(healthy.lookups).to.have.length(small.lookups);
+    expect(healthy.figures).to.have.keys('hops', 'requests', 'dials', 'bytes', 'roundTrips', 'ms', 'table');
+  });
+
+  it('counts nothing for a holder, and at least one request for each hop', () => {
+    const local = healthy.lookups.filter(({ hops }) => hops === 0);
+    expect(local.length).to.be.within(1, small.lookups / 2);
+    for (const lookup of local) expect(lookup).to.include({ requests: 0, dials: 0, bytes: 0, ms: 0 });
+    for (const { hops = 0, requests } of remote(healthy)) expect(requests).to.be.at.least(hops);
+  });
+
+  it('gives a cell the same result alone and in a sweep, and reports its progress', async () => {
+    const shares: number[] = [];
+    const [other, same] = await measureHops(
+      { ...small, seed: [2, 1] },
+      { onProgress: (share) => shares.push(share) },
+    );
+    expect(same).to.deep.equal(healthy);
+    expect(other?.lookups).to.not.deep.equal(healthy.lookups);
+    expect(shares.at(-1)).to.equal(1);
+  });
+
+  it('takes one round trip of the matrix for each request and each dial', async () => {
+    const { lookups } = await measure({ latency: [[80]], alpha: 1 });
+    const direct = lookups.filter(({ requests, dials = 0 }) => requests === 1 && dials <= 1);
+    expect(direct).to.not.be.empty;
+    for (const { dials = 0, ms, roundTrips } of direct)
+      expect([ms, roundTrips]).to.deep.equal([80 * (1 + dials), 1 + dials]);
+  });
+
+  it('counts a node as found with the reply that names it', async () => {
+    const result = await measure({ target: 'node', alpha: 1, hintBytes: 0, busy: 1, latency: [[80]] });
+    expect(result.found).to.equal(small.lookups);
+    const namedAtOnce = result.lookups.filter(({ ms }) => ms === 80);
+    expect(namedAtOnce).to.not.be.empty;
+    for (const lookup of namedAtOnce) expect(lookup).to.include({ hops: 1, requests: 1, dials: 0 });
+  });
+
+  it('follows lookups of absent ids to the k closest nodes', async () => {
+    const { lookups, found, figures } = await measure({ absent: 4, networks: 2, nodes: 6 });
+    expect(lookups.filter(({ target }) => target === 'absent').map(({ network }) => network)).to.deep.equal([
+      0, 0, 1, 1,
+    ]);
+    expect(found).to.equal(small.lookups);
+    expect(figures.recall?.mean).to.equal(1);
+    expect(figures.requestsToEnd?.mean).to.be.at.least(small.k);
+  });
+
+  it('dials dead nodes in vain', async () => {
+    const { lookups } = await measure({ dead: 0.5, alpha: 1, latency: [[80]] });
+    expect(lookups.filter(({ dials = 0, requests = 0 }) => dials > requests)).to.not.be.empty;
+  });
+
+  it('records the cost of lookups that lose their frames, without hops', async () => {
+    const { lookups, found } = await measure({ loss: 0.9, lookups: 10 });
+    const failed = lookups.filter((lookup) => !lookup.found);
+    expect(failed.length)
+      .to.equal(10 - found)
+      .and.to.be.above(0);
+    for (const lookup of failed) expect(lookup).to.have.property('ms').and.to.be.above(0);
+    for (const lookup of failed) expect(lookup).to.not.have.property('hops');
+  });
+
+  it('replaces nodes under churn, and still finds the entities', async () => {
+    let starts = 0;
+    // Each node reads its options once.
+    const arbiter = {
+      get arbiterName() {
+        starts++;
+        return 'counting';
+      },
+    };
+    const { found } = await measure({ nodes: 8, churn: 2, arbiter });
+    expect(starts - 8).to.be.within(6, 30);
+    expect(found).to.be.above(0.8 * small.lookups);
+  });
+
+  for (const attack of ['colluding', 'fresh', 'fabricating'] as const) {
+    it(`misses entities if most nodes lie, ${attack}`, async () => {
+      expect((await measure({ adversaries: 0.7, attack, k: 2 })).found).to.be.within(1, small.lookups - 1);
+    });
+  }
+
+  it('needs fewer dials for a busy node', async () => {
+    const { figures, lookups } = await measure({ busy: 1 });
+    expect(lookups).to.have.length(small.lookups);
+    expect(figures.dials?.mean).to.be.below(healthy.figures.dials?.mean as number);
+  });
+
+  it("gives the nodes the user's arbiter", async () => {
+    const arbiterDefaults = <Contact>(contact: Contact) => ({ ...contact, note: 'x'.repeat(1_000) });
+    const result = await measure({
+      arbiter: { arbiter: (_incumbent, candidate) => candidate, arbiterDefaults },
+    });
+    for (const { bytes } of remote(result)) expect(bytes).to.be.above(1_000);
+  });
+
+  it('fails if the arbiter throws', async () => {
+    const arbiter = () => {
+      throw new DisgoverError('BAD_CLOCK', 'no clock');
+    };
+    await expectCode(measure({ arbiter: { arbiter } }), 'ERR_ARBITER_THREW');
+  });
+
+  // The figures are from an independent calculation. 4,000 lookups have a standard error of about 0.01 hops.
+  it('gives the ideal figures of the textbook lookup, whatever fails in the cell', async () => {
+    const { ideal } = await measure({ model: true, nodes: 1_000, k: 8, dead: 0.3, lookups: 200 });
+    expect(ideal.hops).to.be.closeTo(1.83, 0.04);
+    expect(ideal.requests).to.be.closeTo(5.3, 0.12);
+    expect(ideal.roundTrips).to.be.closeTo(1.54, 0.05);
+  });
+});
