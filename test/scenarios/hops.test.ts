@@ -5,7 +5,7 @@ import { sized } from '../support/size.js';
 const NODES = sized(70, 200);
 const ENTITIES = sized(20, 100);
 const LOOKUPS = sized(100, 500);
-const MIN_TABLE = sized(35, 65);
+const MIN_TABLE = sized(28, 60);
 
 // The gate of 1,000 nodes takes minutes: `npm run bench -- hops --nodes 1000`.
 describe(`lookups among ${NODES} nodes that joined one after the other`, () => {

@@ -6,9 +6,19 @@ export class OpenSockets {
   /** Each socket with its link, once it has one. Bounded by the engine's dials and sessions. */
   readonly #links = new Map<Socket, Link | undefined>();
 
+  /** One listener serves all sockets, because a closure for each costs memory (bench: `costs`). */
+  readonly #onClose: (this: Socket) => void;
+
+  constructor() {
+    const links = this.#links;
+    this.#onClose = function () {
+      links.delete(this);
+    };
+  }
+
   add(socket: Socket, link?: Link): void {
     this.#links.set(socket, link);
-    socket.on('close', () => this.#links.delete(socket));
+    socket.on('close', this.#onClose);
     // An error without a listener would end the process.
     socket.on('error', ignore);
   }

@@ -73,7 +73,7 @@ export class TcpLink implements Link {
   send(frame: Uint8Array): boolean {
     if (this.#hasEnded) return false;
     // Flush after the promises of this turn, so that their frames leave in the same write.
-    if (this.#outbox.bytes === 0) process.nextTick(this.#flush);
+    if (this.#outbox.bytes === 0) process.nextTick(() => this.#flush());
     this.#outbox.add(frame);
     // Flush early, so that the peer can start while this side continues (bench: `rpc`). Also, only bytes that
     // the kernel refuses show a slow peer.
@@ -165,7 +165,7 @@ export class TcpLink implements Link {
     } else if (this.#reader.isWithinFrame) handlers.onPartialFrame();
   }
 
-  readonly #flush = (): void => {
+  #flush(): void {
     if (this.#hasEnded || this.#outbox.bytes === 0) return;
     const blocks = this.#outbox.take();
     if (blocks.length > 1) this.#socket.cork();
@@ -179,7 +179,7 @@ export class TcpLink implements Link {
       });
     }
     if (blocks.length > 1) this.#socket.uncork();
-  };
+  }
 
   /** False while the peer does not read our bytes, during a pause, and while other links have their turn. */
   get #mayRead(): boolean {

@@ -13,7 +13,11 @@ export const KEY_ID_BYTES = 20;
 export function idOfKey(publicKey: Uint8Array): ContactId {
   if (!(publicKey instanceof Uint8Array))
     throw new DisgoverError('BAD_KEY', `need ${KEY_BYTES} bytes, got ${typeName(publicKey)}`);
-  return contactIdOfBytes(sha256(publicKey).subarray(0, KEY_ID_BYTES));
+  return contactIdOfBytes(idBytesOfKey(publicKey));
+}
+
+export function idBytesOfKey(publicKey: Uint8Array): Uint8Array {
+  return sha256(publicKey).slice(0, KEY_ID_BYTES);
 }
 
 /** Verifies an Ed25519 signature (RFC 8032). Returns false for an invalid key or signature. */

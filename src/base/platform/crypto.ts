@@ -5,6 +5,7 @@ import {
   createPrivateKey,
   createPublicKey,
   diffieHellman,
+  type JsonWebKeyInput,
   type KeyObject,
   sign,
   timingSafeEqual,
@@ -34,10 +35,9 @@ function privateKeyOf(curve: Curve, seed: Uint8Array): PrivateKey {
   return { publicKey: new Uint8Array(Buffer.from(x, 'base64url')), handle };
 }
 
-/** Imports the key as a JWK (RFC 8037 §2). For DER, OpenSSL would try all its decoders (bench: `join`). */
-function publicKeyOf(crv: Curve, bytes: Uint8Array): KeyObject {
-  const x = Buffer.from(bytes).toString('base64url');
-  return createPublicKey({ key: { kty: 'OKP', crv, x }, format: 'jwk' });
+/** The key as a JWK (RFC 8037 §2). For DER, OpenSSL would try all its decoders (bench: `join`). */
+function jwkOf(crv: Curve, bytes: Uint8Array): JsonWebKeyInput {
+  return { key: { kty: 'OKP', crv, x: Buffer.from(bytes).toString('base64url') }, format: 'jwk' };
 }
 
 /** `seed`: 32 bytes. */
@@ -53,7 +53,7 @@ export function signBytes({ handle }: PrivateKey, bytes: Uint8Array): Uint8Array
 export function isSignedBy(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== 32 || signature.length !== 64 || isWeak(publicKey)) return false;
   try {
-    return verify(null, bytes, publicKeyOf('Ed25519', publicKey), signature);
+    return verify(null, bytes, jwkOf('Ed25519', publicKey), signature);
   } catch {
     return false;
   }
@@ -89,7 +89,7 @@ export function agreeOn({ handle }: PrivateKey, publicKey: Uint8Array): Uint8Arr
   try {
     const shared = diffieHellman({
       privateKey: handle as KeyObject,
-      publicKey: publicKeyOf('X25519', publicKey),
+      publicKey: createPublicKey(jwkOf('X25519', publicKey)),
     });
     return shared.some((byte) => byte !== 0) ? new Uint8Array(shared) : undefined;
   } catch {

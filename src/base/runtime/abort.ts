@@ -100,7 +100,7 @@ export function abortable<Result>(promise: Promise<Result>, signal: Abortable | 
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
     const remove = onAbort(signal, () => reject(signal.reason));
-    promise.then(resolve, reject).finally(remove);
+    promise.then(resolve, reject).then(remove);
   });
 }
 

@@ -17,31 +17,39 @@ export class Semaphore {
     this.#what = what;
   }
 
+  /** Takes a permit if one is free, and returns its release function. */
+  tryAcquire(): (() => void) | undefined {
+    if (this.#taken >= this.#max) return undefined;
+    this.#taken++;
+    return this.#releaser();
+  }
+
   /** Resolves to the permit's release function. @throws DisgoverError `ERR_BUSY`; the signal's reason. */
   async acquire(signal: Abortable): Promise<() => void> {
     signal.throwIfAborted();
-    if (this.#taken >= this.#max) {
-      if (this.#waiting.size >= this.#maxWaiting) {
-        throw new DisgoverError(
-          'BUSY',
-          `${this.#taken} ${this.#what} under way, ${this.#waiting.size} waiting`,
-        );
-      }
-      let grant = () => {};
-      const granted = new Promise<void>((resolve) => {
-        grant = resolve;
-      });
-      this.#waiting.add(grant);
-      try {
-        await abortable(granted, signal);
-      } catch (reason) {
-        // The permit was granted and the signal aborted in the same turn: pass the permit on.
-        if (!this.#waiting.delete(grant)) this.#release();
-        throw reason;
-      }
-    } else {
-      this.#taken++;
+    const release = this.tryAcquire();
+    if (release !== undefined) return release;
+    if (this.#waiting.size >= this.#maxWaiting)
+      throw new DisgoverError(
+        'BUSY',
+        `${this.#taken} ${this.#what} under way, ${this.#waiting.size} waiting`,
+      );
+    let grant = () => {};
+    const granted = new Promise<void>((resolve) => {
+      grant = resolve;
+    });
+    this.#waiting.add(grant);
+    try {
+      await abortable(granted, signal);
+    } catch (reason) {
+      // The permit was granted and the signal aborted in the same turn: pass the permit on.
+      if (!this.#waiting.delete(grant)) this.#release();
+      throw reason;
     }
+    return this.#releaser();
+  }
+
+  #releaser(): () => void {
     let isReleased = false;
     return () => {
       if (!isReleased) this.#release();

@@ -1,6 +1,6 @@
 // Encodes messages. The result is a view of a shared buffer and is valid until the next call.
 
-import { utf8 } from '../id/bytes.js';
+import { bytesOfU32, joinBytes, utf8 } from '../id/bytes.js';
 import { ByteWriter } from './byte-writer.js';
 import type { EncodedContact } from './contact-codec.js';
 import {
@@ -109,11 +109,11 @@ function encodeFindNode(message: FindNode): Uint8Array {
 }
 
 function bytesOfMark(mark: number | undefined): Uint8Array | undefined {
-  return mark === undefined ? undefined : Uint8Array.of(mark >>> 24, mark >>> 16, mark >>> 8, mark);
+  return mark === undefined ? undefined : bytesOfU32(mark);
 }
 
 function bytesOfClaims(claims: readonly Claim[]): Uint8Array {
-  return joined(claims.flatMap(({ id, hash }) => [Uint8Array.of(id.length), id, hash]));
+  return joinBytes(claims.flatMap(({ id, hash }) => [Uint8Array.of(id.length), id, hash]));
 }
 
 function bytesOfHandedOver(handedOver: readonly HandedOver[]): Uint8Array {
@@ -123,17 +123,7 @@ function bytesOfHandedOver(handedOver: readonly HandedOver[]): Uint8Array {
     head.setUint16(4, bytes.length);
     return [new Uint8Array(head.buffer), bytes];
   });
-  return joined(fields);
-}
-
-function joined(fields: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(fields.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const field of fields) {
-    bytes.set(field, at);
-    at += field.length;
-  }
-  return bytes;
+  return joinBytes(fields);
 }
 
 /** The bytes of the `lifetimes` part. `undefined` if all contacts have the default lifetime. */

@@ -65,20 +65,20 @@ export interface Hello {
   readonly nonce: Uint8Array;
   readonly group: string;
   /** The id that was dialled. Absent if the seed had no id, and in the HELLO of the dialled side. */
-  readonly expectedId?: Uint8Array;
+  readonly expectedId?: Uint8Array | undefined;
   readonly contact: EncodedContact;
   /** The Ed25519 public key from which the id is derived. A PROOF with this key follows. */
-  readonly key?: Uint8Array;
+  readonly key?: Uint8Array | undefined;
   /** The X25519 public key for HMAC proofs, fixed for the life of the process. Sent only with `key`. */
-  readonly exchangeKey?: Uint8Array;
+  readonly exchangeKey?: Uint8Array | undefined;
   /** The receiver's exchange key, if the sender has verified it before. An HMAC then replaces a signature. */
-  readonly remembered?: Uint8Array;
+  readonly remembered?: Uint8Array | undefined;
   /** A PROOF of the group's secret follows. */
-  readonly provesSecret?: boolean;
+  readonly provesSecret?: boolean | undefined;
   /** The node's arbiter, from `arbiterText`. Earlier releases omit it. */
-  readonly arbiter?: string;
+  readonly arbiter?: string | undefined;
   /** The link serves only the dialler's requests. Neither node adds the other to its routing table. */
-  readonly isVisit?: boolean;
+  readonly isVisit?: boolean | undefined;
   /** Parts from extensions. `decode` sets this in no message: it passes the parts to `onUnknownPart`. */
   readonly extra?: readonly Part[] | undefined;
 }
@@ -86,9 +86,9 @@ export interface Hello {
 /** Proves the sender's key, the group's secret, or both. It is sent once, if HELLO has announced it. */
 export interface Proof {
   readonly type: 'proof';
-  readonly identity?: { readonly how: 'signed' | 'keyed'; readonly bytes: Uint8Array };
+  readonly identity?: { readonly how: 'signed' | 'keyed'; readonly bytes: Uint8Array } | undefined;
   /** 32 bytes. */
-  readonly secret?: Uint8Array;
+  readonly secret?: Uint8Array | undefined;
 }
 
 /** The last frame on a link. It gives the reason for closing. */

@@ -3,7 +3,7 @@
 import { type CallOptions, NO_OPTIONS } from '../../base/call-options.js';
 import type { Seed, SourceContext } from '../../base/contracts/bootstrap-source.js';
 import type { DisgoverError } from '../../base/errors.js';
-import { utf8 } from '../../base/id/bytes.js';
+import { joinBytes, utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { compareDistance } from '../../base/id/distance.js';
 import type { Abortable } from '../../base/runtime/abort.js';
@@ -171,7 +171,7 @@ export class Bootstrap implements BootstrapView {
       group,
       transport: transports[0]?.name as string,
       contact: () => self.contact.contact,
-      seal: (bytes) => secrets.prover()?.(Uint8Array.from([...SEALED, ...bytes])),
+      seal: (bytes) => secrets.prover()?.(joinBytes([SEALED, bytes])),
     };
   }
 

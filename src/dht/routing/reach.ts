@@ -12,15 +12,13 @@ interface End {
   readonly linkType: string;
 }
 
-/** A cache for sessions with a known peer. The reach is needed for every contact that the peer announces. */
-const reaches = new WeakMap<End, Reach>();
+/** The reach of the many peers that have only the link's transport. Bounded by the transports in use. */
+const singles = new Map<string, Reach>();
 
-export function reachOf(session: End): Reach {
-  const { peer, linkType } = session;
-  if (peer === undefined) return new Set([linkType]);
-  const reach = reaches.get(session) ?? new Set([linkType, ...typesOf(peer)]);
-  reaches.set(session, reach);
-  return reach;
+export function reachOf({ peer, linkType }: End): Reach {
+  const single = singles.get(linkType) ?? new Set([linkType]);
+  singles.set(linkType, single);
+  return peer !== undefined && isBridging(single, peer) ? new Set([linkType, ...typesOf(peer)]) : single;
 }
 
 /** Whether a node with the transports in `reach` can dial the contact. */

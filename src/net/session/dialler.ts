@@ -3,8 +3,9 @@
 
 import type { DialGuard, Link, Transport, TransportInfo } from '../../base/contracts/transport.js';
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
-import { type Abortable, abortable } from '../../base/runtime/abort.js';
+import { type Abortable, AbortScope, abortable, onAbort, withTimeout } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
@@ -39,7 +40,7 @@ interface Opened {
 
 interface Dial {
   readonly session: Promise<Session>;
-  readonly stop: AbortController;
+  readonly stop: AbortScope;
   waiters: number;
   isOver: boolean;
 }
@@ -65,9 +66,9 @@ export class Dialler {
     signal?.throwIfAborted();
     // The key includes the addresses, so that a dial to a node's new address never joins one to its old.
     const where = `${isVisit ? 'visit ' : ''}${addressesOf(target).map(addressKey).join()}`;
-    const named = target instanceof EncodedContact ? `id ${target.id} ${where}` : where;
+    const named = `${idOf(target) ?? ''} ${where}`;
     // The policy may deny an address that a peer named, so the application's targets get their own dial.
-    const key = this.#parts.policy?.isGiven(target) ? `given ${named}` : named;
+    const key = this.#parts.policy?.isGiven(target) ? `given: ${named}` : named;
     const dial = this.#dials.get(key) ?? this.#begin(key, target, isVisit);
     dial.waiters++;
     try {
@@ -92,12 +93,12 @@ export class Dialler {
   }
 
   #begin(key: string, target: DialTarget, isVisit: boolean): Dial {
-    const stop = new AbortController();
+    const stop = new AbortScope();
     const end = () => {
       dial.isOver = true;
       this.#forget(key, dial);
     };
-    const session = this.#dialWithPermit(target, stop, isVisit);
+    const session = this.#connect(target, stop, isVisit);
     session.then(end, end); // every waiter may have left
     const dial: Dial = { session, stop, waiters: 0, isOver: false };
     this.#dials.set(key, dial);
@@ -108,78 +109,69 @@ export class Dialler {
     if (this.#dials.get(key) === dial) this.#dials.delete(key);
   }
 
-  async #dialWithPermit(target: DialTarget, stop: AbortController, isVisit: boolean): Promise<Session> {
+  /** Starts a session at the first address that connects. All addresses share one timeout. */
+  async #connect(target: DialTarget, stop: AbortScope, isVisit: boolean): Promise<Session> {
     if (this.#closed !== undefined) throw this.#closed;
-    const { signal } = stop;
-    const release = await this.#acquire(stop);
+    const addresses = this.#choose(target);
+    const release = this.#semaphore.tryAcquire() ?? (await this.#queue(stop));
+    const alarm = this.#parts.alarms.after(limits.handshakeMs, () =>
+      stop.abort(new DisgoverError('DIAL_FAILED', `no link in ${limits.handshakeMs} ms`)),
+    );
     try {
-      const { link, address } = await this.#openLink(target, stop);
-      if (signal.aborted) {
+      // Most targets have one address, and need no race (bench: `costs`).
+      const { link, address } = await (addresses.length === 1
+        ? this.#attempt(target, addresses[0] as TransportInfo, stop)
+        : this.#race(target, addresses, stop));
+      if (stop.aborted) {
         link.close();
-        throw signal.reason;
+        throw stop.reason;
       }
-      const id = target instanceof EncodedContact ? target.id : undefined;
-      return this.#parts.start(link, { address, id, ...(isVisit && { isVisit }) });
+      return this.#parts.start(link, { address, id: idOf(target), isVisit });
     } finally {
+      alarm.cancel();
       release();
     }
   }
 
-  /** Resolves to the function that releases the permit. @throws `ERR_BUSY`, or the signal's reason. */
-  async #acquire(stop: AbortController): Promise<() => void> {
-    const expire = () =>
-      stop.abort(new DisgoverError('BUSY', `${limits.dials} dials under way for ${MAX_QUEUED_MS} ms`));
-    const alarm = this.#parts.alarms.after(MAX_QUEUED_MS, expire);
-    try {
-      return await this.#semaphore.acquire(stop.signal);
-    } finally {
-      alarm.cancel();
-    }
+  /** Waits for a permit. Resolves to its release function. @throws `ERR_BUSY`, or the scope's reason. */
+  #queue(signal: AbortScope): Promise<() => void> {
+    const reason = () => new DisgoverError('BUSY', `${limits.dials} dials under way for ${MAX_QUEUED_MS} ms`);
+    const timeout = { timers: this.#parts.alarms, ms: MAX_QUEUED_MS, signal, reason };
+    return withTimeout(timeout, (scope) => this.#semaphore.acquire(scope));
   }
 
-  /** Opens a link to the first address that connects. All addresses share one timeout. */
-  async #openLink(target: DialTarget, stop: AbortController): Promise<Opened> {
-    const addresses = this.#choose(target);
-    const { alarms } = this.#parts;
-    const { signal } = stop;
-    const alarm = alarms.after(limits.handshakeMs, () =>
-      stop.abort(new DisgoverError('DIAL_FAILED', `no link in ${limits.handshakeMs} ms`)),
-    );
+  async #race(target: DialTarget, addresses: readonly TransportInfo[], signal: AbortScope): Promise<Opened> {
     try {
-      // Fast path: most targets have one address (bench: `join`).
-      const [only] = addresses;
-      if (addresses.length === 1 && only !== undefined) return await this.#attempt(target, only, signal);
       return await race(addresses, (address, lost) => this.#attempt(target, address, lost), {
-        alarms,
+        alarms: this.#parts.alarms,
         headStartMs: limits.dialHeadStartMs,
         signal,
         discard: ({ link }) => link.close(),
       });
     } catch (error) {
-      if (signal.aborted || !(error instanceof AggregateError)) throw error;
-      throw combineErrors(addresses, error);
-    } finally {
-      alarm.cancel();
+      throw signal.aborted || !(error instanceof AggregateError) ? error : combineErrors(addresses, error);
     }
   }
 
-  async #attempt(target: DialTarget, address: TransportInfo, signal: AbortSignal): Promise<Opened> {
+  #attempt(target: DialTarget, address: TransportInfo, stop: AbortScope): Promise<Opened> {
     const { transports, policy, onError } = this.#parts;
     const transport = transports.find(({ name }) => name === address.type) as Transport;
-    const guard = policy?.guard(target, address);
-    try {
-      const opened = Promise.resolve(transport.dial(address, { signal, guard }));
-      const dialled = opened.then((link) => new GuardedLink(link, onError));
-      // A transport may ignore the signal. Close a link that opens after the abort.
-      dialled.then(
-        (link) => signal.aborted && link.close(),
-        () => {},
-      );
-      return { address, link: await abortable(dialled, signal) };
-    } catch (cause) {
-      if (signal.aborted || cause instanceof DisgoverError) throw cause;
-      throw new DisgoverError('DIAL_FAILED', 'the transport failed', { cause });
-    }
+    const options = { signal: stop.toSignal(), guard: policy?.guard(target, address) };
+    return new Promise((resolve, reject) => {
+      // A transport may ignore the signal. So do not wait for it, and close a link that opens later.
+      onAbort(stop, () => reject(stop.reason));
+      const opened = (dialled: Link) => {
+        const link = new GuardedLink(dialled, onError);
+        if (stop.aborted) link.close();
+        else resolve({ address, link });
+      };
+      const failed = (cause: unknown) => reject(asDialError(cause));
+      try {
+        Promise.resolve(transport.dial(address, options)).then(opened, failed);
+      } catch (cause) {
+        failed(cause);
+      }
+    });
   }
 
   /** The addresses for which we have a transport, in the order of our transports, except our own. */
@@ -195,6 +187,15 @@ export class Dialler {
     if (others.length === 0) throw new DisgoverError('SELF_CONNECT', 'the address is our own');
     return others;
   }
+}
+
+function idOf(target: DialTarget): ContactId | undefined {
+  return target instanceof EncodedContact ? target.id : undefined;
+}
+
+function asDialError(cause: unknown): DisgoverError {
+  if (cause instanceof DisgoverError) return cause;
+  return new DisgoverError('DIAL_FAILED', 'the transport failed', { cause });
 }
 
 /** Combines the errors of all addresses. The code is the one that they share, or else `ERR_DIAL_FAILED`. */

@@ -5,7 +5,7 @@
 
 import { isSameSecret, keyedHash, sha256 } from '#platform';
 import { Refusal } from '../../base/errors.js';
-import { equalBytes, utf8 } from '../../base/id/bytes.js';
+import { bytesOfU32, equalBytes, joinBytes, utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { type Identity, isSigned } from '../../base/identity/identity.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -38,6 +38,17 @@ export interface HandshakeContext {
 }
 
 type Side = 'dialler' | 'dialled';
+type Purpose = 'identity' | 'group';
+
+/** A label precedes the transcript. It keeps a proof from being reused for another purpose or side. */
+const LABELS = { identity: labelsOf('identity'), group: labelsOf('group') };
+
+function labelsOf(purpose: Purpose): Readonly<Record<Side, Uint8Array>> {
+  return {
+    dialler: utf8(`disgover 1 ${purpose} dialler\n`),
+    dialled: utf8(`disgover 1 ${purpose} dialled\n`),
+  };
+}
 
 export class Handshake {
   readonly #context: HandshakeContext;
@@ -46,7 +57,6 @@ export class Handshake {
   #own: { readonly hello: Hello; readonly frame: Uint8Array } | undefined;
   #peer: { readonly hello: Hello; readonly frame: Uint8Array } | undefined;
   #transcript: Uint8Array | undefined;
-  #nonce: Uint8Array | undefined;
   #prove: Prove | undefined;
   #isProved = false;
   #hasSigned = false;
@@ -58,9 +68,9 @@ export class Handshake {
     this.#dialledId = dialledId;
   }
 
-  /** The nonce of our HELLO, once it is made. */
+  /** The nonce of our HELLO, from when it is made until `finish`. */
   get nonce(): Uint8Array | undefined {
-    return this.#own?.hello.nonce ?? this.#nonce;
+    return this.#own?.hello.nonce;
   }
 
   /** Whether our HELLO says that a PROOF follows. */
@@ -84,16 +94,16 @@ export class Handshake {
     const { identity, peerKeys, secrets, own, group, nonce, arbiter } = this.#context;
     const peerId = this.#peer?.hello.contact.id ?? this.#dialledId;
     const extra = this.#context.greeting?.(peerId === own().id);
-    const remembered = peerId && peerKeys.exchangeKeyOf(peerId);
     // Choose the secret now: PROOF must match this HELLO, even if the secrets are replaced in between.
     this.#prove = secrets.prover();
     const parts = {
-      ...(identity && { key: identity.publicKey, exchangeKey: peerKeys.exchangeKey }),
-      ...(identity && remembered && { remembered }),
-      ...(this.#prove && { provesSecret: true }),
-      ...(arbiter !== undefined && { arbiter }),
-      ...(isVisit && { isVisit }),
-      ...(extra !== undefined && { extra }),
+      key: identity?.publicKey,
+      exchangeKey: identity && peerKeys.exchangeKey,
+      remembered: identity && peerId && peerKeys.exchangeKeyOf(peerId),
+      provesSecret: this.#prove !== undefined,
+      arbiter,
+      isVisit,
+      extra,
     };
     const hello = makeHello({ own: own(), group, dialledId: this.#dialledId }, nonce(), parts);
     const frame = encode(hello).slice();
@@ -108,7 +118,7 @@ export class Handshake {
       own: own(),
       group,
       dialledId: this.#dialledId,
-      requiresIdentity: requiresIdentity || peerKeys.exchangeKeyOf(hello.contact.id) !== undefined,
+      requiresIdentity: requiresIdentity || peerKeys.has(hello.contact.id),
       requiresSecret: secrets.isRequired,
       mayBeTwin,
     });
@@ -124,11 +134,7 @@ export class Handshake {
     if (!this.announcesProof) return undefined;
     const ofIdentity = identity && (this.#keyed() ?? this.#signed(identity));
     const secret = this.#prove?.(this.#message('group', this.#side));
-    return encode({
-      type: 'proof',
-      ...(ofIdentity && { identity: ofIdentity }),
-      ...(secret && { secret }),
-    }).slice();
+    return encode({ type: 'proof', identity: ofIdentity, secret }).slice();
   }
 
   /** Verifies that the peer owns its id and knows the group's secret. */
@@ -145,7 +151,6 @@ export class Handshake {
     const { contact, exchangeKey, arbiter } = this.#peer?.hello ?? {};
     if (this.#hasSigned && contact && exchangeKey) this.#context.peerKeys.remember(contact.id, exchangeKey);
     if (contact && arbiter !== undefined) this.#context.onArbiter?.(contact, arbiter);
-    this.#nonce = this.nonce;
     this.#own = undefined;
     this.#peer = undefined;
     this.#transcript = undefined;
@@ -201,23 +206,16 @@ export class Handshake {
     return this.#side === 'dialler' ? 'dialled' : 'dialler';
   }
 
-  /** The bytes to sign. The label keeps a proof from being reused for another purpose or side. */
-  #message(purpose: 'identity' | 'group', side: Side): Uint8Array {
+  /** The bytes to sign. */
+  #message(purpose: Purpose, side: Side): Uint8Array {
     this.#transcript ??= this.#hashHellos();
-    return Uint8Array.of(...utf8(`disgover 1 ${purpose} ${side}\n`), ...this.#transcript);
+    return joinBytes([LABELS[purpose][side], this.#transcript]);
   }
 
   /** SHA-256 of the dialler's HELLO and then the other, each prefixed with its length (u32, big-endian). */
   #hashHellos(): Uint8Array {
     const [own, peer] = [this.#own?.frame, this.#peer?.frame] as [Uint8Array, Uint8Array];
-    const hellos = this.#side === 'dialler' ? [own, peer] : [peer, own];
-    const bytes = new Uint8Array(hellos.reduce((sum, { length }) => sum + 4 + length, 0));
-    let at = 0;
-    for (const hello of hellos) {
-      new DataView(bytes.buffer).setUint32(at, hello.length);
-      bytes.set(hello, at + 4);
-      at += 4 + hello.length;
-    }
-    return sha256(bytes);
+    const [first, second] = this.#side === 'dialler' ? [own, peer] : [peer, own];
+    return sha256(joinBytes([bytesOfU32(first.length), first, bytesOfU32(second.length), second]));
   }
 }

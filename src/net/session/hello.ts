@@ -3,7 +3,7 @@
 import { quote, Refusal } from '../../base/errors.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
-import { idOfKey } from '../../base/identity/identity.js';
+import { idBytesOfKey } from '../../base/identity/identity.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { type Hello, protocolVersions } from '../../base/wire/messages.js';
 
@@ -33,7 +33,7 @@ export function makeHello(side: HelloSide, nonce: Uint8Array, parts: HelloParts 
     nonce,
     group,
     contact: own,
-    ...(dialledId && { expectedId: bytesOfContactId(dialledId) }),
+    expectedId: dialledId && bytesOfContactId(dialledId),
     ...parts,
   };
 }
@@ -62,7 +62,7 @@ export function judgeHello(hello: Hello, side: HelloSide): Refusal | undefined {
 }
 
 function judgeProofParts({ key, contact, provesSecret }: Hello, side: HelloSide): Refusal | undefined {
-  if (key !== undefined && idOfKey(key) !== contact.id)
+  if (key !== undefined && !contact.hasId(idBytesOfKey(key)))
     return new Refusal('ID_KEY_MISMATCH', `${contact.id} is not the id of the key`);
   if (side.requiresIdentity && key === undefined) return new Refusal('KEY_REQUIRED', 'the peer has no key');
   if (side.requiresSecret && !provesSecret) return new Refusal('BAD_SECRET', 'the peer proves no secret');

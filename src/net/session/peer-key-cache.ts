@@ -42,6 +42,10 @@ export class PeerKeyCache {
     this.#known.set(id, known?.exchangeKey === text ? known : { exchangeKey: text, secret: undefined });
   }
 
+  has(id: ContactId): boolean {
+    return this.#known.has(id);
+  }
+
   exchangeKeyOf(id: ContactId): Uint8Array | undefined {
     const known = this.#known.get(id);
     return known && bytesOfBinaryText(known.exchangeKey);

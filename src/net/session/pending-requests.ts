@@ -94,8 +94,8 @@ export class PendingRequests {
   // Requests in flight, by ascending id. Bounded by limits.requestsInFlightPerPeer. Not a Map, whose
   // discarded hash tables keep settled requests alive for a while (bench: `rpc`).
   readonly #pending: Pending[] = [];
-  // Queued requests. Bounded by limits.requestsInFlight.
-  readonly #waiting = new Set<Pending>();
+  // Queued requests. Bounded by limits.requestsInFlight. Few sessions ever have one.
+  #waiting: Set<Pending> | undefined;
   // The number of abandoned requests that are still unanswered. Each allows one late reply.
   #unanswered = 0;
   #lastId = 0;
@@ -111,7 +111,7 @@ export class PendingRequests {
   }
 
   get size(): number {
-    return this.#pending.length + this.#waiting.size;
+    return this.#pending.length + (this.#waiting?.size ?? 0);
   }
 
   /** The number of requests sent so far. */
@@ -125,14 +125,14 @@ export class PendingRequests {
     if (signal?.aborted) return outgoing.onFailure(signal.reason);
     // The session may have ended since the dial.
     if (this.#ended !== undefined) return outgoing.onFailure(DisgoverError.from(this.#ended));
-    const isFull = this.#pending.length >= limits.requestsInFlightPerPeer;
-    if (isFull && this.#waiting.size >= limits.requestsInFlight)
+    if (this.size >= limits.requestsInFlightPerPeer + limits.requestsInFlight)
       return outgoing.onFailure(new DisgoverError('BUSY', `${this.size} requests to one peer`));
     const now = this.#node.now();
     const pending = new Pending(outgoing, this);
     pending.begin(now);
     if (signal !== undefined) wait(signal, pending);
-    if (!isFull) return this.#start(pending, now);
+    if (this.#pending.length < limits.requestsInFlightPerPeer) return this.#start(pending, now);
+    this.#waiting ??= new Set();
     this.#waiting.add(pending);
     this.#watch(pending.deadline);
   }
@@ -180,7 +180,7 @@ export class PendingRequests {
   release(): void {
     this.#isHeld = false;
     const now = this.#node.now();
-    for (const pending of [...this.#pending, ...this.#waiting]) {
+    for (const pending of this.#all()) {
       pending.begin(now);
       if (pending.requestId !== UNSENT) pending.sent(now, this.#session.roundTrip.deadlineMs);
       this.#watch(pending.deadline);
@@ -212,8 +212,8 @@ export class PendingRequests {
     this.#ended = why;
     this.#cancelAlarm();
     if (this.size === 0) return;
-    const all = [...this.#waiting, ...this.#pending];
-    this.#waiting.clear();
+    const all = this.#all();
+    this.#waiting = undefined;
     const reason = DisgoverError.from(why);
     for (const pending of all) {
       this.#remove(pending);
@@ -240,13 +240,18 @@ export class PendingRequests {
     const { signal } = pending.outgoing;
     if (signal !== undefined) unwait(signal, pending);
     if (pending.requestId === UNSENT) {
-      this.#waiting.delete(pending);
+      this.#waiting?.delete(pending);
       return;
     }
     const at = this.#pending.indexOf(pending);
     if (at === 0) this.#pending.shift();
     else if (at > 0) this.#pending.splice(at, 1);
-    if (at >= 0 && this.#waiting.size > 0) this.#startNext();
+    if (at >= 0) this.#startNext();
+  }
+
+  /** Queued requests come first. If they failed last, they would be sent when another one frees its place. */
+  #all(): readonly Pending[] {
+    return [...(this.#waiting ?? []), ...this.#pending];
   }
 
   #inFlight(requestId: number): Pending | undefined {
@@ -271,15 +276,14 @@ export class PendingRequests {
   #onAlarm(): void {
     this.#cancelAlarm();
     const now = this.#node.now();
-    // Queued requests fail first, or they would be sent when an earlier one frees its place.
-    const due = [...this.#waiting, ...this.#pending].filter(({ deadline }) => deadline <= now);
+    const due = this.#all().filter(({ deadline }) => deadline <= now);
     if (due.some(isMissed)) this.#session.roundTrip.missed();
     for (const pending of due) {
       // One failure may end the session, which fails all the others.
       if (this.#ended !== undefined) return;
       this.giveUp(pending, this.#timeoutError(pending));
     }
-    for (const { deadline } of [...this.#pending, ...this.#waiting]) this.#watch(deadline);
+    for (const { deadline } of this.#all()) this.#watch(deadline);
   }
 
   #timeoutError({ requestId, isCutShort, sentAt, deadline }: Pending): DisgoverError {
@@ -295,9 +299,9 @@ export class PendingRequests {
   }
 
   #startNext(): void {
-    const [next] = this.#waiting;
+    const next = this.#waiting?.values().next().value;
     if (next === undefined) return;
-    this.#waiting.delete(next);
+    this.#waiting?.delete(next);
     this.#start(next, this.#node.now());
   }
 }

@@ -2,7 +2,7 @@
 // head start is over. The first success wins.
 
 import { DisgoverError } from '../../base/errors.js';
-import { type Abortable, onAbort } from '../../base/runtime/abort.js';
+import { type Abortable, AbortScope, onAbort } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 
 export interface RaceOptions<Result> {
@@ -23,11 +23,11 @@ const lost = new DisgoverError('CLOSED', 'another way was faster');
  */
 export async function race<Choice, Result>(
   choices: readonly Choice[],
-  attempt: (choice: Choice, signal: AbortSignal) => Promise<Result>,
+  attempt: (choice: Choice, signal: AbortScope) => Promise<Result>,
   { alarms, headStartMs, signal, discard }: RaceOptions<Result>,
 ): Promise<Result> {
   signal.throwIfAborted();
-  const running = new AbortController();
+  const running = new AbortScope();
   const errors: unknown[] = []; // one for each choice
   let started = 0;
   let failed = 0;
@@ -41,7 +41,7 @@ export async function race<Choice, Result>(
       });
       const won = (result: Result) => {
         // Two attempts may succeed in the same tick.
-        if (running.signal.aborted) return discard(result);
+        if (running.aborted) return discard(result);
         running.abort(lost);
         resolve(result);
       };
@@ -49,10 +49,10 @@ export async function race<Choice, Result>(
         alarm?.cancel();
         const index = started++;
         if (started < choices.length) alarm = alarms.after(headStartMs, startNext);
-        attempt(choices[index] as Choice, running.signal).then(won, (error) => {
+        attempt(choices[index] as Choice, running).then(won, (error) => {
           errors[index] = error;
           failed++;
-          if (running.signal.aborted) return;
+          if (running.aborted) return;
           if (started < choices.length) startNext();
           else if (failed === choices.length) reject(new AggregateError(errors));
         });

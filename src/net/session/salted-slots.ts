@@ -1,7 +1,8 @@
 // Hashes names to a fixed number of slots, so that peers cannot grow a table.
 
-import { sha256 } from '#platform';
-import { utf8 } from '../../base/id/bytes.js';
+import { joinBytes, utf8 } from '../../base/id/bytes.js';
+import { keyOf } from '../../base/id/key.js';
+import { prefixOf } from '../../base/id/prefix.js';
 
 const SALT_BYTES = 32;
 
@@ -19,7 +20,6 @@ export class SaltedSlots {
   /** A slot from 0 to `count` - 1. */
   of(name: string): number {
     this.#salt ??= this.#randomBytes(SALT_BYTES);
-    const digest = sha256(Uint8Array.of(...this.#salt, ...utf8(name)));
-    return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % this.#count;
+    return prefixOf(keyOf(joinBytes([this.#salt, utf8(name)]))) % this.#count;
   }
 }

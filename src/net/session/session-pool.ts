@@ -153,7 +153,7 @@ export class SessionPool {
    * @throws DisgoverError `ERR_NO_TRANSPORT_FOR`, `ERR_DIAL_FAILED`, `ERR_SELF_CONNECT`, `ERR_BUSY`,
    * `ERR_CLOSED`, the transport's error for the address; or the signal's reason.
    */
-  async dial(target: DialTarget, signal?: Abortable, maxMs?: number, isVisit = false): Promise<Session> {
+  dial(target: DialTarget, signal?: Abortable, maxMs?: number, isVisit = false): Promise<Session> {
     if (maxMs === undefined) return this.#dialler.dial(target, signal, isVisit);
     const reason = () => new DisgoverError('DIAL_FAILED', `no link in ${maxMs} ms`);
     return withTimeout({ timers: this.#host.alarms, ms: maxMs, signal, reason }, (scope) =>

@@ -191,7 +191,7 @@ export class Session implements RequestChannel {
     return this.isProved && this.#endedBy === undefined;
   }
 
-  /** The nonce of our HELLO. */
+  /** The nonce of our HELLO, while the handshake lasts. */
   get nonce(): Uint8Array | undefined {
     return this.#handshake.nonce;
   }
@@ -438,8 +438,11 @@ export class Session implements RequestChannel {
   #open(): void {
     const peer = this.peer as EncodedContact;
     this.#link.maxFrameBytes = limits.frameBytes;
-    this.isAddressProved = this.#isProvedAt(addressesOf(peer));
-    this.reachedAt = addressesOf(peer).filter((address) => this.#isReachedAt(address));
+    const addresses = addressesOf(peer);
+    const reached = addresses.filter((address) => this.#isReachedAt(address));
+    this.isAddressProved = this.#isProvedAt(addresses);
+    // The result of `filter` has room for 17 items, and a node has hundreds of sessions.
+    this.reachedAt = reached.length === addresses.length ? addresses : reached;
     this.isProved = true;
     this.#handshake.finish();
     for (const { frame } of this.#held.splice(0)) this.#transmit(frame);

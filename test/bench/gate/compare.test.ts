@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { type Compared, compare, type Standing } from '../../../bench/gate/compare.js';
+import { compare, type Standing } from '../../../bench/gate/compare.js';
 
-const standing = (figures: Partial<Record<Compared, number>> = {}, found = 1): Standing => {
+const standing = (figures: Record<string, number> = {}, found = 1): Standing => {
   const figure = (mean: number) => ({ mean, interval: 0.05 });
   const means = {
     hops: 1.3,

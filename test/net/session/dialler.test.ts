@@ -280,7 +280,7 @@ describe('Dialler', () => {
       await crossroads.accepts(blue);
       const contact = encodedOf('them', { transport: [red, blue] });
       const dialled = (await crossroads.runtime.run(crossroads.dialler.dial(contact))) as unknown as Dialled;
-      expect(dialled).to.deep.equal({ address: blue, id: contact.id });
+      expect(dialled).to.deep.equal({ address: blue, id: contact.id, isVisit: false });
     });
   });
 });

@@ -392,10 +392,10 @@ describe('Handshake', () => {
   });
 
   describe('finish', () => {
-    it('keeps the nonce, by which a node detects that it dialled itself', () => {
+    it('forgets the nonce, so that a peer cannot reflect it later to pose as this node', () => {
       const { a, b } = pair();
       const { dialler } = shake(a, b);
-      expect(dialler.handshake.nonce).to.have.length(16);
+      expect(dialler.handshake.nonce).to.equal(undefined);
     });
 
     it('caches the key only for an admitted peer', () => {

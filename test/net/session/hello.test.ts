@@ -24,6 +24,7 @@ describe('makeHello', () => {
       maxVersion: 1,
       nonce,
       group: 'g',
+      expectedId: undefined,
       contact: own,
     });
   });
