@@ -3,21 +3,30 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { HopsFigure, HopsOptions, HopsResult } from '../src/testing/index.js';
-import { type Compared, compare, compared, type Standing } from './gate/compare.js';
+import { countDials } from './dials/count.js';
+import { flags as dialsFlags } from './dials.js';
+import { compare, type Figure, type Standing } from './gate/compare.js';
 import { flags as hopsFlags, hopsOf } from './hops/options.js';
 import { measureHops } from './lib/disgover.js';
+import { intervalOf } from './lib/internals.js';
 import { flag, type Given, parametersOf } from './lib/parameters.js';
 import { digits, printTable } from './lib/report.js';
 import { writeJson } from './lib/results.js';
+import { meanOf } from './lib/stats.js';
 
-/** Each a command line of `hops`, small enough for all together to take less than a minute. */
-const cases = [
+/** Command lines of `hops` and `dials`. Together they take about a minute. */
+const hopsCases = [
   '--nodes 100 --lookups 200',
   '--nodes 60 --lookups 200 --dead 0.2',
   '--model --nodes 10000 --lookups 800 --networks 1',
   '--model --nodes 10000 --lookups 500 --networks 1 --dead 0.3',
   '--model --nodes 10000 --lookups 300 --networks 1 --adversaries 0.2 --attack fresh --paths 4',
 ];
+
+const dialsCases = ['--nodes 100 --samples 40'];
+
+const HOPS_FIGURES = ['hops', 'requests', 'requestsToEnd', 'bytes', 'bytesToEnd', 'recall'] as const;
+const DIALS_FIGURES = ['dials', 'signatures', 'requests'] as const;
 
 type Baseline = Readonly<Record<string, Standing>>;
 
@@ -27,7 +36,8 @@ export const flags = { update: flag('writes the baseline anew') };
 
 export async function run({ update }: Given<typeof flags>): Promise<void> {
   const standings = new Map<string, Standing>();
-  for (const line of cases) standings.set(line, await measure(line));
+  for (const line of hopsCases) standings.set(line, await hops(line.split(' ')));
+  for (const line of dialsCases) standings.set(`dials ${line}`, await dials(line.split(' ')));
   if (update) return writeJson(file, Object.fromEntries(standings));
   const baseline: Baseline = JSON.parse(readFileSync(file, 'utf8'));
   const worse: string[] = [];
@@ -39,17 +49,22 @@ export async function run({ update }: Given<typeof flags>): Promise<void> {
   if (worse.length > 0) process.exitCode = 1;
 }
 
-async function measure(line: string): Promise<Standing> {
-  const [options] = hopsOf(parametersOf(line.split(' '), hopsFlags)) as [HopsOptions];
-  const [measured] = (await measureHops(options)) as [HopsResult];
-  const figures = compared.map(([row]): [Compared, Standing['figures'][Compared]] => {
-    const { mean, interval = 0 } = measured.figures[row] as HopsFigure;
-    return [row, { mean: rounded(mean), interval: rounded(interval) }];
-  });
-  return {
-    found: measured.found / measured.cell.lookups,
-    figures: Object.fromEntries(figures) as Record<Compared, Standing['figures'][Compared]>,
-  };
+async function hops(args: readonly string[]): Promise<Standing> {
+  const [options] = hopsOf(parametersOf(args, hopsFlags)) as [HopsOptions];
+  const [{ found, cell, figures }] = (await measureHops(options)) as [HopsResult];
+  const entries = HOPS_FIGURES.map((name) => [name, rounded(figures[name] as HopsFigure)]);
+  return { found: found / cell.lookups, figures: Object.fromEntries(entries) };
+}
+
+async function dials(args: readonly string[]): Promise<Standing> {
+  const operations = Object.entries(await countDials(parametersOf(args, dialsFlags)));
+  const entries = operations.flatMap(([operation, samples]) =>
+    DIALS_FIGURES.map((name) => {
+      const counts = samples.map((sample) => sample[name]);
+      return [`${operation}: ${name}`, rounded({ mean: meanOf(counts), interval: intervalOf(counts) })];
+    }),
+  );
+  return { figures: Object.fromEntries(entries) };
 }
 
 /** Shows the case beside its baseline. Returns what is worse, a line each. */
@@ -68,6 +83,6 @@ function show(line: string, before: Standing | undefined, now: Standing): string
     .map(({ figure, now, allowed }) => `${line}: ${figure} ${digits(now, 3)}, allowed ${digits(allowed, 3)}`);
 }
 
-function rounded(value: number): number {
-  return Math.round(value * 1e4) / 1e4;
+function rounded({ mean, interval = 0 }: Pick<HopsFigure, 'mean' | 'interval'>): Figure {
+  return { mean: Number(mean.toFixed(4)), interval: Number(interval.toFixed(4)) };
 }

@@ -19,6 +19,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   dead: () => import('./dead.js'),
   join: () => import('./join.js'),
   start: () => import('./start.js'),
+  dials: () => import('./dials.js'),
   costs: () => import('./costs.js'),
   directory: () => import('./directory.js'),
   handshake: () => import('./handshake.js'),

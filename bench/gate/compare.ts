@@ -1,17 +1,7 @@
 // One case beside its baseline: what is worse than it may be.
 
-import type { HopsFigures } from '../../src/testing/index.js';
-
-/** What is compared, and which way is worse. */
-export const compared = [
-  ['hops', 1],
-  ['requests', 1],
-  ['requestsToEnd', 1],
-  ['bytes', 1],
-  ['bytesToEnd', 1],
-  ['recall', -1],
-] as const satisfies readonly (readonly [keyof HopsFigures, 1 | -1])[];
-export type Compared = (typeof compared)[number][0];
+/** For these figures less is worse. All others are costs. */
+const GAINS: ReadonlySet<string> = new Set(['recall']);
 
 /**
  * By how much a mean may be worse, besides the whole width of its 95 % interval. Other draws of chance are no change for the worse:
@@ -21,13 +11,18 @@ const MARGIN = 0.02;
 
 /** What one case came to. */
 export interface Standing {
-  /** Share of the lookups. */
-  readonly found: number;
-  readonly figures: Readonly<Record<Compared, { readonly mean: number; readonly interval: number }>>;
+  /** The share of the lookups. Absent in a case that throws if a find fails. */
+  readonly found?: number;
+  readonly figures: Readonly<Record<string, Figure>>;
+}
+
+export interface Figure {
+  readonly mean: number;
+  readonly interval: number;
 }
 
 export interface Compare {
-  readonly figure: 'found' | Compared;
+  readonly figure: string;
   readonly before: number;
   readonly now: number;
   /** The worst that passes. */
@@ -36,21 +31,15 @@ export interface Compare {
 }
 
 export function compare(before: Standing, now: Standing): Compare[] {
-  const found: Compare = {
-    figure: 'found',
-    before: before.found,
-    now: now.found,
-    allowed: before.found,
-    isWorse: now.found < before.found,
-  };
-  return [found, ...compared.map(([figure, sign]) => compareFigure(figure, sign, before, now))];
-}
-
-function compareFigure(figure: Compared, sign: 1 | -1, before: Standing, now: Standing): Compare {
-  const { mean, interval } = before.figures[figure];
-  const allowed = mean + sign * (MARGIN * mean + 2 * interval);
-  const value = now.figures[figure].mean;
-  // Also where there is no figure any more.
-  const isWorse = !(sign * (value - allowed) <= 0);
-  return { figure, before: mean, now: value, allowed, isWorse };
+  const figures = Object.entries(before.figures).map(([figure, { mean, interval }]) => {
+    const sign = GAINS.has(figure) ? -1 : 1;
+    const allowed = mean + sign * (MARGIN * mean + 2 * interval);
+    const value = now.figures[figure]?.mean ?? Number.NaN;
+    // A missing figure is worse, too.
+    return { figure, before: mean, now: value, allowed, isWorse: !(sign * (value - allowed) <= 0) };
+  });
+  if (before.found === undefined) return figures;
+  const { found = 0 } = now;
+  const isWorse = found < before.found;
+  return [{ figure: 'found', before: before.found, now: found, allowed: before.found, isWorse }, ...figures];
 }

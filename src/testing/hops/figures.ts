@@ -87,7 +87,7 @@ function meanOf(samples: readonly number[]): number {
   return samples.reduce((sum, sample) => sum + sample, 0) / samples.length;
 }
 
-function intervalOf(samples: readonly number[]): number {
+export function intervalOf(samples: readonly number[]): number {
   const mean = meanOf(samples);
   const freedom = samples.length - 1;
   const variance = samples.reduce((sum, sample) => sum + (sample - mean) * (sample - mean), 0) / freedom;
