@@ -66,6 +66,25 @@ describe('disgover hops', () => {
     expect(readdirSync(folder)).to.have.members(['a.csv', 'real.csv']);
   });
 
+  it('keeps the old file if a cell fails, and names the arbiter as the cause', async () => {
+    writeFileSync(path('a.csv'), 'mine');
+    writeFileSync(
+      path('mine.mjs'),
+      `${ARBITER} export const arbiterDefaults = (contact) => contact.data.rank;`,
+    );
+    const { stderr } = await run(
+      'hops',
+      '--nodes',
+      '3',
+      '--arbiter',
+      path('mine.mjs'),
+      '--csv',
+      path('a.csv'),
+    );
+    expect(stderr).to.match(/^ARBITER_THREW: arbiterDefaults: "TypeError/);
+    expect([readdirSync(folder).sort(), read('a.csv')]).to.deep.equal([['a.csv', 'mine.mjs'], 'mine']);
+  });
+
   context('when a sweep is interrupted', () => {
     const argsOf = (jobs: number) => [
       ...['hops', '--nodes', '4,5', '--k', '2', '--lookups', '5', '--jobs', String(jobs)],

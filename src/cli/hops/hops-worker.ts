@@ -2,7 +2,8 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { arbiterNamed } from '../../agent/config/arbiter-choice.js';
-import { DisgoverError, detailOf, type FaultCode } from '../../base/errors.js';
+import type { ArbiterModule } from '../../agent/config/arbiter-file.js';
+import { DisgoverError, detailOf, type FaultCode, quoteThrown } from '../../base/errors.js';
 import type { HopsSetting } from '../../testing/hops/cells.js';
 import { type HopsResult, measureCell } from '../../testing/hops/measure-hops.js';
 import type { HopsCell } from '../../testing/hops/parameters.js';
@@ -30,8 +31,25 @@ function onProgress(share: number): void {
   send({ type: 'progress', share });
 }
 
+/** A node passes on the errors of `arbiterDefaults` as they are, and they would look like a bug of ours. */
+function guarded(module: ArbiterModule): ArbiterModule {
+  const { arbiterDefaults } = module;
+  if (typeof arbiterDefaults !== 'function') return module;
+  const fill: typeof arbiterDefaults = (...args) => {
+    try {
+      return arbiterDefaults(...args);
+    } catch (thrown) {
+      throw new DisgoverError('ARBITER_THREW', `arbiterDefaults: ${quoteThrown(thrown)}`);
+    }
+  };
+  return { ...module, arbiterDefaults: fill };
+}
+
 try {
-  const setting = { ...(latency && { latency }), ...(arbiter && { arbiter: await arbiterNamed(arbiter) }) };
+  const setting = {
+    ...(latency && { latency }),
+    ...(arbiter && { arbiter: guarded(await arbiterNamed(arbiter)) }),
+  };
   send({ type: 'result', result: await measureCell(cell, setting, onProgress) });
 } catch (error) {
   if (!(error instanceof DisgoverError)) throw error;

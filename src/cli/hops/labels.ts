@@ -18,21 +18,22 @@ export type CellField = keyof HopsCell;
 /** Cells of text. The first row is the header. */
 export type Table = readonly (readonly string[])[];
 
-export const cellFields: readonly CellField[] = ['mode', ...parameterNames];
+const cellFields: readonly CellField[] = ['mode', ...parameterNames];
 
-export const figureLabels: Readonly<Record<FigureName, string>> = {
-  hops: 'hops',
-  requests: 'requests',
-  dials: 'dials',
-  bytes: 'bytes',
-  roundTrips: 'round trips',
-  ms: 'milliseconds',
-  requestsToEnd: 'requests to end',
-  dialsToEnd: 'dials to end',
-  bytesToEnd: 'bytes to end',
-  roundTripsToEnd: 'round trips to end',
-  recall: 'recall',
-  table: 'routing table',
+/** The label of each figure, and the decimals of its mean and of its quantiles. */
+const formats: Readonly<Record<FigureName, readonly [string, number, number]>> = {
+  hops: ['hops', 3, 0],
+  requests: ['requests', 2, 0],
+  dials: ['dials', 2, 0],
+  bytes: ['bytes', 0, 0],
+  roundTrips: ['round trips', 2, 2],
+  ms: ['milliseconds', 1, 0],
+  requestsToEnd: ['requests to end', 2, 0],
+  dialsToEnd: ['dials to end', 2, 0],
+  bytesToEnd: ['bytes to end', 0, 0],
+  roundTripsToEnd: ['round trips to end', 2, 2],
+  recall: ['recall', 3, 2],
+  table: ['routing table', 1, 0],
 };
 
 /** `hintBytes` → `hint-bytes`, with `-` as the separator. */
@@ -61,6 +62,10 @@ export function dimensionsOf(results: readonly HopsResult[]): CellField[] {
   return dimensions;
 }
 
+export function commonFieldsOf(results: readonly HopsResult[]): CellField[] {
+  return cellFields.filter((field) => new Set(results.map(({ cell }) => cell[field])).size === 1);
+}
+
 /** Such as `1,000 nodes, k 20`. */
 export function labelOf(cell: HopsCell, fields: readonly CellField[]): string {
   const texts = fields.map((field) => {
@@ -81,9 +86,8 @@ export function titleOf(results: readonly HopsResult[], { latency, arbiter }: Or
   const { cell } = results[0] as HopsResult;
   const isWorthNaming = (field: CellField) =>
     field === 'mode' || ALWAYS_NAMED.includes(field) || cell[field] !== parameters[field].usual;
-  const common = cellFields.filter((field) => results.every((result) => result.cell[field] === cell[field]));
   const files = [latency && `latency ${latency}`, arbiter && `arbiter ${arbiter}`];
-  return [labelOf(cell, common.filter(isWorthNaming)), ...files].filter(Boolean).join(', ');
+  return [labelOf(cell, commonFieldsOf(results).filter(isWorthNaming)), ...files].filter(Boolean).join(', ');
 }
 
 export function foundText({ found, cell }: HopsResult): string {
@@ -96,13 +100,10 @@ export function figuresTable({ figures, ideal }: HopsResult): Table {
     const figure = figures[name];
     if (figure === undefined) return [];
     const { mean, interval, p50, p95, p99, max } = figure;
-    const decimals = /^(?:bytes|ms|table)/.test(name) ? 0 : 2;
-    const ofMean = /^(?:hops|recall)/.test(name) ? 3 : decimals;
-    const quantiles = [p50, p95, p99, max].map((value) =>
-      digits(value, /^r(?:ound|ecall)/.test(name) ? 2 : 0),
-    );
+    const [label, ofMean, ofQuantile] = formats[name];
+    const quantiles = [p50, p95, p99, max].map((value) => digits(value, ofQuantile));
     const best = name in ideal ? digits(ideal[name as 'hops'], 2) : '';
-    return [[figureLabels[name], digits(mean, ofMean), digits(interval, ofMean), best, ...quantiles]];
+    return [[label, digits(mean, ofMean), digits(interval, ofMean), best, ...quantiles]];
   });
   return [['', 'mean', '±', 'ideal', 'p50', 'p95', 'p99', 'max'], ...rows];
 }
@@ -123,7 +124,7 @@ export function overviewTable(results: readonly HopsResult[]): Table {
     ...means.map((name) => digits(figures[name]?.mean, 2)),
     digits(figures.table?.mean, 0),
   ]);
-  const heads = ['found', 'hops', '±', 'ideal', 'p99', ...means.map((name) => figureLabels[name]), 'table'];
+  const heads = ['found', 'hops', '±', 'ideal', 'p99', ...means.map((name) => formats[name][0]), 'table'];
   return [[...dimensions.map((field) => spelled(field, ' ')), ...heads], ...rows];
 }
 

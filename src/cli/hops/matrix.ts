@@ -78,8 +78,10 @@ function isIndex([first, ...others]: readonly Row[]): boolean {
 
 /** The column of each row's site. Rows and columns may be sorted differently. */
 function columnsOf(header: Row, rows: readonly Row[], fail: Fail): number[] {
-  const names = header.cells.slice(-rows.length).map((name) => name.toLowerCase());
-  const columns = rows.map(({ cells: [name = ''] }) => names.indexOf(name.toLowerCase()));
+  // R replaces the punctuation in the names of columns.
+  const plain = (name = '') => name.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
+  const names = header.cells.slice(-rows.length).map(plain);
+  const columns = rows.map(({ cells }) => names.indexOf(plain(cells[0])));
   if (columns.every((column) => column === -1)) return [...rows.keys()];
   const odd = rows.find((_, i) => columns[i] === -1 || columns.indexOf(columns[i] as number) < i);
   return odd

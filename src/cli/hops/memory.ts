@@ -20,6 +20,9 @@ const ENTRY_BYTES = 3_000;
 /** A replica of an entity. */
 const REPLICA_BYTES = 1_000;
 
+/** The rest of a thread's memory is outside its heap. */
+const HEAP_SHARE = 0.8;
+
 export interface Memory {
   /** What the process may use in all. */
   readonly availableBytes: number;
@@ -68,10 +71,10 @@ export function planOf(cells: readonly HopsCell[], maxJobs: number, memory: Memo
   const advice = largest.mode === 'engine' ? 'use --model, or fewer --nodes' : 'use fewer --nodes';
   checkFit(ofCell, bytes + YOUNG_BYTES, room, advice);
   if (memory.isHeapFixed)
-    checkFit(ofCell, bytes, memory.heapBytes, `raise --max-old-space-size, or ${advice}`);
+    checkFit(ofCell, HEAP_SHARE * bytes, memory.heapBytes, `raise --max-old-space-size, or ${advice}`);
 
   const jobs = Math.min(maxJobs, cells.length, Math.floor(room / (bytes + YOUNG_BYTES)));
-  return { jobs, heapBytes: room / jobs - YOUNG_BYTES };
+  return { jobs, heapBytes: HEAP_SHARE * (room / jobs - YOUNG_BYTES) };
 }
 
 function checkFit(what: string, bytes: number, room: number, advice: string): void {

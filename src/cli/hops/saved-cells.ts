@@ -44,7 +44,9 @@ export class SavedCells {
 
   /** Removes all saved cells, also those of other inputs. */
   async clear(): Promise<void> {
-    const names = (await readdir(this.folder)).filter((name) => /^[\da-f]{64}\.json$/.test(name));
+    const names = (await readdir(this.folder).catch(() => [])).filter((name) =>
+      /^[\da-f]{64}\.json$/.test(name),
+    );
     for (const name of names) await rm(join(this.folder, name), { force: true });
   }
 

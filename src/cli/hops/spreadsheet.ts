@@ -27,7 +27,7 @@ export function readSheet(saved: Uint8Array): Sheet {
   const lines = decodeText(saved)
     .text.split('\n')
     .map((text, i) => ({ text, line: i + 1 }))
-    .filter(({ text }) => !/^\s*(?:$|#(?![,;\t])|"?sep=.)/.test(text));
+    .filter(({ text }) => !/^\s*(?:$|# |"?sep=.)/.test(text));
   const unquoted = lines.map(({ text }) => text.replace(/"[^"]*"/g, '').trim());
   const isUsed = (mark: string) => 2 * unquoted.filter((text) => text.includes(mark)).length >= lines.length;
   const separator = SEPARATORS.find(isUsed);

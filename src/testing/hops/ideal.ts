@@ -14,12 +14,14 @@ export interface HopsIdeal {
   readonly shares: readonly number[];
 }
 
-/** Enough for a standard error of 0.005 hops. A small cell gets fewer, and is still much less precise. */
+/** Enough for a standard error of 0.005 hops. */
 const MAX_LOOKUPS = 10_000;
+const MIN_LOOKUPS = 500;
+/** A small cell needs no precise reference. */
 const LOOKUPS_FOR_ONE = 20;
 
 export function idealOf({ nodes, k, alpha, target, lookups: measured }: HopsCell): HopsIdeal {
-  const lookups = Math.min(MAX_LOOKUPS, LOOKUPS_FOR_ONE * measured);
+  const lookups = Math.min(MAX_LOOKUPS, Math.max(MIN_LOOKUPS, LOOKUPS_FOR_ONE * measured));
   const [cell] = cellsOf({ model: true, plain: true, nodes, k, alpha, target, lookups }) as [HopsCell];
   const finds = Array.from({ length: cell.networks }, (_, seed) => {
     const network = new Network(cell, seed);

@@ -33,7 +33,7 @@ describe('parseMatrix', () => {
     'a title, a note, and empty rows and columns': `Round trips,,,,,\n,,,,,\n${NAMED.replace(/.+/g, ',$&,')}Source: ping`,
     'an upper triangle': 'from/to,eu,us,ap\neu,,80.5,1200\nus,,,150\nap,,,',
     'a lower triangle': ',eu,us,ap\neu\nus,80.5,-\nap,1200,150,N/A',
-    'columns in another order': ',AP,eu,us\neu,1200,0,80.5\nus,150,80.5,0\nap,0,1200,150',
+    'columns in another order': ',AP,e.u,us\neu,1200,0,80.5\nus,150,80.5,0\nap,0,1200,150',
   };
   for (const [form, saved] of Object.entries(forms)) {
     it(`reads ${form}`, () => expect(parse(saved)).to.deep.equal(MATRIX));

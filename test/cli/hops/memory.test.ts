@@ -17,7 +17,7 @@ describe('planOf', () => {
     const cells = cellsOf({ nodes: 10_000, seed });
     const { jobs, heapBytes } = planOf(cells, 6, memory);
     expect(jobs).to.be.within(2, 5);
-    expect(heapBytes).to.be.at.least(bytesOf(cells[0] as HopsCell));
+    expect(heapBytes).to.be.at.least(0.8 * bytesOf(cells[0] as HopsCell));
     expect(jobs * (heapBytes + YOUNG_BYTES)).to.be.at.most(memory.availableBytes);
   });
 

@@ -114,6 +114,10 @@ describe('measureHops', () => {
     for (const { bytes } of remote(result)) expect(bytes).to.be.above(1_000);
   });
 
+  it('fails if the round trips are too long for any node to join', async () => {
+    await expectCode(measure({ nodes: 3, latency: [[60_000]] }), 'ERR_BAD_OPTION');
+  });
+
   it('fails if the arbiter throws', async () => {
     const arbiter = () => {
       throw new DisgoverError('BAD_CLOCK', 'no clock');

@@ -4,16 +4,16 @@ import type { Table } from '../labels.js';
 import { escapeText, type Plot, svgOf } from './svg.js';
 
 const STYLE = `
-body { margin: 0 auto; max-width: 960px; padding: 24px 20px 48px; background: #fff; color: #111;
+body { margin: 0 auto; max-width: 1120px; padding: 24px 20px 48px; background: #fff; color: #111;
   font: 15px/1.5 system-ui, sans-serif; }
 h1 { font-size: 24px; margin: 0; } h2 { font-size: 18px; margin: 36px 0 4px; } h3 { font-size: 15px; margin: 24px 0 0; }
 p { margin: 4px 0; color: #444; overflow-wrap: anywhere; }
-.row { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(440px, 100%), 1fr)); gap: 12px 24px; }
-figure { margin: 0; break-inside: avoid; } svg { display: block; max-width: 100%; height: auto; }
+.row { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(460px, 100%), 1fr)); gap: 12px 16px; }
+figure { margin: 0; width: fit-content; break-inside: avoid; } svg { display: block; max-width: 100%; height: auto; }
 figure a { display: block; margin-right: 30px; text-align: right; font-size: 12px; color: #555; }
 .table { overflow-x: auto; margin-top: 8px; }
-table { border-collapse: collapse; width: 100%; font-size: 13px; font-variant-numeric: tabular-nums; }
-th, td { padding: 3px 6px; border-bottom: 1px solid #ddd; text-align: right; white-space: nowrap; }
+table { border-collapse: collapse; width: 100%; font-size: 12.5px; font-variant-numeric: tabular-nums; }
+th, td { padding: 3px 5px; border-bottom: 1px solid #ddd; text-align: right; white-space: nowrap; }
 th { border-color: #111; } tr > :first-child { padding-left: 0; text-align: left; }
 footer { margin-top: 40px; font-size: 13px; }
 @media print { figure a { display: none; } }

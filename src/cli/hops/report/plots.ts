@@ -2,18 +2,18 @@
 
 import type { HopsResult } from '../../../testing/hops/measure-hops.js';
 import { parameters } from '../../../testing/hops/parameters.js';
-import { type CellField, digits, dimensionsOf, labelOf, spelled } from '../labels.js';
+import { type CellField, commonFieldsOf, digits, dimensionsOf, labelOf, spelled } from '../labels.js';
 import { type Axis, axisOver, type Plot, type Point, type Series, STYLES } from './svg.js';
 
 /** A figure that is plotted against a parameter. */
 export interface Trend {
-  readonly title: string;
   readonly label: string;
   readonly measured: (result: HopsResult) => { mean: number; interval?: number } | undefined;
   readonly ideal?: (result: HopsResult) => number;
 }
 
 const CURVE_POINTS = 200;
+const MAIN_FIELDS: readonly CellField[] = ['mode', 'nodes', 'k', 'alpha'];
 
 const units: Partial<Record<CellField, string>> = {
   nodes: 'nodes',
@@ -90,16 +90,14 @@ export function timePlots(results: readonly HopsResult[]): Plot[] {
 }
 
 /** The share of lookups for each number of hops, beside the ideal share. `all`: the cells with the same axes. */
-export function histogramPlot(
-  { cell, histogram, found, ideal }: HopsResult,
-  all: readonly HopsResult[],
-): Plot {
-  const length = Math.max(...all.flatMap((result) => [result.histogram.length, result.ideal.shares.length]));
+export function histogramPlot(result: HopsResult, all: readonly HopsResult[]): Plot {
+  const { histogram, found, ideal } = result;
+  const length = Math.max(...all.flatMap((other) => [other.histogram.length, other.ideal.shares.length]));
   const ticks = Array.from({ length }, (_, at) => ({ at, text: String(at) }));
   const bars = (shares: readonly number[]) =>
     ({ kind: 'bars', style: 0, points: shares.map((share, x) => ({ x, y: 100 * share })) }) as const;
   return {
-    title: labelOf(cell, [...new Set(['mode', ...dimensionsOf(all)] as const)]),
+    title: titleOf([result], dimensionsOf(all)),
     x: { label: 'hops', from: -0.5, to: length - 0.5, ticks },
     y: axisOver('share of the found targets (%)', [100]),
     series: [
@@ -115,13 +113,20 @@ function panelsOf(results: readonly HopsResult[], fields: readonly CellField[]) 
   while (split < fields.length - 1 && groupsOf(results, fields.slice(split)).length > STYLES) split++;
   const [ofTitle, ofLine] = [fields.slice(0, split), fields.slice(split)];
   return groupsOf(results, ofTitle).flatMap(({ members }) => {
-    const { cell } = members[0] as HopsResult;
-    const title = labelOf(cell, fields.includes('mode') ? ofTitle : ['mode', ...ofTitle]);
+    const title = titleOf(members, ofTitle);
     const lines = groupsOf(members, ofLine);
     const size = Math.ceil(lines.length / Math.ceil(lines.length / STYLES));
     const starts = lines.map((_, i) => i).filter((i) => i % size === 0);
     return starts.map((start) => ({ title, lines: lines.slice(start, start + size) }));
   });
+}
+
+/** A saved plot has no page around it, so its title names the mode and the main parameters. */
+function titleOf(results: readonly HopsResult[], fields: readonly CellField[]): string {
+  const named = commonFieldsOf(results).filter(
+    (field) => MAIN_FIELDS.includes(field) || fields.includes(field),
+  );
+  return labelOf((results[0] as HopsResult).cell, named);
 }
 
 function groupsOf(results: readonly HopsResult[], fields: readonly CellField[]) {

@@ -1,7 +1,8 @@
 // The lookups of one network in the real engine: the nodes join, settle, register entities, and look them up.
 
+import { DisgoverError, detailOf } from '../../../base/errors.js';
 import { contactIdOfBytes } from '../../../base/id/contact-id.js';
-import { MAX_RUN_MS } from '../../check.js';
+import { badOption, MAX_RUN_MS } from '../../check.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';
 import type { SeededRandom } from '../../seeded-random.js';
 import { checkHonest, type HopsSetting } from '../cells.js';
@@ -34,16 +35,20 @@ export function measureInEngine(
   const phase = (from: number, to: number) => (share: number) => onProgress(from + share * (to - from));
   const measure = async () => {
     await nodes.join(phase(0, 0.4));
-    await wait(nodes, SETTLE_MS, phase(0.4, 0.75));
+    // Most buckets fill in the first third of that time.
+    await wait(nodes, SETTLE_MS / 3, phase(0.4, 0.8));
+    await wait(nodes, (2 * SETTLE_MS) / 3, phase(0.8, 0.85));
+    if (nodes.scenario.up.every(({ node }) => node.routing.size === 0))
+      throw badOption('no simulated node could join: the round trips are longer than the timeouts of a node');
     const busy = nodes.spare(cell.busy, nodes.honest);
     // Busy nodes first make as many lookups as are counted.
     const warmUp = cell.busy > 0 ? cell.lookups : 0;
     const entities = cell.target === 'entity' ? await register(nodes, cell, warmUp + cell.lookups) : [];
     if (cell.churn > 0) nodes.beginChurn();
-    await wait(nodes, cell.churn > 0 ? HOUR_MS : QUIET_MS, phase(0.75, 0.9));
+    await wait(nodes, cell.churn > 0 ? HOUR_MS : QUIET_MS, phase(0.85, 0.95));
     await nodes.beginFaults();
     const all = { ...cell, lookups: warmUp + cell.lookups };
-    return (await lookUp(nodes, all, busy, entities, phase(0.9, 1))).slice(warmUp);
+    return (await lookUp(nodes, all, busy, entities, phase(0.95, 1))).slice(warmUp);
   };
   // The nodes are not closed. They hold only memory, and their goodbyes would cost a fifth of the run.
   return nodes.scenario.runtime.run(measure, { maxMs: MAX_RUN_MS });
@@ -63,7 +68,12 @@ async function register(nodes: SimulatedNodes, cell: HopsCell, lookups: number):
   const askers = Math.min(ASKERS, cell.busy || ASKERS);
   const registerOne = async (): Promise<Target[]> => {
     const host = anyOf(hosts, scenario.chance.entities);
-    const { id } = await scenario.register(host);
+    const { id } = await scenario.register(host).catch((cause) => {
+      if (!(cause instanceof DisgoverError)) throw cause;
+      throw new DisgoverError(cause.fault, `a simulated node cannot register an entity: ${detailOf(cause)}`, {
+        cause,
+      });
+    });
     return Array.from({ length: askers }, () => ({ id, host }));
   };
   const targets: Target[] = [];

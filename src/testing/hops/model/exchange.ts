@@ -7,6 +7,8 @@ import { encode } from '../../../base/wire/encode.js';
 export interface ExchangeBytes {
   readonly request: number;
   readonly reply: number;
+  /** A reply with only the entity's contact. */
+  readonly exact: number;
 }
 
 /** The reply has `named` contacts, like those of simulated nodes. */
@@ -15,8 +17,10 @@ export function exchangeBytes(named: number): ExchangeBytes {
   const transport = { type: 'memory', host: 'node-1000', port: 1 };
   const contact = EncodedContact.from({ id: contactIdOfBytes(id), transport });
   const contacts = Array.from({ length: named }, () => contact);
+  const empty = { type: 'nodes', requestId: 1, contacts: [], conflicts: [] } as const;
   return {
     request: encode({ type: 'findNode', requestId: 1, target: { id }, announced: [], withdrawn: [] }).length,
-    reply: encode({ type: 'nodes', requestId: 1, contacts, conflicts: [] }).length,
+    reply: encode({ ...empty, contacts }).length,
+    exact: encode({ ...empty, exact: { contact, ttlSeconds: 3_600 } }).length,
   };
 }

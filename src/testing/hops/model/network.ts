@@ -75,7 +75,7 @@ export class Network {
 
   #run(endsWhenFound: boolean) {
     const { k, target, late, tellKnown } = this.#cell;
-    const nodes = this.#nodes;
+    const [nodes, { exact }] = [this.#nodes, this.#bytes];
     const asker = this.#anyHonest();
     const node = target === 'node' ? this.#anyHonest(asker) : undefined;
     const point = node === undefined ? randomPoint(this.#random) : nodes.pointOf(node);
@@ -102,12 +102,9 @@ export class Network {
         if (find !== undefined || this.#lies(indexOf(contact)) || !hasTarget(indexOf(contact), named)) return;
         const { requests, answers } = lookup;
         // A node that was asked for the contact alone names no other nodes.
-        find = {
-          hops: depth,
-          requests,
-          bytes: this.#bytesOf(requests, answers + Number(!exactWillDo)),
-          roundTrips,
-        };
+        const bytes =
+          this.#bytesOf(requests, answers + Number(!exactWillDo)) + (node === undefined ? exact : 0);
+        find = { hops: depth, requests, bytes, roundTrips };
       },
       isEnough: () => endsWhenFound && find !== undefined,
     });
