@@ -129,7 +129,8 @@ describe('disgover hops', () => {
       ['the matrix has changed', () => writeFileSync(path('sites.csv'), '5')],
       ['the seed is another', () => {}, ['--seed', '2']],
     ];
-    for (const [what, change, more = []] of sized(changes.slice(0, 1), changes)) {
+    // saved-cells.test.ts checks the same without processes.
+    for (const [what, change, more = []] of sized([], changes)) {
       it(`measures all cells again if ${what}`, async () => {
         await interrupt('SIGKILL');
         change();

@@ -41,10 +41,10 @@ export function spelled(name: string, separator: string): string {
   return name.replace(/[A-Z]/g, (letter) => separator + letter.toLowerCase());
 }
 
-/** A dash for a missing value. */
+/** With commas between thousands, and a dash for a missing value. */
 export function digits(value: number | undefined, decimals: number): string {
   if (value === undefined || Number.isNaN(value)) return '–';
-  return value.toLocaleString('en-US', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
+  return value.toFixed(decimals).replace(/^\d+/, (whole) => whole.replace(/\B(?=(?:\d{3})+$)/g, ','));
 }
 
 /** Never rounds up to 100 %. */

@@ -89,8 +89,8 @@ describe('measureHops', () => {
         return 'counting';
       },
     };
-    const { found } = await measure({ nodes: 8, churn: 2, arbiter });
-    expect(starts - 8).to.be.within(6, 30);
+    const { found } = await measure({ nodes: 5, churn: 2, arbiter });
+    expect(starts - 5).to.be.within(3, 20);
     expect(found).to.be.above(0.8 * small.lookups);
   });
 

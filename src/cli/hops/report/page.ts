@@ -3,7 +3,7 @@
 import type { HopsResult } from '../../../testing/hops/measure-hops.js';
 import { figuresTable, foundText, glossaryOf, type Origin, overviewTable, titleOf } from '../labels.js';
 import { element, figure, framed, row, table } from './frame.js';
-import { histogramPlot, type Trend, timePlots, trendPlots } from './plots.js';
+import { histogramPlots, type Trend, timePlots, trendPlots } from './plots.js';
 import { escapeText } from './svg.js';
 
 const trends: readonly Trend[] = [
@@ -44,17 +44,18 @@ export function reportPage(results: readonly HopsResult[], origin: Origin): stri
 }
 
 function ofCell(result: HopsResult): string[] {
-  const plots = [histogramPlot(result, [result]), ...timePlots([result])];
+  const plots = [...histogramPlots([result]), ...timePlots([result])];
   return [element('p', foundText(result)), row(plots.map(figure)), table(figuresTable(result))];
 }
 
 function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
   const hasMisses = results.some(({ found, cell }) => found < cell.lookups);
   const means = (hasMisses ? [...trends, found] : trends).flatMap((trend) => trendPlots(results, trend));
-  const cells = results.flatMap((result) => [
+  const histograms = histogramPlots(results).map(figure);
+  const cells = results.flatMap((result, i) => [
     element('h3', titleOf([result], origin)),
     element('p', foundText(result)),
-    row([figure(histogramPlot(result, results)), table(figuresTable(result))]),
+    row([histograms[i] as string, table(figuresTable(result))]),
   ]);
   return [
     table(overviewTable(results)),

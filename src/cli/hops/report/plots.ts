@@ -89,22 +89,24 @@ export function timePlots(results: readonly HopsResult[]): Plot[] {
   });
 }
 
-/** The share of lookups for each number of hops, beside the ideal share. `all`: the cells with the same axes. */
-export function histogramPlot(result: HopsResult, all: readonly HopsResult[]): Plot {
-  const { histogram, found, ideal } = result;
-  const length = Math.max(...all.flatMap((other) => [other.histogram.length, other.ideal.shares.length]));
+/** For each cell, the share of lookups by their hops, beside the ideal share. */
+export function histogramPlots(results: readonly HopsResult[]): Plot[] {
+  const dimensions = dimensionsOf(results);
+  const length = Math.max(
+    ...results.flatMap(({ histogram, ideal }) => [histogram.length, ideal.shares.length]),
+  );
   const ticks = Array.from({ length }, (_, at) => ({ at, text: String(at) }));
   const bars = (shares: readonly number[]) =>
     ({ kind: 'bars', style: 0, points: shares.map((share, x) => ({ x, y: 100 * share })) }) as const;
-  return {
-    title: titleOf([result], dimensionsOf(all)),
+  return results.map((result) => ({
+    title: titleOf([result], dimensions),
     x: { label: 'hops', from: -0.5, to: length - 0.5, ticks },
     y: axisOver('share of the found targets (%)', [100]),
     series: [
-      { name: 'measured', ...bars(histogram.map((count) => count / found)) },
-      { name: 'ideal', isReference: true, ...bars(ideal.shares) },
+      { name: 'measured', ...bars(result.histogram.map((count) => count / result.found)) },
+      { name: 'ideal', isReference: true, ...bars(result.ideal.shares) },
     ],
-  };
+  }));
 }
 
 /** One line for each combination of the fields. The first fields move into the titles until the lines fit. */

@@ -2,7 +2,7 @@
 
 import { DisgoverError, detailOf } from '../../../base/errors.js';
 import { contactIdOfBytes } from '../../../base/id/contact-id.js';
-import { badOption, MAX_RUN_MS } from '../../check.js';
+import { MAX_RUN_MS } from '../../check.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';
 import type { SeededRandom } from '../../seeded-random.js';
 import { checkHonest, type HopsSetting } from '../cells.js';
@@ -38,8 +38,7 @@ export function measureInEngine(
     // Most buckets fill in the first third of that time.
     await wait(nodes, SETTLE_MS / 3, phase(0.4, 0.8));
     await wait(nodes, (2 * SETTLE_MS) / 3, phase(0.8, 0.85));
-    if (nodes.scenario.up.every(({ node }) => node.routing.size === 0))
-      throw badOption('no simulated node could join: the round trips are longer than the timeouts of a node');
+    nodes.checkJoined();
     const busy = nodes.spare(cell.busy, nodes.honest);
     // Busy nodes first make as many lookups as are counted.
     const warmUp = cell.busy > 0 ? cell.lookups : 0;

@@ -7,6 +7,7 @@ import { closestOf } from '../../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../../base/id/contact-id.js';
 import { keyOf } from '../../../base/id/key.js';
 import type { Disgover } from '../../../node/disgover.js';
+import { badOption } from '../../check.js';
 import { samplerOf } from '../../distribution.js';
 import { drawn } from '../../scenario/node-set.js';
 import { ScenarioNetwork } from '../../scenario/scenario-network.js';
@@ -85,6 +86,14 @@ export class SimulatedNodes {
       await Promise.all(Array.from({ length: wave }, () => this.#add()));
       onProgress(up.length / nodes);
     }
+  }
+
+  /** @throws DisgoverError `ERR_BAD_OPTION` if most nodes have not even one bucket's worth of peers. */
+  checkJoined(): void {
+    const { nodes, k } = this.#cell;
+    const outside = this.scenario.up.filter(({ node }) => node.routing.size < Math.min(k, nodes - 1)).length;
+    if (outside > nodes / 2)
+      throw badOption(`${outside} of ${nodes} nodes could not join: the latency exceeds their timeouts`);
   }
 
   /** From now on, random nodes crash at random times, and a new node joins for each. */
