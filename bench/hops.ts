@@ -19,7 +19,7 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   for (const options of hopsOf(given)) results.push(...(await measure(options)));
   const { command, commit = 'of an unknown commit' } = provenance();
   const origin = { version: commit, command: `npm run bench -- ${command}` };
-  for (const line of terminalLines(results, origin)) console.log(line);
+  console.log(terminalLines(results, origin).join('\n'));
   for (const result of results) if (!passesGate(result)) process.exitCode = 1;
   record(given.json, { runs: results.map(asRun) });
   if (given.report !== undefined) writeFileSync(given.report, reportPage(results, origin));

@@ -26,8 +26,6 @@ export { defaultSizes } from '../src/control/orders/order-sizes.js';
 export { Arbitration } from '../src/dht/contacts/arbitrate.js';
 export { Contacts } from '../src/dht/contacts/contacts.js';
 export { converge } from '../src/dht/lookup/converge.js';
-export { DisjointLookup } from '../src/dht/lookup/disjoint-lookup.js';
-export { likelyHolders } from '../src/dht/lookup/holders.js';
 export { Lookup } from '../src/dht/lookup/lookup.js';
 export { LookupRunner } from '../src/dht/lookup/lookup-runner.js';
 export { Sweep } from '../src/dht/registrar/sweep/sweep.js';
