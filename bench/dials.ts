@@ -18,10 +18,10 @@ export const flags = {
 export async function run(parameters: Given<typeof flags>): Promise<void> {
   const { nodes, 'round-trip': roundTrip, secret, json } = parameters;
   const operations = await countDials(parameters);
-  const columns = ['dials', 'signatures', 'requests', 'roundTrips'] as const;
+  const columns = ['dials', 'accepts', 'signatures', 'requests', 'roundTrips'] as const;
   console.log(`dials / ${nodes} nodes, ${roundTrip} ms, ${secret ? 'with' : 'without'} a secret, cold`);
   printTable([
-    ['mean', 'dials', 'signatures', 'requests', 'round trips'],
+    ['mean', 'dials', 'accepts', 'signatures', 'requests', 'round trips'],
     ...Object.entries(operations).map(([name, samples]) => [
       name,
       ...columns.map((column) => digits(meanOf(samples.map((sample) => sample[column])), 2)),

@@ -26,7 +26,7 @@ const hopsCases = [
 const dialsCases = ['--nodes 100 --samples 40'];
 
 const HOPS_FIGURES = ['hops', 'requests', 'requestsToEnd', 'bytes', 'bytesToEnd', 'recall'] as const;
-const DIALS_FIGURES = ['dials', 'signatures', 'requests'] as const;
+const DIALS_FIGURES = ['dials', 'accepts', 'signatures', 'requests'] as const;
 
 type Baseline = Readonly<Record<string, Standing>>;
 

@@ -44,12 +44,13 @@ export async function countDials(options: CountOptions): Promise<Record<string, 
   };
 
   const measure = async (counts: Counts, work: () => Promise<unknown>): Promise<Sample> => {
-    const [{ dials, signatures, requests }, began] = [{ ...counts }, runtime.now()];
+    const [{ dials, accepts, signatures, requests }, began] = [{ ...counts }, runtime.now()];
     await work();
     const roundTrips = (runtime.now() - began) / roundTrip;
     await runtime.sleep(AFTERMATH * roundTrip);
     return {
       dials: counts.dials - dials,
+      accepts: counts.accepts - accepts,
       signatures: counts.signatures - signatures,
       requests: counts.requests - requests,
       roundTrips,
@@ -89,15 +90,15 @@ export async function countDials(options: CountOptions): Promise<Record<string, 
         await node.close();
       });
     });
+    const upkeep: Promise<Sample>[] = [];
     const join = await cold(() => {
       const counts = noCounts();
+      upkeep.push(runtime.sleep(UPKEEP_MS).then(() => ({ ...counts, roundTrips: Number.NaN })));
       return measure(counts, async () => members.push(await start(counts)));
     });
-    await runtime.sleep(UPKEEP_MS);
-    const upkeep = members.slice(options.nodes).map(({ counts }) => ({ ...counts, roundTrips: Number.NaN }));
     return {
       join,
-      'join and two minutes': upkeep,
+      'join and two minutes': await Promise.all(upkeep),
       register,
       // A node that holds the entity needs no request.
       'find of an entity': find.filter(({ roundTrips }) => roundTrips > 0),
@@ -109,7 +110,7 @@ export async function countDials(options: CountOptions): Promise<Record<string, 
 }
 
 function noCounts(): Counts {
-  return { dials: 0, signatures: 0, requests: 0 };
+  return { dials: 0, accepts: 0, signatures: 0, requests: 0 };
 }
 
 async function expectFound(node: Disgover, id: string | Uint8Array, exists: boolean): Promise<void> {

@@ -5,8 +5,9 @@ import type { Link, Transport } from '../lib/disgover.js';
 import { Kind } from '../lib/internals.js';
 
 export interface Counts {
-  /** By this node, and to it. */
   dials: number;
+  /** Dials by other nodes. Most of them verify this node's address. */
+  accepts: number;
   /** Each is made at one end and verified at the other. */
   signatures: number;
   /** PINGs and FIND-NODEs. */
@@ -41,7 +42,7 @@ export function metered(inner: Transport, counts: Counts): Transport {
     name: inner.name,
     listen: (onLink) =>
       inner.listen((link) => {
-        counts.dials++;
+        counts.accepts++;
         onLink(meter(link));
       }),
     dial: async (info, options) => {
