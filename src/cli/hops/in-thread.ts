@@ -16,7 +16,7 @@ export interface ThreadOptions {
   readonly signal: AbortSignal;
 }
 
-/** @throws DisgoverError of `measureCell` and of the arbiter, `ERR_NOT_ENOUGH_MEMORY`; the signal's reason. */
+/** @throws DisgoverError of `measureCell`, `ERR_NOT_ENOUGH_MEMORY`; the signal's reason. */
 export async function measureInThread(
   request: CellRequest,
   { heapBytes, onProgress, signal }: ThreadOptions,

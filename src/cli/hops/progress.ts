@@ -9,7 +9,9 @@ const LOG_EVERY_MS = 30_000;
 /** The processor time of a cell, roughly, in lookups of the model. */
 export function workOf({ mode, nodes, k, churn, lookups, absent, networks }: HopsCell): number {
   if (mode === 'model') return lookups + (networks * nodes) / 1_000;
-  return networks * nodes * k * Math.log2(1 + nodes / k) * (1 + churn) + 10 * lookups + 50 * absent;
+  return (
+    networks * nodes * k * Math.log2(1 + nodes / k) * (churn > 0 ? 3 + churn : 1) + 10 * lookups + 50 * absent
+  );
 }
 
 export class Progress {

@@ -73,7 +73,7 @@ export function svgOf({ title, x, y, series }: Plot): string {
   const named = series.filter(({ name }) => name);
   const legend = flow(
     named.map(({ name }) => name as string),
-    SAMPLE + 14,
+    SAMPLE + 20,
     (words.at(-1)?.top ?? 0) + 2,
   );
   const top = ((legend.at(-1) ?? words.at(-1))?.top ?? 0) + 14;

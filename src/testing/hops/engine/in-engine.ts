@@ -17,7 +17,7 @@ type OnProgress = (share: number) => void;
 const SETTLE_MS = 120_000;
 /** Idle sessions close after a minute, so the lookups find none that the registrations have opened. */
 const QUIET_MS = 70_000;
-/** Round trips between lookups. The asked nodes dial back meanwhile, which the next asker must not pay for. */
+/** Round trips between lookups. Asked nodes dial back meanwhile, and the next asker must not pay for it. */
 const PAUSE = 4;
 /** The lookups of each entity. */
 const ASKERS = 5;
