@@ -1,4 +1,4 @@
-// Attaches a member or an observer to a node. A node can have only one of them.
+// Attaches a member or an observer to a node, and finds nodes for it to ask. A node can have only one of them.
 
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
 import { DisgoverError } from '../base/errors.js';
@@ -13,4 +13,14 @@ export function attach(node: Disgover, extension: Extension): NodeExtensionHost 
     const reason = 'the node has joined the cluster or observes it already: first call leave() or stop()';
     throw new DisgoverError('BAD_OPTION', reason, { cause: error });
   }
+}
+
+/** Whether the node only dials, and so may know just its seed. The seed need not be a member. */
+export function mayKnowOnlySeed(node: Disgover): boolean {
+  return node.contact.transport === undefined && node.routing.size > 0;
+}
+
+/** Looks up the node's own id, which adds its neighbours to its table. @throws the signal's reason. */
+export async function meetNeighbours(node: Disgover, signal: AbortSignal | undefined): Promise<void> {
+  await node.trace(node.id, { ...(signal && { signal }) }).catch(() => signal?.throwIfAborted());
 }

@@ -9,7 +9,7 @@ import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
 import type { AgentRows, RowListener } from './agent-rows.js';
 import type { Compared } from './anti-entropy.js';
-import { attach } from './attach.js';
+import { attach, mayKnowOnlySeed, meetNeighbours } from './attach.js';
 import type { ClusterChange } from './changes.js';
 import type { WatchOptions } from './cluster-list.js';
 import { type ChangeFeed, ClusterList, type Page, type PageOptions } from './cluster-list.js';
@@ -421,6 +421,7 @@ export async function joinAs(
   signal?.throwIfAborted();
   const cluster = new Cluster(node, options, agent, lastRun);
   try {
+    if (mayKnowOnlySeed(node)) await meetNeighbours(node, signal);
     await cluster.join(node.snapshot().nodes, options);
     return cluster;
   } catch (error) {

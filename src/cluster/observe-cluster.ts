@@ -7,7 +7,7 @@ import { Alarms } from '../base/runtime/alarms.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Disgover } from '../node/disgover.js';
 import { AntiEntropy } from './anti-entropy.js';
-import { attach } from './attach.js';
+import { attach, mayKnowOnlySeed, meetNeighbours } from './attach.js';
 import type { ClusterChange } from './changes.js';
 import type { WatchOptions } from './cluster-list.js';
 import { ClusterList } from './cluster-list.js';
@@ -159,6 +159,10 @@ export async function observeCluster(
   const observer = new ClusterObserver(node);
   try {
     if (await observer.start(node.snapshot().nodes, signal)) return observer;
+    if (mayKnowOnlySeed(node)) {
+      await meetNeighbours(node, signal);
+      if (await observer.start(node.snapshot().nodes, signal)) return observer;
+    }
   } catch (error) {
     observer.stop();
     throw error;

@@ -5,6 +5,7 @@ import type { Fallback } from '../base/contracts/bootstrap-source.js';
 import type { TransportInfo } from '../base/contracts/transport.js';
 import { DisgoverError, Refusal } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
+import { compareDistance } from '../base/id/distance.js';
 import type { Key } from '../base/id/key.js';
 import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
@@ -21,6 +22,7 @@ import type { SeedAnswer } from './bootstrap/join.js';
 import { ConcurrentJoins } from './concurrent-joins.js';
 import { DeferredSelfLookup } from './deferred-self-lookup.js';
 import type { LookupRunner } from './lookup/lookup-runner.js';
+import type { QueryStep } from './lookup/run-lookup.js';
 import type { ResolvedOptions } from './options.js';
 import type { OwnNode } from './own-node.js';
 import type { Bridges } from './relay/bridges.js';
@@ -29,6 +31,9 @@ import type { Routing } from './routing/routing.js';
 
 /** Table maintenance asks a node about once in 15 minutes, so its session closes after the reply. */
 const MAINTENANCE = Object.freeze({ once: true });
+
+/** A peer knows us once it has dialled back. That takes at most this many times as long as our request. */
+const DIAL_BACK = 1.5;
 
 export interface PeersParts {
   readonly options: ResolvedOptions;
@@ -213,23 +218,31 @@ export class Peers {
 
   /**
    * Looks up our own key, so that we and our neighbours learn of each other. `named`: the nodes from a seed's
-   * reply. `isJoining`: this node holds no contacts yet. Never rejects.
+   * reply. `isJoining`: this node holds no contacts yet. Resolves to the time from which our nearest
+   * neighbour knows us, because lookups of our id end there. Never rejects.
    */
-  async selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<void> {
+  async selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<number | undefined> {
     const { self, options, lookupRunner } = this.#parts;
-    if (self.isDialOnly && this.#deferred.defer(named)) return;
+    if (self.isDialOnly && this.#deferred.defer(named)) return undefined;
     const { key } = self.contact;
     const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
     const start = [...eligible, ...this.start(key, options.k)];
+    let nearest: { readonly key: Key; readonly knowsUsAt: number } | undefined;
+    const visit = (step: QueryStep) => {
+      if (step.type === 'failed') return false;
+      this.#meetBridges(step.nodes.contacts);
+      const knowsUsAt = options.runtime.now() + Math.min(DIAL_BACK * step.ms, limits.requestFirstMs);
+      if (nearest === undefined || compareDistance(key, step.peer.key, nearest.key) < 0)
+        nearest = { key: step.peer.key, knowsUsAt };
+      return false;
+    };
     try {
       // These sessions stay open until idle, so a node that closes soon can say goodbye over them.
-      await lookupRunner.run({ target: { key }, isJoining }, { start, burst: true }, (step) => {
-        if (step.type === 'answered') this.#meetBridges(step.nodes.contacts);
-        return false;
-      });
+      await lookupRunner.run({ target: { key }, isJoining }, { start, burst: true }, visit);
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
+    return self.isDialOnly ? undefined : nearest?.knowsUsAt;
   }
 
   /** Resolves when this node knows its neighbours, even if it only dials. Never rejects. */

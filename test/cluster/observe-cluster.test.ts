@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { observeCluster } from '../../src/cluster/index.js';
+import { joinCluster, observeCluster } from '../../src/cluster/index.js';
 import { names, SimulatedClusters } from '../support/clusters.js';
 import { idOf } from '../support/ids.js';
 
@@ -29,6 +29,18 @@ describe('observeCluster', () => {
       await world.runtime.sleep(60_000);
       for (const cluster of world.clusters())
         expect(cluster.members().map(({ id }) => id)).to.have.members(names(3).map(idOf));
+    }),
+  );
+
+  it(
+    'finds the members from a node that only dials, although its seed is no member, as joinCluster does',
+    run(async (world) => {
+      await world.joinMany(3);
+      await world.start('plain', ['node-0']);
+      const observer = await observeCluster(await world.start('observer', ['plain'], { listen: false }));
+      expect(observer?.members()).to.have.length(3);
+      const cluster = await joinCluster(await world.start('member', ['plain'], { listen: false }));
+      expect(cluster.members()).to.have.length(4);
     }),
   );
 

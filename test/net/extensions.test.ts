@@ -53,7 +53,7 @@ class Chatter implements Extension {
 const both = async (nodes: SimulatedNodes) => {
   const a = await nodes.start('a');
   const b = await nodes.start('b', ['a']);
-  await nodes.runtime.sleep(1_000);
+  await nodes.runtime.sleep(5_000);
   await a.ping(b.contact);
   return [a, b] as const;
 };

@@ -2,9 +2,12 @@
 
 import { promiseHooks } from 'node:v8';
 import { expect } from 'chai';
+import { memory } from '../../transports/memory/index.js';
 import { idOf } from '../support/ids.js';
+import { renamed } from '../support/renamed.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 import { sized } from '../support/size.js';
+import { hostAttested } from '../support/unattested.js';
 
 const NODES = sized(45, 80);
 const ROUND_TRIP_MS = 50;
@@ -29,6 +32,39 @@ describe('a node that has started far from its seed', () => {
           expect(node.state).to.equal('joined');
           expect(await nodes.get(`node-${i}`).find(node.id), `${ms} ms`).to.deep.equal(node.contact);
         }
+      }
+    }));
+});
+
+describe('a node that has started near its seed and far from all others', () => {
+  it('is found as soon as it says that it has joined, although its neighbours must dial back', async () => {
+    const nodes = new SimulatedNodes(3, {}, { latencyMs: 1 });
+    const start = (host: string, seeds: string[]) =>
+      nodes.start(host, seeds, {
+        transport: hostAttested(memory({ network: nodes.network, host, port: 1 })),
+      });
+    await nodes.run(async () => {
+      for (let i = 0; i < 25; i++) await start(`node-${i}`, i === 0 ? [] : ['node-0']);
+      await nodes.runtime.sleep(30_000);
+      nodes.network.latencyMs = (_, from, to) =>
+        `${from}${to}`.includes('far') && ![from, to].includes('node-0') ? 150 : 1;
+      for (let i = 1; i <= 5; i++) {
+        const node = await start(`far-${i}`, ['node-0']);
+        expect(await nodes.get(`node-${i}`).find(node.id)).to.deep.equal(node.contact);
+        await node.close();
+      }
+    });
+  });
+});
+
+describe('a node with a seed that knows no other node', () => {
+  it('joins through its other seed too, before its start resolves', () =>
+    world(async (nodes) => {
+      const { id } = await nodes.get('node-9').register({});
+      for (let i = 0; i < 8; i++) {
+        await nodes.start(`lone-${i}`);
+        const node = await nodes.start(`newcomer-${i}`, [`lone-${i}`, 'node-0'], { listen: i % 2 === 0 });
+        expect(await node.find(id)).to.include({ id });
       }
     }));
 });
@@ -124,6 +160,29 @@ describe('a ping over an open session', () => {
       const answer = node.ping(contact);
       stop();
       expect([promises, await answer]).to.deep.equal([1, contact]);
+    });
+  });
+});
+
+describe('a node that only dials, with a seed that is no bridge', () => {
+  it('finds an entity of the other transport with its first find', async () => {
+    const nodes = new SimulatedNodes(1);
+    const start = (host: string, types: string[], seed?: string, listen = true) =>
+      nodes.start(host, [], {
+        transport: types.map((type, i) =>
+          renamed(memory({ network: nodes.network, host, port: i + 1, listen }), type),
+        ),
+        seeds: seed === undefined ? [] : [nodes.get(seed).contact],
+      });
+    await nodes.run(async () => {
+      await start('bridge', ['red', 'blue']);
+      for (let i = 0; i < 15; i++) await start(`red-${i}`, ['red'], 'bridge');
+      for (let i = 0; i < 30; i++) await start(`blue-${i}`, ['blue'], 'bridge');
+      for (let i = 0; i < 8; i++) {
+        const { id } = await nodes.get(`blue-${i}`).register({});
+        const client = await start(`client-${i}`, ['red'], `red-${i}`, false);
+        expect(await client.find(id)).to.include({ id });
+      }
     });
   });
 });

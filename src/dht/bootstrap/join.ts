@@ -30,8 +30,8 @@ export interface JoinParts {
   readonly expected: number | undefined;
   /** Rejects when the seed does not answer. */
   readonly ask: (seed: DialTarget, fallback: Fallback | undefined) => Promise<SeedAnswer>;
-  /** Looks up our own key, starting from the nodes that a seed has returned. Does not reject. */
-  readonly selfLookup: (named: readonly EncodedContact[]) => Promise<unknown>;
+  /** Looks up our own key from a seed's nodes. Resolves to when others can find us. Does not reject. */
+  readonly selfLookup: (named: readonly EncodedContact[]) => Promise<number | undefined>;
   readonly hasNodes: () => boolean;
   readonly isDialOnly: () => boolean;
   /** Whether the routing table has the seed's node. `id` is set once the seed has answered. */
@@ -60,6 +60,9 @@ const SPREAD_MS = 10_000;
 /** A seed that has answered but is not in the routing table is asked again after one to two such periods. */
 const REVISIT_MS = 900_000;
 
+/** Alarms are too coarse for a shorter wait, and the lookup of another node takes as long. */
+const MIN_WAIT_MS = 16;
+
 /** Error codes of seeds that are alive, but wait for a control plane to admit this node. */
 const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
 
@@ -72,7 +75,9 @@ export class Join {
   #isAnswered = false;
   #state: JoinState = 'joining';
   #round: ReturnType<typeof newRound> | undefined;
-  #pendingSelfLookup: Promise<unknown> | undefined;
+  #pendingSelfLookup: Promise<number | undefined> | undefined;
+  /** From this time on, other nodes can find this one. */
+  #findableAt = 0;
   #hasRunSelfLookup = false;
   #wasJoined = false;
   #changedAt: number;
@@ -199,7 +204,9 @@ export class Join {
       seed.id = id;
       seed.fault = undefined;
       seed.failures = 0;
-      await this.#selfLookup(named);
+      // A seed that knows no other node may have just restarted. The next seed may know the network.
+      const isUntried = ({ triedAt }: KnownSeed) => triedAt === undefined;
+      if (named.length > 0 || !this.seeds.others.some(isUntried)) await this.#selfLookup(named);
       seed.nextAt = this.#parts.hasNodes()
         ? this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS
         : this.#retryAt(seed);
@@ -228,7 +235,7 @@ export class Join {
     this.#hasRunSelfLookup = true;
     if (isFirst) this.#spread();
     this.#pendingSelfLookup = this.#parts.selfLookup(named);
-    await this.#pendingSelfLookup;
+    this.#findableAt = (await this.#pendingSelfLookup) ?? 0;
     this.#pendingSelfLookup = undefined;
     if (!isFirst) this.#parts.onMerged();
   }
@@ -253,21 +260,25 @@ export class Join {
   #updateState(): void {
     if (this.#isClosed || !this.#isStarted) return;
     this.#stateAlarm?.cancel();
-    if (this.#parts.hasNodes()) {
-      // A seed enters the table as soon as it answers, but the first join also waits for the self-lookup.
-      if (this.#pendingSelfLookup !== undefined && !this.#wasJoined) return;
-      const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
-      if (this.#hasRunSelfLookup || (asked.length === 0 && this.#round === undefined)) return this.#joined();
-      // A seed's answer starts the self-lookup. If a peer has dialled us, it also starts without an answer.
-      const at = Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
-      this.#stateAlarm = this.#parts.alarms.at(at, () => this.#selfLookup([]).then(() => this.#askDue()));
-      return;
-    }
+    if (this.#parts.hasNodes()) return this.#updateStateWithNodes();
     if (this.#round !== undefined) {
       if (this.#isUndecided(this.#round)) return;
       this.#endRound();
     }
     this.#set(this.#stateWithoutNodes());
+  }
+
+  /** A seed enters the table as soon as it answers, but the first join lasts until others can find us. */
+  #updateStateWithNodes(): void {
+    if (!this.#wasJoined) {
+      if (this.#pendingSelfLookup !== undefined) return;
+      if (this.#findableAt > this.#now + MIN_WAIT_MS) return this.#updateStateAt(this.#findableAt);
+    }
+    const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
+    if (this.#hasRunSelfLookup || (asked.length === 0 && this.#round === undefined)) return this.#joined();
+    // A seed's answer starts the self-lookup. If the seeds are slow, it starts from the nodes that we have.
+    const at = Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
+    this.#stateAlarm = this.#parts.alarms.at(at, () => this.#selfLookup([]).then(() => this.#askDue()));
   }
 
   /**

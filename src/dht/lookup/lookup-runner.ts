@@ -208,6 +208,7 @@ export class LookupRunner {
     return new OnBehalf(key, {
       now: this.#driver.now,
       isBridging: (contact) => isBridging(self.transportNames, contact),
+      isEligible: this.#driver.isEligible,
       bridges: () => bridges.contacts,
       findThrough: (contact, signal) => this.#parts.findThrough(contact, target, signal),
     });

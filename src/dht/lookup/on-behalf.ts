@@ -17,6 +17,8 @@ export interface OnBehalfParts {
   readonly findThrough: (contact: EncodedContact, signal: Abortable) => Promise<Nodes>;
   /** Whether the node has a transport that we lack. */
   readonly isBridging: (contact: EncodedContact) => boolean;
+  /** Whether a lookup may ask the contact. */
+  readonly isEligible: (contact: EncodedContact) => boolean;
   /** Known nodes with such a transport, most recently met first. */
   readonly bridges: () => readonly EncodedContact[];
 }
@@ -24,6 +26,8 @@ export interface OnBehalfParts {
 export class OnBehalf {
   readonly #parts: OnBehalfParts;
   readonly #beyond: ClosestList<LookupPeer>;
+  /** The nodes of each reply. Bounded by the requests of a lookup. */
+  readonly #named: (readonly EncodedContact[])[] = [];
   #isBridged = false;
 
   constructor(target: Key, parts: OnBehalfParts) {
@@ -35,6 +39,7 @@ export class OnBehalf {
   note(step: QueryStep): void {
     if (step.type !== 'answered') return;
     if (step.nodes.beyond) this.#beyond.add(step.peer);
+    this.#named.push(step.nodes.contacts);
     this.#isBridged ||= this.#parts.isBridging(step.peer.contact);
   }
 
@@ -47,11 +52,16 @@ export class OnBehalf {
     return false;
   }
 
-  /** The nodes that know peers we cannot dial. If the lookup met no bridge, the bridges we met before. */
+  /** The nodes that know peers we cannot dial. If the lookup met no bridge: those met before, or else named. */
   #toAsk(): readonly LookupPeer[] {
     if (this.#beyond.items.length > 0) return this.#beyond.items;
-    const met = this.#isBridged ? [] : this.#parts.bridges().slice(0, limits.onBehalfAsked);
-    return met.map((contact) => new LookupPeer(contact));
+    if (this.#isBridged) return [];
+    const { bridges, isBridging, isEligible } = this.#parts;
+    const met = bridges();
+    const known =
+      met.length > 0 ? met : this.#named.flat().filter((node) => isBridging(node) && isEligible(node));
+    const distinct = new Map(known.map((contact) => [contact.id, contact]));
+    return [...distinct.values()].slice(0, limits.onBehalfAsked).map((contact) => new LookupPeer(contact));
   }
 
   async #ask(peer: LookupPeer, signal: Abortable): Promise<QueryStep> {

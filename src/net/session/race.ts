@@ -27,7 +27,13 @@ export async function race<Choice, Result>(
   { alarms, headStartMs, signal, discard }: RaceOptions<Result>,
 ): Promise<Result> {
   signal.throwIfAborted();
-  const running = new AbortScope();
+  // The scopes of the attempts, until the race is over. The winner's never aborts: its link may depend on it.
+  const running = new Set<AbortScope>();
+  let isOver = false;
+  const abortAll = (reason: unknown) => {
+    isOver = true;
+    for (const scope of running) scope.abort(reason);
+  };
   const errors: unknown[] = []; // one for each choice
   let started = 0;
   let failed = 0;
@@ -36,26 +42,30 @@ export async function race<Choice, Result>(
   try {
     return await new Promise<Result>((resolve, reject) => {
       removeAbort = onAbort(signal, () => {
-        running.abort(signal.reason);
+        abortAll(signal.reason);
         reject(signal.reason);
       });
-      const won = (result: Result) => {
+      const won = (result: Result, scope: AbortScope) => {
         // Two attempts may succeed in the same tick.
-        if (running.aborted) return discard(result);
-        running.abort(lost);
+        if (isOver) return discard(result);
+        running.delete(scope);
+        abortAll(lost);
         resolve(result);
       };
       const startNext = () => {
         alarm?.cancel();
         const index = started++;
         if (started < choices.length) alarm = alarms.after(headStartMs, startNext);
-        attempt(choices[index] as Choice, running).then(won, (error) => {
+        const scope = new AbortScope();
+        running.add(scope);
+        const onFailure = (error: unknown) => {
           errors[index] = error;
           failed++;
-          if (running.aborted) return;
+          if (isOver) return;
           if (started < choices.length) startNext();
           else if (failed === choices.length) reject(new AggregateError(errors));
-        });
+        };
+        attempt(choices[index] as Choice, scope).then((result) => won(result, scope), onFailure);
       };
       startNext();
     });

@@ -52,6 +52,7 @@ class Joining {
         this.selfLookups++;
         this.named.push(...named.map(({ id }) => id));
         await this.runtime.sleep(20);
+        return undefined;
       },
       hasNodes: () => this.hasNodes,
       isKnown: (target) => this.known.has((target as { host?: string }).host ?? ''),

@@ -71,10 +71,10 @@ describe('race', () => {
     expect([won, course.begun, course.runtime.pendingTimers]).to.deep.equal(['a', { a: 0 }, 0]);
   });
 
-  it('starts the next attempt beside a silent one, and aborts the loser', async () => {
+  it('starts the next attempt beside a silent one, and aborts only the loser', async () => {
     const course = new Course();
     expect(await course.runtime.run(course.run({ name: 'a' }, { name: 'b', afterMs: 10 }))).to.equal('b');
-    expect([course.ms, course.aborted]).to.deep.equal([HEAD_START_MS + 10, ['a', 'b']]);
+    expect([course.ms, course.aborted]).to.deep.equal([HEAD_START_MS + 10, ['a']]);
     expect(course.runtime.pendingTimers).to.equal(0);
   });
 

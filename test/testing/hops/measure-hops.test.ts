@@ -96,7 +96,10 @@ describe('measureHops', () => {
 
   for (const attack of ['colluding', 'fresh', 'fabricating'] as const) {
     it(`misses entities if most nodes lie, ${attack}`, async () => {
-      expect((await measure({ adversaries: 0.7, attack, k: 2 })).found).to.be.within(1, small.lookups - 1);
+      expect((await measure({ nodes: 30, adversaries: 0.7, attack, k: 2 })).found).to.be.within(
+        1,
+        small.lookups - 1,
+      );
     });
   }
 
