@@ -53,6 +53,9 @@ export type HopsFigures = { readonly [Name in FigureName]?: HopsFigure };
 /** With fewer networks, their means say too little about how networks differ. */
 const MIN_NETWORKS = 5;
 
+/** The engine looks each entity up this many times in a row. */
+export const ASKERS = 5;
+
 export function figuresOf(lookups: readonly HopsLookup[]): HopsFigures {
   const found = lookups.filter((lookup) => lookup.found);
   const entries = [
@@ -74,6 +77,18 @@ function figureOf(lookups: readonly HopsLookup[], name: FigureName): HopsFigure 
   // The lookups of one network are not independent of each other. The means of networks are.
   const means = networks.flatMap((ofNetwork) => meanOf(ofNetwork));
   return { ...summarize(samples), interval: intervalOf(means.length >= MIN_NETWORKS ? means : samples) };
+}
+
+/** The lookups of one entity fail together if its holders are dead, so they count as one sample. */
+export function foundIntervalOf(lookups: readonly HopsLookup[]): number | undefined {
+  const networks: number[][] = [];
+  for (const { network, target, found } of lookups) {
+    networks[network] ??= [];
+    if (target !== 'absent') networks[network].push(Number(found));
+  }
+  const entities = (all: number[]) => all.flatMap((_, i) => (i % ASKERS ? [] : [all.slice(i, i + ASKERS)]));
+  const groups = networks.length >= MIN_NETWORKS ? networks : networks.flatMap(entities);
+  return groups.length < 2 ? undefined : intervalOf(groups.map(meanOf));
 }
 
 /** The number of lookups for each number of hops, from 0 to the highest. */

@@ -20,7 +20,9 @@ const MIN_LOOKUPS = 500;
 /** A small cell needs no precise reference. */
 const LOOKUPS_FOR_ONE = 20;
 
-export function idealOf({ nodes, k, alpha, target, lookups: measured }: HopsCell): HopsIdeal {
+export function idealOf({ nodes, k, paths, target, lookups: measured, ...rest }: HopsCell): HopsIdeal {
+  // Each of several paths has one request in flight.
+  const alpha = paths > 1 ? paths : rest.alpha;
   const lookups = Math.min(MAX_LOOKUPS, Math.max(MIN_LOOKUPS, LOOKUPS_FOR_ONE * measured));
   const [cell] = cellsOf({ model: true, plain: true, nodes, k, alpha, target, lookups }) as [HopsCell];
   const finds = Array.from({ length: cell.networks }, (_, seed) => {

@@ -3,7 +3,8 @@
 import { checkFields, checkFunction } from '../check.js';
 import { cellsOf, type HopsOptions, type HopsSetting } from './cells.js';
 import { measureInEngine } from './engine/in-engine.js';
-import { figuresOf, type HopsFigures, type HopsLookup, histogramOf } from './figures.js';
+import { delaysOf } from './engine/latency.js';
+import { figuresOf, foundIntervalOf, type HopsFigures, type HopsLookup, histogramOf } from './figures.js';
 import { type HopsIdeal, idealOf } from './ideal.js';
 import { measureInModel } from './model/in-model.js';
 import type { HopsCell } from './parameters.js';
@@ -13,6 +14,10 @@ export interface HopsResult {
   readonly cell: HopsCell;
   /** How many of `cell.lookups` have found their target. */
   readonly found: number;
+  /** Half the width of the 95 % confidence interval of their share. Absent for very few lookups. */
+  readonly foundInterval?: number;
+  /** Engine only: the median round trip, which is the unit of `roundTrips`. */
+  readonly roundTripMs?: number;
   readonly figures: HopsFigures;
   /** The number of found targets for each number of hops, from 0. */
   readonly histogram: readonly number[];
@@ -65,9 +70,12 @@ export async function measureCell(
       cell.mode === 'model' ? measureInModel(part, onPart) : await measureInEngine(part, setting, onPart);
     for (const outcome of outcomes) lookups.push({ network, ...outcome });
   }
+  const foundInterval = foundIntervalOf(lookups);
   return {
     cell,
     found: lookups.filter(({ found }) => found).length,
+    ...(foundInterval !== undefined && { foundInterval }),
+    ...(cell.mode === 'engine' && { roundTripMs: delaysOf(setting.latency, cell.seed).roundTripMs }),
     figures: figuresOf(lookups),
     histogram: histogramOf(lookups),
     ideal: idealOf(cell),

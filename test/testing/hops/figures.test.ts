@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { figuresOf, type HopsLookup, histogramOf } from '../../../src/testing/hops/figures.js';
+import {
+  figuresOf,
+  foundIntervalOf,
+  type HopsLookup,
+  histogramOf,
+} from '../../../src/testing/hops/figures.js';
 
 const lookupsOf = (...networks: number[][]): HopsLookup[] =>
   networks.flatMap((all, network) =>
@@ -37,6 +42,13 @@ describe('figuresOf', () => {
       requests: 1 + i,
     }));
     expect(figuresOf(lookups).requests).to.include({ count: 1, max: 1 });
+  });
+});
+
+describe('foundIntervalOf', () => {
+  it('counts the five lookups of an entity as one sample', () => {
+    const lookups = lookupsOf(Array(50).fill(1)).map((lookup, i) => ({ ...lookup, found: i < 25 }));
+    expect(foundIntervalOf(lookups)).to.be.closeTo(2.262 / 6, 0.001);
   });
 });
 

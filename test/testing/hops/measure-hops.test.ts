@@ -7,6 +7,10 @@ import { sized } from '../../support/size.js';
 const small = { nodes: sized(12, 30), k: 3, lookups: sized(30, 100) };
 const measure = async (options: HopsOptions = {}) =>
   (await measureHops({ ...small, ...options }))[0] as HopsResult;
+const twoSites = (ms: number) => [
+  [2, ms],
+  [ms, 2],
+];
 const remote = ({ lookups }: HopsResult) => lookups.filter(({ hops = 0 }) => hops > 0);
 
 describe('measureHops', () => {
@@ -117,8 +121,26 @@ describe('measureHops', () => {
     for (const { bytes } of remote(result)) expect(bytes).to.be.above(1_000);
   });
 
-  it('fails if the round trips are too long for any node to join', async () => {
+  it('fails if long round trips split the network', async () => {
     await expectCode(measure({ nodes: 3, latency: [[60_000]] }), 'ERR_BAD_OPTION');
+    await expectCode(measure({ latency: twoSites(60_000) }), 'ERR_BAD_OPTION');
+  });
+
+  it('counts time in the median round trip of the matrix', async () => {
+    const { roundTripMs, lookups } = await measure({ nodes: 4, k: 1, latency: twoSites(90) });
+    expect(roundTripMs).to.equal(46);
+    for (const { ms = 0, roundTrips } of lookups) expect(roundTrips).to.equal(ms / 46);
+  });
+
+  it('counts the same hops for a node that asks for an entity again', async () => {
+    const hops = (await measure({ nodes: 2, k: 1, lookups: 50 })).lookups.map(({ hops }) => hops);
+    expect(hops).to.include(1);
+    expect(hops).to.deep.equal(hops.map((_, i) => hops[i - (i % 5)]));
+  });
+
+  it('compares several paths with as many requests in flight', async () => {
+    const [, ofPaths, ofAlpha] = await measureHops({ ...small, model: true, alpha: [1, 2], paths: [1, 2] });
+    expect(ofPaths?.ideal).to.deep.equal(ofAlpha?.ideal);
   });
 
   it('fails if the arbiter throws', async () => {

@@ -111,6 +111,11 @@ describe('the model', () => {
       expect(successOf(run({ ...lying, alpha: 1, attack: 'fresh' }))).to.be.closeTo(0.751, 0.055);
     });
 
+    it('does not succeed more often if some nodes are dead', () => {
+      const most = { adversaries: 0.6, target: 'entity', lookups: 100 } as const;
+      expect(successOf(run({ ...most, dead: 0.3 }))).to.be.below(successOf(run(most)) + 0.07);
+    });
+
     it('succeeds on four paths in 45 requests against fresh forged contacts', () => {
       const outcomes = run({ ...lying, attack: 'fresh', paths: 4 });
       expect(successOf(outcomes)).to.be.closeTo(0.991, 0.012);

@@ -6,7 +6,7 @@ import { MAX_RUN_MS } from '../../check.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';
 import type { SeededRandom } from '../../seeded-random.js';
 import { checkHonest, type HopsSetting } from '../cells.js';
-import type { Outcome } from '../figures.js';
+import { ASKERS, type Outcome } from '../figures.js';
 import type { HopsCell } from '../parameters.js';
 import { find, miss, type Target } from './look-up.js';
 import { HOUR_MS, type LiveNode, SimulatedNodes } from './simulated-nodes.js';
@@ -19,8 +19,6 @@ const SETTLE_MS = 120_000;
 const QUIET_MS = 70_000;
 /** Round trips between lookups. Asked nodes dial back meanwhile, and the next asker must not pay for it. */
 const PAUSE = 4;
-/** The lookups of each entity. */
-const ASKERS = 5;
 /** Entities that are registered together. */
 const BATCH = 50;
 /** Under churn, this share of the nodes stays and hosts all entities. */
@@ -38,7 +36,7 @@ export function measureInEngine(
     // Most buckets fill in the first third of that time.
     await wait(nodes, SETTLE_MS / 3, phase(0.4, 0.8));
     await wait(nodes, (2 * SETTLE_MS) / 3, phase(0.8, 0.85));
-    nodes.checkJoined();
+    if (setting.latency !== undefined) nodes.checkJoined();
     const busy = nodes.spare(cell.busy, nodes.honest);
     // Busy nodes first make as many lookups as are counted.
     const warmUp = cell.busy > 0 ? cell.lookups : 0;
@@ -73,7 +71,7 @@ async function register(nodes: SimulatedNodes, cell: HopsCell, lookups: number):
         cause,
       });
     });
-    return Array.from({ length: askers }, () => ({ id, host }));
+    return Array<Target>(askers).fill({ id, host, askers: new Set() });
   };
   const targets: Target[] = [];
   for (let left = Math.ceil(lookups / askers); left > 0; left -= BATCH)

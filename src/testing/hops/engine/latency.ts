@@ -2,7 +2,6 @@
 
 import type { Latency } from '../../latency.js';
 import { regionOf } from '../../places.js';
-import { summarize } from '../../summary.js';
 import type { HopsSetting } from '../cells.js';
 
 export interface Delays {
@@ -18,6 +17,11 @@ export function delaysOf(matrix: HopsSetting['latency'], seed: number): Delays {
   const siteOf = regionOf(Object.keys(matrix), undefined, seed);
   return {
     latency: (_random, from, to) => (matrix[Number(siteOf(from))]?.[Number(siteOf(to))] as number) / 2,
-    roundTripMs: summarize(matrix.flatMap((row) => row.filter((ms) => ms > 0))).p50,
+    roundTripMs: medianOf(matrix.flatMap((row) => row.filter((ms) => ms > 0))),
   };
+}
+
+function medianOf(values: readonly number[]): number {
+  const sorted = Float64Array.from(values).sort();
+  return ((sorted[(sorted.length - 1) >> 1] as number) + (sorted[sorted.length >> 1] as number)) / 2;
 }

@@ -12,6 +12,8 @@ export interface Target {
   readonly id: string;
   /** The node that has registered the entity, or the node itself. */
   readonly host: ScenarioNode;
+  /** The nodes that have looked the entity up. Their cache must not pass for a replica. */
+  readonly askers?: Set<ScenarioNode>;
 }
 
 const FREE: Cost = { requests: 0, dials: 0, bytes: 0, ms: 0 };
@@ -20,7 +22,7 @@ const FREE: Cost = { requests: 0, dials: 0, bytes: 0, ms: 0 };
 export async function find(
   nodes: SimulatedNodes,
   asker: LiveNode,
-  { id, host }: Target,
+  { id, host, askers }: Target,
   { target, paths }: HopsCell,
 ): Promise<Outcome> {
   const table = asker.node.routing.size;
@@ -32,8 +34,9 @@ export async function find(
     ...cost,
     roundTrips: cost.ms / nodes.roundTripMs,
   });
-  if (target === 'entity' && nodes.closest(id, host).includes(asker.id) && (await holds(asker, id)))
-    return outcome(FREE, 0);
+  const mayHold = askers?.has(asker) === false && nodes.closest(id, host).includes(asker.id);
+  if (mayHold && (await holds(asker, id))) return outcome(FREE, 0);
+  askers?.add(asker);
   const cost = meter(nodes.scenario, asker);
   // A reply triggers the next requests before its step is seen here, so its cost is taken on arrival.
   let atArrival = FREE;

@@ -88,12 +88,14 @@ export class SimulatedNodes {
     }
   }
 
-  /** @throws DisgoverError `ERR_BAD_OPTION` if most nodes have not even one bucket's worth of peers. */
+  /** @throws DisgoverError `ERR_BAD_OPTION` if the routing tables do not lead from one node to all others. */
   checkJoined(): void {
-    const { nodes, k } = this.#cell;
-    const outside = this.scenario.up.filter(({ node }) => node.routing.size < Math.min(k, nodes - 1)).length;
-    if (outside > nodes / 2)
-      throw badOption(`${outside} of ${nodes} nodes could not join: the latency exceeds their timeouts`);
+    const nodes = new Map(this.scenario.up.map(({ node }) => [node.id, node]));
+    const reached = new Set([...nodes.keys()].slice(0, 1));
+    for (const id of reached) for (const peer of nodes.get(id)?.snapshot().nodes ?? []) reached.add(peer.id);
+    if (reached.size === nodes.size) return;
+    const detail = `the network has split, with ${reached.size} of ${nodes.size} nodes in one part`;
+    throw badOption(`${detail}: the longest round trips of the matrix exceed the nodes' timeouts`);
   }
 
   /** From now on, random nodes crash at random times, and a new node joins for each. */

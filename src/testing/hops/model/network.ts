@@ -84,7 +84,9 @@ export class Network {
       holders.includes(index) || named.some((contact) => indexOf(contact) === node);
 
     const contacts = new Contacts(nodes);
-    const lie = liesOf(this.#cell, point, { nodes, contacts, isAdversary: (index) => this.#lies(index) });
+    // The adversaries know which of them are alive.
+    const isAdversary = (index: number) => this.#lies(index) && this.#isDead[index] === 0;
+    const lie = liesOf(this.#cell, point, { nodes, contacts, isAdversary });
     const start = this.#nearest(asker, point, true).map((index) => contacts.of(index));
     const lookup = this.#newLookup(keyOfPoint(point));
     lookup.hear(start);
