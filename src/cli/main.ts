@@ -2,6 +2,7 @@
 // The program `disgover`: runs one command and reports how it ended.
 
 import type { Command } from 'commander';
+import { DisgoverError } from '../base/errors.js';
 import { exitCodes } from './exit-codes.js';
 import { failureOf } from './failure.js';
 import { deferHangUp, interruption } from './interruption.js';
@@ -39,16 +40,15 @@ function usage(program: Command): string {
   return `usage: ${names.join(' ')} ${how}, see ${names.join(' ')} --help`;
 }
 
-// EPIPE: the reader has closed the pipe, as `head` does. The command ends without an error.
-for (const stream of [process.stdout, process.stderr]) {
-  stream.on('error', (error: NodeJS.ErrnoException) => {
-    // The terminal was closed. SIGHUP follows and ends the command.
-    if (error.code === 'EIO') return;
-    if (error.code === 'EPIPE') process.exit();
-    // A log on a full disk must not end an agent, which still serves reads.
-    if (stream === process.stdout) throw error;
-  });
-}
+// A log on a full disk or in a closed pipe must not end an agent or a sweep.
+process.stderr.on('error', () => {});
+process.stdout.on('error', (cause: NodeJS.ErrnoException) => {
+  // The terminal was closed. SIGHUP follows and ends the command.
+  if (cause.code === 'EIO') return;
+  // The reader has closed the pipe, as `head` does. The command ends without an error.
+  if (cause.code === 'EPIPE') process.exit();
+  throw new DisgoverError('FILE_UNWRITABLE', `stdout cannot be written: ${cause.code}`, { cause });
+});
 process.on('uncaughtException', (error) => process.exit(report(error)));
 
 // The engine's timers do not keep the process alive. This one does, until the command has ended.

@@ -85,6 +85,34 @@ describe('disgover hops', () => {
     expect([readdirSync(folder).sort(), read('a.csv')]).to.deep.equal([['a.csv', 'mine.mjs'], 'mine']);
   });
 
+  const modules: [what: string, code: string, stderr: RegExp][] = [
+    ['sets a timer', 'setInterval(() => {}, 1000);', /^1 of 1 cells/],
+    ['never loads', 'await new Promise(() => {});', /^ARBITER_LOAD_FAILED: /],
+    ['leaves a promise rejected', 'Promise.reject(new Error());', /^ARBITER_THREW: /],
+  ];
+  for (const [what, code, stderr] of modules) {
+    it(`ends if the arbiter's module ${what}`, async () => {
+      writeFileSync(path('mine.mjs'), ARBITER + code);
+      const ended = await run('hops', '--nodes', '3', '--lookups', '5', '--arbiter', path('mine.mjs'));
+      expect(ended.stderr).to.match(stderr);
+    });
+  }
+
+  it('finishes the sweep if nobody reads its progress', async () => {
+    const command = new Command([
+      'hops',
+      '--model',
+      '--nodes',
+      '5,6',
+      '--lookups',
+      '5',
+      '--csv',
+      path('a.csv'),
+    ]);
+    command.closeStderr();
+    expect([(await command.ended).code, readdirSync(folder)]).to.deep.equal([0, ['a.csv']]);
+  });
+
   context('when a sweep is interrupted', () => {
     const argsOf = (jobs: number) => [
       ...['hops', '--nodes', '4,5', '--k', '2', '--lookups', '5', '--jobs', String(jobs)],
@@ -136,7 +164,6 @@ describe('disgover hops', () => {
         change();
         const { code, stderr } = await run(...argsOf(2), ...more);
         expect([code, stderr.includes('resuming')]).to.deep.equal([0, false]);
-        expect(readdirSync(folder)).to.not.include('a.csv.partial');
       });
     }
   });

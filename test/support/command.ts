@@ -86,6 +86,10 @@ export class Command {
     this.#child.stdout.destroy();
   }
 
+  closeStderr(): void {
+    this.#child.stderr.destroy();
+  }
+
   async #next(lines: AsyncIterator<string[]>, wanted: RegExp): Promise<string> {
     for (let next = await lines.next(); !next.done; next = await lines.next()) {
       const [line = ''] = next.value;

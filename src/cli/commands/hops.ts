@@ -78,8 +78,8 @@ async function run(
 
   const arbiterDigest = await digestOfArbiter(arbiter);
   const inputs = digestOf(await digestOfProgram(), arbiterDigest, JSON.stringify(setting.latency ?? []));
-  const first = csv ?? report;
-  const saved = first === undefined ? undefined : new SavedCells(`${first}.partial`, inputs);
+  const folders = [csv, report].flatMap((path) => (path === undefined ? [] : `${path}.partial`));
+  const saved = folders.length === 0 ? undefined : new SavedCells(folders, inputs);
   await saved?.open();
   try {
     const sweep = { ...plan, cells, latency: setting.latency, arbiter, arbiterDigest, saved };
@@ -89,7 +89,7 @@ async function run(
     if (csvPath) contents.set(csvPath, csvOf(results, origin));
     if (reportPath) contents.set(reportPath, reportPage(results, origin));
     await replaceFiles(contents);
-    await saved?.clear();
+    await saved?.clear(cells);
     const summaries = results.map(({ lookups: _, ...summary }) => summary);
     context.output.result({ ...origin, results: summaries }, () => terminalLines(results, origin));
   } finally {

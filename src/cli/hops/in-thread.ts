@@ -2,7 +2,7 @@
 
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { DisgoverError, quote } from '../../base/errors.js';
+import { DisgoverError, quote, quoteThrown } from '../../base/errors.js';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
 import type { CellMessage, CellRequest } from './hops-worker.js';
 import { digits } from './labels.js';
@@ -39,10 +39,21 @@ export async function measureInThread(
     throw new DisgoverError('ARBITER_LOAD_FAILED', `${quote(request.arbiter ?? '')} ends early: ${advice}`);
   } catch (cause) {
     signal.throwIfAborted();
-    if (Object(cause).code !== 'ERR_WORKER_OUT_OF_MEMORY') throw cause;
-    const detail = `${digits(request.cell.nodes, 0)} nodes have filled a heap of ${digits(heapBytes / MIB, 0)} MiB`;
-    throw new DisgoverError('NOT_ENOUGH_MEMORY', `${detail}: use fewer --jobs or --nodes`, { cause });
+    throw explained(cause, request);
   } finally {
     await worker.terminate();
   }
+}
+
+/** The harness throws only DisgoverErrors, so any other error is from the arbiter's module. */
+function explained(cause: unknown, { cell, arbiter }: CellRequest): unknown {
+  if (Object(cause).code === 'ERR_WORKER_OUT_OF_MEMORY') {
+    const detail = `${digits(cell.nodes, 0)} nodes have filled the heap of their thread`;
+    const advice = `${arbiter ? 'check the arbiter for a leak, or ' : ''}use fewer --jobs or --nodes`;
+    return new DisgoverError('NOT_ENOUGH_MEMORY', `${detail}: ${advice}`, { cause });
+  }
+  if (arbiter === undefined || cause instanceof DisgoverError) return cause;
+  return new DisgoverError('ARBITER_THREW', `${quote(arbiter)}, outside a call: ${quoteThrown(cause)}`, {
+    cause,
+  });
 }

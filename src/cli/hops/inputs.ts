@@ -1,7 +1,6 @@
 // Reads what all cells of a sweep share: the latency matrix, the arbiter, and the program itself.
 
 import { readdir, readFile } from 'node:fs/promises';
-import { arbiterNamed } from '../../agent/config/arbiter-choice.js';
 import { version } from '../../agent/version.js';
 import { quote } from '../../base/errors.js';
 import { readFileBytes } from '../../io/files/read-file.js';
@@ -17,13 +16,14 @@ export interface InputFlags {
   readonly arbiter?: string | undefined;
 }
 
-/** @throws DisgoverError `ERR_FILE_UNREADABLE`, `ERR_BAD_MATRIX`, `ERR_ARBITER_LOAD_FAILED`. */
+/** @throws DisgoverError `ERR_FILE_UNREADABLE`, `ERR_BAD_MATRIX`. */
 export async function readSetting({ latency, arbiter }: InputFlags): Promise<HopsSetting> {
   const read = async (path: string) =>
     parseMatrix(await readFileBytes(path, 'FILE_UNREADABLE', MAX_MATRIX_BYTES), `--latency ${quote(path)}`);
   return {
     ...(latency !== undefined && { latency: await read(latency) }),
-    ...(arbiter !== undefined && { arbiter: await arbiterNamed(arbiter) }),
+    // Only the threads load the arbiter. A thread can be ended, whatever timers the module has set.
+    ...(arbiter !== undefined && { arbiter: {} }),
   };
 }
 

@@ -90,8 +90,9 @@ export function titleOf(results: readonly HopsResult[], { latency, arbiter }: Or
   return [labelOf(cell, commonFieldsOf(results).filter(isWorthNaming)), ...files].filter(Boolean).join(', ');
 }
 
-export function foundText({ found, cell }: HopsResult): string {
-  return `found ${digits(found, 0)} of ${digits(cell.lookups, 0)} (${percent(found / cell.lookups)})`;
+export function foundText({ found, foundInterval, cell }: HopsResult): string {
+  const interval = foundInterval ? ` ± ${digits(100 * foundInterval, 1)}` : '';
+  return `found ${digits(found, 0)} of ${digits(cell.lookups, 0)} (${percent(found / cell.lookups)}${interval})`;
 }
 
 /** A row for each figure of a cell. */
@@ -131,13 +132,19 @@ export function overviewTable(results: readonly HopsResult[]): Table {
 /** What the words in the tables mean. */
 export function glossaryOf(results: readonly HopsResult[]): Table {
   const has = (field: CellField, value: string) => results.some(({ cell }) => cell[field] === value);
+  const { roundTripMs } = results[0] as HopsResult;
+  const unit = roundTripMs === undefined ? '' : ` of ${Number(roundTripMs.toPrecision(4))} ms`;
   const terms = [
     ['found', "a reply had the target's contact, or the asker had it; the costs are those of these lookups"],
     ['hops', 'the depth of that reply: 1 from a node that the asker knew, 0 if no reply was needed'],
-    ['round trips', "the time until then, divided by the network's median round trip"],
+    ['round trips', `the time until then, divided by the network's median round trip${unit}`],
     results.some(({ figures }) => figures.recall) && [
       'to end',
-      'until the k closest living nodes had answered; recall is the share of them that did',
+      'until the k closest living nodes had answered, or the lookup gave up; recall is the share that did',
+    ],
+    results.some(({ cell }) => cell.mode === 'engine' && cell.dead > 0) && [
+      'dead',
+      'crashed before the first lookup; the network then repairs itself, so more lookups give better means',
     ],
     ['±', 'half the width of the 95 % confidence interval of the mean'],
     ['ideal', 'the textbook lookup over ideal routing tables, without dials or failures'],

@@ -40,6 +40,8 @@ export function parseMatrix(saved: Uint8Array, where: string): number[][] {
       return fail(`line ${line}: ${quote(cell)} is not a round trip; ${advice}`);
     }),
   );
+  if (!hasNames && sites > 2 && [given[0], given.map(([first]) => first)].every(countsSites))
+    fail('the first row and column may be the numbers of the sites: empty the corner, or add names');
   // Without names, a triangle with an empty diagonal would pass for a smaller matrix.
   const opposite = (i: number, j: number) => (i === j ? 0 : hasNames ? given[j]?.[i] : undefined);
   const matrix = rows.map(({ line }, i) =>
@@ -48,7 +50,19 @@ export function parseMatrix(saved: Uint8Array, where: string): number[][] {
         given[i]?.[j] ?? opposite(i, j) ?? fail(`line ${line}: the round trip to site ${j + 1} is missing`),
     ),
   );
-  return matrix.some((row) => row.some((ms) => ms > 0)) ? matrix : fail('all round trips are 0');
+  // Scripts fill the other triangle with zeros.
+  const whole = matrix.map((row, i) => row.map((ms, j) => ms || (matrix[j]?.[i] as number)));
+  // A list of pairs can be square by chance.
+  const odd = rows.find(
+    (_, i) => sites > 1 && whole[i]?.every((ms, j, row) => j === i || ms < (row[i] as number)),
+  );
+  if (odd) fail(`line ${odd.line}: the site is farther from itself than from all others; ${EXPECTED}`);
+  return whole.some((row) => row.some((ms) => ms > 0)) ? whole : fail('all round trips are 0');
+}
+
+/** Whether the values after the corner count up from 0 or 1. */
+function countsSites([, ...values]: readonly (number | undefined)[] = []): boolean {
+  return [0, 1].some((start) => values.every((value, i) => value === start + i));
 }
 
 /** Finds the table between titles and notes, and removes empty columns to its left. */
@@ -82,7 +96,10 @@ function columnsOf(header: Row, rows: readonly Row[], fail: Fail): number[] {
   const plain = (name = '') => name.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
   const names = header.cells.slice(-rows.length).map(plain);
   const columns = rows.map(({ cells }) => names.indexOf(plain(cells[0])));
-  if (columns.every((column) => column === -1)) return [...rows.keys()];
+  // R and pandas number the rows or columns that have no names.
+  const isNumbered = (list: readonly string[]) => list.every((name) => /^[vx]?\d+$/.test(name));
+  const isUnnamed = isNumbered(names) || isNumbered(rows.map(({ cells }) => plain(cells[0])));
+  if (isUnnamed && columns.every((column) => column === -1)) return [...rows.keys()];
   const odd = rows.find((_, i) => columns[i] === -1 || columns.indexOf(columns[i] as number) < i);
   return odd
     ? fail(`line ${odd.line}: the site ${quote(odd.cells[0] ?? '')} has no column of its own`)

@@ -1,7 +1,7 @@
 // The finished cells of a sweep, one file each, so that an interrupted sweep can resume.
 
 import { createHash } from 'node:crypto';
-import { access, constants, mkdir, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
+import { access, constants, mkdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { HopsResult } from '../../testing/hops/measure-hops.js';
 import type { HopsCell } from '../../testing/hops/parameters.js';
@@ -14,12 +14,15 @@ export function digestOf(...parts: readonly (string | Uint8Array)[]): string {
 }
 
 export class SavedCells {
+  /** Where new cells are saved. */
   readonly folder: string;
+  readonly #folders: readonly string[];
   readonly #inputs: string;
 
-  /** `inputs`: a digest of all that a result depends on, besides its cell. */
-  constructor(folder: string, inputs: string) {
-    this.folder = folder;
+  /** Cells are read from all `folders`. `inputs`: a digest of all that a result depends on, besides its cell. */
+  constructor(folders: readonly string[], inputs: string) {
+    this.folder = folders[0] as string;
+    this.#folders = folders;
     this.#inputs = inputs;
   }
 
@@ -33,29 +36,30 @@ export class SavedCells {
 
   /** `undefined` if the cell was not saved, or only in part: the start of a JSON object does not parse. */
   read(cell: HopsCell): Promise<HopsResult | undefined> {
-    return readFile(this.#pathOf(cell), 'utf8')
-      .then(JSON.parse)
-      .catch(() => undefined);
+    const reads = this.#pathsOf(cell).map((path) => readFile(path, 'utf8').then(JSON.parse));
+    return Promise.any(reads).catch(() => undefined);
   }
 
-  write(result: HopsResult): Promise<void> {
-    return writing(this.folder, () => writeFile(this.#pathOf(result.cell), JSON.stringify(result)));
+  async write(result: HopsResult): Promise<void> {
+    // Another sweep with the same file may have removed the empty folder.
+    await this.open();
+    const [path] = this.#pathsOf(result.cell) as [string];
+    await writing(this.folder, () => writeFile(path, JSON.stringify(result)));
   }
 
-  /** Removes all saved cells, also those of other inputs. */
-  async clear(): Promise<void> {
-    const names = (await readdir(this.folder).catch(() => [])).filter((name) =>
-      /^[\da-f]{64}\.json$/.test(name),
+  /** Removes these cells. Those of other sweeps stay. */
+  async clear(cells: readonly HopsCell[]): Promise<void> {
+    for (const path of cells.flatMap((cell) => this.#pathsOf(cell))) await rm(path).catch(() => {});
+  }
+
+  /** Removes the folders that are empty. */
+  async close(): Promise<void> {
+    for (const folder of this.#folders) await rmdir(folder).catch(() => {});
+  }
+
+  #pathsOf(cell: HopsCell): string[] {
+    return this.#folders.map((folder) =>
+      join(folder, `${digestOf(this.#inputs, JSON.stringify(cell))}.json`),
     );
-    for (const name of names) await rm(join(this.folder, name), { force: true });
-  }
-
-  /** Removes the folder if it is empty. */
-  close(): Promise<void> {
-    return rmdir(this.folder).catch(() => {});
-  }
-
-  #pathOf(cell: HopsCell): string {
-    return join(this.folder, `${digestOf(this.#inputs, JSON.stringify(cell))}.json`);
   }
 }

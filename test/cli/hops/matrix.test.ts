@@ -33,6 +33,7 @@ describe('parseMatrix', () => {
     'a title, a note, and empty rows and columns': `Round trips,,,,,\n,,,,,\n${NAMED.replace(/.+/g, ',$&,')}Source: ping`,
     'an upper triangle': 'from/to,eu,us,ap\neu,,80.5,1200\nus,,,150\nap,,,',
     'a lower triangle': ',eu,us,ap\neu\nus,80.5,-\nap,1200,150,N/A',
+    'a triangle of zeros': '0,0,0\n80.5,0,0\n1200,150,0',
     'columns in another order': ',AP,e.u,us\neu,1200,0,80.5\nus,150,80.5,0\nap,0,1200,150',
   };
   for (const [form, saved] of Object.entries(forms)) {
@@ -52,6 +53,9 @@ describe('parseMatrix', () => {
     [',eu,us\neu,0,\nus,,0', 'line 2: the round trip to site 2 is missing'],
     ['5\n6,7', 'line 1: the round trip to site 2 is missing'],
     [',eu,us\neu,0,1\nuk,1,0', 'line 3: the site "uk" has no column'],
+    [',eu,us\nuk,0,1\nap,1,0', 'line 2: the site "uk" has no column'],
+    ['from,to,ms\n1,2,90\n1,3,200\n2,3,150', 'line 4: the site is farther from itself'],
+    ['0,1,2\n1,0,90\n2,90,0', 'may be the numbers of the sites'],
     ['0,0\n0,0', 'all round trips are 0'],
   ];
   for (const [saved, message] of refused) {

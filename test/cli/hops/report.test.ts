@@ -31,6 +31,16 @@ describe('the results of a sweep', () => {
     expect(titles).to.deep.equal([3, 4, 5].map((k) => `hops (mean) by nodes (logarithmic): model, k ${k}`));
   });
 
+  it('say that the means leave out the misses, and give the share of found targets an interval', () => {
+    const missing = reportPage(
+      results.map((result) => ({ ...result, found: 1, foundInterval: 0.25 })),
+      origin,
+    );
+    expect(missing)
+      .to.match(/<title>hops \(mean\)[^<]*found targets only/)
+      .and.include('(50.0 % ± 25.0)');
+  });
+
   it('show no broken number if nothing was found', () => {
     const lost = results.map((result) => ({ ...result, found: 0, figures: {}, histogram: [], lookups: [] }));
     for (const some of [lost.slice(0, 1), lost, [...lost.slice(0, 1), ...results.slice(1)]]) {

@@ -14,7 +14,7 @@ describe('SavedCells', () => {
 
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'disgover-'));
-    saved = new SavedCells(folder, 'inputs');
+    saved = new SavedCells([folder], 'inputs');
     await saved.write(result);
   });
   afterEach(() => rmSync(folder, { recursive: true }));
@@ -22,7 +22,7 @@ describe('SavedCells', () => {
   it('has a result only for the same cell and the same inputs', async () => {
     expect(await saved.read(cell)).to.deep.equal(result);
     expect(await saved.read(other)).to.equal(undefined);
-    expect(await new SavedCells(folder, 'other inputs').read(cell)).to.equal(undefined);
+    expect(await new SavedCells([folder], 'other inputs').read(cell)).to.equal(undefined);
   });
 
   it('ignores a file that was cut short', async () => {
@@ -30,9 +30,25 @@ describe('SavedCells', () => {
     expect(await saved.read(cell)).to.equal(undefined);
   });
 
+  it('reads the cells in the folder of the other file', async () => {
+    expect(await new SavedCells([join(folder, 'new'), folder], 'inputs').read(cell)).to.deep.equal(result);
+  });
+
+  it('keeps the cells of another sweep', async () => {
+    await saved.clear([other]);
+    await saved.close();
+    expect(await saved.read(cell)).to.deep.equal(result);
+  });
+
+  it('saves a cell after another sweep has removed the folder', async () => {
+    rmSync(folder, { recursive: true });
+    await saved.write(result);
+    expect(await saved.read(cell)).to.deep.equal(result);
+  });
+
   it("removes none of the user's files", async () => {
     writeFileSync(join(folder, 'notes.json'), '{}');
-    await saved.clear();
+    await saved.clear([cell]);
     await saved.close();
     expect(readdirSync(folder)).to.deep.equal(['notes.json']);
   });

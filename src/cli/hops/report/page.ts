@@ -27,7 +27,10 @@ const trends: readonly Trend[] = [
 
 const found: Trend = {
   label: 'targets found (%)',
-  measured: ({ found, cell }) => ({ mean: (100 * found) / cell.lookups }),
+  measured: ({ found, foundInterval = 0, cell }) => ({
+    mean: (100 * found) / cell.lookups,
+    interval: 100 * foundInterval,
+  }),
 };
 
 export function reportPage(results: readonly HopsResult[], origin: Origin): string {
@@ -50,7 +53,13 @@ function ofCell(result: HopsResult): string[] {
 
 function ofSweep(results: readonly HopsResult[], origin: Origin): string[] {
   const hasMisses = results.some(({ found, cell }) => found < cell.lookups);
-  const means = (hasMisses ? [...trends, found] : trends).flatMap((trend) => trendPlots(results, trend));
+  const costs = trends.flatMap((trend) => trendPlots(results, trend));
+  const means = hasMisses
+    ? [
+        ...trendPlots(results, found),
+        ...costs.map((plot) => ({ ...plot, title: `${plot.title}, found targets only` })),
+      ]
+    : costs;
   const histograms = histogramPlots(results).map(figure);
   const cells = results.flatMap((result, i) => [
     element('h3', titleOf([result], origin)),
