@@ -168,6 +168,12 @@ describe('disgover hops', () => {
     }
   });
 
+  it('refuses more results than --max-old-space-size allows', async () => {
+    const args = ['hops', '--model', '--nodes', '100', '--lookups', '90000', '--seed', '1,2,3'];
+    const { stderr } = await new Command(args, { NODE_OPTIONS: '--max-old-space-size=64' }).ended;
+    expect(stderr).to.match(/^NOT_ENOUGH_MEMORY: the results .* 64 MiB are available/);
+  });
+
   const refused: [args: () => string[], code: number, message: string][] = [
     [() => ['--nodes', '10,000'], 64, 'BAD_OPTION: --nodes must be an integer 2..10000000, got string "000"'],
     [() => ['--model', '--churn', '1'], 64, 'BAD_OPTION: --churn works only in the engine: remove --model'],

@@ -111,7 +111,8 @@ export function figuresTable({ figures, ideal }: HopsResult): Table {
 
 /** A row for each cell of a sweep. */
 export function overviewTable(results: readonly HopsResult[]): Table {
-  const dimensions = dimensionsOf(results);
+  const common = commonFieldsOf(results);
+  const dimensions = cellFields.filter((field) => !common.includes(field));
   const means = (['requests', 'dials', 'roundTrips'] as const).filter((name) =>
     results.some(({ figures }) => name in figures),
   );

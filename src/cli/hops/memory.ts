@@ -43,10 +43,13 @@ export function memoryOfProcess(): Memory {
   const free = process.platform === 'linux' ? freemem() : 0.8 * totalmem();
   const ofControlGroup =
     (process.constrainedMemory() || Number.POSITIVE_INFINITY) - process.memoryUsage.rss();
+  // V8's own figure includes the heap for new objects, which cannot hold results. The last flag counts.
+  const flags = [process.env.NODE_OPTIONS, ...process.execArgv].join();
+  const [, fixedMib] = /.*--max[-_]old[-_]space[-_]size=(\d+)/s.exec(flags) ?? [];
   return {
     availableBytes: Math.min(free, ofControlGroup),
-    heapBytes: getHeapStatistics().heap_size_limit,
-    isHeapFixed: /--max[-_]old[-_]space[-_]size/.test([...process.execArgv, process.env.NODE_OPTIONS].join()),
+    heapBytes: Number(fixedMib) * MIB || getHeapStatistics().heap_size_limit,
+    isHeapFixed: fixedMib !== undefined,
   };
 }
 

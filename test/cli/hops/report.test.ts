@@ -49,6 +49,11 @@ describe('the results of a sweep', () => {
     }
   });
 
+  it('have a column for an alpha that follows from k', async () => {
+    const two = await measureHops({ model: true, nodes: 10, k: [2, 8], lookups: 2 });
+    expect(terminalLines(two, origin).join('\n')).to.match(/^k +alpha +found.*\n2 +2 .*\n8 +3 /m);
+  });
+
   it('end in the terminal with a row for each cell, and the meaning of "found"', () => {
     const text = terminalLines(results, origin).join('\n');
     expect(text.match(/^ +20+ +\d +\d +100\.0 %/gm)).to.have.length(results.length);
