@@ -25,12 +25,15 @@ export class SimulatedHost implements HostTraffic {
   readonly byKind: Uint32Array = new Uint32Array(256);
   dials = 0;
   dialled = 0;
+  /** Sees each frame that the host sends. */
+  onSend: ((frame: Uint8Array) => void) | undefined;
 
   constructor(name: string) {
     this.name = name;
   }
 
   count(frame: Uint8Array): void {
+    this.onSend?.(frame);
     this.frames++;
     this.bytes += frame.length;
     const kind = frame[0] ?? 0;

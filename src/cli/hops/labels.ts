@@ -143,9 +143,9 @@ export function glossaryOf(results: readonly HopsResult[]): Table {
       'to end',
       'until the k closest living nodes had answered, or the lookup gave up; recall is the share that did',
     ],
-    results.some(({ cell }) => cell.mode === 'engine' && cell.dead > 0) && [
-      'dead',
-      'crashed before the first lookup; the network then repairs itself, so more lookups give better means',
+    results.some(({ cell }) => cell.mode === 'engine' && cell.dead + cell.loss > 0) && [
+      'dead, loss',
+      'begin with the first lookup; the nodes react to them, so the means depend on the number of lookups',
     ],
     ['±', 'half the width of the 95 % confidence interval of the mean'],
     ['ideal', 'the textbook lookup over ideal routing tables, without dials or failures'],

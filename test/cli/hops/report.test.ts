@@ -26,6 +26,11 @@ describe('the results of a sweep', () => {
     for (const plot of saved) expect(plot).to.match(/^<svg xmlns=.*<title>[^<]*: model/s);
   });
 
+  it('name a fault that all cells share in the title of each plot', () => {
+    const dead = results.map((result) => ({ ...result, cell: { ...result.cell, dead: 0.5 } }));
+    for (const plot of plotsIn(reportPage(dead, origin))) expect(plot).to.match(/<title>[^<]*dead 0\.5/);
+  });
+
   it('split six lines over three plots', () => {
     const titles = page.match(/(?<=<title>)hops \(mean\)[^<]*/g);
     expect(titles).to.deep.equal([3, 4, 5].map((k) => `hops (mean) by nodes (logarithmic): model, k ${k}`));

@@ -123,12 +123,15 @@ function panelsOf(results: readonly HopsResult[], fields: readonly CellField[]) 
   });
 }
 
-/** A saved plot has no page around it, so its title names the mode and the main parameters. */
+/** A saved plot has no page around it, so its title names the main parameters and all unusual ones. */
 function titleOf(results: readonly HopsResult[], fields: readonly CellField[]): string {
+  const { cell } = results[0] as HopsResult;
+  const isUnusual = (field: CellField) =>
+    field !== 'mode' && cell[field] !== (parameters[field].usual ?? cell[field]);
   const named = commonFieldsOf(results).filter(
-    (field) => MAIN_FIELDS.includes(field) || fields.includes(field),
+    (field) => MAIN_FIELDS.includes(field) || fields.includes(field) || isUnusual(field),
   );
-  return labelOf((results[0] as HopsResult).cell, named);
+  return labelOf(cell, named);
 }
 
 function groupsOf(results: readonly HopsResult[], fields: readonly CellField[]) {

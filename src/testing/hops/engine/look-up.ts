@@ -1,7 +1,11 @@
-// One lookup by a real node, and its cost. Lookups run one at a time, so the asker's traffic belongs to it.
+// One lookup by a real node, and its cost. Lookups run one at a time.
 
 import { DisgoverError } from '../../../base/errors.js';
+import { contactIdOfBytes } from '../../../base/id/contact-id.js';
+import { decode } from '../../../base/wire/decode.js';
+import { type FindNode, Kind } from '../../../base/wire/messages.js';
 import type { LookupStep } from '../../../dht/lookup/trace.js';
+import type { SimulatedHost } from '../../host.js';
 import { type Cost, meter } from '../../scenario/meter.js';
 import type { ScenarioNode } from '../../scenario/scenario-node.js';
 import type { Outcome } from '../figures.js';
@@ -37,7 +41,7 @@ export async function find(
   const mayHold = askers?.has(asker) === false && nodes.closest(id, host).includes(asker.id);
   if (mayHold && (await holds(asker, id))) return outcome(FREE, 0);
   askers?.add(asker);
-  const cost = meter(nodes.scenario, asker);
+  const cost = meterOf(nodes, asker, id);
   // A reply triggers the next requests before its step is seen here, so its cost is taken on arrival.
   let atArrival = FREE;
   nodes.onFrame = (index) => {
@@ -62,7 +66,7 @@ export async function miss(
   paths: number,
 ): Promise<Outcome> {
   const table = asker.node.routing.size;
-  const cost = meter(nodes.scenario, asker);
+  const cost = meterOf(nodes, asker, id);
   const reached = new Set<string>();
   for await (const step of stepsOf(asker, id, paths)) if (step.type === 'answered') reached.add(step.id);
   const { requests, dials, bytes, ms } = cost();
@@ -77,6 +81,18 @@ export async function miss(
     roundTripsToEnd: ms / nodes.roundTripMs,
     recall: closest.filter((other) => reached.has(other)).length / closest.length,
   };
+}
+
+/** Counts only the requests for the id. A node that repairs its table sends many others meanwhile. */
+function meterOf({ scenario }: SimulatedNodes, asker: LiveNode, id: string): () => Cost {
+  const cost = meter(scenario, asker);
+  let requests = 0;
+  (scenario.network.trafficOf(asker.name) as SimulatedHost).onSend = (frame) => {
+    if (frame[0] !== Kind.findNode) return;
+    const { target } = decode(frame) as FindNode;
+    if ('id' in target && contactIdOfBytes(target.id) === id) requests++;
+  };
+  return () => ({ ...cost(), requests });
 }
 
 /** A find that is aborted at once succeeds only if it needs no request. */

@@ -25,6 +25,8 @@ export type LiveNode = ScenarioNode & { readonly node: Disgover };
 export const HOUR_MS = 3_600_000;
 /** The network grows by this share at a time. One by one, most of the work would be its upkeep. */
 const WAVE = 1 / 20;
+/** A new node whose only seed crashes during the join would begin a network of its own. */
+const CHURN_SEEDS = 3;
 
 /** The nodes would warn of the very faults that are measured. */
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -116,8 +118,13 @@ export class SimulatedNodes {
         (node) => !this.#spared.has(node) && !this.inLookup.includes(node),
       );
       const [leaving] = drawn(candidates, 1, chance.churn);
-      if (leaving)
-        Promise.all([this.scenario.crash(leaving), this.#add()]).catch((error) => this.#fail(error));
+      if (leaving === undefined) return;
+      const seeds = drawn(
+        this.scenario.up.filter((node) => node !== leaving),
+        CHURN_SEEDS,
+        chance.join,
+      );
+      Promise.all([this.scenario.crash(leaving), this.#add(seeds)]).catch((error) => this.#fail(error));
     };
     plan();
   }
@@ -141,8 +148,8 @@ export class SimulatedNodes {
     return closestOf(keyOf(bytesOfContactId(id as ContactId)), places, this.#cell.k).map((place) => place.id);
   }
 
-  async #add(): Promise<void> {
-    const { node } = await this.scenario.add();
+  async #add(seeds?: readonly ScenarioNode[]): Promise<void> {
+    const { node } = await this.scenario.add(undefined, seeds);
     // A node survives a faulty arbiter, but its figures would mislead.
     node?.on('arbiterFault', ({ code, detail }) => this.#fail(new DisgoverError(code, detail)));
   }
