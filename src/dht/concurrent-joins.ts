@@ -1,5 +1,6 @@
 // Lets nodes that join through us at the same time learn of each other. Our replies list only nodes with a
-// verified address, so we delay the reply to a self-lookup until the earlier joiners are verified.
+// verified address, so we delay the reply to a self-lookup until the earlier joiners are verified. As a seed,
+// we also delay it until we have joined ourselves.
 
 import { equalBytes } from '../base/id/bytes.js';
 import type { Alarms } from '../base/runtime/alarms.js';
@@ -12,6 +13,8 @@ export interface ConcurrentJoinsParts {
   readonly alarms: Alarms;
   /** Resolves when the running address verifications have ended. */
   readonly checks: () => Promise<void>;
+  /** Resolves when this node has joined. */
+  readonly ownJoin: () => Promise<void>;
 }
 
 /** The longest wait. A dead address must not delay a join, nor make the joiner try its next seed. */
@@ -27,10 +30,10 @@ export class ConcurrentJoins {
   }
 
   /** Resolves when a self-lookup may be answered. `undefined` for any other request. */
-  ready({ target }: FindNode, session: Session): Promise<void> | undefined {
+  ready({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
     const { key } = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, key)) return undefined;
-    const { alarms, checks } = this.#parts;
+    const { alarms, checks, ownJoin } = this.#parts;
     const earlier = Array.from(this.#unproved.values(), ({ known }) => known);
     if (!session.isProved && !this.#unproved.has(session)) this.#add(session);
     return new Promise((resolve) => {
@@ -39,7 +42,10 @@ export class ConcurrentJoins {
         alarm.cancel();
         resolve();
       };
-      void Promise.all(earlier).then(checks).then(done);
+      // Only the request to a seed lacks `isJoining`. Other joiners must not wait for each other.
+      void Promise.all([...earlier, isJoining || ownJoin()])
+        .then(checks)
+        .then(done);
     });
   }
 

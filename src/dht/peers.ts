@@ -46,6 +46,7 @@ export interface PeersParts {
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
+  readonly bootstrap: { hurry(): Promise<void> };
 }
 
 export class Peers {
@@ -60,6 +61,7 @@ export class Peers {
     this.#concurrentJoins = new ConcurrentJoins({
       alarms: parts.alarms,
       checks: () => parts.routing.settled(),
+      ownJoin: () => parts.bootstrap.hurry(),
     });
     this.#deferred = new DeferredSelfLookup(parts.alarms, async (named) => {
       await this.selfLookup(named, true);

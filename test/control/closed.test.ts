@@ -80,6 +80,7 @@ describe('a control plane with readers', () => {
       expect(observer?.list().map(({ id }) => id)).to.deep.equal([idOf('printer')]);
       await reader.register({ id: idOf('forged') }).catch(() => {});
       await world.runtime.sleep(5_000);
+      expect(reader.snapshot().warnings.map(({ code }) => code)).to.include('ERR_GUEST');
       expect(
         await world
           .get('a')

@@ -346,6 +346,7 @@ describe('a restored backup', () => {
           members: 2,
           term: world.member('a').control.term,
         });
+        await world.runtime.sleep(20_000);
         expect([...store.load()].map(({ origin }) => origin)).not.to.include(UNCONFIRMED);
       }),
     );

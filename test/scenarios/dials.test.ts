@@ -1,88 +1,11 @@
-// What a start and a find cost in dials and round trips.
+// What a find costs in dials and round trips, and what a node that only dials can do from its start.
 
 import { promiseHooks } from 'node:v8';
 import { expect } from 'chai';
 import { memory } from '../../transports/memory/index.js';
-import { idOf } from '../support/ids.js';
 import { renamed } from '../support/renamed.js';
+import { ROUND_TRIP_MS, SILENCE_MS, world } from '../support/settled-network.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
-import { sized } from '../support/size.js';
-import { hostAttested } from '../support/unattested.js';
-
-const NODES = sized(45, 80);
-const ROUND_TRIP_MS = 50;
-const SILENCE_MS = 70_000;
-
-const world = (scenario: (nodes: SimulatedNodes) => Promise<void>, options = {}) => {
-  const nodes = new SimulatedNodes(3, options, { latencyMs: ROUND_TRIP_MS / 2 });
-  return nodes.run(async () => {
-    await nodes.startMany(NODES);
-    await nodes.runtime.sleep(SILENCE_MS);
-    await scenario(nodes);
-  });
-};
-
-describe('a node that has started far from its seed', () => {
-  it('is found as soon as it says that it has joined', () =>
-    world(async (nodes) => {
-      for (const ms of [140, 600]) {
-        nodes.network.latencyMs = (_, from, to) => (`${from}${to}`.includes('far') ? ms / 2 : 1);
-        for (let i = 1; i <= 4; i++) {
-          const node = await nodes.start(`far-${ms}-${i}`, ['node-0']);
-          expect(node.state).to.equal('joined');
-          expect(await nodes.get(`node-${i}`).find(node.id), `${ms} ms`).to.deep.equal(node.contact);
-        }
-      }
-    }));
-});
-
-describe('a node that has started near its seed and far from all others', () => {
-  it('is found as soon as it says that it has joined, although its neighbours must dial back', async () => {
-    const nodes = new SimulatedNodes(3, {}, { latencyMs: 1 });
-    const start = (host: string, seeds: string[]) =>
-      nodes.start(host, seeds, {
-        transport: hostAttested(memory({ network: nodes.network, host, port: 1 })),
-      });
-    await nodes.run(async () => {
-      for (let i = 0; i < 25; i++) await start(`node-${i}`, i === 0 ? [] : ['node-0']);
-      await nodes.runtime.sleep(30_000);
-      nodes.network.latencyMs = (_, from, to) =>
-        `${from}${to}`.includes('far') && ![from, to].includes('node-0') ? 150 : 1;
-      for (let i = 1; i <= 5; i++) {
-        const node = await start(`far-${i}`, ['node-0']);
-        expect(await nodes.get(`node-${i}`).find(node.id)).to.deep.equal(node.contact);
-        await node.close();
-      }
-    });
-  });
-});
-
-describe('a node with a seed that knows no other node', () => {
-  it('joins through its other seed too, before its start resolves', () =>
-    world(async (nodes) => {
-      const { id } = await nodes.get('node-9').register({});
-      for (let i = 0; i < 8; i++) {
-        await nodes.start(`lone-${i}`);
-        const node = await nodes.start(`newcomer-${i}`, [`lone-${i}`, 'node-0'], { listen: i % 2 === 0 });
-        expect(await node.find(id)).to.include({ id });
-      }
-    }));
-});
-
-describe('a node whose seed is silent while a peer dials it', () => {
-  it('knows its neighbours when its start resolves', () =>
-    world(async (nodes) => {
-      await nodes.start('silent');
-      nodes.network.freeze('silent');
-      const starting = nodes.start('newcomer', ['silent']);
-      await nodes.runtime.sleep(10);
-      nodes
-        .get('node-0')
-        .add({ id: idOf('newcomer'), transport: { type: 'memory', host: 'newcomer', port: 1 } });
-      expect((await starting).routing.size).to.be.at.least(20);
-      nodes.network.thaw('silent');
-    }));
-});
 
 describe('a find without open sessions', () => {
   const groups = { 'without a secret': {}, 'with a secret': { secret: new Uint8Array(32).fill(7) } };
@@ -185,4 +108,20 @@ describe('a node that only dials, with a seed that is no bridge', () => {
       }
     });
   });
+});
+
+describe('a node that only dials, and withdraws a contact', () => {
+  const earlier = { 'its own earlier version': 'client', "another host's contact": 'node-1' };
+  for (const [what, host] of Object.entries(earlier))
+    it(`ends it at each holder, although it had replaced ${what}`, async () => {
+      const nodes = new SimulatedNodes(1);
+      await nodes.run(async () => {
+        await nodes.startMany(4);
+        const client = await nodes.start('client', ['node-0'], { listen: false });
+        await nodes.get(host).register({ name: 'lamp', data: 'old' });
+        expect(await client.unregister(await client.register({ name: 'lamp', data: 'new' }))).to.equal(true);
+        for (const node of nodes.all)
+          expect((await node.find({ name: 'lamp' }, { fresh: true }))?.data).not.to.equal('new');
+      });
+    });
 });

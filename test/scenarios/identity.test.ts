@@ -4,8 +4,8 @@ import { idOf } from '../support/ids.js';
 import { type NodeOptions, SimulatedNodes } from '../support/simulated-nodes.js';
 
 const NODES = 12;
-/** Longer than sessions stay open when nothing is said. */
-const IDLE_MS = 120_000;
+/** After this time, a new node has asked its seed for the last time, and all sessions have closed. */
+const IDLE_MS = 240_000;
 
 /** Options as most users give them, without an id: the node makes its own keys. */
 const BY_KEY = { id: undefined } as unknown as NodeOptions;
@@ -90,7 +90,7 @@ describe('a network of nodes with keys', () => {
     // One of each side for each pair; a few more for those that were dialled by an address, or from both ends at once.
     const [made, checked] = signatures;
     const pairs = (NODES * (NODES - 1)) / 2;
-    expect(made).to.be.within(2 * pairs, 2 * pairs + 2 * NODES);
+    expect(made).to.be.within(2 * pairs, 2 * pairs + 4 * NODES);
     expect(checked).to.equal(made);
     expect(links).to.be.greaterThan(pairs);
     expect(later).to.deep.equal([0, 0]);
@@ -182,6 +182,8 @@ describe('two nodes with keys', () => {
           [1, 1],
         ]);
         await nodes.runtime.sleep(IDLE_MS);
+        a.counted.take();
+        again.counted.take();
         expect(await a.node.find(idOf('nobody'))).to.equal(undefined);
         expect([a.counted.take(), again.counted.take()]).to.deep.equal([
           [0, 0],

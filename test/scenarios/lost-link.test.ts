@@ -24,7 +24,7 @@ describe('a link that is lost before HELLO is answered', () => {
       const asked = memory({ network: nodes.network, host: 'asked', port: 1 });
       await nodes.start('asked', [], { transport: flaky(asked) });
       const asker = await nodes.start('asker', ['asked']);
-      await nodes.runtime.sleep(130_000); // what is open is idle, and ends
+      await nodes.runtime.sleep(240_000); // all sessions have closed
       const removed: string[] = [];
       asker.on('nodeRemoved', ({ contact }) => removed.push(contact.id));
       toLose = 1;

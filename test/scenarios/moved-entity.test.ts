@@ -9,7 +9,7 @@ describe('an entity that has moved while the only known holder was cut off', () 
     await nodes.run(async () => {
       await nodes.start('a');
       const asker = await nodes.start('x', ['a'], { listen: false });
-      await nodes.runtime.sleep(5_000);
+      await nodes.runtime.sleep(180_000);
       const from = await nodes.start('b', ['a']);
       const to = await nodes.start('c', ['a']);
       await nodes.runtime.sleep(60_000);

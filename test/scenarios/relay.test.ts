@@ -214,12 +214,12 @@ describe('a relay', () => {
 });
 
 describe('a dial-only node', () => {
-  /** Frames that the network carries in ten minutes in which nobody does anything. */
+  /** Frames that the network carries in an idle minute. */
   async function idleFrames(prepare: (browser: Disgover) => Promise<unknown>): Promise<number> {
     let frames = 0;
     await withBrowser(5, async (nodes, browser) => {
       await prepare(browser);
-      await nodes.runtime.sleep(100_000);
+      await nodes.runtime.sleep(240_000);
       const before = nodes.network.counts.frames;
       await nodes.runtime.sleep(60_000);
       frames = nodes.network.counts.frames - before;

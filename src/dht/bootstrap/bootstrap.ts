@@ -71,6 +71,7 @@ export class Bootstrap implements BootstrapView {
       ask: (seed, fallback) => peers.askSeed(seed, fallback),
       selfLookup: (named) => peers.selfLookup(named, true),
       hasNodes: () => routing.size > 0,
+      hasFewNodes: () => routing.size < options.k,
       isDialOnly: () => parts.self.isDialOnly,
       isKnown: (seed, id) => this.#isKnown(seed, id),
       idAt: (seed) => peers.idAt(seed),
@@ -113,6 +114,11 @@ export class Bootstrap implements BootstrapView {
       this.#sources.start();
     }
     await this.#join.join(signal);
+  }
+
+  /** See `Join.hurry`. */
+  hurry(): Promise<void> {
+    return this.#join.hurry();
   }
 
   /** Replaces the seeds of the options. @throws DisgoverError `ERR_BAD_SEED`. */

@@ -33,6 +33,8 @@ export interface JoinParts {
   /** Looks up our own key from a seed's nodes. Resolves to when others can find us. Does not reject. */
   readonly selfLookup: (named: readonly EncodedContact[]) => Promise<number | undefined>;
   readonly hasNodes: () => boolean;
+  /** Whether the routing table has fewer than k nodes. */
+  readonly hasFewNodes: () => boolean;
   readonly isDialOnly: () => boolean;
   /** Whether the routing table has the seed's node. `id` is set once the seed has answered. */
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
@@ -59,6 +61,8 @@ const MAX_START_MS = 12_000;
 const SPREAD_MS = 10_000;
 /** A seed that has answered but is not in the routing table is asked again after one to two such periods. */
 const REVISIT_MS = 900_000;
+/** The periods while we know few nodes: the seed may have been joining itself, and may know more by then. */
+const RECHECKS_MS = [15_000, 60_000];
 
 /** Alarms are too coarse for a shorter wait, and the lookup of another node takes as long. */
 const MIN_WAIT_MS = 16;
@@ -116,6 +120,14 @@ export class Join {
       this.#askDue();
     }
     await abortable(this.#round?.over ?? Promise.resolve(), signal);
+  }
+
+  /** Ends the random wait before the first request. Resolves when the first join has ended. */
+  async hurry(): Promise<void> {
+    if (this.#round === undefined || this.#wasJoined) return;
+    if (this.seeds.others.every(isUntried)) this.#headStartUntil = 0;
+    this.#askDue();
+    await this.#round?.over;
   }
 
   /** Asks all seeds in parallel and waits for all of them. */
@@ -184,7 +196,8 @@ export class Join {
       }
       // A seed that its source has dropped is asked only while this node has no peers.
       const isFormer = seed.namedBy.size === 0 && this.#parts.hasNodes();
-      if (isFormer || this.#parts.isKnown(seed.target, seed.id)) {
+      const isKnown = this.#recheckMs(seed) === undefined && this.#parts.isKnown(seed.target, seed.id);
+      if (isFormer || isKnown) {
         seed.nextAt = this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS;
         continue;
       }
@@ -205,11 +218,9 @@ export class Join {
       seed.fault = undefined;
       seed.failures = 0;
       // A seed that knows no other node may have just restarted. The next seed may know the network.
-      const isUntried = ({ triedAt }: KnownSeed) => triedAt === undefined;
       if (named.length > 0 || !this.seeds.others.some(isUntried)) await this.#selfLookup(named);
-      seed.nextAt = this.#parts.hasNodes()
-        ? this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS
-        : this.#retryAt(seed);
+      seed.answers++;
+      seed.nextAt = this.#parts.hasNodes() ? this.#revisitAt(seed) : this.#retryAt(seed);
     } catch (error) {
       this.#failed(seed, asDisgoverError(error));
     }
@@ -250,6 +261,16 @@ export class Join {
     seed.isSelf = fault.code === 'ERR_SELF_CONNECT';
     seed.nextAt = this.#retryAt(seed);
     if (!isKnownFault) this.#parts.onSeedFailed(seed.target, fault);
+  }
+
+  /** `undefined` unless the seed has answered and is to be asked again soon. */
+  #recheckMs({ answers }: KnownSeed): number | undefined {
+    return this.#parts.hasFewNodes() ? RECHECKS_MS[answers - 1] : undefined;
+  }
+
+  #revisitAt(seed: KnownSeed): number {
+    const ms = this.#recheckMs(seed) ?? REVISIT_MS;
+    return this.#randomTimeWithin(ms) + ms;
   }
 
   #retryAt(seed: KnownSeed): number {
@@ -303,7 +324,7 @@ export class Join {
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */
   #spread(): void {
     for (const seed of this.seeds.others)
-      if (seed.triedAt === undefined) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
+      if (isUntried(seed)) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
   }
 
   /**
@@ -339,6 +360,10 @@ export class Join {
     this.#state = state;
     this.#parts.onState(state);
   }
+}
+
+function isUntried({ triedAt }: KnownSeed): boolean {
+  return triedAt === undefined;
 }
 
 function newRound(until: number) {

@@ -30,6 +30,7 @@ export interface KnownSeed {
   fault: DisgoverError | undefined;
   /** Consecutive failures. */
   failures: number;
+  answers: number;
   /** The time of the next attempt. */
   nextAt: number;
 }
@@ -110,7 +111,7 @@ export class SeedList {
     const key = addressesOf(target).map(seedKey).sort().join();
     let seed = this.#byKey.get(key);
     if (seed === undefined) {
-      const fresh = { id: undefined, triedAt: undefined, fault: undefined, failures: 0, nextAt };
+      const fresh = { id: undefined, triedAt: undefined, fault: undefined, failures: 0, answers: 0, nextAt };
       seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, ...fresh };
       this.#byKey.set(key, seed);
     }

@@ -170,8 +170,8 @@ export class HeldContacts {
   ): void {
     if (this.#wouldBeEvicted(contact)) return;
     const before = this.#held.get(contact.id);
-    // A node that repeats a contact does not become its announcer.
-    const announcer = before && contactOf(before).equals(contact) ? before.announcer : from;
+    // A node that repeats a contact does not become its announcer, unless `replace` has left it without one.
+    const announcer = (before && contactOf(before).equals(contact) ? before.announcer : undefined) ?? from;
     this.delete(contact.id);
     this.tombstones.forget(contact.id);
     const until = this.#now() + ttlMs;

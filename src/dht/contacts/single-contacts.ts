@@ -15,6 +15,8 @@ export class SingleContacts implements ContactRules {
   readonly #parts: ContactsParts;
   readonly #stores: ContactStores;
   readonly #own: OwnContacts;
+  /** The announcers of contacts that have displaced our own. Such a node may withdraw its contact. */
+  readonly #displacers = new WeakMap<EncodedContact, ContactId>();
 
   constructor(parts: ContactsParts, stores: ContactStores) {
     this.#parts = parts;
@@ -95,6 +97,9 @@ export class SingleContacts implements ContactRules {
     });
     const own = registrations.own(id);
     if (own !== undefined && wasOwn && !own.equals(observed.current ?? own)) registrations.overtaken.add(own);
+    const current = registrations.current(id);
+    if (current !== own && current?.equals(contact) && !this.#displacers.has(current))
+      this.#displacers.set(current, from.id);
     // Report the previous contact only while one is still held; alone it would mean "withdrawn".
     return this.exact(id) === undefined ? {} : observed;
   }
@@ -124,7 +129,7 @@ export class SingleContacts implements ContactRules {
     const own = registrations.own(id);
     if (own !== undefined) {
       const current = registrations.current(id) as EncodedContact;
-      if (mayEnd(current)) this.#own.withdrawn(contact, own, current);
+      if (mayEnd(current, this.#displacers.get(current))) this.#own.withdrawn(contact, own, current);
       return { current: own };
     }
     this.#dropRelocated(contact, sender.from.id);

@@ -34,6 +34,7 @@ class Joining {
     const startMs = this.runtime.now();
     this.join = new Join({
       isDialOnly: () => false,
+      hasFewNodes: () => false,
       runtime: this.runtime,
       alarms: new Alarms(this.runtime),
       expected: undefined,

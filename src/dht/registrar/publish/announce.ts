@@ -55,11 +55,17 @@ export async function announce(
   const refusedBy = new Map<FaultCode, EncodedContact>();
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => refusedBy.set(fault, holder);
   const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(own, nodes, from);
-  const ackLevel = await sendToHolders(query, parts, options, onNodes, onRefused);
+  const reportRefusals = () => {
+    for (const [code, holder] of refusedBy) parts.onNotHeld(own, holder, code);
+  };
+  const ackLevel = await sendToHolders(query, parts, options, onNodes, onRefused).catch((error) => {
+    reportRefusals();
+    throw error;
+  });
   // A refusal does not carry the rival contact, so a lookup fetches it.
   if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
     await lookUpUntil(query, parts, options, (nodes, from) => answers.handleExact(own, nodes, from));
-  for (const [code, holder] of refusedBy) parts.onNotHeld(own, holder, code);
+  reportRefusals();
   const { signal } = options;
   await Promise.all(Array.from(formerHosts.values(), (host) => parts.notifyHost(host, query, signal)));
   return ackLevel;
