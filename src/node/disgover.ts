@@ -228,9 +228,8 @@ export class Disgover {
     if (isIdAlone(target)) return this.#pingHost(target, signal);
     const asked = EncodedContact.from(withId(target));
     if (engine.isHostOf(asked)) return Promise.resolve(engine.contacts.hosted(asked.id)?.contact);
-    const answer = askHost(asked, engine, signal ?? this.#closed, (contact) => this.#pinged(asked, contact));
-    // A request has only one signal. A second one costs three promises (bench: `rpc`).
-    return signal === undefined ? answer : abortable(answer, this.#closed);
+    // Closing the sessions fails the request. Waiting for `#closed` would cost a third more (bench: `rpc`).
+    return askHost(asked, engine, signal, (contact) => this.#pinged(asked, contact));
   }
 
   async #pingHost(id: IdInput, signal: AbortSignal | undefined): Promise<Contact | undefined> {
@@ -239,6 +238,7 @@ export class Disgover {
   }
 
   #pinged(asked: EncodedContact, contact: EncodedContact | undefined): Contact | undefined {
+    this.#check(undefined);
     if (contact === undefined) return undefined;
     const { contacts, options } = this.#engine;
     const isSame = contact === asked || equalBytes(contact.bytes, asked.bytes);
