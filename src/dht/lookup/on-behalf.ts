@@ -52,7 +52,7 @@ export class OnBehalf {
     return false;
   }
 
-  /** The nodes that know peers we cannot dial. If the lookup met no bridge: those met before, or else named. */
+  /** The nodes that know peers we cannot dial. If no bridge has answered, those met before or just named. */
   #toAsk(): readonly LookupPeer[] {
     if (this.#beyond.items.length > 0) return this.#beyond.items;
     if (this.#isBridged) return [];

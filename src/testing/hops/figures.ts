@@ -42,9 +42,9 @@ export interface HopsFigure extends Summary {
 
 /** These are summed up over the lookups that have found their target. */
 const untilFound = ['hops', 'requests', 'dials', 'bytes', 'roundTrips', 'ms'] as const;
-const others = ['requestsToEnd', 'dialsToEnd', 'bytesToEnd', 'roundTripsToEnd', 'recall', 'table'] as const;
+const others = ['requestsToEnd', 'dialsToEnd', 'bytesToEnd', 'roundTripsToEnd', 'recall'] as const;
 
-export const figureNames = [...untilFound, ...others];
+export const figureNames = [...untilFound, ...others, 'table'] as const;
 export type FigureName = (typeof figureNames)[number];
 
 /** A figure is absent if no lookup has a sample of it. */
@@ -52,6 +52,8 @@ export type HopsFigures = { readonly [Name in FigureName]?: HopsFigure };
 
 /** With fewer networks, their means say too little about how networks differ. */
 const MIN_NETWORKS = 5;
+/** With fewer entities, an interval of the share found can be 0 or exceed 100 %. */
+const MIN_ENTITIES = 10;
 
 /** The engine looks each entity up this many times in a row. */
 export const ASKERS = 5;
@@ -61,6 +63,14 @@ export function figuresOf(lookups: readonly HopsLookup[]): HopsFigures {
   const entries = [
     ...untilFound.map((name) => [name, figureOf(found, name)]),
     ...others.map((name) => [name, figureOf(lookups, name)]),
+    // The table explains the hops, and absent ids have none.
+    [
+      'table',
+      figureOf(
+        lookups.filter(({ target }) => target !== 'absent'),
+        'table',
+      ),
+    ],
   ];
   return Object.fromEntries(entries.filter(([, figure]) => figure !== undefined));
 }
@@ -87,8 +97,9 @@ export function foundIntervalOf(lookups: readonly HopsLookup[]): number | undefi
     if (target !== 'absent') networks[network].push(Number(found));
   }
   const entities = (all: number[]) => all.flatMap((_, i) => (i % ASKERS ? [] : [all.slice(i, i + ASKERS)]));
-  const groups = networks.length >= MIN_NETWORKS ? networks : networks.flatMap(entities);
-  return groups.length < 2 ? undefined : intervalOf(groups.map(meanOf));
+  if (networks.length >= MIN_NETWORKS) return intervalOf(networks.map(meanOf));
+  const groups = networks.flatMap(entities);
+  return groups.length < MIN_ENTITIES ? undefined : intervalOf(groups.map(meanOf));
 }
 
 /** The number of lookups for each number of hops, from 0 to the highest. */

@@ -35,6 +35,11 @@ describe('figuresOf', () => {
     expect(figures.hops).to.not.have.property('interval');
   });
 
+  it('leaves the lookups of absent ids out of the table', () => {
+    const absent: HopsLookup = { network: 0, target: 'absent', found: false, table: 1 };
+    expect(figuresOf([...lookupsOf([1]), absent]).table).to.include({ count: 1, mean: 9 });
+  });
+
   it('leaves the costs of failed lookups out', () => {
     const lookups = [true, false].map((found, i) => ({
       ...(lookupsOf([1])[0] as HopsLookup),
@@ -49,6 +54,7 @@ describe('foundIntervalOf', () => {
   it('counts the five lookups of an entity as one sample', () => {
     const lookups = lookupsOf(Array(50).fill(1)).map((lookup, i) => ({ ...lookup, found: i < 25 }));
     expect(foundIntervalOf(lookups)).to.be.closeTo(2.262 / 6, 0.001);
+    expect(foundIntervalOf(lookups.slice(5))).to.equal(undefined);
   });
 });
 
