@@ -133,7 +133,7 @@ export class EtcdServers {
   /** Cuts one off from the others, which go on hearing each other; its clients still reach it. */
   async isolate(i: number): Promise<void> {
     const ids = await Promise.all(
-      this.#servers.map((_server, other) => this.#status(other).then(({ id }) => id)),
+      this.#servers.map((_server, other) => this.#status(other, 10_000).then(({ id }) => id)),
     );
     for (const [other, { relay }] of this.#servers.entries())
       for (const [from, id] of ids.entries()) if ((other === i) !== (from === i)) relay.cut(id);
@@ -182,8 +182,8 @@ export class EtcdServers {
     rmSync(this.folder, { recursive: true });
   }
 
-  async #status(i: number): Promise<{ readonly id: string; readonly leader: string }> {
-    const answer = await ask(this.#at(i).endpoint, 'maintenance/status', {});
+  async #status(i: number, timeoutMs?: number): Promise<{ readonly id: string; readonly leader: string }> {
+    const answer = await ask(this.#at(i).endpoint, 'maintenance/status', {}, timeoutMs);
     const { leader = '0', header } = answer as { leader?: string; header: { member_id: string } };
     return { id: BigInt(header.member_id).toString(16), leader: BigInt(leader).toString(16) };
   }
@@ -197,11 +197,11 @@ export class EtcdServers {
 
 const run = (args: readonly string[]) => spawn('etcd', args, { env, stdio: 'ignore' });
 
-async function ask(endpoint: string, path: string, body: object): Promise<unknown> {
+async function ask(endpoint: string, path: string, body: object, timeoutMs = 500): Promise<unknown> {
   const response = await fetch(`${endpoint}/v3/${path}`, {
     method: 'POST',
     body: JSON.stringify(body),
-    signal: AbortSignal.timeout(500),
+    signal: AbortSignal.timeout(timeoutMs),
   });
   // Lower codes come from a running server that needs a user, or has no gateway.
   if (response.status >= 500) throw new Error(await response.text());
