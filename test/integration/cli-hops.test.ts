@@ -87,7 +87,8 @@ describe('disgover hops', () => {
 
   const modules: [what: string, code: string, stderr: RegExp][] = [
     ['sets a timer', 'setInterval(() => {}, 1000);', /^1 of 1 cells/],
-    ['never loads', 'await new Promise(() => {});', /^ARBITER_LOAD_FAILED: /],
+    // Node 24 and later print a warning of their own first.
+    ['never loads', 'await new Promise(() => {});', /^ARBITER_LOAD_FAILED: /m],
     ['leaves a promise rejected', 'Promise.reject(new Error());', /^ARBITER_THREW: /],
   ];
   for (const [what, code, stderr] of modules) {
