@@ -1,20 +1,15 @@
-// A transport that counts the FIND-NODEs that leave by it, their bytes with those of the answers, and the bytes of PINGs and PONGs; everything
-// else is the other's.
+// A transport that counts the FIND-NODEs that it sends, their bytes, and the bytes of PINGs and PONGs.
 
 import type { Link, Transport } from './disgover.js';
 
 /** docs/PROTOCOL.md: the first byte of a frame. */
 const FIND_NODE = 0x11;
-const NODES = 0x91;
 const PING = 0x10;
 const PONG = 0x90;
 
 export class CountingTransport implements Transport {
   readonly name: string;
   sent = 0;
-  /** Of requests and answers. */
-  bytes = 0;
-  /** Of the requests alone. */
   sentBytes = 0;
   /** Of PINGs and PONGs, both ways: what extensions send goes with them. */
   pingBytes = 0;
@@ -42,7 +37,6 @@ export class CountingTransport implements Transport {
     link.send = (frame) => {
       if (frame[0] === FIND_NODE) {
         this.sent++;
-        this.bytes += frame.length;
         this.sentBytes += frame.length;
       }
       this.#countPing(frame);
@@ -52,7 +46,6 @@ export class CountingTransport implements Transport {
     link.open = (handlers) =>
       open({
         onFrame: (frame) => {
-          if (frame[0] === NODES) this.bytes += frame.length;
           this.#countPing(frame);
           handlers.onFrame(frame);
         },
