@@ -57,11 +57,10 @@ export async function fetchByName(
   const given = init?.dispatcher as unknown as { dispatch: Dispatch } | undefined;
   const send: Dispatch = (request, handler) =>
     (given ?? globalDispatcher(handler)).dispatch(request, handler);
-  const dispatcher = {
-    dispatch: intercept(pools, send, { key: () => init?.key, signal: init?.signal }, true),
-  };
+  const signal = init?.signal === undefined ? Object(input).signal : init.signal;
+  const dispatcher = { dispatch: intercept(pools, send, { key: () => init?.key, signal }, true) };
   try {
-    return await fetch(input, Object.assign({}, init, { dispatcher }) as unknown as RequestInit);
+    return await fetch(input, withDispatcher(init ?? {}, dispatcher));
   } catch (error) {
     if (typeof input === 'string' && !URL.canParse(input))
       throw new DisgoverError('BAD_URL', `expected http://NAME/PATH, got ${quote(input)}`);
@@ -70,6 +69,15 @@ export async function fetchByName(
       throw noEndpoint(new URL(input).hostname, ' (a URL turns its host into lower case)');
     throw error instanceof TypeError && cause instanceof DisgoverError ? cause : error;
   }
+}
+
+/** `fetch` also reads inherited options and getters, such as those of a `Request`. A copy alone lacks them. */
+function withDispatcher(init: RequestInit, dispatcher: object): RequestInit {
+  // `fetch` refuses it.
+  if (Object(init) !== init) return init;
+  return new Proxy(Object.assign({}, init, { dispatcher }) as RequestInit, {
+    get: (copy, name) => Reflect.get(Object.hasOwn(copy, name) ? copy : init, name),
+  });
 }
 
 /** `isOneFetch`: the host of the first request must have endpoints. A redirect may lead to other hosts. */

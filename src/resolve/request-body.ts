@@ -1,6 +1,7 @@
 // Lets a request send its body again. `fetch` hands each body to undici as an iterator, even a text.
 
 const MAX_KEPT_BYTES = 1024 * 1024;
+const VALUES = new Set(['ArrayBuffer', 'Blob', 'File', 'FormData']);
 
 type Chunk = string | { readonly byteLength: number };
 
@@ -25,8 +26,9 @@ export class RequestBody {
     this.#body = body;
   }
 
+  /** Whether the next attempt would send the whole body, although an earlier one has read from it. */
   get canRepeat(): boolean {
-    return this.#bytes <= MAX_KEPT_BYTES;
+    return isIterator(this.#body) ? this.#bytes <= MAX_KEPT_BYTES : isValue(this.#body);
   }
 
   /** The current attempt reads no further. */
@@ -36,10 +38,7 @@ export class RequestBody {
 
   /** The body for one attempt. */
   open(): unknown {
-    if (typeof this.#body !== 'object' || this.#body === null) return this.#body;
-    const body = Object(this.#body);
-    const isReadOnce = Symbol.asyncIterator in body || typeof body.next === 'function';
-    return isReadOnce ? this.#read(body, this.#attempts) : this.#body;
+    return isIterator(this.#body) ? this.#read(this.#body, this.#attempts) : this.#body;
   }
 
   /** Frees a stream that was not read to its end, as undici does. */
@@ -70,7 +69,21 @@ export class RequestBody {
   async *#counted(source: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
     for await (const chunk of source) {
       this.#bytes += typeof chunk === 'string' ? chunk.length : chunk.byteLength;
-      yield chunk;
+      // The source may fill the same buffer again.
+      yield this.canRepeat && chunk instanceof Uint8Array ? Buffer.from(chunk) : chunk;
     }
   }
+}
+
+function isIterator(body: unknown): body is AsyncIterable<Chunk> {
+  if (typeof body !== 'object' || body === null) return false;
+  return Symbol.asyncIterator in body || typeof Object(body).next === 'function';
+}
+
+/** Whether reading leaves the body as it is. Undici takes more, such as any object with `pipe`. */
+function isValue(body: unknown): boolean {
+  if (typeof body !== 'object' || body === null || ArrayBuffer.isView(body)) return true;
+  // Each copy of undici has its own class `FormData`. The streams of the package form-data have that tag, too.
+  if ('pipe' in body) return false;
+  return Array.isArray(body) || VALUES.has(Object(body)[Symbol.toStringTag]);
 }

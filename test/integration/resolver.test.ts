@@ -5,11 +5,11 @@ import { createServer, type RequestListener } from 'node:http';
 import { constants, createSecureServer as createHttp2Server } from 'node:http2';
 import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
-import { PassThrough, Readable } from 'node:stream';
+import { PassThrough, Readable, Stream } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import * as grpc from '@grpc/grpc-js';
 import { expect } from 'chai';
-import { Agent, request, fetch as undiciFetch } from 'undici';
+import { Agent, FormData, request, fetch as undiciFetch } from 'undici';
 import type { Agent as DisgoverAgent } from '../../src/agent/index.js';
 import { AgentClient } from '../../src/client/index.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
@@ -108,6 +108,41 @@ describe('the resolver', () => {
         response.writeHead(302, { location: url === '/' ? '/next' : `http://${host}:${port}/end` }).end();
       await register('web', { port: await listen(createServer(redirect)) });
       expect(await get('http://web/')).to.equal(`a ${host}:${port}/end`);
+    });
+
+    it('reads its options as the global fetch does', async () => {
+      const port = await listen(
+        createServer(async (asked, response) =>
+          response.end(`${asked.method} ${asked.headers.order} ${await text(asked)}`),
+        ),
+      );
+      await register('web', { port });
+      const options = { method: 'POST', headers: { order: '7' }, body: 'lamps' };
+      const inits = [
+        () => new Request('http://other/', options),
+        () => Object.create(options),
+        () => Object.defineProperty({}, 'method', { get: () => 'DELETE' }),
+        () => Object.freeze({ ...options, dispatcher: undefined }),
+        () => null,
+        () => 'POST',
+      ];
+      const outcome = (answer: Promise<Response>) => answer.then((it) => it.text()).catch(({ name }) => name);
+      for (const init of inits)
+        expect(await outcome(names.fetch('http://web/', init()))).to.equal(
+          await outcome(fetch(`http://${host}:${port}/`, init())),
+        );
+    });
+
+    it('avoids an endpoint at which the signal of a Request has timed out', async () => {
+      names = resolver(agent.cluster, { runtime: stoppedClock });
+      const limit = new AbortController();
+      const hanging = createServer(() => limit.abort(new DOMException('late', 'TimeoutError')));
+      await register('web', { port: await listen(hanging), ...first });
+      await register('web', { port: await echoing('a') });
+      const asked = new Request('http://web/', { signal: limit.signal });
+      await failureOf(names.fetch(asked));
+      expect(asked.signal.aborted).to.equal(true);
+      expect(await get('http://web/')).to.equal('a web/');
     });
 
     it('sends a POST to the next endpoint if it was not sent', async () => {
@@ -280,6 +315,62 @@ describe('the resolver', () => {
       const { body } = await request('http://web/', { dispatcher: dispatcherOf(), ...options });
       expect(await body.text()).to.equal('a web/ order');
     });
+
+    const put = async (body: unknown) =>
+      (
+        await request('http://web/', { method: 'PUT', body: body as never, dispatcher: dispatcherOf() })
+      ).body.text();
+    /** A stream without an iterator, like a form of the package form-data. */
+    const pipeOnly = () => {
+      const source = Readable.from(['order']);
+      const stream = Object.assign(new Stream(), { pause() {}, destroy() {} });
+      source.pause().on('data', (chunk) => stream.emit('data', chunk));
+      source.on('end', () => stream.emit('end'));
+      return Object.assign(stream, { resume: () => source.resume(), [Symbol.toStringTag]: 'FormData' });
+    };
+
+    for (const [what, bodyOf] of Object.entries({
+      'a text': (): string => 'order',
+      bytes: () => Buffer.from('order'),
+      'an ArrayBuffer': () => new TextEncoder().encode('order').buffer,
+      'an array': () => ['or', 'der'],
+      'a Blob': () => new Blob(['order']),
+      'a FormData': () => {
+        const form = new FormData();
+        form.set('a', 'order');
+        return form;
+      },
+      async *'a generator that fills one buffer again'() {
+        const buffer = Buffer.alloc(1);
+        for (const letter of 'order') yield buffer.fill(letter);
+      },
+    }))
+      it(`repeats ${what}`, async () => {
+        await register('web', { port: await dropping(), ...first });
+        await register('web', { port: await echoing('a') });
+        expect(await put(bodyOf())).to.include('order');
+        expect(dropped).to.equal(1);
+      });
+
+    for (const [what, bodyOf] of Object.entries({
+      'a stream without an iterator': pipeOnly,
+      'an iterable of an unknown kind': () => {
+        const chunks = ['or', 'der'].values();
+        return { [Symbol.iterator]: () => chunks };
+      },
+    })) {
+      it(`does not repeat ${what} that was sent`, async () => {
+        await register('web', { port: await dropping(), ...first });
+        await register('web', { port: await echoing('a') });
+        expect(await failureOf(put(bodyOf()))).to.equal('UND_ERR_SOCKET');
+      });
+
+      it(`sends ${what} to the next endpoint if it was not sent`, async () => {
+        await register('web', { port: await freePort(), ...first });
+        await register('web', { port: await echoing('a') });
+        expect(await put(bodyOf())).to.equal('a web/ order');
+      });
+    }
 
     it('frees a stream that still waits when the answer has ended', async () => {
       await register('web', {
