@@ -2,12 +2,13 @@
 
 import { warn } from '#platform';
 import { asDisgoverError, DisgoverError, detailOf, quote, shown } from '../base/errors.js';
+import type { ContactId } from '../base/id/contact-id.js';
 import { checkOptionNames } from '../base/option-names.js';
 import { Alarms } from '../base/runtime/alarms.js';
 import { LatestMap } from '../base/runtime/latest-map.js';
 import type { Authority, AuthorityHost, JoinRequest, Standing } from '../cluster/control/authority.js';
-import { certify, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
-import type { LogPosition } from '../cluster/control/decisions.js';
+import { certifier, isCertified, publicKeyOf } from '../cluster/control/certificate.js';
+import { isCount, type LogPosition } from '../cluster/control/decisions.js';
 import { isLiving } from '../cluster/members/state.js';
 import type { ControlBackend } from './backends/backend.js';
 import { checkRows, rowsAfter } from './decided-rows.js';
@@ -27,7 +28,7 @@ export interface ControllerOptions {
    * Decides whether to admit a node. Only the leading controller calls it. `'guest'`: not yet; the node asks
    * again each second. By default every node is admitted. Approved nodes and controllers of this store are
    * admitted without it. It is also called when a membership ends: a member that would have to wait is then
-   * approved, so that it can return.
+   * approved, so that it can return. Nodes that run before the control plane begins must ask, too.
    */
   readonly admit?: (request: JoinRequest) => boolean | 'guest' | Promise<boolean | 'guest'>;
   /**
@@ -126,6 +127,10 @@ class StoredController implements Controller {
     return this.log?.isLeader ?? false;
   }
 
+  get isSelective(): boolean {
+    return this.#options.admit !== undefined;
+  }
+
   async start(host: AuthorityHost): Promise<void> {
     const { runtime, own, members } = host;
     const { orders, readers } = this.#options;
@@ -169,7 +174,11 @@ class StoredController implements Controller {
     }
   }
 
-  async decide(request: JoinRequest, certificate?: unknown): Promise<Standing | undefined> {
+  async decide(
+    request: JoinRequest,
+    certificate?: unknown,
+    admitted?: unknown,
+  ): Promise<Standing | undefined> {
     const { log } = this;
     if (!log?.isLeader) return undefined;
     const { denied, approved, leader } = log.decided;
@@ -180,8 +189,8 @@ class StoredController implements Controller {
     try {
       const isKnown = approved.has(node) || isCertified(leader?.key, node, certificate);
       const verdict = isKnown || ((await this.#options.admit?.(request)) ?? true);
-      if (verdict === 'guest') return { standing: 'guest' };
-      return verdict === true ? await this.#letIn(request) : { standing: 'refused' };
+      if (verdict === 'guest' && !this.#hasLost(node, admitted)) return { standing: 'guest' };
+      return verdict === true || verdict === 'guest' ? await this.#letIn(request) : { standing: 'refused' };
     } catch (error) {
       const isUnfit = error instanceof DisgoverError && error.fault === 'BAD_ENTRY';
       if (isUnfit) this.#reportError(error);
@@ -198,7 +207,7 @@ class StoredController implements Controller {
     if (!isValid || secret === undefined) return undefined;
     // Each answer to a guest has the certificate.
     if (this.#signed?.secret !== secret)
-      this.#signed = { secret, certificate: certify(secret, host.own.node) };
+      this.#signed = { secret, certificate: certifier(secret)(host.own.node) };
     return this.#signed.certificate;
   }
 
@@ -270,6 +279,17 @@ class StoredController implements Controller {
     return this.#acting();
   }
 
+  /** Whether the node has the receipt of an admission that the log lacks, because a backup was restored. */
+  #hasLost(node: ContactId, admitted: unknown): boolean {
+    const { log } = this.#started();
+    const { member, receipt } = Object(admitted);
+    if (!isCount(member)) return false;
+    const [entry] = log.known(member - 1, 1);
+    // Compaction may have deleted the entry.
+    const isLogged = entry && (entry.number > member || (entry.type === 'join' && entry.node === node));
+    return !isLogged && isCertified(log.decided.leader?.key, node, receipt, member);
+  }
+
   async #letIn({ node, roles }: JoinRequest): Promise<Standing> {
     const { log } = this.#started();
     const entry = await log.append((state) =>
@@ -301,8 +321,9 @@ class StoredController implements Controller {
     const position = host.position();
     const isContinued = position?.epoch === decided.epoch && position.entry + 1 >= log.first;
     const after = isContinued ? position.entry : 0;
-    if (after < decided.last)
-      host.publish(rowsAfter(after, decided, log.known(after, Number.POSITIVE_INFINITY)));
+    if (after >= decided.last) return;
+    const certify = this.isSelective && log.secret !== undefined ? certifier(log.secret) : undefined;
+    host.publish(rowsAfter(after, decided, log.known(after, Number.POSITIVE_INFINITY), certify));
   }
 
   /** Tells the members whether this controller can decide. `isIncluded`: the log has all known decisions. */
@@ -330,12 +351,14 @@ class StoredController implements Controller {
     const { host, log, arranger } = this.#started();
     if (!log.isLeader || this.#isOpening) return;
     this.#isOpening = true;
+    // A place in the list is no admission: a member without decisions lets every node in.
+    const mayStay = (id: ContactId) => !this.isSelective || host.isAdmitted(id);
     try {
       if (memberOf(log.decided, host.own.node) === undefined) await this.#letIn(host.own);
       for (let epoch = 0; epoch < log.epoch && !isArranged(log.decided); ) {
         epoch = log.epoch;
         for (const { id, roles, state } of host.members())
-          if (isLiving({ state }) && !this.#checkRoles({ node: id, roles }))
+          if (isLiving({ state }) && mayStay(id) && !this.#checkRoles({ node: id, roles }))
             await this.#letIn({ node: id, roles });
         await arranger.arrange(epoch);
       }

@@ -2,6 +2,7 @@
 // rows from the same entries.
 
 import { DisgoverError } from '../base/errors.js';
+import type { Certify } from '../cluster/control/certificate.js';
 import {
   admittedRow,
   endedRow,
@@ -24,9 +25,10 @@ export function rowsAfter(
   after: number,
   state: ControlState,
   entries: readonly LogEntry[],
+  certify?: Certify,
 ): Omit<Batch, 'origin'> {
   const { epoch, last } = state;
-  const all = entries.flatMap((entry) => rowsOf(entry, rowNumber(epoch, entry.number), state));
+  const all = entries.flatMap((entry) => rowsOf(entry, rowNumber(epoch, entry.number), state, certify));
   // Only the last row of each id counts.
   const latest = new Map(all.map((row) => [row.id, row]));
   const rows = all.filter((row) => latest.get(row.id) === row && (after > 0 || row.contact !== undefined));
@@ -53,16 +55,24 @@ export function checkRows(decision: Decision, state: ControlState): void {
 }
 
 /** Earlier releases did not check entries. An oversized join loses its roles; other entries are skipped. */
-function rowsOf(entry: LogEntry, first: number, state: ControlState): readonly Row[] {
+function rowsOf(entry: LogEntry, first: number, state: ControlState, certify?: Certify): readonly Row[] {
   try {
-    return encode(entry, entry.number, first, state).slice(0, ROWS_OF_ONE - 1);
+    return encode(entry, entry.number, first, state, certify).slice(0, ROWS_OF_ONE - 1);
   } catch {
+    // The roles may leave no room for a receipt.
+    if (certify !== undefined) return rowsOf(entry, first, state);
     return entry.type === 'join' ? encode({ ...entry, roles: [] }, entry.number, first, state) : [];
   }
 }
 
 /** `number`: that of the entry. `first`: that of its first row. */
-function encode(decision: Decision, number: number, first: number, state: ControlState): readonly Row[] {
+function encode(
+  decision: Decision,
+  number: number,
+  first: number,
+  state: ControlState,
+  certify?: Certify,
+): readonly Row[] {
   switch (decision.type) {
     case 'found':
     case 'epoch':
@@ -71,8 +81,11 @@ function encode(decision: Decision, number: number, first: number, state: Contro
       const { node, term = 0, key, readers } = leader ?? {};
       return [systemRow(first, { cluster, epoch, former, term, leader: node, key, readers })];
     }
-    case 'join':
-      return [admittedRow(first, { member: number, node: decision.node, roles: decision.roles })];
+    case 'join': {
+      const { node, roles } = decision;
+      const receipt = state.members.has(number) ? certify?.(node, number) : undefined;
+      return [admittedRow(first, { member: number, node, roles, receipt })];
+    }
     case 'leave':
     case 'remove':
       return [endedRow(first, decision.member)];

@@ -105,6 +105,8 @@ describe('two clusters of one group', () => {
         await trial[0].stop('close');
         trial[0].controlStore = new ControlStore(given.world.runtime);
         await trial[0].start({ control: 'simulated', joins: 'manual' });
+        await sleep(1_000);
+        await trial[0].agent.controller?.approve(trial[1].node.id);
         await sleep(15_000);
         await mover.stop();
         seed(mover, addressOf(trial[0]));

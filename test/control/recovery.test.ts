@@ -1,6 +1,7 @@
 // The recoveries of docs/CONTROL.md, step by step, in virtual time.
 
 import { expect } from 'chai';
+import { certifier } from '../../src/cluster/control/certificate.js';
 import { UNCONFIRMED } from '../../src/cluster/directory/control-origin.js';
 import type { Cluster } from '../../src/cluster/index.js';
 import { type ControlBackend, copyLog } from '../../src/control/index.js';
@@ -51,6 +52,16 @@ describe('a controller that returns with a new key', () => {
       await world.begin('ab', MANUAL);
       await world.lead('c', ['b'], MANUAL);
       await world.expectOne('abc');
+    }),
+  );
+});
+
+describe('controllers with manual joins that start together', () => {
+  it(
+    'begin one control plane in their store',
+    recovering(async (world) => {
+      await Promise.all([...'abc'].map((name) => world.lead(name, [...'abc'.replace(name, '')], MANUAL)));
+      await world.expectOne('abc', 10_000);
     }),
   );
 });
@@ -141,9 +152,12 @@ describe('an approval', () => {
   );
 
   it(
-    'is given to the members that were present when the control plane began',
+    'is given to the members that were admitted before joins became manual',
     recovering(async (world) => {
       await world.join('b');
+      await world.lead('a', ['b']);
+      await world.expectOne('ab');
+      await world.stop('a');
       await world.lead('a', ['b'], MANUAL);
       await world.expectOne('ab');
       await world.get('b').close();
@@ -152,6 +166,23 @@ describe('an approval', () => {
       await world.expectOne('ab');
     }),
   );
+
+  for (const who of ['controller', 'node', 'node, which starts just after it'])
+    it(
+      `is needed by a node that runs before the control plane begins, with a seed at the ${who}`,
+      recovering(async (world) => {
+        const isOwn = who === 'controller';
+        if (!who.includes('after')) await world.join('b', isOwn ? [] : ['a']);
+        const leading = world.lead('a', isOwn ? ['b'] : [], MANUAL);
+        await world.runtime.sleep(500);
+        if (who.includes('after')) await world.join('b', ['a']);
+        const control = await leading;
+        await world.until(['a'], ({ guests }) => guests.length === 1, 15_000);
+        await world.until(['b'], ({ control }) => control.state === 'guest', 1_000);
+        await control.approve(world.idOf('b'));
+        await world.expectOne('ab');
+      }),
+    );
 
   it(
     'is not given to a member that a rule has admitted',
@@ -232,25 +263,44 @@ describe('a restored backup', () => {
     );
 
   it(
-    'keeps the members that it lacks waiting under manual joins, until their approvals are repeated',
+    'keeps the members that were approved after it, and admits no stranger and no refused node',
     recovering(async (world) => {
       const first = await world.begin('a', MANUAL);
       const backup = world.store.backup();
-      for (const name of 'bcd') {
+      for (const name of 'bcde') {
         await first.approve(world.idOf(name));
         await world.join(name, ['a']);
       }
-      await world.expectOne('abcd');
+      await world.join('s', ['a']);
+      await world.expectOne('abcde');
+      await first.deny(world.idOf('e'));
+      await world.until(['e'], ({ control }) => control.state === 'refused');
       await world.stop('a');
       world.store.restore(backup);
-      const second = await world.lead('a', [], MANUAL);
-      await world.runtime.sleep(30_000);
-      // Any node could claim to have later decisions.
-      expect(world.member('a').control).to.include({ epoch: 1, members: 1 });
-      expect(world.member('a').guests).to.have.length(3);
-      for (const name of 'bcd') await second.approve(world.idOf(name));
-      await world.until(['a'], ({ control }) => control.epoch === 2, 30_000);
-      await world.expectOne('abcd');
+      await world.lead('a', [], MANUAL);
+      await world.expectOne('abcd', 15_000);
+      expect(world.member('a').control).to.include({ epoch: 2, members: 4 });
+    }),
+  );
+
+  it(
+    'is the only reason to accept a receipt, and only the receipt of that node from that store',
+    recovering(async (world) => {
+      const control = await world.begin('ab', MANUAL);
+      const [node, member] = [world.idOf('x'), 99];
+      const certify = certifier(control.log?.secret as string);
+      const standingOf = async (admitted: unknown) =>
+        (await control.decide({ node, roles: [] }, undefined, admitted))?.standing;
+      const foreign = certifier(`${'A'.repeat(43)}=`)(node, member);
+      for (const receipt of [undefined, 'text', foreign, certify(world.idOf('b'), member), certify(node, 98)])
+        expect(await standingOf({ member, receipt })).to.equal('guest');
+      expect(await standingOf({ member, receipt: certify(node, member) })).to.equal('member');
+      const logged = (await control.entries()).find((entry) => entry.type === 'join' && entry.node === node);
+      const number = logged?.number as number;
+      await control.log?.append(() => ({ type: 'leave', member: number }));
+      expect(await standingOf({ member: number, receipt: certify(node, number) })).to.equal('guest');
+      await control.deny(node);
+      expect(await standingOf({ member, receipt: certify(node, member) })).to.equal('refused');
     }),
   );
 
@@ -502,6 +552,27 @@ describe('a lost store', () => {
       await world.expectOne('zbcd');
     }),
   );
+});
+
+describe('a controller with manual joins whose machine is replaced', () => {
+  for (const seeds of [[], ['s'], ['s', 'b']])
+    for (const offMs of [0, 700, 2_000, 3_000, 5_000, 20_000, 61_000, 200_000])
+      it(
+        `keeps the members and admits no stranger: seeds [${seeds}], off for ${offMs} ms`,
+        recovering(async (world) => {
+          await world.begin('abc', MANUAL);
+          await world.join('s', ['a']);
+          await world.stop('a');
+          await world.runtime.sleep(offMs);
+          world.store.restore();
+          world.newKey('a');
+          const control = await world.lead('a', seeds, MANUAL);
+          await world.expectOne('abc');
+          expect(control.log?.decided.members.size).to.equal(3);
+          expect(world.member('s').control.state).to.equal('guest');
+          expect(count(world.member('s'), 'alive')).to.equal(1);
+        }),
+      );
 });
 
 describe('a controller with an empty store beside a working control plane', () => {

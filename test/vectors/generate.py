@@ -940,6 +940,8 @@ def cluster():
         ('a probe on behalf of the sender', {'type': 'probe', 'id': OTHER['id']}),
         ('its answer', {'type': 'probed', 'id': OTHER['id'], 'hasAnswered': True}),
         ('a node that asks to be let in', {'type': 'ask', 'contact': {'id': NODE['id'], 'roles': ['printer']}}),
+        ('a former member that asks with its receipt', {'type': 'ask', 'contact': {
+            'id': NODE['id'], 'roles': [], 'admitted': {'member': 17, 'receipt': 'A' * 86 + '=='}}}),
         ('what it is told', {'type': 'answer', 'contact': {'id': NODE['id'], 'standing': 'member', 'member': 17}}),
         ('an agent with its run', {'type': 'claim', 'claim': {**member, 'contact': agent}}),
         ('rows of an agent: one passes, one warns, one has ended, one is of a program', agent_rows(

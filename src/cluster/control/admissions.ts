@@ -16,8 +16,15 @@ import type { Authority, AuthorityHost, ControlHealth } from './authority.js';
 import { isCertified } from './certificate.js';
 import { type ControlView, viewOf } from './control-view.js';
 import { Controllers } from './controllers.js';
-import { areRelated, type Decisions, isLater, type LogPosition, positionIn } from './decisions.js';
-import { Founding } from './founding.js';
+import {
+  type Admitted,
+  areRelated,
+  type Decisions,
+  isLater,
+  type LogPosition,
+  positionIn,
+} from './decisions.js';
+import { FOUNDING, Founding } from './founding.js';
 import { Gate, TRUST_MS } from './gate.js';
 import { JoinHandler, requestIn } from './join-handler.js';
 import { JoinRequester } from './join-requester.js';
@@ -68,14 +75,17 @@ export class Admissions {
   #founding: Founding | undefined;
   /** Whether the node has looked for members and knows whether it is admitted. */
   #hasLooked = false;
+  /** The proof of this node's last admission. It outlasts its row, which the epoch after a restore may lack. */
+  #admitted: Pick<Admitted, 'member' | 'receipt'> | undefined;
 
   constructor(parts: AdmissionsParts) {
-    const { contact, decisions, authority, requireControl, host, members, isSeed } = parts;
+    const { contact, decisions, authority, host, members, isSeed } = parts;
     this.#parts = parts;
     this.#controllers = new Controllers(decisions);
     const isLed = () => this.#controllers.isLed;
     const now = () => host().runtime.now();
     const isController = authority !== undefined;
+    const requireControl = parts.requireControl || authority?.isSelective === true;
     this.gate = new Gate({ own: contact.id, decisions, now, requireControl, isController, isLed });
     this.joinHandler = new JoinHandler({
       ...{ host, decisions, authority, isLed, isSeed, gate: this.gate },
@@ -123,6 +133,7 @@ export class Admissions {
           ...contact.contact,
           certificate: authority?.certificate?.(),
           isFounder,
+          admitted: this.#admitted,
           // Another cluster must not admit a node that already belongs to one.
           belongsTo: this.gate.hasCurrentDecisions ? decisions.position : undefined,
         });
@@ -176,7 +187,9 @@ export class Admissions {
 
   /** The decisions have changed. */
   onDecided(): void {
-    const { contact, authority, onView } = this.#parts;
+    const { contact, decisions, authority, onView } = this.#parts;
+    const { member, receipt } = decisions.admitted(contact.id) ?? {};
+    if (member !== undefined && receipt !== undefined) this.#admitted = { member, receipt };
     authority?.onDecided?.();
     this.#running?.search.review();
     if (this.#hasLooked && !this.gate.isAdmitted(contact.id)) this.#running?.joinRequester.resume();
@@ -206,6 +219,7 @@ export class Admissions {
       own: requestIn(contact),
       runtime: host().runtime,
       members: () => [...members().list].map((member) => memberOf(member, this.#parts.graceEndOf(member))),
+      isAdmitted: (node) => decisions.admitted(node) !== undefined,
       guests: () => this.guests,
       cluster: () => decisions.system?.cluster,
       position: () => decisions.position,
@@ -221,8 +235,10 @@ export class Admissions {
 
   /** Puts the state of this node's controller into its contact. */
   #report(health: ControlHealth | undefined, cause: string | undefined): void {
-    const { members, decisions, describe } = this.#parts;
+    const { members, decisions, describe, retry } = this.#parts;
     const { contact } = members().me.contact;
+    // Seeds that were guests before the control plane began have yet to see its pass.
+    if (contact.control === FOUNDING && health === 'normal') void retry();
     const cluster = health && decisions.system?.cluster;
     const fields = { control: health, cluster, cause: cause?.slice(0, MAX_CAUSE_LENGTH) };
     if (Object.entries(fields).some(([name, value]) => contact[name] !== value)) describe(fields);
@@ -249,6 +265,7 @@ export class Admissions {
     this.#founding = new Founding({
       runtime: host().runtime,
       own: contact.id,
+      isSelective: authority.isSelective === true,
       living: () => members().livingContacts(),
       isSettled: () => decisions.system !== undefined || joinRequester.isAsking,
       meet: async () => {
@@ -274,6 +291,8 @@ export class Admissions {
   #onAnswer(peer: ContactId, answer: Contact): void {
     const { decisions, members, forgetDecisions, judge } = this.#parts;
     const { gate } = this;
+    // A restore may lose the denial.
+    if (answer.standing === 'refused') this.#admitted = undefined;
     const theirs = positionIn(answer.position);
     const lineage = theirs ?? gate.passOf(peer);
     if (lineage === undefined) return;

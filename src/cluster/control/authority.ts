@@ -27,6 +27,8 @@ export interface AuthorityHost {
   readonly runtime: Runtime;
   /** All members, including those that ended within the last day. */
   members(): readonly Member[];
+  /** Whether the decisions that this node knows have the node as a member. They may be of a lost log. */
+  isAdmitted(node: ContactId): boolean;
   /** Waiting nodes that have asked this node. The leader has all of them. */
   guests(): readonly Guest[];
   /** The id of the control plane's cluster, as far as this node knows. */
@@ -50,6 +52,8 @@ export interface AuthorityHost {
 }
 
 export interface Authority {
+  /** Whether a node may be kept out. Then nodes without a pass are guests even before the control plane begins. */
+  readonly isSelective?: boolean;
   /** Resolves when the decisions were read, or the store cannot be reached. */
   start(host: AuthorityHost): Promise<void>;
   /** Whether the store has no control plane. False while it cannot be reached. */
@@ -58,9 +62,9 @@ export interface Authority {
   found(): Promise<void>;
   /**
    * Decides about a request. Resolves to `undefined` if another controller leads. Does not reject.
-   * `certificate`: the node says that it is a controller.
+   * `certificate`: the node says that it is a controller. `admitted`: the node says that it was a member.
    */
-  decide(request: JoinRequest, certificate?: unknown): Promise<Standing | undefined>;
+  decide(request: JoinRequest, certificate?: unknown, admitted?: unknown): Promise<Standing | undefined>;
   /** Proves to members that this node is a controller. Undefined while it cannot reach its store. */
   certificate?(): string | undefined;
   /** Resolves to whether the log includes a position; if not, begins a later epoch. Never rejects. */

@@ -47,6 +47,8 @@ export interface Admitted {
   readonly member: number;
   readonly node: ContactId;
   readonly roles: readonly string[];
+  /** The store's signature of `member` and `node`. */
+  readonly receipt?: string | undefined;
 }
 
 const SYSTEM = idOf('disgover cluster');
@@ -192,9 +194,14 @@ function lineageIn({ cluster, epoch, former }: Readonly<Record<string, unknown>>
   };
 }
 
-function admittedIn({ member, node, roles }: Contact): Admitted | undefined {
+function admittedIn({ member, node, roles, receipt }: Contact): Admitted | undefined {
   if (!isCount(member) || !isId(node) || !Array.isArray(roles)) return undefined;
-  return { member, node, roles: roles.filter((role) => typeof role === 'string') };
+  return {
+    member,
+    node,
+    roles: roles.filter((role) => typeof role === 'string'),
+    ...(typeof receipt === 'string' && { receipt }),
+  };
 }
 
 export const isCount = (value: unknown): value is number =>

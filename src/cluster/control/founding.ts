@@ -15,6 +15,8 @@ export const FOUNDING = 'founding';
 
 /** How long a controller waits for others that start at the same time. */
 const WAIT_MS = 2_000;
+/** The wait if latecomers need an approval. Members without a leader dial their seeds at least each 4.5 s. */
+const SELECTIVE_WAIT_MS = 6_000;
 const POLL_MS = 200;
 /** The start of the node does not wait longer than this for silent seeds and other controllers. */
 const TIMEOUT_MS = 15_000;
@@ -23,6 +25,8 @@ const RETRY_MS = 1_000;
 export interface FoundingParts {
   readonly runtime: Runtime;
   readonly own: ContactId;
+  /** As `Authority.isSelective`. */
+  readonly isSelective: boolean;
   /** Contacts of the living members. */
   readonly living: () => Iterable<EncodedContact>;
   /** Whether a control plane exists: this node knows its decisions, or waits as its guest. */
@@ -49,9 +53,9 @@ export class Founding {
    * @throws DisgoverError `ERR_CONTROL_FILE_UNREADABLE`, `ERR_CONTROL_DENIED`, `ERR_NOT_ADMITTED`.
    */
   async begin(): Promise<void> {
-    const { runtime, isSettled } = this.#parts;
+    const { runtime, isSelective, isSettled } = this.#parts;
     if (isSettled()) return;
-    await sleep(runtime, jittered(runtime, WAIT_MS, 0.2), this.#end);
+    await sleep(runtime, jittered(runtime, isSelective ? SELECTIVE_WAIT_MS : WAIT_MS, 0.2), this.#end);
     const done = new AbortScope();
     const attempt = this.#found().finally(() => done.abort(undefined));
     await Promise.race([attempt, sleep(runtime, TIMEOUT_MS, done)]);

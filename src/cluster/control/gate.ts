@@ -33,6 +33,8 @@ export class Gate {
   readonly #trustedUntil = new LatestMap<ContactId, number>(MAX_PEERS);
   /** Greetings of open sessions. Their peers learn of later epochs through these sessions. */
   readonly #accepted = new WeakSet<Uint8Array>();
+  /** Greetings of sessions that began before this controller had a pass to show. */
+  readonly #early = new WeakSet<Uint8Array>();
   /** False while the decisions are known only from a store: another epoch may have begun since. */
   isCurrent = false;
 
@@ -116,9 +118,17 @@ export class Gate {
     if (refusal !== undefined && !this.#isTrusted(peer)) return refusal;
     if (greeting !== undefined) this.#accepted.add(greeting);
     if (!this.isGuest(peer)) return 'member';
-    if (greeting?.[0] === VERSION) return 'guest';
+    if (greeting?.[0] === VERSION) return this.#isUninformed(greeting) ? 'NOT_ADMITTED' : 'guest';
     // Nodes of the first release and programs that are not members never ask for admission.
     return this.isReader(peer) ? 'reader' : 'NOT_ADMITTED';
+  }
+
+  /** A guest asks for admission when it sees a pass. So a session without one ends when the decisions arrive. */
+  #isUninformed(greeting: Uint8Array): boolean {
+    const { decisions, isController } = this.#parts;
+    if (decisions.system !== undefined) return this.#early.has(greeting);
+    if (isController) this.#early.add(greeting);
+    return false;
   }
 
   #refusal(greeting: Uint8Array): Admission | undefined {

@@ -83,7 +83,7 @@ export class JoinHandler {
     const known = decisions.admitted(id);
     const decided =
       known === undefined
-        ? await authority?.decide(requestIn(ask), ask.contact.certificate)
+        ? await authority?.decide(requestIn(ask), ask.contact.certificate, ask.contact.admitted)
         : ({ standing: 'member', member: known.member } as const);
     const { leader } = decisions.system ?? {};
     // The answer names the leader, so that the new member can fetch the rows elsewhere.

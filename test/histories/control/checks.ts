@@ -74,7 +74,7 @@ function checkDecisions(
     const claim = claimOf(plane, machine);
     if (claim !== undefined)
       assert(numbers.has(id), `the log lacks a member that ${claim}: ${stateOf(machine)}`);
-    else if (decisions.strangers.has(id))
+    if (plane.isStranger(machine))
       assert(!numbers.has(id), `${machine.slot} is a member without an approval`);
   }
 }

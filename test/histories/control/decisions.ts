@@ -16,8 +16,6 @@ export class Decisions {
   #acknowledged = new Map<string, readonly Verdict[]>();
   /** Verdicts whose outcome is unknown. They may still take effect after a later one. */
   readonly #pending = new Map<string, readonly Verdict[]>();
-  /** The store was lost since the last check. A control plane that begins admits all that are present. */
-  #mayBegin = false;
 
   /** The verdicts that may be the last one about a node. */
   of(node: string): readonly Verdict[] {
@@ -38,7 +36,7 @@ export class Decisions {
 
   /** A machine starts with a key that it has not had before. */
   arrive(node: string): void {
-    if (!this.#mayBegin) this.strangers.add(node);
+    this.strangers.add(node);
   }
 
   backup(): Verdicts {
@@ -46,13 +44,9 @@ export class Decisions {
     return new Map(nodes.map((node) => [node, this.of(node)]));
   }
 
-  /** `isEmpty`: the store has no control plane afterwards. */
-  restore(backup: Verdicts, isEmpty: boolean): void {
+  restore(backup: Verdicts): void {
     this.#acknowledged = new Map(backup);
     for (const [node, verdicts] of backup) if (verdicts.includes('denied')) this.staying.delete(node);
-    if (!isEmpty) return;
-    this.#mayBegin = true;
-    this.strangers.clear();
   }
 
   /** The control plane has come to rest, and its log tells which nodes are denied. */
@@ -63,6 +57,5 @@ export class Decisions {
         verdicts.filter((verdict) => (verdict === 'denied') === isDenied(node)),
       );
     this.#pending.clear();
-    this.#mayBegin = false;
   }
 }

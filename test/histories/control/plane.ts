@@ -38,8 +38,13 @@ export class ControlPlane {
     this.#scene = scene;
     this.options = options;
     const { controllers, joins, size } = options;
+    // The control plane must keep a stranger out, whatever options the stranger has.
+    const isCareless = (slot: number) =>
+      scene.world.machines.some((one) => one.slot === slot && this.isStranger(one));
     scene.world.agentOptions = (slot) =>
-      slot < controllers ? { control: 'simulated', joins, orders: { size } } : { requireControl: true };
+      slot < controllers
+        ? { control: 'simulated', joins, orders: { size } }
+        : { requireControl: !isCareless(slot) };
     scene.world.programOptions = { requireControl: true };
     scene.world.controlStore.onChange = ({ puts, deletes }) => {
       this.changedAt = scene.now;
@@ -63,6 +68,12 @@ export class ControlPlane {
 
   isController({ slot }: Machine): boolean {
     return slot < this.options.controllers;
+  }
+
+  /** Whether the machine needs an approval, and has never had one. */
+  isStranger(machine: Machine): boolean {
+    const needsApproval = this.options.joins === 'manual' && !this.isController(machine);
+    return needsApproval && this.decisions.strangers.has(machine.identity.id);
   }
 
   /** Replaces the ids in a text with the names of their machines. */

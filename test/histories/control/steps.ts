@@ -58,15 +58,28 @@ async function whileOff(scene: Scene, choose: Choose, machines: readonly Machine
   }
 }
 
+function newDisk(scene: Scene, machine: Machine): void {
+  scene.note(machine, 'gets a new disk and key');
+  machine.key++;
+  machine.disk.flushed = [];
+  scene.model.restore(machine.slot, []);
+}
+
 /** Replaces the content of the store, while all run, or the controllers are off, or all are off. */
-function replace(scene: Scene, choose: Choose, backup: ControlPlane['backup']): Promise<void> {
+async function replace(scene: Scene, choose: Choose, backup: ControlPlane['backup']): Promise<void> {
   const { controllers, decisions, movedAt } = planeOf(scene);
   const { controlStore } = scene.world;
-  return whileOff(scene, choose, choose([[], [], controllers, controllers, scene.running]), () => {
+  const off = choose([[], [], controllers, controllers, scene.running]);
+  // With manual joins, a node then waits for its approval while the store is replaced.
+  const stranger = off === controllers && choose(scene.agents.filter((one) => !off.includes(one)));
+  if (stranger) await whileOff(scene, choose, [stranger], () => newDisk(scene, stranger));
+  await whileOff(scene, choose, off, () => {
     scene.note(undefined, backup === undefined ? 'the store is lost' : 'the store is restored');
     for (const machine of scene.world.machines) movedAt.set(machine, scene.now);
+    // A store in a file is lost with the data folder.
+    if (backup === undefined && off === controllers) for (const machine of off) newDisk(scene, machine);
     controlStore.restore(backup?.content);
-    decisions.restore(backup?.verdicts ?? new Map(), controlStore.get('cluster') === undefined);
+    decisions.restore(backup?.verdicts ?? new Map());
   });
 }
 
