@@ -11,6 +11,7 @@ import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import type { AckLevel, OnSwept } from './publish/acks.js';
 import type { Publisher } from './publish/publisher.js';
+import { BATCH_SIZE } from './republish-schedule.js';
 import { KeyOrder } from './sweep/key-order.js';
 
 export interface AnnounceQueueParts {
@@ -20,7 +21,7 @@ export interface AnnounceQueueParts {
   /** Sends one id to its holders. A rejection counts as `none`. */
   readonly send: (id: ContactId, signal: Abortable) => Promise<AckLevel>;
   /** Sends many ids. Those that it does not report to `onSwept` count as `none`. May reject. */
-  readonly sweep: (ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable) => Promise<void>;
+  readonly sweep: (ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable) => Promise<unknown>;
   readonly onDone: (id: ContactId, ackLevel: AckLevel) => void;
   /** The routing table has become empty. Queued ids wait for the next node. */
   readonly onNoNodes?: () => void;
@@ -47,7 +48,8 @@ const GATHER_GROWTH = 1_000;
 
 export class AnnounceQueue {
   readonly #parts: AnnounceQueueParts;
-  readonly #closed = new AbortScope();
+  /** Ends the running sweeps and the batches of `add`. */
+  #stop = new AbortScope();
   // Bounded by the registrations and withdrawals.
   #waiting: Waiting = new LazyMap();
   // Ids that are being sent one by one. Bounded by limits.announcesAtOnce.
@@ -56,47 +58,58 @@ export class AnnounceQueue {
   #swept: Waiting = new LazyMap();
   #gathering: Alarm | undefined;
   #isJoining = false;
+  #isClosed = false;
 
   constructor(parts: AnnounceQueueParts) {
     this.#parts = parts;
   }
 
-  /** Enqueues the id. Calls `caller.onDone` once the id is sent, or when the routing table becomes empty. */
+  /** Enqueues the id. Calls `caller.onDone` once the id is sent, or when the routing table is empty. */
   join(id: ContactId, caller: Caller): void {
-    if (this.#closed.aborted) return caller.onAbort(this.#closed.reason);
+    if (this.#isClosed) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
+    if (!this.#parts.publisher.hasNodes()) {
+      this.add([id]);
+      return caller.onDone();
+    }
     const callers = this.#waiting.get(id);
     if (callers === undefined) this.#waiting.set(id, [caller]);
     else callers.push(caller);
     if (!this.#isJoining) void this.#joinSoon();
   }
 
-  /** Enqueues ids for which no caller waits. */
+  /** Enqueues ids for which no caller waits: one batch per turn of the event loop, the first one at once. */
   add(ids: Iterable<ContactId>): void {
-    for (const id of ids) if (!this.#waiting.has(id)) this.#waiting.set(id, undefined);
+    void this.#addInBatches(ids, this.#stop);
+  }
+
+  async #addInBatches(ids: Iterable<ContactId>, stop: Abortable): Promise<void> {
+    let count = 0;
+    for (const id of ids) {
+      if (!this.#waiting.has(id)) this.#waiting.set(id, undefined);
+      if (++count % BATCH_SIZE !== 0) continue;
+      void this.#runSoon();
+      await sleep(this.#parts.runtime, 0);
+      if (stop.aborted) return;
+    }
     void this.#runSoon();
   }
 
-  isWaiting(id: ContactId): boolean {
-    return this.#waiting.has(id);
+  /** Whether the id waits or is being sent. */
+  has(id: ContactId): boolean {
+    return this.#waiting.has(id) || this.#running.has(id) || this.#swept.has(id);
   }
 
-  isSending(id: ContactId): boolean {
-    return this.#running.has(id) || this.#swept.has(id);
-  }
-
-  /** Dequeues the id, aborts its requests, and settles its callers. */
-  forget(id: ContactId): void {
-    settle(this.#waiting.get(id));
-    this.#waiting.delete(id);
-    this.#running.get(id)?.stop.abort(OUTDATED);
-    if (!this.#swept.has(id)) return;
-    settle(this.#swept.get(id));
-    this.#swept.set(id, undefined);
+  /** Dequeues the id, aborts its requests, and settles its callers. `onDone` is not called for it. */
+  cancel(id: ContactId): void {
+    const running = this.#running.get(id);
+    for (const callers of [this.#waiting.get(id), this.#swept.get(id), running?.callers]) settle(callers);
+    for (const ids of [this.#waiting, this.#swept, this.#running]) ids.delete(id);
+    running?.stop.abort(OUTDATED);
   }
 
   /** Starts as many queued ids as the limits allow. */
   run(): void {
-    if (this.#closed.aborted || !this.#parts.publisher.hasNodes()) return;
+    if (this.#isClosed || !this.#parts.publisher.hasNodes()) return;
     if (this.#parts.publisher.isWorthSweeping(this.#waiting.size)) return this.#gather();
     for (const [id, callers] of this.#waiting) {
       if (this.#running.size >= limits.announcesAtOnce) return;
@@ -117,25 +130,38 @@ export class AnnounceQueue {
     this.#isJoining = true;
     await undefined;
     this.#isJoining = false;
-    this.run();
-    if (!this.#closed.aborted && !this.#parts.publisher.hasNodes()) this.#releaseCallers();
+    this.#continue();
   }
 
   close(): void {
-    this.#gathering?.cancel();
+    this.#isClosed = true;
+    this.abortAllBut(new LazyMap());
+  }
+
+  /** Enqueues the `kept` ids unless they are being sent one by one. Aborts all others with `ERR_CLOSED`. */
+  abortAllBut(kept: Pick<LazyMap<ContactId, unknown>, 'has' | 'keys'>): void {
     const closed = new DisgoverError('CLOSED', 'the node is closed');
-    this.#closed.abort(closed);
     const abort = (callers: Callers) => {
       for (const caller of callers ?? []) caller.onAbort(closed);
     };
-    for (const { callers, stop } of this.#running.values()) {
+    this.#gathering?.cancel();
+    this.#gathering = undefined;
+    this.#stop.abort(closed);
+    this.#stop = new AbortScope();
+    for (const [id, { callers, stop }] of this.#running) {
+      if (kept.has(id)) continue;
+      this.#running.delete(id);
       abort(callers);
       stop.abort(closed);
     }
-    this.#running.clear();
-    void forEachInSlices(callersIn(this.#waiting, this.#swept), this.#parts.runtime, abort);
+    const dropped = [this.#waiting, this.#swept] as const;
     this.#waiting = new LazyMap();
     this.#swept = new LazyMap();
+    for (const id of kept.keys()) {
+      const callers = dropped.flatMap((ids) => ids.get(id)?.splice(0) ?? []);
+      if (dropped[0].has(id) || !this.#running.has(id)) this.#waiting.set(id, callers);
+    }
+    void forEachInSlices(callersIn(...dropped), this.#parts.runtime, abort);
   }
 
   /** Starts a sweep after a short wait for more ids. Does nothing while another sweep runs. */
@@ -152,24 +178,21 @@ export class AnnounceQueue {
   }
 
   async #sweep(): Promise<void> {
-    this.#swept = this.#takeWaiting();
-    const onSwept: OnSwept = (ids, ackLevel) => {
-      for (const id of ids) this.#sweptOne(id, ackLevel);
+    const swept = this.#takeWaiting();
+    const stop = this.#stop;
+    this.#swept = swept;
+    const finish = (id: ContactId, ackLevel: AckLevel) => {
+      const callers = swept.get(id);
+      if (stop.aborted || !swept.delete(id)) return;
+      settle(callers);
+      this.#parts.onDone(id, ackLevel);
     };
-    try {
-      await this.#parts.sweep([...this.#swept.keys()], onSwept, this.#closed);
-    } catch {
-      // The ids that the sweep has given up are settled below.
-    }
-    await forEachInSlices(this.#swept.keys(), this.#parts.runtime, (id) => this.#sweptOne(id, 'none'));
+    const onSwept: OnSwept = (ids, ackLevel) => {
+      for (const id of ids) finish(id, ackLevel);
+    };
+    await this.#parts.sweep([...swept.keys()], onSwept, stop).catch(() => {});
+    if (!stop.aborted) await forEachInSlices(swept.keys(), this.#parts.runtime, (id) => finish(id, 'none'));
     this.#continue();
-  }
-
-  #sweptOne(id: ContactId, ackLevel: AckLevel): void {
-    const callers = this.#swept.get(id);
-    if (!this.#swept.delete(id)) return;
-    settle(callers);
-    this.#parts.onDone(id, ackLevel);
   }
 
   /** Takes as many waiting ids as fit into a sweep, except those that are being sent one by one. */
@@ -192,15 +215,16 @@ export class AnnounceQueue {
     const stop = new AbortScope();
     this.#running.set(id, { callers, stop });
     const ackLevel = await this.#parts.send(id, stop).catch((): AckLevel => 'none');
-    if (this.#closed.aborted) return;
-    this.#running.delete(id);
-    settle(callers);
-    this.#parts.onDone(id, ackLevel);
+    if (!stop.aborted) {
+      this.#running.delete(id);
+      settle(callers);
+      this.#parts.onDone(id, ackLevel);
+    }
     this.#continue();
   }
 
   #continue(): void {
-    if (this.#closed.aborted) return;
+    if (this.#isClosed) return;
     if (this.#parts.publisher.hasNodes()) this.run();
     else this.#releaseCallers();
   }
@@ -228,7 +252,7 @@ async function forEachInSlices<Item>(
 }
 
 /** This error never reaches the application, so one instance is enough. */
-const OUTDATED = new DisgoverError('CLOSED', 'the announce is outdated');
+const OUTDATED = new DisgoverError('CLOSED', 'the send is outdated');
 
 function settle(callers: Callers): void {
   for (const caller of callers ?? []) caller.onDone();

@@ -1,22 +1,37 @@
-// Announces each registration at once, and republishes it when the schedule or a trigger asks for that.
+// Keeps the holders of each id up to date. An id has one pending send, which carries its latest state: the
+// registered contact or its withdrawal. Contacts are republished; withdrawals repeat if too few holders ack.
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import type { Abortable } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { LocalRegistrations } from '../contacts/local-registrations.js';
 import { AnnounceQueue, type Caller } from './announce-queue.js';
-import type { AckLevel } from './publish/acks.js';
+import type { AckLevel, OnSwept } from './publish/acks.js';
 import type { Publisher } from './publish/publisher.js';
-import { BATCH_SIZE, RepublishSchedule } from './republish-schedule.js';
+import { RepublishSchedule } from './republish-schedule.js';
 
 export interface AnnouncerParts {
   readonly runtime: Runtime;
   readonly alarms: Alarms;
-  readonly publisher: Pick<Publisher, 'announce' | 'announceMany' | 'isWorthSweeping' | 'hasNodes'>;
+  readonly publisher: Pick<
+    Publisher,
+    'announce' | 'announceMany' | 'withdraw' | 'withdrawMany' | 'isWorthSweeping' | 'hasNodes'
+  >;
   readonly registrations: Pick<LocalRegistrations, 'has' | 'lifetimeMs'>;
+}
+
+/** The state of `withdrawAll`, while the node closes. */
+interface Shutdown {
+  readonly registered: Map<ContactId, EncodedContact>;
+  readonly withdrawalOf: (registered: EncodedContact) => EncodedContact | undefined;
+  hasAck: boolean;
+  readonly end: () => void;
 }
 
 /** The longest random delay of `republishAll`. It spreads the load when a whole network recovers. */
@@ -29,115 +44,187 @@ export class Announcer {
   readonly #parts: AnnouncerParts;
   readonly #queue: AnnounceQueue;
   readonly #schedule: RepublishSchedule;
-  // Ids that were registered while the routing table was empty. Bounded by the registrations.
+  // Each of these ids is queued or scheduled. Bounded by the former registrations.
+  readonly #withdrawals = new LazyMap<ContactId, EncodedContact>();
+  // Ids that no holder has, since the routing table was empty. Bounded by the registrations.
   readonly #unannounced = new Set<ContactId>();
-  // When `republishThrottled` last republished each id. Bounded by the registrations.
-  readonly #throttledAt = new LazyMap<ContactId, number>();
+  // The last republish by `republishThrottled`, and the deferred next one. Bounded by the registrations.
+  readonly #throttled = new LazyMap<ContactId, { readonly at: number; next?: Alarm }>();
   #republishAllAlarm: Alarm | undefined;
-  #isClosed = false;
+  #shutdown: Shutdown | undefined;
+  #isClosing = false;
 
   constructor(parts: AnnouncerParts) {
     this.#parts = parts;
     this.#queue = new AnnounceQueue({
       ...parts,
-      send: (id, signal) => parts.publisher.announce(id, signal),
-      sweep: (ids, onSwept, signal) => parts.publisher.announceMany(ids, onSwept, signal),
+      send: (id, signal) => this.#send(id, signal),
+      sweep: (ids, onSwept, signal) => this.#sweep(ids, onSwept, signal),
       onDone: (id, ackLevel) => this.#onDone(id, ackLevel),
+      onNoNodes: () => this.#shutdown?.end(),
     });
     this.#schedule = new RepublishSchedule({ ...parts, onDue: (ids) => this.#queue.add(ids) });
   }
 
-  get size(): number {
-    return this.#schedule.size;
+  /** The scheduled republishes and the pending withdrawals, for snapshots. */
+  sizes() {
+    let republications = this.#schedule.size;
+    for (const id of this.#withdrawals.keys()) if (this.#schedule.has(id)) republications--;
+    return { republications, withdrawals: this.#withdrawals.size };
+  }
+
+  /** Announces the id, then calls `caller.onDone`. With an empty routing table it calls that at once. */
+  announce(id: ContactId, caller: Caller): void {
+    if (this.#isClosing) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
+    if (!this.#parts.publisher.hasNodes() && !this.#schedule.has(id) && !this.#queue.has(id)) {
+      this.#unannounced.add(id);
+      return caller.onDone();
+    }
+    this.#unannounced.delete(id);
+    if (this.#withdrawals.delete(id)) this.#queue.cancel(id);
+    this.#schedule.delete(id);
+    this.#queue.join(id, caller);
   }
 
   /**
-   * Announces the id, then calls `caller.onDone`. With an empty routing table it calls that at once, and the
-   * announce waits for the first node. `wasHeld`: holders may still have an earlier registration of the id.
+   * Stops announcing the id and sends its withdrawal, then calls `caller.onDone`. It calls that at once if
+   * there is nothing to send, or if the routing table is empty.
    */
-  announce(id: ContactId, caller: Caller, wasHeld = false): void {
-    if (this.#isClosed) return caller.onAbort(new DisgoverError('CLOSED', 'the node is closed'));
-    this.#schedule.resetBackoff(id);
-    if (this.#parts.publisher.hasNodes()) return this.#queue.join(id, caller);
-    if (wasHeld || this.isHeld(id)) this.#queue.add([id]);
-    else this.#unannounced.add(id);
-    caller.onDone();
+  withdraw(id: ContactId, withdrawal: EncodedContact | undefined, caller: Caller): void {
+    this.#throttled.get(id)?.next?.cancel();
+    this.#throttled.delete(id);
+    if (withdrawal === undefined && this.#withdrawals.has(id)) return caller.onDone();
+    if (!this.#withdrawals.has(id)) this.#queue.cancel(id);
+    this.#schedule.delete(id);
+    if (this.#unannounced.delete(id) || withdrawal === undefined) return caller.onDone();
+    this.#withdrawals.set(id, withdrawal);
+    this.#queue.join(id, caller);
   }
 
-  /** Whether holders may have the contact. */
-  isHeld(id: ContactId): boolean {
-    // A queued id may have been announced before.
-    return this.#schedule.has(id) || this.#queue.isSending(id) || this.#queue.isWaiting(id);
+  /** The withdrawal of the id, until enough holders have acknowledged it or its repeats have ended. */
+  pendingWithdrawal(id: ContactId): EncodedContact | undefined {
+    const known = this.#withdrawals.get(id);
+    const registered = this.#shutdown?.registered.get(id);
+    if (known !== undefined || registered === undefined) return known;
+    const withdrawal = this.#shutdown?.withdrawalOf(registered);
+    if (withdrawal !== undefined) this.#withdrawals.set(id, withdrawal);
+    return withdrawal;
   }
 
   republish(id: ContactId): void {
-    if (!this.#isClosed && !this.#unannounced.has(id)) this.#queue.add([id]);
+    if (!this.#isClosing && !this.#unannounced.has(id)) this.#queue.add([id]);
   }
 
+  /** Republishes at most once in THROTTLE_MS. Requests within that time share one republish at its end. */
   republishThrottled(id: ContactId): void {
-    const now = this.#parts.runtime.now();
-    if (this.#isClosed || now - (this.#throttledAt.get(id) ?? Number.NEGATIVE_INFINITY) < THROTTLE_MS) return;
-    this.#throttledAt.set(id, now);
-    this.republish(id);
+    if (this.#isClosing) return;
+    const { runtime, alarms } = this.#parts;
+    const run = () => {
+      this.#throttled.set(id, { at: runtime.now() });
+      this.republish(id);
+    };
+    const last = this.#throttled.get(id);
+    if (last === undefined || (last.next === undefined && runtime.now() >= last.at + THROTTLE_MS)) run();
+    else last.next ??= alarms.at(last.at + THROTTLE_MS, run);
   }
 
-  /** Stops announcing an id that is no longer registered. */
-  forget(id: ContactId): void {
-    this.#unannounced.delete(id);
-    this.#queue.forget(id);
-    this.#schedule.delete(id);
-    this.#throttledAt.delete(id);
-  }
-
-  /** Republishes every registration. The holders' answers also reveal rivals that this node has missed. */
+  /** Sends every scheduled id. The holders' answers also reveal rivals that this node has missed. */
   republishAll(): void {
-    if (this.#isClosed || this.#schedule.size === 0) return;
+    if (this.#isClosing || this.#schedule.size === 0) return;
     const { alarms, runtime } = this.#parts;
     this.#republishAllAlarm ??= alarms.after(jittered(runtime, SPREAD_MS / 2, 1), () => {
       this.#republishAllAlarm = undefined;
-      // Republished ids rejoin the schedule. Counting down keeps them from being taken twice.
-      let left = this.size;
-      this.#enqueueInBatches(() => {
-        const ids = this.#schedule.takeAny(Math.min(left, BATCH_SIZE));
-        left -= ids.length;
-        return ids;
-      });
+      this.#queue.add(this.#schedule.takeAll());
     });
   }
 
-  /** Starts the announces that have waited for a node to enter the routing table. */
+  /** Starts the sends that have waited for a node to enter the routing table. */
   onNodes(): void {
     this.#queue.run();
-    if (this.#unannounced.size === 0) return;
-    this.#enqueueInBatches(() => {
-      const ids: ContactId[] = [];
-      for (const id of this.#unannounced) {
-        if (ids.length === BATCH_SIZE) break;
-        ids.push(id);
-        this.#unannounced.delete(id);
-      }
-      return ids;
+    if (!this.#isClosing && this.#unannounced.size > 0) this.#queue.add(drain(this.#unannounced));
+  }
+
+  /**
+   * Aborts all announces, withdraws `registered`, and sends pending withdrawals one last time. Resolves when
+   * all were sent, when the first one gets no ack, or when the routing table becomes empty. Returns
+   * `undefined` if nothing can be sent. `withdrawalOf` is called just before sending, since signing a million
+   * withdrawals in advance would take minutes.
+   */
+  withdrawAll(
+    registered: Shutdown['registered'],
+    withdrawalOf: Shutdown['withdrawalOf'],
+  ): Promise<void> | undefined {
+    if (!this.#parts.publisher.hasNodes() || registered.size + this.#withdrawals.size === 0)
+      return void this.close();
+    this.#stopTimers();
+    this.#queue.abortAllBut(this.#withdrawals);
+    return new Promise((end) => {
+      this.#shutdown = { registered, withdrawalOf, hasAck: false, end };
+      this.#queue.add(registered.keys());
     });
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#schedule.close();
-    this.#republishAllAlarm?.cancel();
+    this.#stopTimers();
     this.#queue.close();
+    this.#withdrawals.clear();
+    this.#shutdown = undefined;
   }
 
-  /** Enqueues one batch per turn of the event loop, until `take` returns fewer than BATCH_SIZE ids. */
-  #enqueueInBatches(take: () => readonly ContactId[]): void {
-    if (this.#isClosed) return;
-    const ids = take();
-    this.#queue.add(ids);
-    if (ids.length === BATCH_SIZE) this.#parts.alarms.after(0, () => this.#enqueueInBatches(take));
+  #stopTimers(): void {
+    this.#isClosing = true;
+    this.#schedule.close();
+    this.#republishAllAlarm?.cancel();
+    for (const { next } of this.#throttled.values()) next?.cancel();
+  }
+
+  #isWithdrawn(id: ContactId): boolean {
+    return this.#isClosing || this.#withdrawals.has(id);
+  }
+
+  async #send(id: ContactId, signal: Abortable): Promise<AckLevel> {
+    const { publisher } = this.#parts;
+    if (!this.#isWithdrawn(id)) return publisher.announce(id, signal);
+    const withdrawal = this.pendingWithdrawal(id);
+    return withdrawal === undefined ? 'none' : publisher.withdraw(withdrawal, signal);
+  }
+
+  /** Withdrawals go to more nodes than announces, so each kind has a sweep of its own. */
+  #sweep(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<unknown> {
+    const { publisher } = this.#parts;
+    const announced = ids.filter((id) => !this.#isWithdrawn(id));
+    const withdrawn = ids.filter((id) => this.#isWithdrawn(id));
+    return Promise.allSettled([
+      announced.length > 0 && publisher.announceMany(announced, onSwept, signal),
+      withdrawn.length > 0 &&
+        publisher.withdrawMany((id) => this.pendingWithdrawal(id), withdrawn, onSwept, signal),
+    ]);
   }
 
   #onDone(id: ContactId, ackLevel: AckLevel): void {
     const { registrations } = this.#parts;
-    if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
+    if (this.#isWithdrawn(id)) this.#onWithdrawn(id, ackLevel);
+    else if (registrations.has(id)) this.#schedule.set(id, ackLevel, registrations.lifetimeMs(id));
     else this.#schedule.delete(id);
   }
+
+  /** Schedules a repeat if too few holders have acknowledged. After the last repeat, replicas just expire. */
+  #onWithdrawn(id: ContactId, ackLevel: AckLevel): void {
+    if (this.#queue.has(id)) return;
+    if (!this.#isClosing && (ackLevel !== 'enough' || this.#schedule.isBackingOff(id))) {
+      this.#schedule.set(id, 'few', limits.registrationMs);
+      if (this.#schedule.isBackingOff(id)) return;
+    }
+    this.#schedule.delete(id);
+    this.#withdrawals.delete(id);
+    if (this.#shutdown === undefined) return;
+    const { registered, end } = this.#shutdown;
+    registered.delete(id);
+    this.#shutdown.hasAck ||= ackLevel !== 'none';
+    if (!this.#shutdown.hasAck || registered.size + this.#withdrawals.size === 0) end();
+  }
+}
+
+function* drain(ids: Set<ContactId>): Iterable<ContactId> {
+  for (const id of ids) if (ids.delete(id)) yield id;
 }

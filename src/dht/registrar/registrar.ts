@@ -1,7 +1,6 @@
 // The entry point for this node's own registrations. It creates the classes of this folder and connects them:
 //
-//   register   → RegisterCall   → Announcer   → AnnounceQueue → Publisher → holders
-//   unregister → UnregisterCall → Withdrawals → AnnounceQueue → Publisher → holders
+//   register, unregister → RegisterCall, UnregisterCall → Announcer → AnnounceQueue → Publisher → holders
 //
 // `RepublishSchedule` (timers) and `RepublishTriggers` (events) make the announcer publish a contact again.
 
@@ -23,7 +22,6 @@ import { Publisher } from './publish/publisher.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { RepublishTriggers } from './republish-triggers.js';
 import { ExactVersions } from './versions.js';
-import { Withdrawals } from './withdrawals.js';
 
 /** How long a closing node may take to withdraw its registrations. */
 const WITHDRAW_MS = 1_500;
@@ -53,7 +51,6 @@ export class Registrar {
       builder,
       relayed,
       announcer,
-      withdrawals: new Withdrawals({ runtime, alarms, publisher }),
       overlaps: new Overlaps(registrations, (event) => reports.happened('displaced', event)),
       calls: new CallQueue(runtime),
     };
@@ -77,14 +74,13 @@ export class Registrar {
    * withdrawals. Returns `undefined` if there is nothing to send. The promise never rejects.
    */
   withdrawAll(notifiesHolders: boolean): Promise<void> | undefined {
-    const { contacts, routing, alarms } = this.#node;
-    const { calls, announcer, withdrawals, builder } = this.#parts;
+    const { contacts, alarms } = this.#node;
+    const { calls, announcer, builder } = this.#parts;
     calls.closedBy = new DisgoverError('CLOSED', 'the node is closed');
     const registered = contacts.registrations.clear();
     if (!notifiesHolders) registered.clear();
-    announcer.close();
-    if (routing.size === 0 || registered.size + withdrawals.size === 0) return undefined;
-    const sent = withdrawals.withdrawAll(registered, (own) => builder.withdrawalOf(own));
+    const sent = announcer.withdrawAll(registered, (own) => builder.withdrawalOf(own));
+    if (sent === undefined) return undefined;
     return new Promise((resolve) => {
       void sent.then(resolve);
       alarms.after(WITHDRAW_MS, resolve);
@@ -95,7 +91,6 @@ export class Registrar {
   onNode(contact: EncodedContact): void {
     this.#parts.announcer.onNodes();
     this.triggers.onTableChanged('added');
-    this.#parts.withdrawals.onNodes();
     this.#parts.relays.onNode(contact);
   }
 
@@ -115,19 +110,17 @@ export class Registrar {
 
   /** The sizes of the collections, for snapshots. */
   sizes() {
-    const { relays, relayed, announcer, withdrawals } = this.#parts;
+    const { relays, relayed, announcer } = this.#parts;
     return {
       relays: relays.size,
       relaysFailed: relays.failed,
       relayedEntities: relayed.size,
-      republications: announcer.size,
-      withdrawals: withdrawals.size,
+      ...announcer.sizes(),
     };
   }
 
   close(): void {
     this.#parts.announcer.close();
-    this.#parts.withdrawals.close();
     this.#publisher.close();
     this.#parts.relays.close();
   }

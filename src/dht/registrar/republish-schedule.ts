@@ -85,11 +85,6 @@ export class RepublishSchedule {
     this.#backoffs.delete(id);
   }
 
-  /** The id is registered again, so its earlier acknowledgements no longer count. */
-  resetBackoff(id: ContactId): void {
-    this.#backoffs.delete(id);
-  }
-
   #remove(id: ContactId): void {
     for (const list of this.#all) list.delete(id);
   }
@@ -136,9 +131,10 @@ export class RepublishSchedule {
     return due;
   }
 
-  /** Takes up to `max` ids, due or not. */
-  takeAny(max: number): ContactId[] {
-    return this.#take(max, () => Number.POSITIVE_INFINITY);
+  /** Takes all ids, due or not, a batch at a time. Counting down skips those that rejoin meanwhile. */
+  *takeAll(): Iterable<ContactId> {
+    for (let left = this.size; left > 0; left -= BATCH_SIZE)
+      yield* this.#take(Math.min(left, BATCH_SIZE), () => Number.POSITIVE_INFINITY);
   }
 
   /** `until` returns the latest due time to take from a list. It gets no argument for the retries. */

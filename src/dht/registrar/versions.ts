@@ -64,7 +64,9 @@ export class ExactVersions implements Versions {
 
   retract({ contact }: PackedContact): void {
     const withdrawal = this.#parts.builder.withdrawalOf(EncodedContact.from(contact));
-    if (withdrawal !== undefined) this.#parts.withdrawals.withdraw(withdrawal, NO_CALLER);
+    // An id has one state, and a registration of this process is the later one.
+    if (withdrawal !== undefined && this.own(withdrawal.id) === undefined)
+      this.#parts.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
   }
 }
 

@@ -99,7 +99,7 @@ describe('AnnounceQueue', () => {
     expect(fixture.sweeps.map(({ length }) => length)).to.deep.equal([MANY, MANY]);
   });
 
-  context('when an id is forgotten', () => {
+  context('when an id is cancelled', () => {
     it('aborts its announce, and settles its callers', async () => {
       const runtime = new VirtualRuntime();
       let told = 0;
@@ -116,7 +116,7 @@ describe('AnnounceQueue', () => {
       });
       const outdated = join(queue, idOf('a'));
       await runtime.advance(1);
-      queue.forget(idOf('a'));
+      queue.cancel(idOf('a'));
       await outdated;
       void join(queue, idOf('a')).catch(() => {});
       await runtime.advance(1);

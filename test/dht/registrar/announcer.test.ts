@@ -2,10 +2,12 @@ import { expect } from 'chai';
 import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
+import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { Announcer } from '../../../src/dht/registrar/announcer.js';
 import type { AckLevel } from '../../../src/dht/registrar/publish/acks.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { whenDone } from '../../support/callers.js';
+import { encodedOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
 
@@ -14,18 +16,24 @@ const SECOND = 1_000;
 const announceAt = (announcer: Announcer, id: ContactId) =>
   whenDone((caller) => announcer.announce(id, caller));
 
+const withdrawAt = (announcer: Announcer, contact: EncodedContact) =>
+  whenDone((caller) => announcer.withdraw(contact.id, contact, caller));
+
 class Announcing {
   readonly runtime = new VirtualRuntime();
   readonly startMs = this.runtime.now();
   /** The announced contacts, with their times. */
   readonly announced: (readonly [string, number])[] = [];
+  /** The withdrawals that were sent. */
+  readonly told: EncodedContact[] = [];
   readonly unregistered = new Set<string>();
   /** How many hear an announce. */
   ackLevel: AckLevel = 'enough';
   hasNodes = true;
   lifetimeMs: number = limits.registrationMs;
   /** So many are announced together. */
-  sweptFrom = Number.POSITIVE_INFINITY;
+  sweptFrom: number;
+  sweepMs = 0;
   /** How many were in each sweep. */
   readonly sweeps: number[] = [];
   announceMs = 10;
@@ -48,10 +56,31 @@ class Announcing {
       announceMany: async (ids, onSwept) => {
         this.sweeps.push(ids.length);
         for (const id of ids) this.announced.push([id, this.runtime.now() - this.startMs]);
+        if (this.sweepMs > 0) await this.runtime.sleep(this.sweepMs);
+        onSwept(ids, this.ackLevel);
+      },
+      withdraw: async (contact) => {
+        this.told.push(contact);
+        await this.runtime.sleep(10);
+        return this.ackLevel;
+      },
+      withdrawMany: async (contactOf, ids, onSwept) => {
+        this.sweeps.push(ids.length);
+        await this.runtime.sleep(10);
+        for (const id of ids) this.told.push(...[contactOf(id) ?? []].flat());
         onSwept(ids, this.ackLevel);
       },
     },
   });
+
+  constructor(sweptFrom = Number.POSITIVE_INFINITY) {
+    this.sweptFrom = sweptFrom;
+  }
+
+  /** Ends the registration without a withdrawal. */
+  end(name: string): void {
+    this.announcer.withdraw(idOf(name), undefined, { onDone() {}, onAbort() {} });
+  }
 
   announce(name: string): Promise<void> {
     return this.runtime.run(announceAt(this.announcer, idOf(name)));
@@ -68,7 +97,7 @@ describe('Announcer', () => {
     await announcing.announce('a');
     expect(announcing.announced).to.deep.equal([[idOf('a'), 0]]);
     expect(announcing.runtime.now() - announcing.startMs).to.equal(10);
-    expect(announcing.announcer.size).to.equal(1);
+    expect(announcing.announcer.sizes().republications).to.equal(1);
   });
 
   it('republishes about every 20 minutes', async () => {
@@ -171,13 +200,17 @@ describe('Announcer', () => {
     });
   });
 
-  it('counts an id that waits for its republish as held', async () => {
+  it('withdraws an id that waits for its republish, but not one that was never announced', async () => {
     const announcing = new Announcing();
     await announcing.announce('a');
     announcing.hasNodes = false;
     announcing.announcer.republishAll();
     await announcing.runtime.advance(12 * SECOND);
-    expect(announcing.announcer.isHeld(idOf('a'))).to.equal(true);
+    await announcing.announce('b');
+    for (const name of ['a', 'b']) await withdrawAt(announcing.announcer, encodedOf(name));
+    announcing.hasNodes = true;
+    announcing.announcer.onNodes();
+    expect(announcing.told.map(({ id }) => id)).to.deep.equal([idOf('a')]);
     expect(announcing.timesOf('a')).to.have.length(1);
   });
 
@@ -260,6 +293,27 @@ describe('Announcer', () => {
       expect(repeats).to.have.length(2);
       expect((repeats[1] ?? 0) - (repeats[0] ?? 0)).to.be.at.least(10 * SECOND);
     });
+
+    it('defers claims within the 10 s to their end, and answers them with one announce', async () => {
+      const announcing = new Announcing();
+      await announcing.announce('a');
+      for (let i = 0; i < 3; i++) {
+        announcing.announcer.republishThrottled(idOf('a'));
+        await announcing.runtime.advance(SECOND);
+      }
+      await announcing.runtime.advance(60 * SECOND);
+      expect(announcing.timesOf('a').map((at) => Math.floor(at / SECOND))).to.deep.equal([0, 0, 10]);
+    });
+
+    it('drops a deferred announce when the id is withdrawn', async () => {
+      const announcing = new Announcing();
+      await announcing.announce('a');
+      for (let i = 0; i < 2; i++) announcing.announcer.republishThrottled(idOf('a'));
+      await announcing.runtime.advance(SECOND);
+      await announcing.runtime.run(withdrawAt(announcing.announcer, encodedOf('a')));
+      await announcing.runtime.advance(60 * SECOND);
+      expect(announcing.timesOf('a')).to.have.length(2);
+    });
   });
 
   context('when the id is no longer registered', () => {
@@ -267,8 +321,8 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       await announcing.announce('a');
       announcing.unregistered.add(idOf('a'));
-      announcing.announcer.forget(idOf('a'));
-      expect(announcing.announcer.size).to.equal(0);
+      announcing.end('a');
+      expect(announcing.announcer.sizes().republications).to.equal(0);
       await announcing.runtime.advance(2 * limits.republishMs);
       expect(announcing.timesOf('a')).to.have.length(1);
     });
@@ -279,7 +333,7 @@ describe('Announcer', () => {
         await announcing.announce('a');
         announcing.announcer.republishThrottled(idOf('a'));
         await announcing.runtime.advance(SECOND);
-        announcing.announcer.forget(idOf('a'));
+        announcing.end('a');
       }
       expect(announcing.timesOf('a')).to.have.length(4);
     });
@@ -288,16 +342,16 @@ describe('Announcer', () => {
       const announcing = new Announcing();
       const done = announceAt(announcing.announcer, idOf('a'));
       announcing.unregistered.add(idOf('a'));
-      announcing.announcer.forget(idOf('a'));
+      announcing.end('a');
       await announcing.runtime.run(done);
-      expect(announcing.announcer.size).to.equal(0);
+      expect(announcing.announcer.sizes().republications).to.equal(0);
     });
 
     it('settles callers that wait for it', async () => {
       const announcing = new Announcing();
       for (let i = 0; i < limits.announcesAtOnce; i++) announceAt(announcing.announcer, idOf(`n${i}`));
       const waiting = announceAt(announcing.announcer, idOf('a'));
-      announcing.announcer.forget(idOf('a'));
+      announcing.end('a');
       await waiting;
       expect(announcing.timesOf('a')).to.deep.equal([]);
     });
@@ -327,5 +381,150 @@ describe('Announcer', () => {
       await announcing.runtime.advance(2 * limits.republishMs);
       expect(announcing.timesOf('a')).to.have.length(1);
     });
+  });
+});
+
+const many = Array.from({ length: 50 }, (_, i) => encodedOf(`entity-${i}`));
+
+describe('Announcer, with withdrawals', () => {
+  it('sends a single withdrawal at once, and forgets it', async () => {
+    const { announcer, told, runtime } = new Announcing(limits.announcesAtOnce + 1);
+    await runtime.run(withdrawAt(announcer, encodedOf('a')));
+    expect(told).to.have.length(1);
+    expect(announcer.sizes().withdrawals).to.equal(0);
+  });
+
+  it('sweeps many', async () => {
+    const announcing = new Announcing(limits.announcesAtOnce + 1);
+    const { announcer, told, runtime } = announcing;
+    await runtime.run(Promise.all(many.map((contact) => withdrawAt(announcer, contact))));
+    expect(told).to.have.members(many);
+    expect([announcing.sweeps.length, announcer.sizes().withdrawals]).to.deep.equal([1, 0]);
+  });
+
+  it('skips an id that is registered again before its turn', async () => {
+    const { announcer, told, runtime } = new Announcing(limits.announcesAtOnce + 1);
+    const [again] = many.slice(-1) as [EncodedContact];
+    const all = Promise.all(many.map((contact) => withdrawAt(announcer, contact)));
+    announceAt(announcer, again.id);
+    await runtime.run(all);
+    expect(told).to.have.members(many.slice(0, -1));
+  });
+
+  it('resolves at once while no other node is known, and sends when the first node appears', async () => {
+    const announcing = new Announcing(limits.announcesAtOnce + 1);
+    const { announcer, told, runtime } = announcing;
+    announcing.hasNodes = false;
+    await runtime.run(withdrawAt(announcer, encodedOf('a')));
+    expect(told).to.deep.equal([]);
+    announcing.hasNodes = true;
+    announcer.onNodes();
+    expect(told).to.have.length(1);
+  });
+
+  for (const count of [1, 50]) {
+    it(`stops withdrawing all ${count} when the last node leaves meanwhile`, async () => {
+      const announcing = new Announcing(limits.announcesAtOnce + 1);
+      const { announcer, runtime } = announcing;
+      withdrawAt(announcer, encodedOf('earlier'));
+      const registered = new Map(many.slice(0, count).map((contact) => [contact.id, contact]));
+      const farewell = announcer.withdrawAll(registered, (contact) => contact);
+      announcing.hasNodes = false;
+      await runtime.run(farewell as Promise<void>, { maxMs: 100 });
+      expect(announcing.sweeps.length).to.equal(0);
+    });
+  }
+
+  it('withdraws tens of thousands in one sweep', async () => {
+    const announcing = new Announcing(limits.announcesAtOnce + 1);
+    const { announcer, told, runtime } = announcing;
+    const registered = new Map(
+      Array.from({ length: 20_000 }, (_, i) => [idOf(`n${i}`), many[0] as EncodedContact]),
+    );
+    await runtime.run(announcer.withdrawAll(registered, (contact) => contact) as Promise<void>);
+    expect([told.length, announcing.sweeps.length]).to.deep.equal([20_000, 1]);
+  });
+
+  it('sends the later contact when an id is withdrawn twice', async () => {
+    const { announcer, told, runtime } = new Announcing(limits.announcesAtOnce + 1);
+    const [first, second] = [encodedOf('a', { data: 1 }), encodedOf('a', { data: 2 })];
+    await runtime.run(Promise.all([withdrawAt(announcer, first), withdrawAt(announcer, second)]));
+    expect(told.at(-1)).to.equal(second);
+    expect(announcer.sizes().withdrawals).to.equal(0);
+  });
+
+  for (const ackLevel of ['few', 'none'] as const)
+    it(`repeats within seconds, then with backoff, if ${ackLevel} have acknowledged`, async () => {
+      const announcing = new Announcing(limits.announcesAtOnce + 1);
+      const { announcer, told, runtime } = announcing;
+      announcing.ackLevel = ackLevel;
+      await runtime.run(withdrawAt(announcer, encodedOf('a')));
+      await runtime.advance(12_000);
+      expect(told).to.have.length(2);
+      await runtime.advance(limits.registrationMs);
+      expect(told).to.have.length.within(7, 8);
+      expect([announcer.sizes().withdrawals, runtime.pendingTimers]).to.deep.equal([0, 0]);
+    });
+
+  it('stops repeating once the id is registered again', async () => {
+    const announcing = new Announcing(limits.announcesAtOnce + 1);
+    const { announcer, told, runtime } = announcing;
+    announcing.ackLevel = 'few';
+    await runtime.run(withdrawAt(announcer, encodedOf('a')));
+    await announcing.announce('a');
+    await runtime.advance(60_000);
+    expect(told).to.have.length(1);
+  });
+
+  it('counts a withdrawal that waits for its repeat as no republication', async () => {
+    const announcing = new Announcing();
+    const { announcer, runtime } = announcing;
+    const withdrawal = encodedOf('a');
+    announcing.ackLevel = 'few';
+    await announcing.announce('b');
+    await runtime.run(withdrawAt(announcer, withdrawal));
+    expect(announcer.sizes()).to.deep.equal({ republications: 1, withdrawals: 1 });
+    expect(announcer.pendingWithdrawal(withdrawal.id)).to.equal(withdrawal);
+  });
+
+  it('sends each id of a mixed sweep in its latest state', async () => {
+    const { announcer, announced, told, runtime } = new Announcing(20);
+    for (const { id } of many) announceAt(announcer, id);
+    await runtime.run(Promise.all(many.slice(25).map((contact) => withdrawAt(announcer, contact))));
+    expect(announced.map(([id]) => id)).to.have.members(many.slice(0, 25).map(({ id }) => id));
+    expect(told).to.have.members(many.slice(25));
+  });
+
+  it('withdraws an id at once while a sweep announces it', async () => {
+    const announcing = new Announcing(20);
+    const { announcer, told, runtime } = announcing;
+    announcing.sweepMs = 60 * SECOND;
+    for (const { id } of many) announceAt(announcer, id);
+    await runtime.advance(SECOND);
+    await runtime.run(withdrawAt(announcer, many[0] as EncodedContact), { maxMs: 100 });
+    await runtime.advance(announcing.sweepMs);
+    expect(told).to.have.length(1);
+    expect(announcer.sizes()).to.deep.equal({ republications: many.length - 1, withdrawals: 0 });
+  });
+
+  it('aborts a running sweep to withdraw all, and still settles a waiting withdrawal', async () => {
+    const announcing = new Announcing(20);
+    const { announcer, told, runtime } = announcing;
+    announcing.sweepMs = 60 * SECOND;
+    const codes = many.map(({ id }) => announceAt(announcer, id).catch(({ code }) => code));
+    await runtime.advance(SECOND);
+    const earlier = withdrawAt(announcer, encodedOf('earlier'));
+    const all = announcer.withdrawAll(new Map(many.map((one) => [one.id, one])), (contact) => contact);
+    await runtime.run(Promise.all([earlier, all]), { maxMs: 100 });
+    expect(await Promise.all(codes)).to.deep.equal(many.map(() => 'ERR_CLOSED'));
+    expect(told).to.have.length(many.length + 1);
+  });
+
+  it('rejects when it is closed', async () => {
+    const { announcer, runtime } = new Announcing(limits.announcesAtOnce + 1);
+    const codes = many.map((contact) => withdrawAt(announcer, contact).catch(({ code }) => code));
+    announcer.close();
+    expect(await runtime.run(Promise.all(codes))).to.deep.equal(many.map(() => 'ERR_CLOSED'));
+    expect(announcer.sizes().withdrawals).to.equal(0);
   });
 });

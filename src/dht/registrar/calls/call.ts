@@ -12,7 +12,6 @@ import type { Announcer } from '../announcer.js';
 import type { ContactBuilder } from '../contact-builder.js';
 import type { RegistrarParts } from '../parts.js';
 import type { RelayedEntities } from '../relayed-entities.js';
-import type { Withdrawals } from '../withdrawals.js';
 import type { Overlaps } from './overlaps.js';
 
 export interface CallParts extends Pick<RegistrarParts, 'self' | 'contacts' | 'reports'> {
@@ -20,7 +19,6 @@ export interface CallParts extends Pick<RegistrarParts, 'self' | 'contacts' | 'r
   readonly overlaps: Overlaps;
   readonly builder: ContactBuilder;
   readonly announcer: Announcer;
-  readonly withdrawals: Withdrawals;
   readonly relays: Relays;
   readonly relayed: RelayedEntities;
 }

@@ -21,14 +21,14 @@ export interface Registering extends Caller {
 
 /** Stores and announces the contact, then calls `call.onDone`. @throws if the contact is refused. */
 export function registerVersion(parts: CallParts, contact: EncodedContact, call: Registering): void {
-  const { contacts, self, relayed, announcer, withdrawals } = parts;
+  const { contacts, self, relayed, announcer } = parts;
   const { id } = contact;
   const observed = contacts.register(contact);
   if (observed instanceof Refusal) throw DisgoverError.from(observed);
   const registered = contacts.registrations.own(id);
   if (registered !== undefined) registered.lifetimeSeconds = call.lifetimeSeconds;
   if (self.isDialOnly) relayed.keep(call.given);
-  announcer.announce(id, call, withdrawals.forget(id));
+  announcer.announce(id, call);
 }
 
 /** The most announces in one call. Each may discover a still newer rival at other holders. */

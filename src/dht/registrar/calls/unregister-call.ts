@@ -20,18 +20,15 @@ export function endRegistration(
   how: Ending,
   caller: Caller,
 ): boolean {
-  const { contacts, self, relayed, announcer, withdrawals } = parts;
+  const { contacts, self, relayed, announcer } = parts;
   const { id } = contact;
   const registered = contacts.registrations.own(id);
   const withdrawal = registered && self.withdrawalOf(registered);
   const observed = contacts[how](contact, withdrawal);
   if (observed instanceof Refusal) throw DisgoverError.from(observed);
   if (observed.current !== undefined) return false;
-  const isHeld = announcer.isHeld(id);
-  announcer.forget(id);
   relayed.forget(id);
-  if (isHeld && withdrawal !== undefined) withdrawals.withdraw(withdrawal, caller);
-  else caller.onDone();
+  announcer.withdraw(id, withdrawal, caller);
   return true;
 }
 
