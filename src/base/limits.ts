@@ -239,6 +239,11 @@ export const limits = Object.freeze({
   quarantined: 1_000,
   quarantineFirstMs: 5_000,
   quarantineLastMs: 600_000,
+  /** The longest time for which lookups skip a node that has failed. It may be back after a partition. */
+  nodeQuarantineMs: 15_000,
+  /** Nodes that have left the routing table without a goodbye, and how long they are probed. */
+  lostNodes: 64,
+  lostMs: 24 * 3_600_000,
   /** The backoff of `node.unreachable` halves for each such period without a report. */
   unreachableDecayMs: 10_000,
   /** How long a node that said goodbye stays in quarantine, while others may still name it. */

@@ -15,10 +15,14 @@ export interface ConcurrentJoinsParts {
   readonly checks: () => Promise<void>;
   /** Resolves when this node has joined. */
   readonly ownJoin: () => Promise<void>;
+  /** Whether this node still waits for its own seed, and so knows nothing to tell the asker. */
+  readonly awaitsSeed: (asker: EncodedContact) => boolean;
 }
 
 /** The longest wait. A dead address must not delay a join, nor make the joiner try its next seed. */
 const MAX_WAIT_MS = 200;
+/** A seed whose own seed is far away waits this many times as long: well within limits.requestFirstMs. */
+const MAX_WAITS = 6;
 
 export class ConcurrentJoins {
   readonly #parts: ConcurrentJoinsParts;
@@ -31,13 +35,18 @@ export class ConcurrentJoins {
 
   /** Resolves when a self-lookup may be answered. `undefined` for any other request. */
   ready({ target, isJoining }: FindNode, session: Session): Promise<void> | undefined {
-    const { key } = session.peer as EncodedContact;
-    if (!('key' in target) || !equalBytes(target.key, key)) return undefined;
-    const { alarms, checks, ownJoin } = this.#parts;
+    const asker = session.peer as EncodedContact;
+    if (!('key' in target) || !equalBytes(target.key, asker.key)) return undefined;
+    const { alarms, checks, ownJoin, awaitsSeed } = this.#parts;
     const earlier = Array.from(this.#unproved.values(), ({ known }) => known);
     if (!session.isProved && !this.#unproved.has(session)) this.#add(session);
     return new Promise((resolve) => {
-      const alarm = alarms.after(MAX_WAIT_MS, resolve);
+      let waits = 1;
+      const ring = () => {
+        if (isJoining || waits++ === MAX_WAITS || !awaitsSeed(asker)) resolve();
+        else alarm = alarms.after(MAX_WAIT_MS, ring);
+      };
+      let alarm = alarms.after(MAX_WAIT_MS, ring);
       const done = () => {
         alarm.cancel();
         resolve();

@@ -9,6 +9,7 @@ import { compareDistance } from '../base/id/distance.js';
 import type { Key } from '../base/id/key.js';
 import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
+import { LazyMap } from '../base/runtime/lazy-map.js';
 import { haveSameAddresses } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { FindNode, Nodes, Pong } from '../base/wire/messages.js';
@@ -20,7 +21,6 @@ import type { Session } from '../net/session/session.js';
 import type { SessionPool } from '../net/session/session-pool.js';
 import type { SeedAnswer } from './bootstrap/join.js';
 import { ConcurrentJoins } from './concurrent-joins.js';
-import { DeferredSelfLookup } from './deferred-self-lookup.js';
 import type { LookupRunner } from './lookup/lookup-runner.js';
 import type { QueryStep } from './lookup/run-lookup.js';
 import type { ResolvedOptions } from './options.js';
@@ -35,6 +35,9 @@ const MAINTENANCE = Object.freeze({ once: true });
 /** A peer knows us once it has dialled back. That takes at most this many times as long as our request. */
 const DIAL_BACK = 1.5;
 
+/** A node that knows fewer nodes may be on an island, so it keeps asking its seeds for neighbours. */
+const ISLAND_NODES = 20;
+
 export interface PeersParts {
   readonly options: ResolvedOptions;
   readonly self: OwnNode;
@@ -46,7 +49,8 @@ export interface PeersParts {
   readonly routing: Routing;
   readonly bridges: Bridges;
   readonly lookupRunner: LookupRunner;
-  readonly bootstrap: { hurry(): Promise<void> };
+  readonly bootstrap: { hurry(): Promise<void>; awaitsSeed(asker: EncodedContact): boolean };
+  readonly selfLookup: { readonly named: readonly EncodedContact[]; hurry(): Promise<void> };
 }
 
 export class Peers {
@@ -54,7 +58,8 @@ export class Peers {
   /** Sessions whose peer refused a request because we were a guest. Its next answer adds it to the table. */
   readonly #turnedAway = new WeakSet<Session>();
   readonly #concurrentJoins: ConcurrentJoins;
-  readonly #deferred: DeferredSelfLookup;
+  // The sessions over which a peer has said that it is joining. Bounded by limits.sessions.
+  readonly #joiners = new LazyMap<Session, ContactId>();
 
   constructor(parts: PeersParts) {
     this.#parts = parts;
@@ -62,10 +67,7 @@ export class Peers {
       alarms: parts.alarms,
       checks: () => parts.routing.settled(),
       ownJoin: () => parts.bootstrap.hurry(),
-    });
-    this.#deferred = new DeferredSelfLookup(parts.alarms, async (named) => {
-      await this.selfLookup(named, true);
-      void parts.routing.joined();
+      awaitsSeed: (asker) => parts.bootstrap.awaitsSeed(asker),
     });
   }
 
@@ -78,11 +80,19 @@ export class Peers {
   /** Resolves when the request may be answered. `undefined` means now. */
   ready(request: FindNode, session: Session): Promise<void> | undefined {
     const { routing, options } = this.#parts;
+    if (request.isJoining && !session.endedBy)
+      this.#joiners.set(session, (session.peer as EncodedContact).id);
     // With k nodes in the table, the reply is full without the concurrent joiners.
     return routing.size < options.k ? this.#concurrentJoins.ready(request, session) : undefined;
   }
 
+  /** Whether the node has recently told us that it is joining. */
+  isJoiner({ id }: EncodedContact): boolean {
+    return [...this.#joiners.values()].includes(id);
+  }
+
   onSessionClosed(session: Session): void {
+    this.#joiners.delete(session);
     this.#concurrentJoins.end(session);
     const { isProved, endedBy } = session;
     if (session.isGoodbye) this.#left(session);
@@ -156,7 +166,7 @@ export class Peers {
       transports.length === 1
         ? routing.start(target, count)
         : transports.flatMap(({ name }) => routing.start(target, count, new Set([name])));
-    const { named } = this.#deferred;
+    const { named } = this.#parts.selfLookup;
     return named.length === 0 ? known : [...known, ...named.filter((node) => lookupRunner.isEligible(node))];
   }
 
@@ -194,9 +204,12 @@ export class Peers {
   }
 
   /** Asks a seed for the nodes closest to this one. @throws as `pingAddress`. */
-  async askSeed(seed: DialTarget, fallback?: Fallback): Promise<SeedAnswer> {
-    const { self, dialPolicy, client } = this.#parts;
+  async askSeed(seed: DialTarget, fallback: Fallback | undefined, isWatch: boolean): Promise<SeedAnswer> {
+    const { self, dialPolicy, client, routing } = this.#parts;
     dialPolicy.trust(seed);
+    // A seed that has kept its session has not restarted.
+    if (isWatch && routing.size >= ISLAND_NODES && this.idAt(seed) !== undefined)
+      return client.ping(seed, self.contact.idBytes, {}, (_pong, { peer }) => ({ id: peer?.id, named: [] }));
     if (fallback !== undefined && seed instanceof EncodedContact) {
       const isOurs = await fallback.accepts((tag, bytes) =>
         client.askExtension(seed, tag, bytes, { visit: true }),
@@ -223,9 +236,8 @@ export class Peers {
    * reply. `isJoining`: this node holds no contacts yet. Resolves to the time from which our nearest
    * neighbour knows us, because lookups of our id end there. Never rejects.
    */
-  async selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<number | undefined> {
+  async lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number> {
     const { self, options, lookupRunner } = this.#parts;
-    if (self.isDialOnly && this.#deferred.defer(named)) return undefined;
     const { key } = self.contact;
     const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
     const start = [...eligible, ...this.start(key, options.k)];
@@ -244,12 +256,12 @@ export class Peers {
     } catch {
       // No node answered, or this node is closing. The table keeps the nodes that it has.
     }
-    return self.isDialOnly ? undefined : nearest?.knowsUsAt;
+    return self.isDialOnly ? 0 : (nearest?.knowsUsAt ?? 0);
   }
 
   /** Resolves when this node knows its neighbours, even if it only dials. Never rejects. */
   meetNeighbours(): Promise<void> {
-    return this.#deferred.run();
+    return this.#parts.selfLookup.hurry();
   }
 
   /** Verifies a few bridges (nodes with a transport that we lack), even if the table has no room for them. */

@@ -56,7 +56,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   onAdded(node: EncodedContact): void {
     const { reports, bootstrap, registrar, handOver } = this.#parts;
     reports.table('nodeAdded', node);
-    bootstrap.onNode();
+    bootstrap.onNode(node);
     registrar.onNode(node);
     handOver.onNodesChanged();
   }

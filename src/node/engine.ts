@@ -14,6 +14,7 @@ import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { retainInterner } from '../base/wire/contact-interner.js';
 import type { Nodes, Target } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
+import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
 import { Admission } from '../dht/contacts/admission.js';
 import { Arbitration } from '../dht/contacts/arbitrate.js';
 import { Contacts } from '../dht/contacts/contacts.js';
@@ -72,6 +73,7 @@ export class Engine {
   readonly handOver: HandOver;
   readonly relayService: RelayService;
   readonly registrar: Registrar;
+  readonly selfLookup: SelfLookup;
   readonly bootstrap: Bootstrap;
   readonly #releaseInterner: () => void;
   #isClosed = false;
@@ -116,10 +118,12 @@ export class Engine {
       isDialable: (contact) => self.canDial(contact),
       hintBytes: options.hintBytes,
       fillsBuckets: !isPage,
+      isDialOnly: () => self.isDialOnly,
       peers: this.peers,
       events: dispatcher,
     });
     this.lookupRunner = new LookupRunner(this);
+    this.selfLookup = new SelfLookup(this);
     this.bootstrap = new Bootstrap(this);
 
     // Finding, holding and registering

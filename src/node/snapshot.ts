@@ -31,7 +31,7 @@ export function snapshotOf(engine: Engine): Snapshot {
   const { registrar, relayService, peerKeys, seenNonces, handOver, rateLimiter, options, reports } = engine;
   const { finds, relayed, onward } = relayService.sizes();
   const { relays, relaysFailed, relayedEntities, republications, withdrawals } = registrar.sizes();
-  const { table, replacements, quarantine, verifications, hints, residents } = routing.sizes();
+  const { table, replacements, quarantine, verifications, lost, hints, residents } = routing.sizes();
   return {
     contact: self.contact.contact,
     state: bootstrap.state,
@@ -43,6 +43,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'hints', size: hints, cap: routing.maxHints },
       { name: 'residents', size: residents, cap: limits.residents },
       { name: 'quarantine', size: quarantine, cap: limits.quarantined },
+      { name: 'lost', size: lost, cap: limits.lostNodes },
       { name: 'bridges', size: bridges.size, cap: limits.bridges },
       { name: 'verifications', size: verifications, cap: 2 * limits.verifications },
       { name: 'sessions', size: pool.size, cap: limits.sessions },

@@ -439,6 +439,7 @@ describe('a signed group', () => {
     const world = new World(24, { k: 3 }, { latencyMs: 2 });
     await world.run(async () => {
       for (let i = 0; i < 12; i++) await world.startHonest(`honest-${i}`);
+      await world.runtime.sleep(MINUTE); // with so small a k, lookups need filled buckets
       const identity = world.identity();
       const ahead = signed({ identity });
       const before = await world.startHonest('before', {

@@ -199,6 +199,7 @@ class Rotation {
       { secret: ring, identity: this.#identities.get(name) as Identity },
     );
     node.on('refused', ({ code, detail }) => this.refused.push(`${name}: ${code}: ${detail}`));
+    node.setSeeds([]); // the session to a seed stays open
     await node.register({ id: idOf(`entity of ${name}`), data: name });
   }
 

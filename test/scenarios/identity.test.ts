@@ -128,6 +128,7 @@ describe('two nodes with keys', () => {
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
       const b = await startCounted(nodes, 'b', ['a']);
+      b.node.setSeeds([]); // the session to a seed stays open
       for (const from of [a, b]) {
         await nodes.runtime.sleep(IDLE_MS);
         a.counted.take();
@@ -148,6 +149,7 @@ describe('two nodes with keys', () => {
     await nodes.run(async () => {
       const a = await startCounted(nodes, 'a', []);
       const b = await startCounted(nodes, 'b', ['a']);
+      b.node.setSeeds([]);
       await nodes.runtime.sleep(IDLE_MS);
       a.counted.take();
       b.counted.take();

@@ -54,6 +54,36 @@ describe('a node with a seed that knows no other node', () => {
     }));
 });
 
+describe('a node whose group is far away', () => {
+  const toFar = (_: unknown, from: string, to: string) =>
+    from.startsWith('node') === to.startsWith('node') ? 1 : 200;
+
+  it('waits for its far seed if its near seed knows no other node', () =>
+    world(async (nodes) => {
+      const { id } = await nodes.get('node-9').register({});
+      nodes.network.latencyMs = toFar;
+      for (let i = 0; i < 4; i++) {
+        await nodes.start(`lone-${i}`);
+        const node = await nodes.start(`newcomer-${i}`, [`lone-${i}`, 'node-0'], { listen: i % 2 === 0 });
+        expect(await node.find(id)).to.include({ id });
+      }
+    }));
+
+  for (const listen of [true, false])
+    it(`finds entities through a starting seed that leaves at once${listen ? '' : ', if it only dials'}`, () =>
+      world(async (nodes) => {
+        const { id } = await nodes.get('node-9').register({});
+        nodes.network.latencyMs = toFar;
+        const seed = nodes.start('seed', ['node-0']);
+        await nodes.runtime.sleep(5);
+        const node = await nodes.start('newcomer', ['seed'], { listen });
+        await (await seed).close();
+        await nodes.runtime.sleep(10);
+        expect(await node.find(id)).to.include({ id });
+        expect(node.state).to.equal('joined');
+      }));
+});
+
 describe('a node whose seed is silent while a peer dials it', () => {
   it('knows its neighbours when its start resolves', () =>
     world(async (nodes) => {
@@ -90,7 +120,7 @@ describe('a seed that is itself starting', () => {
       for (let i = 0; i < 4; i++) newcomers.push(await nodes.start(`newcomer-${i}`, ['seed']));
       await nodes.runtime.sleep(5_000);
       heal();
-      await nodes.runtime.sleep(150_000);
+      await nodes.runtime.sleep(30_000);
       for (const node of newcomers) expect(node.routing.size).to.be.at.least(20);
     }));
 });

@@ -24,6 +24,7 @@ describe('a link that is lost before HELLO is answered', () => {
       const asked = memory({ network: nodes.network, host: 'asked', port: 1 });
       await nodes.start('asked', [], { transport: flaky(asked) });
       const asker = await nodes.start('asker', ['asked']);
+      asker.setSeeds([]); // the session to a seed stays open
       await nodes.runtime.sleep(240_000); // all sessions have closed
       const removed: string[] = [];
       asker.on('nodeRemoved', ({ contact }) => removed.push(contact.id));

@@ -219,6 +219,8 @@ describe('a dial-only node', () => {
     let frames = 0;
     await withBrowser(5, async (nodes, browser) => {
       await prepare(browser);
+      // Seeds are asked at random times.
+      for (const node of nodes.all) node.setSeeds([]);
       await nodes.runtime.sleep(240_000);
       const before = nodes.network.counts.frames;
       await nodes.runtime.sleep(60_000);

@@ -5,7 +5,6 @@ import type { Seed, SourceContext } from '../../base/contracts/bootstrap-source.
 import type { DisgoverError } from '../../base/errors.js';
 import { joinBytes, utf8 } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { compareDistance } from '../../base/id/distance.js';
 import type { Abortable } from '../../base/runtime/abort.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { shuffled } from '../../base/runtime/random.js';
@@ -13,7 +12,6 @@ import { wallClock } from '../../base/runtime/wall-clock.js';
 import { addressesOf, addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
-import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Peers } from '../peers.js';
@@ -24,6 +22,7 @@ import { Join } from './join.js';
 import type { BootstrapReport, BootstrapView, JoinState } from './report.js';
 import { resolveSeed } from './seed.js';
 import type { SeedOrigin } from './seed-list.js';
+import type { SelfLookup } from './self-lookup.js';
 import { Sources } from './sources.js';
 
 export interface BootstrapParts {
@@ -32,7 +31,7 @@ export interface BootstrapParts {
   readonly alarms: Alarms;
   readonly reports: Reports;
   readonly routing: Routing;
-  readonly lookupRunner: LookupRunner;
+  readonly selfLookup: SelfLookup;
   readonly peers: Peers;
 }
 
@@ -51,7 +50,7 @@ export class Bootstrap implements BootstrapView {
   #hasJoined = false;
 
   constructor(parts: BootstrapParts) {
-    const { options, alarms, reports, routing, peers } = parts;
+    const { options, alarms, reports, routing, peers, selfLookup } = parts;
     const { runtime, expected, logger } = options;
     this.#parts = parts;
     this.#sources = new Sources(options.sources, {
@@ -61,32 +60,29 @@ export class Bootstrap implements BootstrapView {
       onSeeds: (watch, seeds) => this.#join.offer(watch, seeds),
       onFault: ({ name }, { code, message }) => {
         logger.warn({ source: name, code, detail: message }, 'source failed');
-        this.#join.onSource();
+        this.#join.update();
       },
     });
     this.#join = new Join({
       runtime,
       alarms,
       expected,
-      ask: (seed, fallback) => peers.askSeed(seed, fallback),
-      selfLookup: (named) => peers.selfLookup(named, true),
+      ask: (seed, fallback, isWatch) => peers.askSeed(seed, fallback, isWatch),
+      selfLookup,
+      networkSize: () => routing.networkSize,
       hasNodes: () => routing.size > 0,
       hasFewNodes: () => routing.size < options.k,
       isDialOnly: () => parts.self.isDialOnly,
       isKnown: (seed, id) => this.#isKnown(seed, id),
       idAt: (seed) => peers.idAt(seed),
-      hasNewNeighbour: (named) => this.#hasNewNeighbour(named),
       sources: () => this.#sources,
       onState: (state) => {
         // Being alone is probably a mistake, unless the application expects a single node.
         if (state === 'alone' && expected !== 1) logger.warn({ state }, 'alone: a group of its own');
         if (!this.#hasJoined) this.#warnIfIsolated(state);
         reports.state(state);
-        if (state !== 'joined') return;
-        this.#hasJoined = true;
-        void routing.joined();
+        this.#hasJoined ||= state === 'joined';
       },
-      onMerged: () => void routing.joined(),
       onSeedFailed: (seed, fault) => reports.seedFailed(seed, fault),
     });
   }
@@ -121,6 +117,13 @@ export class Bootstrap implements BootstrapView {
     return this.#join.hurry();
   }
 
+  /** Whether the first join waits for a seed's answer. False if `asker` is a seed: both would wait. */
+  awaitsSeed(asker: EncodedContact): boolean {
+    const { seeds, awaitsSeed } = this.#join;
+    if (!awaitsSeed || addressesOf(asker).some((address) => seeds.has(addressKey(address)))) return false;
+    return !seeds.others.some(({ target }) => this.#parts.peers.idAt(target) === asker.id);
+  }
+
   /** Replaces the seeds of the options. @throws DisgoverError `ERR_BAD_SEED`. */
   setSeeds(seeds: readonly Seed[]): void {
     const { runtime, transports } = this.#parts.options;
@@ -134,8 +137,9 @@ export class Bootstrap implements BootstrapView {
   }
 
   /** Called when a node enters the routing table. */
-  onNode(): void {
-    this.#join.onNode();
+  onNode(node: EncodedContact): void {
+    this.#parts.selfLookup.onNode(node);
+    this.#join.update();
   }
 
   /** Called when a node leaves the routing table. */
@@ -188,17 +192,5 @@ export class Bootstrap implements BootstrapView {
     for (const contact of routing.contacts())
       if (addressesOf(contact).some((address) => keys.has(addressKey(address)))) return true;
     return false;
-  }
-
-  #hasNewNeighbour(named: readonly EncodedContact[]): boolean {
-    const { routing, options, self, lookupRunner } = this.#parts;
-    const { key } = self.contact;
-    const furthest = routing.closest(key, options.k)[options.k - 1];
-    return named.some(
-      (contact) =>
-        lookupRunner.isEligible(contact) &&
-        routing.known(contact) === undefined &&
-        (furthest === undefined || compareDistance(key, contact.key, furthest.key) < 0),
-    );
   }
 }

@@ -1,6 +1,5 @@
-// Joins the network. The node asks a seed and then looks up its own key, so that its neighbours learn of it.
-// Later it asks the other seeds too, which merges separate networks. Failed seeds are retried with backoff,
-// also after the node has joined.
+// Asks the seeds: one to join the network, the others to merge separate networks, and all again from time to
+// time, because a seed that has restarted knows nobody. join-status.ts computes the state.
 
 import type { Fallback } from '../../base/contracts/bootstrap-source.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
@@ -9,13 +8,15 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
-import { randomFraction } from '../../base/runtime/random.js';
+import { jittered, randomFraction } from '../../base/runtime/random.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
-import { backoffMs, MIN_BACKOFF_MS } from './backoff.js';
+import { backoffMs, MAX_BACKOFF_MS, MIN_BACKOFF_MS } from './backoff.js';
+import { type JoinFacts, joinStatus, type Round } from './join-status.js';
 import type { JoinState } from './report.js';
 import { fallbackOf, type KnownSeed, SeedList, type SeedOrigin } from './seed-list.js';
+import type { SelfLookup } from './self-lookup.js';
 
 /** The id of a seed, and the nodes closest to us that it knows. */
 export interface SeedAnswer {
@@ -28,10 +29,10 @@ export interface JoinParts {
   readonly alarms: Alarms;
   /** The initial size of the group, including this node. Absent: any size. */
   readonly expected: number | undefined;
-  /** Rejects when the seed does not answer. */
-  readonly ask: (seed: DialTarget, fallback: Fallback | undefined) => Promise<SeedAnswer>;
-  /** Looks up our own key from a seed's nodes. Resolves to when others can find us. Does not reject. */
-  readonly selfLookup: (named: readonly EncodedContact[]) => Promise<number | undefined>;
+  /** Rejects when the seed does not answer. `isWatch`: the seed has answered the last request. */
+  readonly ask: (seed: DialTarget, fallback: Fallback | undefined, isWatch: boolean) => Promise<SeedAnswer>;
+  readonly selfLookup: Pick<SelfLookup, 'isRequested' | 'findableAt' | 'request' | 'onSeed' | 'onAlone'>;
+  readonly networkSize: () => number;
   readonly hasNodes: () => boolean;
   /** Whether the routing table has fewer than k nodes. */
   readonly hasFewNodes: () => boolean;
@@ -40,13 +41,9 @@ export interface JoinParts {
   readonly isKnown: (seed: DialTarget, id: ContactId | undefined) => boolean;
   /** The id of the peer with a session at the seed's address, even if it has refused our request. */
   readonly idAt?: (seed: DialTarget) => ContactId | undefined;
-  /** Whether `named` has a node that would be among our k closest and is not in the routing table yet. */
-  readonly hasNewNeighbour: (named: readonly EncodedContact[]) => boolean;
   /** How many sources have not reported yet, and whether all sources work. */
-  readonly sources: () => { readonly waitedFor: number; readonly areHealthy: boolean };
+  readonly sources: () => JoinFacts['sources'];
   readonly onState: (state: JoinState) => void;
-  /** Called after the node has discovered a separate part of the network. */
-  readonly onMerged: () => void;
   readonly onSeedFailed: (seed: DialTarget, fault: DisgoverError) => void;
 }
 
@@ -59,13 +56,17 @@ const START_MS_PER_NODE = 120;
 const MAX_START_MS = 12_000;
 /** After the join, the remaining seeds are asked at random times within this window, to spread the load. */
 const SPREAD_MS = 10_000;
-/** A seed that has answered but is not in the routing table is asked again after one to two such periods. */
-const REVISIT_MS = 900_000;
-/** The periods while we know few nodes: the seed may have been joining itself, and may know more by then. */
-const RECHECKS_MS = [15_000, 60_000];
+/** How often a seed is asked. The period grows with the group, so that a seed gets 5 requests a second. */
+const WATCH_MS = 10_000;
+const WATCH_MS_PER_NODE = 200;
+/** With more seeds than this, the period grows with their number too. */
+const WATCHED_SEEDS = 4;
+/** A seed that is not watched is asked after this time, unless the routing table has it. */
+const REVISIT_MS = 1_200_000;
+/** Nodes that only dial may be countless. They watch a seed only this often, and while they know few nodes. */
+const DIAL_ONLY_WATCHES = 6;
 
-/** Alarms are too coarse for a shorter wait, and the lookup of another node takes as long. */
-const MIN_WAIT_MS = 16;
+const NEVER = Number.POSITIVE_INFINITY;
 
 /** Error codes of seeds that are alive, but wait for a control plane to admit this node. */
 const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED']);
@@ -79,22 +80,16 @@ export class Join {
   #isAnswered = false;
   #state: JoinState = 'joining';
   #round: ReturnType<typeof newRound> | undefined;
-  #pendingSelfLookup: Promise<number | undefined> | undefined;
-  /** From this time on, other nodes can find this one. */
-  #findableAt = 0;
-  #hasRunSelfLookup = false;
   #wasJoined = false;
-  #changedAt: number;
   /** No seed is asked before this time. That gives the seed that was asked last a head start. */
   #headStartUntil = 0;
-  #askAlarm: Alarm | undefined;
-  #stateAlarm: Alarm | undefined;
+  #alarm: Alarm | undefined;
   #isStarted = false;
   #isClosed = false;
 
   constructor(parts: JoinParts) {
     this.#parts = parts;
-    this.#changedAt = this.#now;
+    this.seeds.changedAt = this.#now;
   }
 
   get state(): JoinState {
@@ -105,8 +100,8 @@ export class Join {
   offer(by: SeedOrigin, targets: readonly DialTarget[]): void {
     if (this.#isClosed) return;
     const nextAt = this.#parts.hasNodes() ? this.#randomTimeWithin(SPREAD_MS) : this.#now;
-    if (this.seeds.offer(by, targets, nextAt)) this.#changedAt = this.#now;
-    this.#askDue();
+    if (this.seeds.offer(by, targets, nextAt)) this.seeds.changedAt = this.#now;
+    this.update();
   }
 
   /** Starts or joins a round of asking the seeds. Resolves after the self-lookup, or when all have failed. */
@@ -117,7 +112,7 @@ export class Join {
       for (const seed of this.seeds.others) seed.nextAt = Math.min(seed.nextAt, this.#now);
       if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#startMs);
       this.#isStarted = true;
-      this.#askDue();
+      this.update();
     }
     await abortable(this.#round?.over ?? Promise.resolve(), signal);
   }
@@ -126,7 +121,7 @@ export class Join {
   async hurry(): Promise<void> {
     if (this.#round === undefined || this.#wasJoined) return;
     if (this.seeds.others.every(isUntried)) this.#headStartUntil = 0;
-    this.#askDue();
+    this.update();
     await this.#round?.over;
   }
 
@@ -135,32 +130,49 @@ export class Join {
     await abortable(Promise.all(this.seeds.others.map((seed) => this.#ask(seed))), signal);
   }
 
-  /** Called when a source fails. */
-  onSource(): void {
-    this.#askDue();
+  /** Whether the first join still waits for a seed's answer. */
+  get awaitsSeed(): boolean {
+    return (
+      this.#round !== undefined && !this.#wasJoined && !this.seeds.all.some(({ answers }) => answers > 0)
+    );
   }
 
-  /** Called when a node enters the routing table. */
-  onNode(): void {
-    this.#updateState();
+  /** Asks the seeds that are due, and computes the state. Called whenever one of its facts has changed. */
+  update(): void {
+    if (this.#isClosed || !this.#isStarted) return;
+    const { expected, hasNodes, hasFewNodes, sources, selfLookup, alarms, onState } = this.#parts;
+    const askAt = this.#askDue();
+    const { state, wakeAt = NEVER } = joinStatus({
+      ...{ now: this.#now, seeds: this.seeds, round: this.#round, wasJoined: this.#wasJoined, expected },
+      ...{ hasNodes: hasNodes(), hasFewNodes: hasFewNodes(), sources: sources(), selfLookup },
+    });
+    const at = Math.min(askAt, wakeAt, this.#selfLookupAt);
+    this.#alarm?.cancel();
+    if (at < NEVER) this.#alarm = alarms.at(at, () => this.#wake());
+    if (state === undefined) return;
+    this.#endRound();
+    if (state === this.#state) return;
+    this.#state = state;
+    this.#wasJoined ||= state === 'joined';
+    if (state === 'joined') this.#spread();
+    onState(state);
   }
 
   /** Called when a node leaves the routing table. */
   onNodeGone(id: ContactId): void {
     if (this.#isClosed) return;
     const isAlone = !this.#parts.hasNodes();
-    if (isAlone) this.#hasRunSelfLookup = false;
+    if (isAlone) this.#parts.selfLookup.onAlone();
     // The jitter keeps nodes that have lost the same seed from retrying together.
     const retryAt = MIN_BACKOFF_MS / 2 + this.#randomTimeWithin(MIN_BACKOFF_MS);
     for (const seed of this.seeds.others)
       if (isAlone || seed.id === id) seed.nextAt = Math.min(seed.nextAt, retryAt);
-    this.#askDue();
+    this.update();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#askAlarm?.cancel();
-    this.#stateAlarm?.cancel();
+    this.#alarm?.cancel();
     this.#endRound();
   }
 
@@ -183,72 +195,62 @@ export class Join {
     return this.#now + randomFraction(this.#parts.runtime) * ms;
   }
 
-  /** Asks the seeds that are due, each with a head start over the next. */
-  #askDue(): void {
-    this.#askAlarm?.cancel();
-    for (;;) {
-      const seed = this.#isClosed || !this.#isStarted ? undefined : this.seeds.next(this.#now);
-      if (seed === undefined) break;
-      const at = Math.max(seed.nextAt, this.#headStartUntil);
-      if (at > this.#now) {
-        this.#askAlarm = this.#parts.alarms.at(at, () => this.#askDue());
-        break;
-      }
-      // A seed that its source has dropped is asked only while this node has no peers.
-      const isFormer = seed.namedBy.size === 0 && this.#parts.hasNodes();
-      const isKnown = this.#recheckMs(seed) === undefined && this.#parts.isKnown(seed.target, seed.id);
-      if (isFormer || isKnown) {
-        seed.nextAt = this.#randomTimeWithin(REVISIT_MS) + REVISIT_MS;
-        continue;
-      }
-      this.#headStartUntil = this.#now + limits.dialHeadStartMs;
-      void this.#ask(seed);
-    }
-    this.#updateState();
+  /** A seed's answer starts the self-lookup. If the seeds are slow, it starts from the nodes that we have. */
+  get #selfLookupAt(): number {
+    if (this.#parts.selfLookup.isRequested || !this.#parts.hasNodes()) return NEVER;
+    const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
+    return Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
   }
 
-  async #ask(seed: KnownSeed): Promise<void> {
+  #wake(): void {
+    if (this.#selfLookupAt <= this.#now) void this.#parts.selfLookup.request().then(() => this.update());
+    this.update();
+  }
+
+  /** Asks the seeds that are due, each with a head start over the next. Returns when the next one is due. */
+  #askDue(): number {
+    for (let seed = this.seeds.next(this.#now); seed !== undefined; seed = this.seeds.next(this.#now)) {
+      const at = Math.max(seed.nextAt, this.#headStartUntil);
+      if (at > this.#now) return at;
+      // A seed that its source has dropped is asked only while this node has no peers.
+      const isFormer = seed.namedBy.size === 0 && this.#parts.hasNodes();
+      const isWatched = seed.answers > 0 && this.#isWatched(seed);
+      if (isFormer || (!isWatched && this.#parts.isKnown(seed.target, seed.id))) this.#met(seed);
+      else {
+        this.#headStartUntil = this.#now + limits.dialHeadStartMs;
+        void this.#ask(seed, isWatched && seed.failures === 0);
+      }
+    }
+    return NEVER;
+  }
+
+  async #ask(seed: KnownSeed, isWatch = false): Promise<void> {
     seed.isAsked = true;
     seed.triedAt = this.#now;
     const fallback = fallbackOf(seed);
+    // Once all seeds have failed, a seed that has answered with another id is dialled without id.
+    const isReplaced = seed.fault?.fault === 'ID_MISMATCH' && fallback === undefined;
+    const isLast = isReplaced && this.seeds.others.every(({ failures }) => failures > 0);
+    const target = isLast ? addressesOf(seed.target) : seed.target;
     try {
-      const { id, named } = await this.#parts.ask(this.#targetOf(seed, fallback), fallback);
+      const { id, named } = await this.#parts.ask(target, fallback, isWatch);
       this.#isAnswered ||= fallback === undefined;
+      if (isLast) seed.target = target;
       seed.id = id;
       seed.fault = undefined;
       seed.failures = 0;
-      // A seed that knows no other node may have just restarted. The next seed may know the network.
-      if (named.length > 0 || !this.seeds.others.some(isUntried)) await this.#selfLookup(named);
-      seed.answers++;
-      seed.nextAt = this.#parts.hasNodes() ? this.#revisitAt(seed) : this.#retryAt(seed);
+      seed.hasNamed ||= named.length > 0;
+      this.#met(seed);
+      if (named.length > 0 && !this.#parts.selfLookup.isRequested) this.#spread();
+      if (!this.#isClosed) await this.#parts.selfLookup.onSeed(named, !isWatch);
+      if (!this.#parts.hasNodes()) seed.nextAt = this.#retryAt(seed);
     } catch (error) {
       this.#failed(seed, asDisgoverError(error));
     }
     seed.isAsked = false;
     this.#round?.tried.add(seed);
     this.#headStartUntil = 0;
-    this.#askDue();
-  }
-
-  /** What to dial. Once all seeds have failed, a seed that answered with another id is dialled without id. */
-  #targetOf({ target, fault }: KnownSeed, fallback: Fallback | undefined): DialTarget {
-    const isReplaced = fault?.fault === 'ID_MISMATCH' && fallback === undefined;
-    return isReplaced && this.seeds.others.every(({ failures }) => failures > 0)
-      ? addressesOf(target)
-      : target;
-  }
-
-  /** Looks up our own key after the first answer of a seed, and whenever a seed returns new neighbours. */
-  async #selfLookup(named: readonly EncodedContact[]): Promise<void> {
-    while (this.#pendingSelfLookup !== undefined) await this.#pendingSelfLookup;
-    const isFirst = !this.#hasRunSelfLookup;
-    if (this.#isClosed || !this.#parts.hasNodes() || !(isFirst || this.#parts.hasNewNeighbour(named))) return;
-    this.#hasRunSelfLookup = true;
-    if (isFirst) this.#spread();
-    this.#pendingSelfLookup = this.#parts.selfLookup(named);
-    this.#findableAt = (await this.#pendingSelfLookup) ?? 0;
-    this.#pendingSelfLookup = undefined;
-    if (!isFirst) this.#parts.onMerged();
+    this.update();
   }
 
   #failed(seed: KnownSeed, fault: DisgoverError): void {
@@ -263,62 +265,29 @@ export class Join {
     if (!isKnownFault) this.#parts.onSeedFailed(seed.target, fault);
   }
 
-  /** `undefined` unless the seed has answered and is to be asked again soon. */
-  #recheckMs({ answers }: KnownSeed): number | undefined {
-    return this.#parts.hasFewNodes() ? RECHECKS_MS[answers - 1] : undefined;
+  #met(seed: KnownSeed): void {
+    seed.answers++;
+    const ms = this.#isWatched(seed) ? this.#watchMs : REVISIT_MS;
+    seed.nextAt = this.#now + jittered(this.#parts.runtime, ms, 0.25);
   }
 
-  #revisitAt(seed: KnownSeed): number {
-    const ms = this.#recheckMs(seed) ?? REVISIT_MS;
-    return this.#randomTimeWithin(ms) + ms;
+  #isWatched(seed: KnownSeed): boolean {
+    const { isDialOnly, hasFewNodes } = this.#parts;
+    if (seed.namedBy.size === 0 || fallbackOf(seed) !== undefined) return false;
+    return !isDialOnly() || (hasFewNodes() && seed.answers <= DIAL_ONLY_WATCHES);
+  }
+
+  get #watchMs(): number {
+    const ms = Math.max(WATCH_MS, this.#parts.networkSize() * WATCH_MS_PER_NODE);
+    return ms * Math.max(1, this.seeds.others.length / WATCHED_SEEDS);
   }
 
   #retryAt(seed: KnownSeed): number {
-    return this.#now + backoffMs(this.#parts.runtime, ++seed.failures);
-  }
-
-  /** Updates the join state. Ends the round once the node has joined or has nothing left to wait for. */
-  #updateState(): void {
-    if (this.#isClosed || !this.#isStarted) return;
-    this.#stateAlarm?.cancel();
-    if (this.#parts.hasNodes()) return this.#updateStateWithNodes();
-    if (this.#round !== undefined) {
-      if (this.#isUndecided(this.#round)) return;
-      this.#endRound();
-    }
-    this.#set(this.#stateWithoutNodes());
-  }
-
-  /** A seed enters the table as soon as it answers, but the first join lasts until others can find us. */
-  #updateStateWithNodes(): void {
-    if (!this.#wasJoined) {
-      if (this.#pendingSelfLookup !== undefined) return;
-      if (this.#findableAt > this.#now + MIN_WAIT_MS) return this.#updateStateAt(this.#findableAt);
-    }
-    const asked = this.seeds.others.filter(({ isAsked }) => isAsked);
-    if (this.#hasRunSelfLookup || (asked.length === 0 && this.#round === undefined)) return this.#joined();
-    // A seed's answer starts the self-lookup. If the seeds are slow, it starts from the nodes that we have.
-    const at = Math.max(this.#now, ...asked.map(({ triedAt = 0 }) => triedAt + limits.dialHeadStartMs));
-    this.#stateAlarm = this.#parts.alarms.at(at, () => this.#selfLookup([]).then(() => this.#askDue()));
-  }
-
-  /**
-   * Whether the round still waits for the first update of a source, or for the first attempt at a seed.
-   * Retries do not count: those of silent seeds overlap, and would keep the round open for ever.
-   */
-  #isUndecided({ until, tried }: ReturnType<typeof newRound>): boolean {
-    const untried = this.seeds.others.filter((seed) => !tried.has(seed));
-    if (untried.some(({ isAsked, nextAt }) => isAsked || nextAt <= this.#now)) return true;
-    if (this.#parts.sources().waitedFor === 0 || until <= this.#now) return false;
-    this.#updateStateAt(until);
-    return true;
-  }
-
-  #joined(): void {
-    if (this.#state !== 'joined') this.#spread();
-    this.#wasJoined = true;
-    this.#set('joined');
-    this.#endRound();
+    const { runtime, hasNodes } = this.#parts;
+    // A seed that turns us away is not cut off, so there is no hurry.
+    const ms = NOT_YET_ADMITTED.has(seed.fault?.fault ?? '') ? MAX_BACKOFF_MS : 1.5 * this.#watchMs;
+    const maxMs = hasNodes() ? ms : Math.min(ms, MAX_BACKOFF_MS);
+    return this.#now + backoffMs(runtime, ++seed.failures, maxMs);
   }
 
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */
@@ -327,38 +296,9 @@ export class Join {
       if (isUntried(seed)) seed.nextAt = this.#randomTimeWithin(SPREAD_MS);
   }
 
-  /**
-   * Without `expect`, a node is `alone` if there are no other seeds. With `expect`, it is `alone` once the
-   * seed list is long enough and stable, and every seed has failed.
-   */
-  #stateWithoutNodes(): JoinState {
-    const { expected, sources } = this.#parts;
-    const { others, otherNodes } = this.seeds;
-    const { waitedFor, areHealthy } = sources();
-    if (expected === undefined || this.#wasJoined)
-      return otherNodes === 0 && waitedFor === 0 && areHealthy ? 'alone' : 'isolated';
-    // A node that expects only itself and has no seeds need not wait for a stable list.
-    const isOne = expected === 1 && otherNodes === 0;
-    const stableAt = isOne ? this.#now : this.#changedAt + limits.seedsStableMs;
-    if (otherNodes + 1 < expected) return 'joining';
-    if (stableAt <= this.#now) return others.every(({ failures }) => failures > 0) ? 'alone' : 'joining';
-    this.#updateStateAt(stableAt);
-    return 'joining';
-  }
-
-  #updateStateAt(at: number): void {
-    this.#stateAlarm = this.#parts.alarms.at(at, () => this.#askDue());
-  }
-
   #endRound(): void {
     this.#round?.end();
     this.#round = undefined;
-  }
-
-  #set(state: JoinState): void {
-    if (state === this.#state) return;
-    this.#state = state;
-    this.#parts.onState(state);
   }
 }
 
@@ -366,7 +306,7 @@ function isUntried({ triedAt }: KnownSeed): boolean {
   return triedAt === undefined;
 }
 
-function newRound(until: number) {
+function newRound(until: number): Round & { readonly over: Promise<void>; readonly end: () => void } {
   let end = () => {};
   const over = new Promise<void>((resolve) => {
     end = resolve;

@@ -30,12 +30,17 @@ export interface KnownSeed {
   fault: DisgoverError | undefined;
   /** Consecutive failures. */
   failures: number;
+  /** How often the seed has answered, or was found in the routing table when it was due. */
   answers: number;
+  /** Whether a reply of the seed has listed a node. */
+  hasNamed: boolean;
   /** The time of the next attempt. */
   nextAt: number;
 }
 
 export class SeedList {
+  /** When a seed was last added or dropped. */
+  changedAt = 0;
   // Keyed by addresses. Bounded by limits.seedsPerSource for each source.
   readonly #byKey = new Map<string, KnownSeed>();
   #addresses: ReadonlySet<string> = new Set();
@@ -112,7 +117,7 @@ export class SeedList {
     let seed = this.#byKey.get(key);
     if (seed === undefined) {
       const fresh = { id: undefined, triedAt: undefined, fault: undefined, failures: 0, answers: 0, nextAt };
-      seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, ...fresh };
+      seed = { target, namedBy: new Map(), isAsked: false, isSelf: false, hasNamed: false, ...fresh };
       this.#byKey.set(key, seed);
     }
     // Take over a new id for the address, unless a fallback source would overwrite a regular source's seed.

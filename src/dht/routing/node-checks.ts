@@ -1,9 +1,7 @@
 // Liveness checks. A table entry may answer over any session, a newcomer only at the address it claims.
 
-import { DisgoverError } from '../../base/errors.js';
+import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import { compareDistance } from '../../base/id/distance.js';
-import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
@@ -13,12 +11,12 @@ import { Verifier } from './verifier.js';
 /** The operations of `Routing` that the checks need. `Routing` documents them. */
 export interface CheckedTable {
   known(contact: EncodedContact): EncodedContact | undefined;
-  closest(target: Key, count: number): readonly EncodedContact[];
-  isCandidate(contact: EncodedContact): boolean;
+  isNeighbour(contact: EncodedContact): boolean;
+  newNeighbours(named: readonly EncodedContact[]): readonly EncodedContact[];
   add(contact: EncodedContact): void;
   remove(id: ContactId): void;
   verify(contact: EncodedContact): void;
-  claimFailed(contact: EncodedContact, wasAsked: boolean): void;
+  claimFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void;
 }
 
 /** Local errors: the request was never sent. */
@@ -99,27 +97,22 @@ export class NodeChecks {
     this.#claims.close();
   }
 
+  /** Asks a node for the nodes near us, and verifies the new ones. Never rejects. */
+  async askForNeighbours(contact: EncodedContact): Promise<void> {
+    const named = await this.#parts.peers.findNode(contact, this.#parts.own).catch(() => []);
+    for (const node of this.#table.newNeighbours(named)) this.#table.verify(node);
+  }
+
   async #check(contact: EncodedContact): Promise<unknown> {
-    const { own, k, peers } = this.#parts;
     if (!this.#table.known(contact)?.equals(contact)) return this.#checkClaim(contact);
-    const neighbours = this.#table.closest(own, k);
+    // Asking the neighbours one by one spreads the work of a self-lookup over time.
+    if (this.#table.isNeighbour(contact)) return this.askForNeighbours(contact);
     try {
-      if (neighbours.includes(contact)) await this.#askNeighbour(contact, neighbours);
-      else this.#table.add(await peers.ping(contact));
+      this.#table.add(await this.#parts.peers.ping(contact));
     } catch {
       // The client has counted the failure.
     }
     return undefined;
-  }
-
-  /** Checks a neighbour by asking for the nodes near us. This spreads the work of a self-lookup over time. */
-  async #askNeighbour(neighbour: EncodedContact, neighbours: readonly EncodedContact[]): Promise<void> {
-    const { own, k, peers } = this.#parts;
-    const furthest = neighbours[k - 1];
-    for (const contact of await peers.findNode(neighbour, own)) {
-      const isNear = furthest === undefined || compareDistance(own, contact.key, furthest.key) < 0;
-      if (isNear && this.#table.isCandidate(contact)) this.#table.verify(contact);
-    }
   }
 
   /** Resolves to the error if the node does not answer at the address in the contact. */
@@ -128,7 +121,7 @@ export class NodeChecks {
       this.#table.add(await this.#parts.peers.pingAddress(contact));
       return undefined;
     } catch (error) {
-      this.#table.claimFailed(contact, !wasNotAsked(error));
+      this.#table.claimFailed(contact, !wasNotAsked(error), asDisgoverError(error).fault === 'ID_MISMATCH');
       return error;
     }
   }

@@ -13,19 +13,18 @@ export interface RoutingParts extends RoutingTableOptions {
   readonly hintBytes: number;
   /** Whether the node sends extra requests to fill buckets that have room. */
   readonly fillsBuckets: boolean;
+  readonly isDialOnly: () => boolean;
   readonly peers: RoutingPeers;
   readonly events: RoutingEvents;
 }
 
-/** The requests that maintain the table. All but `selfLookup` reject when the node does not answer. */
+/** The requests that maintain the table. All reject when the node does not answer. */
 export interface RoutingPeers {
   /** Pings a node over any session. Resolves to the contact that the node gives for itself. */
   ping(contact: EncodedContact): Promise<EncodedContact>;
   /** Like `ping`, over a new link to the contact's address. Also rejects if another node answers there. */
   pingAddress(contact: EncodedContact): Promise<EncodedContact>;
   findNode(contact: EncodedContact, target: Key): Promise<readonly EncodedContact[]>;
-  /** Looks up our own key to meet our neighbours. Starts from the table and the `named` nodes. */
-  selfLookup(named: readonly EncodedContact[], isJoining: boolean): Promise<unknown>;
 }
 
 export interface RoutingEvents {

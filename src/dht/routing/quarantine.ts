@@ -14,13 +14,15 @@ interface Failed {
 export class Quarantine {
   readonly #failed = new LatestMap<ContactId, Failed>(limits.quarantined);
   readonly #decayMs: number;
+  readonly #lastMs: number;
 
-  /** Each `decayMs` without a failure halves the next backoff. */
-  constructor(decayMs = Number.POSITIVE_INFINITY) {
+  /** Each `decayMs` without a failure halves the next backoff. `lastMs`: the longest backoff. */
+  constructor(decayMs = Number.POSITIVE_INFINITY, lastMs: number = limits.quarantineLastMs) {
+    this.#lastMs = lastMs;
     this.#decayMs = decayMs;
   }
 
-  /** Records a failure of the id, or of one `contact`. The backoff doubles from `firstMs` to 10 minutes. */
+  /** Records a failure of the id, or of one `contact`. The backoff doubles from `firstMs` on. */
   strike(
     id: ContactId,
     now: number,
@@ -38,7 +40,7 @@ export class Quarantine {
       (contact === undefined || before.contact === undefined || before.contact.equals(contact));
     const forgiven = isInARow ? Math.floor(Math.max(now - before.until, 0) / this.#decayMs) : 0;
     const strikes = isInARow ? Math.max(before.strikes - forgiven, 0) + 1 : 1;
-    const ms = Math.min(firstMs * 2 ** (strikes - 1), limits.quarantineLastMs);
+    const ms = Math.min(firstMs * 2 ** (strikes - 1), Math.max(firstMs, this.#lastMs));
     this.#failed.set(id, { strikes, until: now + ms, contact });
   }
 

@@ -4,7 +4,6 @@ import { bucketIndex } from '../../base/id/distance.js';
 import type { Key } from '../../base/id/key.js';
 
 export class RefreshState {
-  hasRunSelfLookup = false;
   readonly #own: Key;
   // By bucket. Each collection here has at most 256 entries.
   readonly #lookedUpAt = new Map<number, number>();
@@ -19,8 +18,7 @@ export class RefreshState {
 
   lookedUp(target: Key, now: number): void {
     const bucket = bucketIndex(this.#own, target);
-    if (bucket === undefined) this.hasRunSelfLookup = true;
-    else this.#lookedUpAt.set(bucket, now);
+    if (bucket !== undefined) this.#lookedUpAt.set(bucket, now);
   }
 
   /** Records that no more nodes can be found for the bucket. */

@@ -1,11 +1,11 @@
 // The nodes that we know: the routing table, the replacement cache, the hints and the quarantine.
-// `node-checks.ts` tests their liveness, and `bucket-refresh.ts` looks for more nodes.
+// `node-checks.ts` tests their liveness, `lost-nodes.ts` waits for their return, and `filler.ts` finds more.
 
 import type { TransportInfo } from '../../base/contracts/transport.js';
 import { equalBytes } from '../../base/id/bytes.js';
 import { closestOf } from '../../base/id/closest-list.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
-import { bucketIndex } from '../../base/id/distance.js';
+import { bucketIndex, compareDistance } from '../../base/id/distance.js';
 import { type Key, keyOf } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
@@ -13,17 +13,19 @@ import { jittered } from '../../base/runtime/random.js';
 import { addressesOf, addressKey, haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { AddressOwners } from './address-owners.js';
-import { BucketRefresh } from './bucket-refresh.js';
+import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
+import { LostNodes } from './lost-nodes.js';
 import { NetworkSize } from './network-size.js';
 import { type CheckedTable, NodeChecks } from './node-checks.js';
 import type { RoutingParts } from './parts.js';
 import { Quarantine } from './quarantine.js';
 import { isWithin, type Reach } from './reach.js';
+import { RefreshState } from './refresh-state.js';
 import { ReplacementCache } from './replacement-cache.js';
 import { RoutingTable, type TableEntry } from './routing-table.js';
-import { checkIntervalMs, nextToCheck, TICK_MS } from './schedule.js';
+import { checkIntervalMs, nextToCheck, refreshIntervalMs, TICK_MS } from './schedule.js';
 
 /** How many nodes a lookup asks first. A hint must be closer than the last of them. */
 const FIRST_ASKED = 3;
@@ -44,10 +46,12 @@ export class Routing implements CheckedTable {
   readonly #table: RoutingTable;
   readonly #replacements: ReplacementCache;
   readonly #hints: Hints;
-  readonly #quarantine = new Quarantine();
+  readonly #quarantine = new Quarantine(undefined, limits.nodeQuarantineMs);
   readonly #owners = new AddressOwners();
   readonly #checks: NodeChecks;
-  readonly #bucketRefresh: BucketRefresh;
+  readonly #lost: LostNodes;
+  readonly #refreshState: RefreshState;
+  readonly #filler: Filler;
   readonly #networkSize: NetworkSize;
   #tick: Alarm | undefined;
   #nextCheck: Alarm | undefined;
@@ -65,10 +69,22 @@ export class Routing implements CheckedTable {
       closest: () => this.closest(parts.own, parts.k).map(({ key }) => key),
     });
     this.#checks = new NodeChecks(parts, this);
-    this.#bucketRefresh = new BucketRefresh({
+    this.#lost = new LostNodes({
+      ...parts,
+      isWanted: (contact, isRecent) => this.#isMissing(contact, isRecent),
+      probe: (contact) => this.#checks.add(contact),
+      // Nodes may have joined on its side of the partition.
+      onBack: (contact) => void this.#checks.askForNeighbours(contact),
+    });
+    this.#refreshState = new RefreshState(parts.own);
+    this.#filler = new Filler({
       ...parts,
       table: this.#table,
-      isEligible: (contact) => this.isCandidate(contact),
+      findNode: (contact, target) => parts.peers.findNode(contact, target),
+      due: () => this.#dueBuckets(),
+      wasFilled: (bucket) => this.#refreshState.wasFilled(bucket),
+      onFilled: (bucket) => this.#refreshState.filled(bucket, parts.runtime.now()),
+      isEligible: (contact) => this.#isCandidate(contact),
       isQuarantined: (contact) => this.isQuarantined(contact.id, contact),
     });
   }
@@ -99,6 +115,7 @@ export class Routing implements CheckedTable {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
     const outcome = this.#table.add(contact, this.#parts.runtime.now());
+    this.#lost.answered(contact);
     if (outcome.type === 'added') this.#parts.events.onAdded(contact);
     // A live entry is never evicted. The newcomer waits until a check finds a dead one.
     if (outcome.type === 'full') {
@@ -137,8 +154,8 @@ export class Routing implements CheckedTable {
     const entry = this.#table.at(contact.key);
     const size = this.#table.sizeOf(bucket);
     const isFull = size >= this.#parts.k;
-    if (entry === undefined && !isFull && (size >= FEW_ENTRIES || isBeingAsked))
-      return this.#replacements.add(contact);
+    const canWait = size >= FEW_ENTRIES && !this.#lost.has(contact);
+    if (entry === undefined && !isFull && (canWait || isBeingAsked)) return this.#replacements.add(contact);
     const isWanted =
       entry === undefined
         ? !isFull || this.#replacements.countAt(contact.key) < REPLACEMENTS_WANTED
@@ -207,6 +224,7 @@ export class Routing implements CheckedTable {
     entry.failures++;
     if (entry.failures < MAX_FAILURES) this.#checks.add(entry.contact);
     else {
+      this.#lost.add(entry.contact);
       this.remove(id);
       this.#checkOldest(entry);
     }
@@ -248,7 +266,8 @@ export class Routing implements CheckedTable {
     this.#quarantine.clear(id);
     this.#quarantine.strike(id, this.#parts.runtime.now(), contact, limits.goodbyeMs);
     this.#hints.forget(key);
-    this.#bucketRefresh.filler.forget(contact);
+    this.#filler.forget(contact);
+    this.#lost.forget(contact);
     this.#replacements.remove(contact);
     this.remove(id);
     // The table is nearly empty. Checking the remaining neighbours brings new nodes.
@@ -315,25 +334,40 @@ export class Routing implements CheckedTable {
 
   /** Marks the bucket of `target` as fresh. */
   lookedUp(target: Key): void {
-    this.#bucketRefresh.state.lookedUp(target, this.#parts.runtime.now());
+    this.#refreshState.lookedUp(target, this.#parts.runtime.now());
   }
 
-  /** Called when this node joins or rejoins the network. Refreshes all buckets. */
-  joined(): Promise<void> {
-    return this.#bucketRefresh.joined(this.#quarantine.lastUntil(this.#parts.runtime.now()));
+  /** Fills all buckets again, after a self-lookup. Returns when the last quarantine ends, if there is one. */
+  refill(): number | undefined {
+    this.#refreshState.forgetFilled();
+    this.refresh();
+    return this.#isClosed ? undefined : this.#quarantine.lastUntil(this.#parts.runtime.now());
   }
 
-  /** Runs the self-lookup and the bucket refresh, if they are due. */
-  refresh(): Promise<void> {
-    return this.#bucketRefresh.refresh();
+  /** Starts to fill the buckets that have room and have seen no recent lookup. */
+  refresh(): void {
+    if (this.#parts.fillsBuckets && !this.#isClosed && this.#dueBuckets().length > 0) this.#filler.start();
   }
 
   health(): RoutingHealth {
-    return healthReport(this.#table, this.#bucketRefresh.state, this.#parts.runtime.now());
+    return healthReport(this.#table, this.#refreshState, this.#parts.runtime.now());
+  }
+
+  /** Whether the node is one of the k closest healthy entries. */
+  isNeighbour({ id }: EncodedContact): boolean {
+    return this.closest(this.#parts.own, this.#parts.k).some((other) => other.id === id);
+  }
+
+  /** The nodes of a reply that may be asked and would be among our k closest. */
+  newNeighbours(named: readonly EncodedContact[]): readonly EncodedContact[] {
+    const { own, k } = this.#parts;
+    const furthest = this.closest(own, k)[k - 1];
+    const isNear = ({ key }: EncodedContact) => !furthest || compareDistance(own, key, furthest.key) < 0;
+    return named.filter((node) => isNear(node) && !equalBytes(node.key, own) && this.#isCandidate(node));
   }
 
   /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
-  isCandidate(contact: EncodedContact): boolean {
+  #isCandidate(contact: EncodedContact): boolean {
     return (
       this.#table.at(contact.key) === undefined &&
       !this.isQuarantined(contact.id, contact) &&
@@ -342,7 +376,8 @@ export class Routing implements CheckedTable {
   }
 
   /** Records a failed address check. `wasAsked` is false if the request was never sent. */
-  claimFailed(contact: EncodedContact, wasAsked: boolean): void {
+  claimFailed(contact: EncodedContact, wasAsked: boolean, isReplaced: boolean): void {
+    if (isReplaced) this.#lost.forget(contact);
     if (wasAsked) this.#quarantine.strike(contact.id, this.#parts.runtime.now(), contact);
     this.#promote(contact.key);
   }
@@ -353,6 +388,7 @@ export class Routing implements CheckedTable {
       replacements: this.#replacements.size,
       quarantine: this.#quarantine.size,
       verifications: this.#checks.size,
+      lost: this.#lost.size,
       hints: this.#hints.size,
       residents: this.#owners.size,
     };
@@ -371,7 +407,8 @@ export class Routing implements CheckedTable {
     this.#isClosed = true;
     this.#tick?.cancel();
     this.#nextCheck?.cancel();
-    this.#bucketRefresh.close();
+    this.#filler.close();
+    this.#lost.close();
     this.#checks.close();
   }
 
@@ -384,8 +421,24 @@ export class Routing implements CheckedTable {
     if (!addressesOf(entry).some((other) => addressKey(other) === key)) return;
     this.#hints.forget(former.key);
     this.#replacements.remove(former);
+    this.#lost.forget(former);
     this.remove(former.id);
     this.#parts.events.onReplaced(former, contact);
+  }
+
+  /** The buckets to fill now, furthest first. */
+  #dueBuckets(): readonly number[] {
+    const { own, k, runtime } = this.#parts;
+    const nearest = this.#table.bucketOfNearest(k);
+    if (nearest === undefined) return [];
+    return this.#refreshState.stale(nearest, runtime.now(), (bucket) => refreshIntervalMs(own, bucket));
+  }
+
+  /** Whether to probe a lost node. In the long run only its closest neighbours do: lookups need just them. */
+  #isMissing({ key }: EncodedContact, isRecent: boolean): boolean {
+    if (isRecent) return this.#hasRoomFor(key);
+    if (this.#parts.isDialOnly()) return this.size === 0;
+    return this.#table.sizeOf(bucketIndex(this.#parts.own, key) as number) < 2;
   }
 
   /** Whether the node has just answered. This saves repeated checks while many nodes join at once. */
@@ -399,7 +452,7 @@ export class Routing implements CheckedTable {
     const bucket = bucketIndex(this.#parts.own, key);
     if (this.#isClosed || bucket === undefined || !this.#hasRoomFor(key)) return;
     const replacement = this.#replacements.take(key);
-    if (replacement === undefined) this.#bucketRefresh.state.lost(bucket);
+    if (replacement === undefined) this.#refreshState.lost(bucket);
     else this.#checks.add(replacement);
   }
 
@@ -413,7 +466,7 @@ export class Routing implements CheckedTable {
     return this.#parts.alarms.after(jittered(this.#parts.runtime, TICK_MS, 0.2), () => {
       this.#tick = this.#isClosed ? undefined : this.#scheduleTick();
       this.#parts.events.onTick();
-      void this.refresh();
+      this.refresh();
       for (const key of this.#replacements.keys()) this.#promote(key);
     });
   }

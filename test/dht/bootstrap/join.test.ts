@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError } from '../../../src/base/errors.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import { Join, type JoinParts } from '../../../src/dht/bootstrap/join.js';
+import { SelfLookup } from '../../../src/dht/bootstrap/self-lookup.js';
 import type { DialTarget } from '../../../src/net/session/dial-policy.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf } from '../../support/contacts.js';
@@ -23,7 +24,6 @@ class Joining {
   readonly known = new Set<string>();
   hasNewNeighbour = false;
   sources = { waitedFor: 0, areHealthy: true };
-  merged = 0;
   hasNodes = false;
   readonly named: string[] = [];
   selfLookups = 0;
@@ -32,11 +32,37 @@ class Joining {
   constructor(seeds: readonly string[], deps: Partial<JoinParts> = {}, seed = 1) {
     this.runtime = new VirtualRuntime({ seed });
     const startMs = this.runtime.now();
+    const alarms = new Alarms(this.runtime);
+    const hasNodes = deps.hasNodes ?? (() => this.hasNodes);
+    const selfLookup = new SelfLookup({
+      options: { runtime: this.runtime, k: 20 },
+      alarms,
+      self: { isDialOnly: false },
+      routing: {
+        get size() {
+          return Number(hasNodes());
+        },
+        isNeighbour: () => false,
+        newNeighbours: (named) => (this.hasNewNeighbour ? named : []),
+        verify: () => {},
+        doubt: () => {},
+        refill: () => undefined,
+      },
+      peers: {
+        isJoiner: () => false,
+        lookUpSelf: async (named) => {
+          this.selfLookups++;
+          this.named.push(...named.map(({ id }) => id));
+          await this.runtime.sleep(20);
+          return 0;
+        },
+      },
+    });
     this.join = new Join({
       isDialOnly: () => false,
       hasFewNodes: () => false,
       runtime: this.runtime,
-      alarms: new Alarms(this.runtime),
+      alarms,
       expected: undefined,
       ask: async (target: DialTarget) => {
         const { host = '' } = target as { host?: string };
@@ -49,17 +75,11 @@ class Joining {
         this.hasNodes = true;
         return { id: idOf(host), named: [encodedNodeOf(`named by ${host}`)] };
       },
-      selfLookup: async (named) => {
-        this.selfLookups++;
-        this.named.push(...named.map(({ id }) => id));
-        await this.runtime.sleep(20);
-        return undefined;
-      },
-      hasNodes: () => this.hasNodes,
+      selfLookup,
+      networkSize: () => 1,
+      hasNodes,
       isKnown: (target) => this.known.has((target as { host?: string }).host ?? ''),
-      hasNewNeighbour: () => this.hasNewNeighbour,
       sources: () => this.sources,
-      onMerged: () => this.merged++,
       onState: (state) => this.states.push(state),
       onSeedFailed: (_seed, { code }) => this.failed.push(code),
       ...deps,
@@ -101,7 +121,7 @@ describe('Join', () => {
       const joining = new Joining([]);
       await joining.run();
       joining.hasNodes = true;
-      joining.join.onNode();
+      joining.join.update();
       joining.hasNodes = false;
       joining.join.onNodeGone(idOf('gone'));
       expect(joining.states).to.deep.equal(['alone', 'joined', 'alone']);
@@ -143,16 +163,16 @@ describe('Join', () => {
       joining.join.close();
     });
 
-    it('retries with a jittered backoff that doubles up to a minute', async () => {
+    it('retries with a jittered backoff that doubles up to 15 seconds', async () => {
       const joining = new Joining(['a']).fail('a');
       await joining.run();
       await joining.runtime.advance(600 * SECOND);
       joining.join.close();
       const waits = joining.askedAt.slice(1).map((at, i) => at - (joining.askedAt[i] ?? 0));
       for (const [i, wait] of waits.entries()) {
-        expect(wait).to.be.within(SECOND, Math.min(2 ** (i + 1), 60) * SECOND + 50);
+        expect(wait).to.be.within(SECOND, Math.min(2 ** (i + 1), 15) * SECOND + 50);
       }
-      expect(Math.max(...waits.slice(6))).to.be.above(30 * SECOND);
+      expect(Math.max(...waits.slice(6))).to.be.above(10 * SECOND);
       expect(new Set(waits).size).to.be.above(waits.length / 2);
     });
 
@@ -195,7 +215,8 @@ describe('Join', () => {
       await joining.run();
       expect([joining.asked, joining.selfLookups]).to.deep.equal([['a'], 1]);
       await joining.runtime.advance(11 * SECOND);
-      expect(joining.asked.toSorted()).to.deep.equal(['a', 'b', 'd']);
+      expect(joining.asked).to.include.members(['b', 'd']);
+      expect(joining.askedAt[joining.asked.indexOf('c')] ?? 11 * SECOND).to.be.above(7.5 * SECOND);
       joining.join.close();
     });
 
@@ -204,29 +225,36 @@ describe('Join', () => {
       await joining.run();
       joining.hasNewNeighbour = true;
       await joining.runtime.advance(11 * SECOND);
-      expect([joining.selfLookups, joining.merged]).to.deep.equal([2, 1]);
+      expect(joining.selfLookups).to.equal(2);
       joining.join.close();
     });
 
-    it('retries failing seeds with a backoff that doubles up to a minute', async () => {
+    it('retries failing seeds with a backoff that doubles up to 15 seconds', async () => {
       const joining = new Joining(['a', 'b']).fail('b');
       await joining.run();
       await joining.runtime.advance(600 * SECOND);
-      expect(joining.asked.filter((host) => host === 'b').length).to.be.within(12, 40);
+      expect(joining.asked.filter((host) => host === 'b').length).to.be.within(40, 120);
       expect(joining.failed).to.deep.equal(['ERR_DIAL_FAILED']);
-      joining.faults.clear();
-      await joining.runtime.advance(65 * SECOND);
-      joining.known.add('a').add('b');
-      const { length } = joining.asked;
-      await joining.runtime.advance(600 * SECOND);
-      expect(joining.asked).to.have.length(length);
       joining.join.close();
     });
+
+    for (const [title, deps, least, most] of [
+      ['every ten seconds', {}, 55, 65],
+      ['less often in a large group', { networkSize: () => 1_000 }, 3, 5],
+      ['only at first if it only dials', { isDialOnly: () => true, hasFewNodes: () => true }, 7, 7],
+    ] as const)
+      it(`asks a seed that answers ${title}`, async () => {
+        const joining = new Joining(['a'], deps);
+        await joining.run();
+        await joining.runtime.advance(600 * SECOND);
+        expect(joining.asked.length).to.be.within(least, most);
+        joining.join.close();
+      });
 
     it('asks a seed again that has left the table', async () => {
       const joining = new Joining(['a']);
       await joining.run();
-      await joining.runtime.advance(60 * SECOND);
+      await joining.runtime.advance(SECOND);
       joining.join.onNodeGone(idOf('a'));
       await joining.runtime.advance(2 * SECOND);
       expect(joining.asked).to.deep.equal(['a', 'a']);
@@ -262,7 +290,7 @@ describe('Join', () => {
       const joined = joining.join.join();
       await joining.runtime.advance(100);
       joining.hasNodes = true;
-      joining.join.onNode();
+      joining.join.update();
       expect(joining.join.state).to.equal('joining');
       await joining.runtime.run(joined);
       expect(joining.states).to.deep.equal(['joined']);
@@ -358,7 +386,7 @@ describe('Join', () => {
       joining.sources = { waitedFor: 1, areHealthy: true };
       const joined = joining.join.join();
       joining.sources = { waitedFor: 0, areHealthy: false };
-      joining.join.onSource();
+      joining.join.update();
       await joining.runtime.run(joined);
       expect(joining.join.state).to.equal('isolated');
       joining.join.close();
@@ -488,7 +516,7 @@ describe('Join', () => {
       joining.join.close();
       await joining.runtime.run(joined);
       joining.join.onNodeGone(idOf('gone'));
-      joining.join.onNode();
+      joining.join.update();
       await joining.run();
       await joining.runtime.advance(SECOND);
       expect([joining.states, joining.failed, joining.runtime.pendingTimers]).to.deep.equal([[], [], 0]);

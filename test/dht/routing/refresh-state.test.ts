@@ -48,13 +48,6 @@ describe('RefreshState', () => {
     expect(refresh.stale(254, 100, age)).to.deep.equal([255, 254]);
   });
 
-  it('records whether the self-lookup has run', () => {
-    const refresh = new RefreshState(own);
-    expect(refresh.hasRunSelfLookup).to.equal(false);
-    refresh.lookedUp(own, 100);
-    expect(refresh.hasRunSelfLookup).to.equal(true);
-  });
-
   it('knows when a bucket was looked up', () => {
     const refresh = new RefreshState(own);
     refresh.lookedUp(own, 1);

@@ -26,7 +26,6 @@ class Table {
   readonly runtime = new VirtualRuntime();
   readonly pings = pingRecorder();
   readonly addressPings = pingRecorder();
-  selfLookups = 0;
   /** The nodes that an asked node names. All of them answer. */
   readonly network: EncodedContact[] = [];
   readonly asked: (readonly [EncodedContact, Key])[] = [];
@@ -45,6 +44,7 @@ class Table {
       isDialable: (contact) => addressesOf(contact).length > 0,
       hintBytes: 100_000,
       fillsBuckets: true,
+      isDialOnly: () => false,
       peers: {
         ping: this.#ping,
         pingAddress: this.addressPings.ping,
@@ -52,10 +52,6 @@ class Table {
           this.asked.push([contact, target]);
           this.routing.add(contact);
           return closestOf(target, this.network, 3);
-        },
-        selfLookup: async () => {
-          this.selfLookups++;
-          this.routing.lookedUp(own);
         },
         ...peers,
       },
@@ -248,6 +244,54 @@ describe('Routing', () => {
       expect(table.routing.isQuarantined(id)).to.equal(true);
       await table.settle(limits.quarantineFirstMs);
       expect(table.routing.isQuarantined(id)).to.equal(false);
+    });
+  });
+
+  context('when a node was lost', () => {
+    const lose = async (table: Table, ...nodes: EncodedContact[]) => {
+      table.add(...nodes);
+      for (const { id } of nodes) {
+        table.pings.dead.add(id);
+        table.addressPings.dead.add(id);
+        table.routing.failed(id);
+      }
+      await table.settle(2_000);
+    };
+
+    it('takes all lost nodes back within seconds when one answers', async () => {
+      const table = new Table({ k: 20 });
+      await lose(table, ...nodesInBucket(own, 255, 10));
+      await table.settle(60 * MINUTE);
+      table.addressPings.dead.clear();
+      await table.settle(11_000);
+      expect(table.routing.size).to.equal(10);
+    });
+
+    it('probes one node in 8 seconds, and none after a day', async () => {
+      const table = new Table({ k: 20 });
+      await lose(table, ...nodesInBucket(own, 255, 10));
+      await table.settle(limits.lostMs + MINUTE);
+      expect(table.addressPings.pinged.length).to.be.closeTo(limits.lostMs / 8_000, 150);
+      expect(table.routing.sizes().lost).to.equal(0);
+    });
+
+    it('leaves the probes to closer nodes after three minutes', async () => {
+      const table = new Table();
+      const [lost, ...others] = nodesInBucket(own, 255, 3) as [EncodedContact, ...EncodedContact[]];
+      table.add(...others);
+      await lose(table, lost);
+      await table.settle(8 * MINUTE);
+      expect(table.addressPings.pinged.length).to.be.within(18, 28);
+    });
+
+    it('lets lookups ask it after 15 seconds, however often it has failed', async () => {
+      const { routing, runtime } = new Table();
+      const { id } = encodedNodeOf('a');
+      for (let i = 0; i < 8; i++) {
+        routing.failed(id);
+        await runtime.advance(15_000);
+        expect(routing.isQuarantined(id)).to.equal(false);
+      }
     });
   });
 
@@ -526,47 +570,25 @@ describe('Routing', () => {
   });
 
   context('as time passes', () => {
-    it('runs the self-lookup once, and then asks its neighbours which nodes they know near it', async () => {
+    it('asks its neighbours which nodes they know near it', async () => {
       const table = new Table();
       const [neighbour, news] = nodesInBucket(own, 253, 2) as [EncodedContact, EncodedContact];
       table.add(neighbour);
-      await table.routing.refresh();
+      table.routing.refresh();
       await table.settle(9 * MINUTE);
       table.asked.length = 0;
       table.network.push(neighbour, news);
       await table.settle(3 * MINUTE);
-      expect(table.selfLookups).to.equal(1);
       expect(table.asked).to.deep.equal([[neighbour, own]]);
       expect(table.addressPings.pinged).to.deep.equal([news]);
       expect(table.routing.get(news.id)).to.equal(news);
-    });
-
-    it('runs one self-lookup at a time', async () => {
-      let selfLookups = 0;
-      const table: Table = new Table({
-        peers: {
-          selfLookup: async () => {
-            selfLookups++;
-            await table.runtime.sleep(10);
-          },
-        },
-      });
-      table.add(...nodesInBucket(own, 254, 1));
-      await table.runtime.run(Promise.all([table.routing.refresh(), table.routing.refresh()]));
-      expect(selfLookups).to.equal(1);
-    });
-
-    it('runs no lookup while it knows no node', async () => {
-      const table = new Table();
-      await table.routing.refresh();
-      expect(table.selfLookups).to.equal(0);
     });
 
     it('fills every bucket up to that of its furthest neighbour, by at most two requests a second', async () => {
       const table = new Table();
       table.network.push(...[255, 254, 253].flatMap((bucket) => nodesInBucket(own, bucket, 5)));
       table.add(...table.network.slice(-3));
-      await table.routing.refresh();
+      table.routing.refresh();
       await table.settle(1_000);
       expect(table.asked.length).to.be.within(1, 4);
       await table.settle(MINUTE);
@@ -578,7 +600,7 @@ describe('Routing', () => {
       const table = new Table();
       table.network.push(...nodesInBucket(own, 255, 4));
       table.add(table.network[0] as EncodedContact);
-      await table.routing.refresh();
+      table.routing.refresh();
       await table.settle(MINUTE);
       const [gone] = table.routing.contacts();
       table.routing.unreachable(gone?.id as EncodedContact['id']);
@@ -589,7 +611,7 @@ describe('Routing', () => {
     it('does not fill a full bucket', async () => {
       const table = new Table();
       table.add(...nodesInBucket(own, 255, 3));
-      await table.routing.refresh();
+      table.routing.refresh();
       await table.settle(MINUTE);
       expect(table.asked).to.deep.equal([]);
     });
@@ -740,6 +762,7 @@ describe('Routing', () => {
       replacements: 0,
       quarantine: 1,
       verifications: 0,
+      lost: 0,
       hints: 0,
       residents: 0,
     });

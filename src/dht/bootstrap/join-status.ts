@@ -1,0 +1,72 @@
+// Computes the join state from the seeds, the routing table and the time. It does no I/O.
+
+import { limits } from '../../base/limits.js';
+import type { JoinState } from './report.js';
+import type { KnownSeed, SeedList } from './seed-list.js';
+
+/** One attempt at each seed. It waits for silent sources `until` then. */
+export interface Round {
+  readonly until: number;
+  readonly tried: Set<KnownSeed>;
+}
+
+export interface JoinFacts {
+  readonly now: number;
+  readonly seeds: SeedList;
+  readonly round: Round | undefined;
+  readonly wasJoined: boolean;
+  readonly expected: number | undefined;
+  readonly hasNodes: boolean;
+  readonly hasFewNodes: boolean;
+  readonly sources: { readonly waitedFor: number; readonly areHealthy: boolean };
+  readonly selfLookup: { readonly isRequested: boolean; readonly findableAt: number };
+}
+
+/** Without `state`, the round goes on and the last state stays. At `wakeAt`, time alone changes the result. */
+export interface JoinStatus {
+  readonly state?: JoinState;
+  readonly wakeAt?: number;
+}
+
+/** Alarms are too coarse for a shorter wait, and the lookup of another node takes as long. */
+const MIN_WAIT_MS = 16;
+
+export function joinStatus(facts: JoinFacts): JoinStatus {
+  const { now, seeds, round, sources } = facts;
+  // Retries do not count: those of silent seeds overlap, and would keep the round open for ever.
+  const isTrying = seeds.others.some(
+    (seed) => round?.tried.has(seed) === false && (seed.isAsked || seed.nextAt <= now),
+  );
+  if (facts.hasNodes) return withNodes(facts, isTrying);
+  if (isTrying) return {};
+  return round && sources.waitedFor > 0 && now < round.until ? { wakeAt: round.until } : withoutNodes(facts);
+}
+
+/** A seed enters the table as soon as it answers, but the first join lasts until others can find us. */
+function withNodes(facts: JoinFacts, isTrying: boolean): JoinStatus {
+  const { now, seeds, round, wasJoined, hasFewNodes, selfLookup } = facts;
+  if (!selfLookup.isRequested && (round !== undefined || seeds.others.some(({ isAsked }) => isAsked)))
+    return {};
+  // A seed that knows no other node may have just restarted. Another seed may know the network.
+  const mayBeIsland = isTrying && hasFewNodes && !seeds.others.some(({ hasNamed }) => hasNamed);
+  const firstTriedAt = Math.min(now, ...seeds.others.map(({ triedAt = now }) => triedAt));
+  const wakeAt = Math.max(selfLookup.findableAt, mayBeIsland ? firstTriedAt + limits.requestFirstMs : 0);
+  return wasJoined || wakeAt <= now + MIN_WAIT_MS ? { state: 'joined' } : { wakeAt };
+}
+
+/**
+ * Without `expect`, a node is `alone` if there are no other seeds. With `expect`, it is `alone` once the
+ * seed list is long enough and stable, and every seed has failed.
+ */
+function withoutNodes({ now, seeds, wasJoined, expected, sources }: JoinFacts): JoinStatus {
+  const { others, otherNodes, changedAt } = seeds;
+  if (expected === undefined || wasJoined)
+    return {
+      state: otherNodes === 0 && sources.waitedFor === 0 && sources.areHealthy ? 'alone' : 'isolated',
+    };
+  if (otherNodes + 1 < expected) return { state: 'joining' };
+  // A node that expects only itself and has no seeds need not wait for a stable list.
+  const stableAt = expected === 1 && otherNodes === 0 ? now : changedAt + limits.seedsStableMs;
+  if (stableAt > now) return { state: 'joining', wakeAt: stableAt };
+  return { state: others.every(({ failures }) => failures > 0) ? 'alone' : 'joining' };
+}

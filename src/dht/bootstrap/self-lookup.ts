@@ -1,0 +1,118 @@
+// Decides when a node looks up its own key, which makes it and its neighbours learn of each other.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { limits } from '../../base/limits.js';
+import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Routing } from '../routing/routing.js';
+
+export interface SelfLookupParts {
+  readonly options: { readonly runtime: Runtime; readonly k: number };
+  readonly alarms: Alarms;
+  readonly self: { readonly isDialOnly: boolean };
+  readonly routing: Pick<Routing, 'size' | 'isNeighbour' | 'newNeighbours' | 'verify' | 'doubt' | 'refill'>;
+  /** `Peers` documents these. */
+  readonly peers: {
+    lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number>;
+    isJoiner(node: EncodedContact): boolean;
+  };
+}
+
+/** A node that only dials waits this long: a script that finds one entity needs no 20 sessions. */
+const DEFER_MS = 3_000;
+/** A newcomer says that it is joining only in its second request to its seed. */
+const JOINER_MS = 500;
+
+export class SelfLookup {
+  /** Start nodes from the seeds' replies, until they were asked. Bounded by limits.lookupCandidates. */
+  named: readonly EncodedContact[] = [];
+  /** Whether a lookup was requested since the routing table was last empty. */
+  isRequested = false;
+  readonly #parts: SelfLookupParts;
+  /** The lookups that run or wait for their turn: two at most. */
+  #pending = 0;
+  #done = Promise.resolve();
+  #knownAt = 0;
+  #deferredUntil: number | undefined;
+  #alarm: Alarm | undefined;
+  /** Whether this node may lack replicas, which the next lookup then asks for. */
+  #isJoining = false;
+  /** The neighbours since the last lookup that were in the network before we met them. */
+  #missed = 0;
+
+  constructor(parts: SelfLookupParts) {
+    this.#parts = parts;
+  }
+
+  /** From this time on, other nodes can find this one. Infinite while a lookup runs. */
+  get findableAt(): number {
+    return this.#pending > 0 ? Number.POSITIVE_INFINITY : this.#knownAt;
+  }
+
+  /** Resolves when the lookup has ended, or at once if it is put off. Never rejects. */
+  request(named: readonly EncodedContact[] = [], notBefore = 0): Promise<void> {
+    const { options, alarms, self } = this.#parts;
+    const now = options.runtime.now();
+    this.#isJoining ||= !this.isRequested || named.length > 0;
+    this.isRequested = true;
+    this.named = [...named, ...this.named].slice(0, limits.lookupCandidates);
+    this.#deferredUntil ??= self.isDialOnly ? now + DEFER_MS : 0;
+    this.#alarm?.cancel();
+    const at = Math.max(notBefore, this.#deferredUntil);
+    if (at > now) this.#alarm = alarms.at(at, () => this.hurry(true));
+    else if (this.#pending < 2)
+      this.#done = this.#pending++ === 0 ? this.#run() : this.#done.then(() => this.#run());
+    return at > now ? Promise.resolve() : this.#done;
+  }
+
+  /** Ends the wait of a node that only dials. Resolves when the node knows its neighbours. */
+  hurry(isDue = Boolean(this.#deferredUntil)): Promise<void> {
+    this.#deferredUntil = 0;
+    return isDue ? this.request() : this.#done;
+  }
+
+  /** Takes a seed's reply. Only a seed that is new or back starts a lookup: others may name dead nodes. */
+  async onSeed(named: readonly EncodedContact[], isNew: boolean): Promise<void> {
+    const { routing } = this.#parts;
+    if (this.#pending > 0) await this.#done;
+    if (routing.size === 0) return;
+    const unknown = routing.newNeighbours(named);
+    if (!this.isRequested || (isNew && unknown.length > 0)) return this.request(named);
+    for (const node of unknown) routing.verify(node);
+  }
+
+  /**
+   * Called when a node enters the routing table. A new neighbour that is not joining comes from a part of the
+   * network that we have missed, so we ask it for more. Those do the same, until the two parts are one.
+   */
+  onNode(node: EncodedContact): void {
+    const { options, alarms, routing, peers } = this.#parts;
+    if (!this.isRequested || this.#pending > 0 || this.#deferredUntil || peers.isJoiner(node)) return;
+    alarms.after(JOINER_MS, () => {
+      if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
+      routing.doubt(node);
+      if (2 * ++this.#missed <= Math.min(routing.size, options.k)) return;
+      // Most neighbours are new. A node from a small island has never got its replicas.
+      this.#isJoining ||= routing.size - this.#missed < options.k;
+      void this.request();
+    });
+  }
+
+  /** Called when the routing table is empty. The nodes that a seed has named may still answer. */
+  onAlone(): void {
+    this.isRequested = false;
+    if (this.#deferredUntil && this.named.length > 0) void this.hurry();
+  }
+
+  async #run(): Promise<void> {
+    const { peers, routing } = this.#parts;
+    const [named, isJoining] = [this.named, this.#isJoining];
+    [this.#isJoining, this.#missed] = [false, 0];
+    this.#knownAt = await peers.lookUpSelf(named, isJoining);
+    if (this.named === named) this.named = [];
+    this.#pending--;
+    // The lookup has skipped quarantined nodes, so a join repeats it once they may be asked again.
+    const skippedUntil = routing.refill();
+    if (isJoining && skippedUntil !== undefined) void this.request([], skippedUntil);
+  }
+}

@@ -1,0 +1,86 @@
+// The nodes that have left the routing table without a goodbye. They may be behind a partition, so they are
+// probed until they answer again.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import type { Alarm } from '../../base/runtime/alarms.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { jittered } from '../../base/runtime/random.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { RoutingParts } from './parts.js';
+
+export interface LostNodesParts extends Pick<RoutingParts, 'runtime' | 'alarms'> {
+  /** Whether this node is one of the few that probe the lost one. */
+  readonly isWanted: (contact: EncodedContact, isRecent: boolean) => boolean;
+  readonly probe: (contact: EncodedContact) => void;
+  readonly onBack: (contact: EncodedContact) => void;
+}
+
+/** The time between two rounds of probes. It stays below limits.dialsPerAddressPerMinute. */
+const ROUND_MS = 8_000;
+/** A round probes up to RECENT_PROBES nodes that were lost within RECENT_MS, and one older node. */
+const RECENT_MS = 180_000;
+const RECENT_PROBES = 3;
+
+export class LostNodes {
+  readonly #parts: LostNodesParts;
+  readonly #lost = new LatestMap<ContactId, { contact: EncodedContact; at: number; probes: number }>(
+    limits.lostNodes,
+  );
+  #alarm: Alarm | undefined;
+  #hasProbedAll = false;
+
+  constructor(parts: LostNodesParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#lost.size;
+  }
+
+  has({ id }: EncodedContact): boolean {
+    return this.#lost.has(id);
+  }
+
+  add(contact: EncodedContact): void {
+    this.#lost.set(contact.id, { contact, at: this.#parts.runtime.now(), probes: 0 });
+    this.#alarm ??= this.#probeLater();
+  }
+
+  /** Forgets a node that has said goodbye, or whose address has a new owner. */
+  forget({ id }: EncodedContact): void {
+    this.#lost.delete(id);
+  }
+
+  /** Called when a node has answered. If it was lost, the others are probably back too. */
+  answered(node: EncodedContact): void {
+    if (!this.#lost.delete(node.id)) return;
+    this.#parts.onBack(node);
+    if (this.#hasProbedAll) return;
+    this.#hasProbedAll = true;
+    for (const { contact } of [...this.#lost.values()].reverse()) this.#parts.probe(contact);
+  }
+
+  close(): void {
+    this.#alarm?.cancel();
+  }
+
+  #probeLater(): Alarm {
+    const { runtime, alarms, isWanted, probe } = this.#parts;
+    return alarms.after(jittered(runtime, ROUND_MS, 0.2), () => {
+      const left = { recent: RECENT_PROBES, older: 1 };
+      for (const lost of [...this.#lost.values()].reverse().sort((a, b) => a.probes - b.probes)) {
+        const ageMs = runtime.now() - lost.at;
+        const kind = ageMs < RECENT_MS ? 'recent' : 'older';
+        if (ageMs > limits.lostMs) this.forget(lost.contact);
+        else if (left[kind] > 0 && isWanted(lost.contact, kind === 'recent')) {
+          left[kind]--;
+          lost.probes++;
+          probe(lost.contact);
+        }
+      }
+      this.#hasProbedAll = false;
+      this.#alarm = this.size > 0 ? this.#probeLater() : undefined;
+    });
+  }
+}
