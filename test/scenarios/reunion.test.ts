@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { closestOf } from '../../src/base/id/closest-list.js';
+import { Kind as Frame } from '../../src/base/wire/messages.js';
 import type { Disgover } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { idOf, keyOfName } from '../support/ids.js';
@@ -213,3 +214,16 @@ for (const shape of SHAPES)
       await group.expectOneNetwork(30 * SECOND);
     });
   });
+
+it('a seed gets about 5 requests a second from an idle group of any size', async () => {
+  const group = new Group(SEED, { size: sized(120, 400), k: 8 });
+  await group.run(async () => {
+    for (let i = 0; i < group.shape.size; i++) await group.add();
+    await group.runtime.sleep(3 * MINUTE);
+    const { byKind } = group.network.trafficOf('node-0');
+    const replies = () => (byKind[Frame.pong] ?? 0) + (byKind[Frame.nodes] ?? 0);
+    const before = replies();
+    await group.runtime.sleep(2 * MINUTE);
+    expect((replies() - before) / 120).to.be.within(3, 7);
+  });
+});

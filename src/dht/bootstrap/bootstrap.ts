@@ -47,7 +47,6 @@ export class Bootstrap implements BootstrapView {
   readonly #join: Join;
   readonly #sources: Sources;
   #isStarted = false;
-  #hasJoined = false;
 
   constructor(parts: BootstrapParts) {
     const { options, alarms, reports, routing, peers, selfLookup } = parts;
@@ -79,9 +78,8 @@ export class Bootstrap implements BootstrapView {
       onState: (state) => {
         // Being alone is probably a mistake, unless the application expects a single node.
         if (state === 'alone' && expected !== 1) logger.warn({ state }, 'alone: a group of its own');
-        if (!this.#hasJoined) this.#warnIfIsolated(state);
+        if (!this.#join.wasJoined) this.#warnIfIsolated(state);
         reports.state(state);
-        this.#hasJoined ||= state === 'joined';
       },
       onSeedFailed: (seed, fault) => reports.seedFailed(seed, fault),
     });

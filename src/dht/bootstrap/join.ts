@@ -61,6 +61,8 @@ const WATCH_MS = 10_000;
 const WATCH_MS_PER_NODE = 200;
 /** With more seeds than this, the period grows with their number too. */
 const WATCHED_SEEDS = 4;
+/** The longest backoff for a seed that may be restarting or cut off. */
+const RETRY_MS = 15_000;
 /** A seed that is not watched is asked after this time, unless the routing table has it. */
 const REVISIT_MS = 1_200_000;
 /** Nodes that only dial may be countless. They watch a seed only this often, and while they know few nodes. */
@@ -74,13 +76,13 @@ const NOT_YET_ADMITTED: ReadonlySet<string> = new Set(['GUEST', 'NOT_ADMITTED'])
 export class Join {
   /** The most recent error of a seed. */
   lastFault: DisgoverError | undefined;
+  wasJoined = false;
   readonly #parts: JoinParts;
   readonly seeds = new SeedList(() => this.#isAnswered || this.#awaitsSources);
   /** Whether a regular seed (not a fallback) has answered. */
   #isAnswered = false;
   #state: JoinState = 'joining';
   #round: ReturnType<typeof newRound> | undefined;
-  #wasJoined = false;
   /** No seed is asked before this time. That gives the seed that was asked last a head start. */
   #headStartUntil = 0;
   #alarm: Alarm | undefined;
@@ -119,7 +121,7 @@ export class Join {
 
   /** Ends the random wait before the first request. Resolves when the first join has ended. */
   async hurry(): Promise<void> {
-    if (this.#round === undefined || this.#wasJoined) return;
+    if (this.#round === undefined || this.wasJoined) return;
     if (this.seeds.others.every(isUntried)) this.#headStartUntil = 0;
     this.update();
     await this.#round?.over;
@@ -133,7 +135,7 @@ export class Join {
   /** Whether the first join still waits for a seed's answer. */
   get awaitsSeed(): boolean {
     return (
-      this.#round !== undefined && !this.#wasJoined && !this.seeds.all.some(({ answers }) => answers > 0)
+      this.#round !== undefined && !this.wasJoined && this.seeds.all.every(({ answers }) => answers === 0)
     );
   }
 
@@ -143,7 +145,7 @@ export class Join {
     const { expected, hasNodes, hasFewNodes, sources, selfLookup, alarms, onState } = this.#parts;
     const askAt = this.#askDue();
     const { state, wakeAt = NEVER } = joinStatus({
-      ...{ now: this.#now, seeds: this.seeds, round: this.#round, wasJoined: this.#wasJoined, expected },
+      ...{ now: this.#now, seeds: this.seeds, round: this.#round, wasJoined: this.wasJoined, expected },
       ...{ hasNodes: hasNodes(), hasFewNodes: hasFewNodes(), sources: sources(), selfLookup },
     });
     const at = Math.min(askAt, wakeAt, this.#selfLookupAt);
@@ -153,7 +155,7 @@ export class Join {
     this.#endRound();
     if (state === this.#state) return;
     this.#state = state;
-    this.#wasJoined ||= state === 'joined';
+    this.wasJoined ||= state === 'joined';
     if (state === 'joined') this.#spread();
     onState(state);
   }
@@ -284,10 +286,10 @@ export class Join {
 
   #retryAt(seed: KnownSeed): number {
     const { runtime, hasNodes } = this.#parts;
-    // A seed that turns us away is not cut off, so there is no hurry.
-    const ms = NOT_YET_ADMITTED.has(seed.fault?.fault ?? '') ? MAX_BACKOFF_MS : 1.5 * this.#watchMs;
-    const maxMs = hasNodes() ? ms : Math.min(ms, MAX_BACKOFF_MS);
-    return this.#now + backoffMs(runtime, ++seed.failures, maxMs);
+    const maxMs = NOT_YET_ADMITTED.has(seed.fault?.fault ?? '') ? MAX_BACKOFF_MS : RETRY_MS;
+    // In a large group, many nodes wait for the same seed.
+    const scale = hasNodes() ? this.#watchMs / WATCH_MS : 1;
+    return this.#now + scale * backoffMs(runtime, ++seed.failures, maxMs);
   }
 
   /** Gives each seed that was never asked a random due time within the next SPREAD_MS. */

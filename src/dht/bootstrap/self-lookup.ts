@@ -1,13 +1,12 @@
 // Decides when a node looks up its own key, which makes it and its neighbours learn of each other.
 
-import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Routing } from '../routing/routing.js';
 
 export interface SelfLookupParts {
-  readonly options: { readonly runtime: Runtime; readonly k: number };
+  readonly options: { readonly k: number };
   readonly alarms: Alarms;
   readonly self: { readonly isDialOnly: boolean };
   readonly routing: Pick<Routing, 'size' | 'isNeighbour' | 'newNeighbours' | 'verify' | 'doubt' | 'refill'>;
@@ -33,8 +32,8 @@ export class SelfLookup {
   #pending = 0;
   #done = Promise.resolve();
   #knownAt = 0;
-  #deferredUntil: number | undefined;
-  #alarm: Alarm | undefined;
+  #deferral: Alarm | undefined;
+  #isHurried = false;
   /** Whether this node may lack replicas, which the next lookup then asks for. */
   #isJoining = false;
   /** The neighbours since the last lookup that were in the network before we met them. */
@@ -49,26 +48,25 @@ export class SelfLookup {
     return this.#pending > 0 ? Number.POSITIVE_INFINITY : this.#knownAt;
   }
 
-  /** Resolves when the lookup has ended, or at once if it is put off. Never rejects. */
-  request(named: readonly EncodedContact[] = [], notBefore = 0): Promise<void> {
-    const { options, alarms, self } = this.#parts;
-    const now = options.runtime.now();
+  /** Resolves when the lookup has ended, or at once if it is deferred. Never rejects. */
+  request(named: readonly EncodedContact[] = []): Promise<void> {
     this.#isJoining ||= !this.isRequested || named.length > 0;
     this.isRequested = true;
     this.named = [...named, ...this.named].slice(0, limits.lookupCandidates);
-    this.#deferredUntil ??= self.isDialOnly ? now + DEFER_MS : 0;
-    this.#alarm?.cancel();
-    const at = Math.max(notBefore, this.#deferredUntil);
-    if (at > now) this.#alarm = alarms.at(at, () => this.hurry(true));
+    if (this.#parts.self.isDialOnly && !this.#isHurried)
+      this.#deferral ??= this.#parts.alarms.after(DEFER_MS, () => this.hurry());
     else if (this.#pending < 2)
       this.#done = this.#pending++ === 0 ? this.#run() : this.#done.then(() => this.#run());
-    return at > now ? Promise.resolve() : this.#done;
+    return this.#done;
   }
 
-  /** Ends the wait of a node that only dials. Resolves when the node knows its neighbours. */
-  hurry(isDue = Boolean(this.#deferredUntil)): Promise<void> {
-    this.#deferredUntil = 0;
-    return isDue ? this.request() : this.#done;
+  /** Runs a deferred lookup now, and defers no more. Resolves when the node knows its neighbours. */
+  hurry(): Promise<void> {
+    const deferral = this.#deferral;
+    this.#deferral = undefined;
+    this.#isHurried = true;
+    deferral?.cancel();
+    return deferral === undefined ? this.#done : this.request();
   }
 
   /** Takes a seed's reply. Only a seed that is new or back starts a lookup: others may name dead nodes. */
@@ -87,7 +85,7 @@ export class SelfLookup {
    */
   onNode(node: EncodedContact): void {
     const { options, alarms, routing, peers } = this.#parts;
-    if (!this.isRequested || this.#pending > 0 || this.#deferredUntil || peers.isJoiner(node)) return;
+    if (!this.isRequested || this.#pending > 0 || this.#deferral || peers.isJoiner(node)) return;
     alarms.after(JOINER_MS, () => {
       if (peers.isJoiner(node) || !routing.isNeighbour(node)) return;
       routing.doubt(node);
@@ -101,7 +99,7 @@ export class SelfLookup {
   /** Called when the routing table is empty. The nodes that a seed has named may still answer. */
   onAlone(): void {
     this.isRequested = false;
-    if (this.#deferredUntil && this.named.length > 0) void this.hurry();
+    if (this.#deferral && this.named.length > 0) void this.hurry();
   }
 
   async #run(): Promise<void> {
@@ -111,8 +109,6 @@ export class SelfLookup {
     this.#knownAt = await peers.lookUpSelf(named, isJoining);
     if (this.named === named) this.named = [];
     this.#pending--;
-    // The lookup has skipped quarantined nodes, so a join repeats it once they may be asked again.
-    const skippedUntil = routing.refill();
-    if (isJoining && skippedUntil !== undefined) void this.request([], skippedUntil);
+    routing.refill();
   }
 }

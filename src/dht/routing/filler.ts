@@ -1,30 +1,24 @@
 // Paces the requests that fill buckets, emptiest bucket first. A node that has joined can already find
 // everything, and full buckets only save hops. So the pace is slow enough for many nodes to join at once.
 
-import { bucketIndex } from '../../base/id/distance.js';
-import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { jittered } from '../../base/runtime/random.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { BucketFill, type FillRequest } from './bucket-fill.js';
-import type { RoutingParts } from './parts.js';
+import type { RoutingParts, RoutingPeers } from './parts.js';
+import type { RefreshState } from './refresh-state.js';
 import type { RoutingTable } from './routing-table.js';
 
 export interface FillerParts extends Pick<RoutingParts, 'own' | 'k' | 'runtime' | 'alarms'> {
   readonly table: RoutingTable;
   /** The buckets to fill now, furthest first. */
   readonly due: () => readonly number[];
-  /** Whether the bucket has been filled before. */
-  readonly wasFilled: (bucket: number) => boolean;
-  /** Called when no more nodes can be found for the bucket. */
-  readonly onFilled: (bucket: number) => void;
+  readonly state: Pick<RefreshState, 'wasFilled' | 'filled'>;
   /** Whether a contact from a reply may be asked: it is dialable, not in the table and not quarantined. */
   readonly isEligible: (contact: EncodedContact) => boolean;
-  readonly isQuarantined: (contact: EncodedContact) => boolean;
-  /** Rejects if the node does not answer. */
-  readonly findNode: (contact: EncodedContact, target: Key) => Promise<readonly EncodedContact[]>;
+  readonly peers: Pick<RoutingPeers, 'findNode'>;
 }
 
 /** The time between two requests: for the first fill of a bucket, and for later fills. */
@@ -40,8 +34,6 @@ export class Filler {
   readonly #parts: FillerParts;
   // Bounded by the buckets that are due: about 20 in the largest networks.
   readonly #fills = new LazyMap<number, BucketFill>();
-  // Buckets with a quarantined candidate. They do not count as filled yet. Bounded like `#fills`.
-  readonly #heldBack = new Set<number>();
   #inFlight = 0;
   #stepMs = STEP_MS;
   #alarm: Alarm | undefined;
@@ -63,12 +55,12 @@ export class Filler {
   close(): void {
     this.#alarm?.cancel();
     this.#alarm = undefined;
-    this.#forgetAll();
+    this.#fills.clear();
   }
 
   #stepLater(): Alarm {
-    const { alarms, runtime, due, wasFilled } = this.#parts;
-    const minMs = due().every(wasFilled) ? LATER_STEP_MS : STEP_MS;
+    const { alarms, runtime, due, state } = this.#parts;
+    const minMs = due().every((bucket) => state.wasFilled(bucket)) ? LATER_STEP_MS : STEP_MS;
     const ms = jittered(runtime, Math.max(this.#stepMs, minMs), 0.5);
     const dueAt = runtime.now() + ms;
     return alarms.after(ms, () => {
@@ -79,13 +71,8 @@ export class Filler {
         : Math.max(STEP_MS, RECOVERY * this.#stepMs);
       const isAsked = isLate || this.#inFlight >= limits.fillsAtOnce || this.#askNext();
       if (isAsked || this.#inFlight > 0) this.#alarm = this.#stepLater();
-      else this.#forgetAll();
+      else this.#fills.clear();
     });
-  }
-
-  #forgetAll(): void {
-    this.#fills.clear();
-    this.#heldBack.clear();
   }
 
   /** Sends the next request, for the emptiest bucket first. Returns false if there is no node to ask. */
@@ -102,26 +89,22 @@ export class Filler {
       }
       // Every table entry has failed recently. Try this bucket again later.
       if (request !== undefined) fill?.failed(request);
-      else if (fill?.isDone !== false && !this.#heldBack.has(bucket)) this.#end(bucket);
+      else if (fill?.isDone !== false) this.#end(bucket);
     }
     return false;
   }
 
   #end(bucket: number): void {
     this.#fills.delete(bucket);
-    this.#parts.onFilled(bucket);
+    this.#parts.state.filled(bucket, this.#parts.runtime.now());
   }
 
   async #ask(fill: BucketFill, request: FillRequest, peer: EncodedContact): Promise<void> {
     this.#inFlight++;
     try {
-      const named = await this.#parts.findNode(peer, request.target);
+      const named = await this.#parts.peers.findNode(peer, request.target);
       fill.answered(request, peer.key, named);
       for (const other of this.#fills.values()) for (const contact of named) other.hear(contact);
-      for (const { key } of named.filter(this.#parts.isQuarantined)) {
-        const bucket = bucketIndex(this.#parts.own, key);
-        if (bucket !== undefined) this.#heldBack.add(bucket);
-      }
     } catch {
       fill.failed(request);
     } finally {

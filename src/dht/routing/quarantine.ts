@@ -58,13 +58,6 @@ export class Quarantine {
     return this.holds(contact.id, now) && this.#failed.get(contact.id)?.contact?.equals(contact) === true;
   }
 
-  /** When the last current quarantine ends. `undefined` if there is none. */
-  lastUntil(now: number): number | undefined {
-    let last: number | undefined;
-    for (const { until } of this.#failed.values()) if (until > Math.max(now, last ?? 0)) last = until;
-    return last;
-  }
-
   get size(): number {
     return this.#failed.size;
   }

@@ -80,12 +80,9 @@ export class Routing implements CheckedTable {
     this.#filler = new Filler({
       ...parts,
       table: this.#table,
-      findNode: (contact, target) => parts.peers.findNode(contact, target),
+      state: this.#refreshState,
       due: () => this.#dueBuckets(),
-      wasFilled: (bucket) => this.#refreshState.wasFilled(bucket),
-      onFilled: (bucket) => this.#refreshState.filled(bucket, parts.runtime.now()),
       isEligible: (contact) => this.#isCandidate(contact),
-      isQuarantined: (contact) => this.isQuarantined(contact.id, contact),
     });
   }
 
@@ -337,11 +334,10 @@ export class Routing implements CheckedTable {
     this.#refreshState.lookedUp(target, this.#parts.runtime.now());
   }
 
-  /** Fills all buckets again, after a self-lookup. Returns when the last quarantine ends, if there is one. */
-  refill(): number | undefined {
+  /** Fills all buckets again, after a self-lookup. */
+  refill(): void {
     this.#refreshState.forgetFilled();
     this.refresh();
-    return this.#isClosed ? undefined : this.#quarantine.lastUntil(this.#parts.runtime.now());
   }
 
   /** Starts to fill the buckets that have room and have seen no recent lookup. */

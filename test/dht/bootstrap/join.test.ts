@@ -35,7 +35,7 @@ class Joining {
     const alarms = new Alarms(this.runtime);
     const hasNodes = deps.hasNodes ?? (() => this.hasNodes);
     const selfLookup = new SelfLookup({
-      options: { runtime: this.runtime, k: 20 },
+      options: { k: 20 },
       alarms,
       self: { isDialOnly: false },
       routing: {

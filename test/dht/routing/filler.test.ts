@@ -31,11 +31,9 @@ async function requestsIn(seconds: number, lateMs: number, lateForMs = 60_000): 
     } as Alarms,
     table,
     due: () => [255],
-    onFilled: () => {},
+    state: { wasFilled: () => false, filled: () => {} },
     isEligible: () => true,
-    isQuarantined: () => false,
-    wasFilled: () => false,
-    findNode: async () => [farthest(++requests)],
+    peers: { findNode: async () => [farthest(++requests)] },
   });
   filler.start();
   await runtime.advance(1_000 * seconds);

@@ -7,15 +7,6 @@ import { idOf } from '../../support/ids.js';
 const id = idOf('a');
 
 describe('Quarantine', () => {
-  it('returns when the last quarantine ends', () => {
-    const quarantine = new Quarantine();
-    expect(quarantine.lastUntil(0)).to.equal(undefined);
-    quarantine.strike(idOf('a'), 0);
-    quarantine.strike(idOf('b'), 100);
-    expect(quarantine.lastUntil(200)).to.equal(100 + limits.quarantineFirstMs);
-    expect(quarantine.lastUntil(100 + limits.quarantineFirstMs)).to.equal(undefined);
-  });
-
   it('resets the backoff long after the last failure', () => {
     const quarantine = new Quarantine();
     const day = 86_400_000;
@@ -53,7 +44,7 @@ describe('Quarantine', () => {
     const seconds = [0, 0, 0, 0, 10, 30, 100].map((goodSeconds) => {
       const start = now + 1_000 * goodSeconds;
       quarantine.strike(id, start);
-      now = quarantine.lastUntil(start) as number;
+      for (now = start; quarantine.holds(id, now); ) now += 1_000;
       return (now - start) / 1_000;
     });
     expect(seconds).to.deep.equal([5, 10, 20, 40, 40, 10, 5]);
