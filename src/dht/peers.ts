@@ -237,10 +237,12 @@ export class Peers {
    * neighbour knows us, because lookups of our id end there. Never rejects.
    */
   async lookUpSelf(named: readonly EncodedContact[], isJoining: boolean): Promise<number> {
-    const { self, options, lookupRunner } = this.#parts;
+    const { self, options, routing, lookupRunner } = this.#parts;
     const { key } = self.contact;
     const eligible = named.filter((contact) => lookupRunner.isEligible(contact));
-    const start = [...eligible, ...this.start(key, options.k)];
+    // Our neighbours would crowd out the nodes of another network.
+    const isMerge = eligible.length > 0 && routing.size >= options.k;
+    const start = isMerge ? eligible : [...eligible, ...this.start(key, options.k)];
     let nearest: { readonly key: Key; readonly knowsUsAt: number } | undefined;
     const visit = (step: QueryStep) => {
       if (step.type === 'failed') return false;

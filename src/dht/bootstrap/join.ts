@@ -238,13 +238,14 @@ export class Join {
       const { id, named } = await this.#parts.ask(target, fallback, isWatch);
       this.#isAnswered ||= fallback === undefined;
       if (isLast) seed.target = target;
+      const wasCutOff = seed.answers === 0 && seed.failures > 0;
       seed.id = id;
       seed.fault = undefined;
       seed.failures = 0;
       seed.hasNamed ||= named.length > 0;
       this.#met(seed);
       if (named.length > 0 && !this.#parts.selfLookup.isRequested) this.#spread();
-      if (!this.#isClosed) await this.#parts.selfLookup.onSeed(named, !isWatch);
+      if (!this.#isClosed) await this.#parts.selfLookup.onSeed(named, !isWatch, wasCutOff);
       if (!this.#parts.hasNodes()) seed.nextAt = this.#retryAt(seed);
     } catch (error) {
       this.#failed(seed, asDisgoverError(error));

@@ -69,13 +69,16 @@ export class SelfLookup {
     return deferral === undefined ? this.#done : this.request();
   }
 
-  /** Takes a seed's reply. Only a seed that is new or back starts a lookup: others may name dead nodes. */
-  async onSeed(named: readonly EncodedContact[], isNew: boolean): Promise<void> {
+  /**
+   * Takes a seed's reply. Only a seed that is new or back starts a lookup: others may name dead nodes. One
+   * that was cut off ever since we joined may have its own network, even if it names no node near us.
+   */
+  async onSeed(named: readonly EncodedContact[], isNew: boolean, wasCutOff: boolean): Promise<void> {
     const { routing } = this.#parts;
     if (this.#pending > 0) await this.#done;
     if (routing.size === 0) return;
     const unknown = routing.newNeighbours(named);
-    if (!this.isRequested || (isNew && unknown.length > 0)) return this.request(named);
+    if (!this.isRequested || (isNew && (wasCutOff ? named : unknown).length > 0)) return this.request(named);
     for (const node of unknown) routing.verify(node);
   }
 
