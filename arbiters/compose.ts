@@ -9,11 +9,13 @@ import {
   DisgoverError,
   described,
   descriptionOf,
+  isSetOf,
   limits,
   quote,
   Refusal,
   typeName,
   utf8,
+  withSets,
 } from '../src/plugin.js';
 import { obstacle, type Path, parsePath, put, read, remove } from './lib/field-path.js';
 
@@ -124,9 +126,12 @@ export function compose(options: ComposeOptions): Arbiter {
     return merge(current, arriving instanceof Refusal ? current : arriving);
   }
 
+  const hasSet = (contact: Contact) =>
+    isSetOf(rest.arbiter, contact) ||
+    parts.some(({ path, rule }) => isSetOf(rule.merge, read(contact, path)));
   const description = describe(rest, parts);
   return {
-    arbiter: description === undefined ? arbiter : described(arbiter, description),
+    arbiter: withSets(description === undefined ? arbiter : described(arbiter, description), hasSet),
     arbiterDefaults(contact, context) {
       const filled = rest.arbiterDefaults(contact, context);
       // Refuse invalid JSON first, so that the rules never see it and the message gives its path.

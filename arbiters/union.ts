@@ -10,6 +10,7 @@ import {
   Refusal,
   typeName,
   utf8,
+  withSets,
 } from '../src/plugin.js';
 import type { FieldRule } from './compose.js';
 import { boundsOf, type UnionOptions } from './lib/union-options.js';
@@ -84,7 +85,7 @@ export function union(options: UnionOptions = {}): FieldRule {
 
   return {
     maxBytes,
-    merge: described(merge, `union ${canonicalText({ maxEntries, maxBytes })}`),
+    merge: withSets(described(merge, `union ${canonicalText({ maxEntries, maxBytes })}`), isSet),
     check(value) {
       const entries = entriesOf(value);
       if (entries === undefined)
@@ -116,8 +117,12 @@ function compareValues(a: Entry, b: Entry): number {
   return a.bytes - b.bytes || compareText(a.value, b.value);
 }
 
+function isSet(value: unknown): value is object {
+  return typeof value === 'object' && value !== null;
+}
+
 function entriesOf(value: unknown): Entries | undefined {
-  if (typeof value !== 'object' || value === null) return undefined;
+  if (!isSet(value)) return undefined;
   const isMap = !Array.isArray(value);
   const entries = isMap
     ? Object.entries(value).map((pair) => entryOf(canonicalText(pair[0]), canonicalText(pair[1]), pair))

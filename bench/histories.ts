@@ -2,22 +2,34 @@
 
 import { historyOf, titleOf } from '../test/histories/history.js';
 import { explain, run as runHistory } from '../test/histories/run.js';
-import { file, flag, type Given, integer, integers, seed } from './lib/parameters.js';
+import { runPlain } from './find-histories.js';
+import { file, flag, type Given, integer, integers, seed, text } from './lib/parameters.js';
 import { record } from './lib/results.js';
+import { UsageError } from './lib/usage-error.js';
+import { runMixed } from './mixed-histories.js';
 import { printFigures } from './processes/figures.js';
 
 export const flags = {
   seed: seed(1),
+  from: integer(0, 2 ** 32 - 1, 'another name for --seed'),
   seeds: integer(1, 1_000_000, 'histories, with the seeds from --seed on', 2_000),
-  steps: integer(1, 1_000, 'in each history', 40),
+  steps: integer(1, 1_000, 'in each history of agents', 40),
+  plain: flag('of plain nodes, without a cluster'),
+  released: text('with --plain: a built clone of an earlier release, which half of the nodes run'),
   control: flag('with a control plane'),
   only: integers(0, 1_000, 'run only the steps with these numbers', []),
-  shrink: integer(0, 1_000, 'wrong histories that are shrunk and told', 3),
-  trace: flag('print each step, and between them the logs and the control state of each member'),
+  shrink: integer(0, 1_000, 'wrong histories that are shrunk and told; with --plain, one of each kind', 3),
+  trace: flag('print each step, and between them the logs, and the checks or the control state'),
   json: file('where the figures are written'),
 };
 
-export async function run(parameters: Given<typeof flags>): Promise<void> {
+export async function run(given: Given<typeof flags>): Promise<void> {
+  const parameters = { ...given, seed: given.from ?? given.seed };
+  if (parameters.released !== undefined) {
+    if (!parameters.plain) throw new UsageError('--released: only with --plain');
+    return runMixed(parameters, parameters.released);
+  }
+  if (parameters.plain) return runPlain(parameters);
   const { seed: first, seeds, only, shrink, control, trace } = parameters;
   const wrong: number[] = [];
   for (let seed = first; seed < first + seeds; seed++) {

@@ -13,6 +13,7 @@ const strict = new Set([
   'src/dht/lookup',
   'src/dht/routing',
   'src/dht/contacts',
+  'src/dht/confirm',
 ]);
 
 /** Files with only types have no code to cover. Browser versions have code, and run only in the bundle. */

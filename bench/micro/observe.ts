@@ -39,32 +39,17 @@ function fail(): never {
 }
 
 function observing(): MicroCase[] {
-  const contacts = contactsWith(vectorClock());
-  const standingOf = (contact: EncodedContact) => {
-    const observed = contacts.found(contact, { ttlMs: 60_000, from: host });
-    return 'current' in observed ? observed.current : undefined;
-  };
   const many = Array.from({ length: 4_096 }, () => anyContact({ transport, vectorClock: 1 }));
   const holder = contactsWith(vectorClock());
   const announce = (contact: EncodedContact) =>
-    holder.announced(contact, { from: host, isAddressProved: true });
+    holder.replicas.announced(contact, { from: host, isAddressProved: true });
   let turn = 0;
   return [
-    {
-      name: 'observe / found again / the same bytes',
-      prove: () => holds('it stands', standingOf(newer) === newer),
-      run: () => standingOf(newer),
-    },
-    {
-      name: 'observe / found / an older version',
-      prove: () => holds('the newer stands', standingOf(older) === newer),
-      run: () => standingOf(older),
-    },
     {
       name: 'observe / announced / 4,096 held',
       prove: () => {
         for (const contact of many) announce(contact);
-        holds('held', holder.held.get((many[0] as EncodedContact).id) !== undefined);
+        holds('held', holder.held.has(many[0] as EncodedContact));
       },
       run: () => announce(many[turn++ & 4_095] as EncodedContact),
     },

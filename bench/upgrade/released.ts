@@ -2,8 +2,9 @@
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { UsageError } from '../lib/usage-error.js';
 
 export const COMMIT = '0232e7f';
@@ -15,6 +16,13 @@ export type Packages = Readonly<Record<Version, string>>;
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 export const mainOf = (folder: string) => join(folder, 'dist/cli/main.js');
+
+/** The exports of these entry points of a package, in one object. */
+export async function exportsOf<Exports>(folder: string, subPaths: readonly string[]): Promise<Exports> {
+  const { resolve: pathOf } = createRequire(join(folder, 'package.json'));
+  const modules = subPaths.map((subPath) => import(pathToFileURL(pathOf(`disgover${subPath}`)).href));
+  return Object.assign({}, ...(await Promise.all(modules)));
+}
 
 /** Without `released`, builds the commit in `scratch`. */
 export function packagesOf(released: string | undefined, scratch: string): Packages {

@@ -35,9 +35,16 @@ export interface FindOptions extends LookupOptions {
   /** Asks the network even if the id is registered here, cached, or was recently not found. Default false. */
   readonly fresh?: boolean;
   /**
+   * How long ago the host may have last vouched for the result, in milliseconds. An older copy is confirmed
+   * with its host first. Default 30000, or 0 with `fresh`. `Infinity` trusts copies until they expire.
+   */
+  readonly maxAgeMs?: number;
+  /** Leaves out the contacts of hosts that do not answer, and their parts of sets. Default false. */
+  readonly alive?: boolean;
+  /**
    * Asks until this many holders have answered, and merges their contacts with the arbiter. Use it for a set
    * that several hosts share. If fewer holders have the id, their contacts count. Default 1; at least 3 for a
-   * set with leases.
+   * set.
    */
   readonly agree?: number;
 }
@@ -48,7 +55,7 @@ export const NO_OPTIONS: CallOptions = Object.freeze({});
 const CALL = ['signal'] satisfies (keyof CallOptions)[];
 const REGISTER = [...CALL, 'ttlMs'] satisfies (keyof RegisterOptions)[];
 const LOOKUP = [...CALL, 'timeoutMs', 'paths'] satisfies (keyof LookupOptions)[];
-const FIND = [...LOOKUP, 'fresh', 'agree'] satisfies (keyof FindOptions)[];
+const FIND = [...LOOKUP, 'fresh', 'agree', 'maxAgeMs', 'alive'] satisfies (keyof FindOptions)[];
 
 /** `call` names the call in the message. @throws DisgoverError `ERR_BAD_OPTION`. */
 export function checkCall(call: string, options: CallOptions): CallOptions {
@@ -71,9 +78,10 @@ export function checkLookup(call: string, options: LookupOptions): LookupOptions
 /** @throws DisgoverError `ERR_BAD_OPTION`, `ERR_BAD_DURATION`. */
 export function checkFind(call: string, options: FindOptions): FindOptions {
   checkLookupOptions(call, options, FIND);
-  const { fresh, agree } = options;
-  if (fresh !== undefined && typeof fresh !== 'boolean')
-    throw new DisgoverError('BAD_OPTION', `fresh must be a boolean, got ${typeName(fresh)}`);
+  const { fresh, alive, agree, maxAgeMs } = options;
+  checkFlag('fresh', fresh);
+  checkFlag('alive', alive);
+  if (maxAgeMs !== Infinity) checkDuration('maxAgeMs', maxAgeMs, 0);
   checkCount('agree', agree);
   return options;
 }
@@ -101,6 +109,11 @@ export function checkSignal<Options extends CallOptions>(
   const isSignal = typeof addEventListener === 'function' && typeof throwIfAborted === 'function';
   if (signal === undefined || isSignal) return options;
   throw new DisgoverError('BAD_OPTION', `${call}: signal must be an AbortSignal, got ${typeName(signal)}`);
+}
+
+function checkFlag(name: string, value: boolean | undefined): void {
+  if (value === undefined || typeof value === 'boolean') return;
+  throw new DisgoverError('BAD_OPTION', `${name} must be a boolean, got ${typeName(value)}`);
 }
 
 function checkCount(name: string, value: number | undefined): void {

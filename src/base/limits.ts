@@ -216,16 +216,22 @@ export const limits = Object.freeze({
   // Caches, replicas and the routing table
   cacheEntries: 1_000,
   cacheBytes: 4 * 1_048_576,
-  /** How long a find may return an entity's old address after a move. A new lookup costs 2 to 4 requests. */
+  /** The default `maxAgeMs` of a find: how long a copy is used without asking its host. */
   cacheMs: 30_000,
   heldEntries: 50_000,
   heldBytes: 16 * 1_048_576,
   heldEntryOverheadBytes: 200,
-  /** Hosts that share one set, each with its own part. Each change merges all parts again, in up to 10 ms. */
+  /** Hosts of one id, each with its own copy. Each change merges all copies again, in up to 10 ms. */
   partsOfContact: 128,
   /** How long finds use a cached set. It is short because the hosts of a set change. */
   setMs: 5_000,
   tombstones: 10_000,
+  /** Answers that wait for a host's confirmation. Further askers get the old copy, and confirm it themselves. */
+  answersWaiting: 4_096,
+  /** Hosts, and nodes, whose silence is remembered. */
+  silentHosts: 1_024,
+  /** Outranked hosts that a holder keeps trying to tell. */
+  noticesAtOnce: 1_024,
   /** Announced contacts that wait until their sender's address is verified. */
   announcedWaitingBytes: 4 * 1_048_576,
   /** Contacts that other holders have handed over, and that wait for their hosts' confirmation. */
@@ -277,6 +283,8 @@ export const limits = Object.freeze({
   registrationLeastMs: 10_000,
   republishMs: 1_200_000,
   announcesAtOnce: 16,
+  /** The latest announces, whose answers let a host find its own entity without a request. */
+  unrivalled: 256,
   /** Ended registrations that stay in a host's change log. */
   endedRemembered: 10_000,
 

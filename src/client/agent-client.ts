@@ -29,6 +29,10 @@ import { type WatchOptions, watch } from './watch.js';
 export interface FindOptions extends HealthFilter, CallOptions {
   /** Ask the network even if the agent knows the contact. Default false. */
   readonly fresh?: boolean;
+  /** As in `node.find`, for entities outside the agent's cluster list. Default false. */
+  readonly alive?: boolean;
+  /** As in `node.find`, for entities outside the agent's cluster list. Default 30000, or 0 with `fresh`. */
+  readonly maxAgeMs?: number;
   /**
    * Gets the agent's reason if there is no contact. By default the process warns once if a service has the
    * name, or if the id looks like a bare name.
@@ -105,6 +109,7 @@ export interface Health {
 /** The agent's share of the time of a lookup. In the rest it can answer that the lookup has timed out. */
 const LOOKUP_SHARE = 0.9;
 const UNAVAILABLE = 503;
+const DAY_MS = 86_400_000;
 
 /**
  * Asks one agent over HTTP. A call rejects with an `AgentError` if the agent refuses the request; with
@@ -126,9 +131,20 @@ export class AgentClient {
   /** The contact of an id, given as text, as bytes or as `{ name }`. Undefined if there is none. */
   async find<Data = unknown>(
     id: IdInput,
-    { fresh, health, onMiss = (reason) => warnOfMiss(id, reason), ...call }: FindOptions = {},
+    {
+      fresh,
+      alive,
+      maxAgeMs,
+      health,
+      onMiss = (reason) => warnOfMiss(id, reason),
+      ...call
+    }: FindOptions = {},
   ): Promise<Entry<Data> | undefined> {
-    return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, { fresh, health }), onMiss);
+    // A duration in a URL cannot be 0 or infinite. No copy lives for a day.
+    const maxAge =
+      maxAgeMs === undefined ? undefined : `${Math.min(Math.ceil(maxAgeMs === 0 ? 1 : maxAgeMs), DAY_MS)}ms`;
+    const query = { fresh, alive, maxAge, health };
+    return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, query), onMiss);
   }
 
   /** Looks an id up in the network and reports each node that was asked. */

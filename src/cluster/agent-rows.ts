@@ -11,7 +11,7 @@ import type { RowRules } from './row-rules.js';
 
 export interface AgentRows {
   readonly host: NodeExtensionHost;
-  readonly directory: Pick<Directory, 'find' | 'listings' | 'origin'>;
+  readonly directory: Pick<Directory, 'find' | 'isMerge' | 'listings' | 'origin'>;
   readonly members: Pick<MemberList, 'get' | 'living'>;
   readonly own: Pick<OwnRows, 'draft' | 'set'>;
   readonly rules: Pick<RowRules, 'tombstones' | 'tombstoneFor' | 'isDeleted' | 'ownerOf'>;

@@ -165,7 +165,7 @@ export class ClusterList {
     const listed = this.directory.find(id);
     if (listed === undefined) return [];
     const counting = this.directory.listings(id).filter(({ status }) => status === 'counts');
-    const isMerge = !counting.some(({ contact }) => contact.equals(listed));
+    const isMerge = this.directory.isMerge(listed);
     const hasPart = ({ contact }: Listing) =>
       isMerge || contact.equals(listed) || this.#parts.host().isShared(contact.contact, listed.contact);
     return counting.filter(hasPart).map(({ origin }) => origin);

@@ -68,7 +68,7 @@ export class Displacements {
     const met = host.versions.rival(id);
     const isOutranked = row !== undefined && listed !== undefined && !listed.equals(own);
     const rival = isOutranked ? listed : met && EncodedContact.from(met);
-    if (rival !== undefined && host.isShared(own.contact, rival.contact))
+    if (rival !== undefined && (directory.isMerge(rival) || host.isShared(own.contact, rival.contact)))
       return void this.#displaced.delete(id);
     if (rival !== undefined && !rival.equals(own) && vet(rival) === undefined) {
       entry.rival = rival;

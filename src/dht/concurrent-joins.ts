@@ -5,6 +5,7 @@
 import { equalBytes } from '../base/id/bytes.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import { LazyMap } from '../base/runtime/lazy-map.js';
+import { type Resolvers, withResolvers } from '../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import type { FindNode } from '../base/wire/messages.js';
 import type { Session } from '../net/session/session.js';
@@ -27,7 +28,7 @@ const MAX_WAITS = 6;
 export class ConcurrentJoins {
   readonly #parts: ConcurrentJoinsParts;
   // Joiners in their handshake, each with a promise of its end. Bounded by limits.unprovedSessions.
-  readonly #unproved = new LazyMap<Session, { readonly known: Promise<void>; readonly end: () => void }>();
+  readonly #unproved = new LazyMap<Session, Resolvers<void>>();
 
   constructor(parts: ConcurrentJoinsParts) {
     this.#parts = parts;
@@ -38,8 +39,8 @@ export class ConcurrentJoins {
     const asker = session.peer as EncodedContact;
     if (!('key' in target) || !equalBytes(target.key, asker.key)) return undefined;
     const { alarms, checks, ownJoin, awaitsSeed } = this.#parts;
-    const earlier = Array.from(this.#unproved.values(), ({ known }) => known);
-    if (!session.isProved && !this.#unproved.has(session)) this.#add(session);
+    const earlier = Array.from(this.#unproved.values(), ({ promise }) => promise);
+    if (!session.isProved && !this.#unproved.has(session)) this.#unproved.set(session, withResolvers());
     return new Promise((resolve) => {
       let waits = 1;
       const ring = () => {
@@ -60,15 +61,7 @@ export class ConcurrentJoins {
 
   /** Called when the peer has completed the handshake or has left. Later joiners stop waiting for it. */
   end(session: Session): void {
-    this.#unproved.get(session)?.end();
+    this.#unproved.get(session)?.resolve();
     this.#unproved.delete(session);
-  }
-
-  #add(session: Session): void {
-    let end = () => {};
-    const known = new Promise<void>((resolve) => {
-      end = resolve;
-    });
-    this.#unproved.set(session, { known, end });
   }
 }

@@ -107,7 +107,12 @@ export class Peers {
       session.hasAnswered = true;
       this.#met(session);
     }
-    if (target instanceof EncodedContact) this.#parts.routing.answered(target);
+    if (!(target instanceof EncodedContact)) return;
+    const { routing, bridges } = this.#parts;
+    routing.answered(target);
+    // A bridge that has failed once may keep its session, and is then not met again.
+    const known = target.addresses.length > 1 ? routing.known(target) : undefined;
+    if (known !== undefined) bridges.met(known);
   }
 
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {

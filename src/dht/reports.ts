@@ -32,6 +32,7 @@ const processWarnings = new Set<string>();
 const adviceByCode: Partial<Record<FaultCode, string>> = {
   DIAL_FAILED: 'this node does not answer at its advertised address; see the option `advertise`',
   ARBITER_MISMATCH: 'its arbiter keeps another contact; start all with the same arbiter',
+  TOO_MANY_CONTACTS: `most holders have no room: they are full, or the id has ${limits.partsOfContact} hosts`,
   ID_KEY_MISMATCH: 'the id belongs to another key',
   BAD_SIGNATURE: 'its group signs contacts; start this node with the arbiter `signed()`, too',
 };

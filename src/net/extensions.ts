@@ -258,17 +258,18 @@ export class Extensions {
 function roomBeside(message: Carrier): number {
   switch (message.type) {
     case 'ping':
-      return message.claims === undefined || message.claims.length === 0 ? limits.partsBytes : 0;
+      return message.question === undefined && !message.claims?.length ? limits.partsBytes : 0;
     case 'pong':
-      return limits.partsBytes - (message.confirmed?.length ?? 0);
+      return message.word === undefined ? limits.partsBytes - (message.confirmed?.length ?? 0) : 0;
     case 'findNode':
-      return isAnnouncing(message) ? 0 : limits.partsBytes;
+      return isAnnouncing(message) ? 0 : limits.partsBytes - (message.wanted ? limits.envelopeBytes : 0);
     case 'nodes': {
-      const { exact, contacts, conflicts } = message;
+      const { exact, contacts, conflicts, copy, declined } = message;
       let room = limits.frameBytes - 2 * limits.envelopeBytes - (exact?.contact.bytes.length ?? 0);
       for (const { bytes } of contacts) room -= bytes.length + 2;
       for (const { bytes } of conflicts) room -= bytes.length + 2;
-      return Math.max(0, Math.min(room, limits.partsBytes));
+      const own = (copy ? limits.envelopeBytes + limits.idBytes : 0) + 2 * (declined?.length ?? 0);
+      return Math.max(0, Math.min(room, limits.partsBytes) - own);
     }
   }
 }

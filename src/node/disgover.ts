@@ -16,7 +16,7 @@ import type { Seed } from '../base/contracts/bootstrap-source.js';
 import type { Contact, GivenContact } from '../base/contracts/contact.js';
 import type { Extension, NodeExtensionHost } from '../base/contracts/extension.js';
 import type { Transport } from '../base/contracts/transport.js';
-import { DisgoverError, quote, Refusal, typeName } from '../base/errors.js';
+import { DisgoverError, quote, typeName } from '../base/errors.js';
 import { equalBytes } from '../base/id/bytes.js';
 import { type ContactId, contactIdOf, type IdInput, isIdAlone } from '../base/id/contact-id.js';
 import { bareNameText, looksLikeName } from '../base/id/name.js';
@@ -116,7 +116,8 @@ export class Disgover {
    *
    * If `register` and `unregister` calls for one id overlap, the last call wins. A failed or aborted call
    * undoes a new registration; a changed registration stays.
-   * @returns The current contact. It differs from the given one if the arbiter prefers another.
+   * @returns The contact that others will find. If it is another host's, this registration stays, and counts
+   * again when that one ends.
    * @throws DisgoverError `ERR_BAD_CONTACT`, `ERR_BAD_ID`, other contact errors; errors of `arbiterDefaults`.
    */
   register<Data>(contact: GivenContact<Data>, options: RegisterOptions = NO_OPTIONS): Promise<Contact<Data>> {
@@ -148,10 +149,11 @@ export class Disgover {
   }
 
   /**
-   * Finds the contact of an id. Resolves to `undefined` if the k closest nodes do not know it, or if the
-   * lookup has used its 64 requests (`trace` shows which). Identical concurrent finds share one lookup.
-   * @throws DisgoverError `ERR_NO_NODES` if no node could be asked, which does not mean "not found";
-   * `ERR_BAD_ID`, `ERR_LOOKUP_TIMEOUT`, `ERR_BUSY`, `ERR_CLOSED`; or the signal's reason.
+   * Finds the arbiter's result for the current registrations of an id, at most `maxAgeMs` behind. Resolves to
+   * `undefined` if the closest nodes deny the id. Identical concurrent finds share one lookup. `docs/API.md`
+   * has the promises and their limits.
+   * @throws DisgoverError `ERR_NO_NODES` or `ERR_LOOKUP_TIMEOUT` if too few nodes answer, so the id may exist;
+   * `ERR_BAD_ID`, `ERR_BUSY`, `ERR_CLOSED`; or the signal's reason.
    */
   async find<Data = unknown>(id: IdInput, options: FindOptions = {}): Promise<Contact<Data> | undefined> {
     this.#check(checkFind('find', options).signal);
@@ -243,8 +245,8 @@ export class Disgover {
     const { contacts, options } = this.#engine;
     const isSame = contact === asked || equalBytes(contact.bytes, asked.bytes);
     if (isSame && options.arbiterAdmission === undefined) return asked.contact;
-    const observed = contacts.pinged(contact);
-    if (observed instanceof Refusal) throw DisgoverError.from(observed);
+    const refusal = contacts.pinged(contact);
+    if (refusal !== undefined) throw DisgoverError.from(refusal);
     return contact.contact;
   }
 
@@ -258,8 +260,8 @@ export class Disgover {
   }
 
   /**
-   * Reports that a found contact did not work. The contact leaves the cache and the routing table, so the
-   * next find asks the network. Replies cannot bring it back for 5 s, doubled with each report up to 10 min.
+   * Reports that a found contact did not work. The contact leaves the cache and the routing table. For 5 s,
+   * doubled with each report up to 10 min, finds return it only if its host confirms it.
    * Given only an id or a name, the call reports the contact that the node knows under that id.
    * @throws DisgoverError as `register`.
    */

@@ -1,10 +1,12 @@
 // Forwards request outcomes and routing table events to the parts of the node that react to them.
 
+import type { Runtime } from '../base/contracts/runtime.js';
 import type { DisgoverError } from '../base/errors.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
 import type { HandOver } from '../dht/holder/hand-over.js';
+import type { SilentNodes } from '../dht/lookup/silent-nodes.js';
 import type { Peers } from '../dht/peers.js';
 import type { Registrar } from '../dht/registrar/registrar.js';
 import type { Bridges } from '../dht/relay/bridges.js';
@@ -16,6 +18,9 @@ import { wasNotDialled } from '../net/session/dial-policy.js';
 import type { Session } from '../net/session/session.js';
 
 export interface DispatcherParts {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly routing: { known(node: EncodedContact): EncodedContact | undefined };
+  readonly silentNodes: SilentNodes;
   readonly reports: Reports;
   readonly contacts: Contacts;
   readonly bridges: Bridges;
@@ -34,22 +39,26 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
 
   onAnswered(target: DialTarget, session: Session): void {
     const { peers, registrar, contacts } = this.#parts;
-    if (target instanceof EncodedContact) contacts.deadHosts.delete(target);
+    if (target instanceof EncodedContact) {
+      contacts.deadHosts.delete(target);
+      this.#parts.silentNodes.forget(target);
+    }
     peers.onAnswered(target, session);
     registrar.triggers.onAnswered();
   }
 
   onFailed(target: DialTarget, error: DisgoverError, askedAt: number): void {
-    const { reports, peers, registrar } = this.#parts;
+    const { reports, peers, registrar, silentNodes, routing, options } = this.#parts;
     reports.count('requestFailed', error.fault);
+    if (target instanceof EncodedContact)
+      silentNodes.failed(target, error, options.runtime.now(), routing.known(target) !== undefined);
     peers.onFailed(target, error, askedAt);
     if (target instanceof EncodedContact && !wasNotDialled(error)) registrar.triggers.onSilent(target.id);
   }
 
   onTick(): void {
-    const { contacts, registrar, handOver } = this.#parts;
+    const { contacts, registrar } = this.#parts;
     contacts.held.dropExpired();
-    handOver.onNodesChanged();
     registrar.triggers.onTick();
   }
 
@@ -58,7 +67,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     reports.table('nodeAdded', node);
     bootstrap.onNode(node);
     registrar.onNode(node);
-    handOver.onNodesChanged();
+    handOver.joined(node);
   }
 
   onRemoved(node: EncodedContact): void {
@@ -73,7 +82,8 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
   onReplaced(former: EncodedContact, by?: EncodedContact): void {
     const { bridges, contacts } = this.#parts;
     bridges.failed(former.id);
+    this.#parts.silentNodes.forget(former);
     contacts.cache.delete(former.id);
-    if (by !== undefined) contacts.replaced(former);
+    if (by !== undefined) contacts.replicas.replaced(former);
   }
 }

@@ -12,9 +12,12 @@ import { wallClock } from '../base/runtime/wall-clock.js';
 import { addressesOf, haveSameAddresses, isRelayedOnly } from '../base/wire/addresses.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
 import { retainInterner } from '../base/wire/contact-interner.js';
-import type { Nodes, Target } from '../base/wire/messages.js';
+import type { Nodes } from '../base/wire/messages.js';
 import { Bootstrap } from '../dht/bootstrap/bootstrap.js';
 import { SelfLookup } from '../dht/bootstrap/self-lookup.js';
+import { Confirmer } from '../dht/confirm/confirmer.js';
+import { HostChecks } from '../dht/confirm/host-checks.js';
+import { Notices } from '../dht/confirm/notices.js';
 import { Admission } from '../dht/contacts/admission.js';
 import { Arbitration } from '../dht/contacts/arbitrate.js';
 import { Contacts } from '../dht/contacts/contacts.js';
@@ -22,13 +25,14 @@ import { HandOver } from '../dht/holder/hand-over.js';
 import { Holder } from '../dht/holder/holder.js';
 import { Finder } from '../dht/lookup/find.js';
 import { LookupRunner } from '../dht/lookup/lookup-runner.js';
+import { SilentNodes } from '../dht/lookup/silent-nodes.js';
 import type { ResolvedOptions } from '../dht/options.js';
 import { OwnNode } from '../dht/own-node.js';
 import { Peers } from '../dht/peers.js';
 import { liftWithdrawals } from '../dht/registrar/publish/lift-withdrawals.js';
 import { Registrar } from '../dht/registrar/registrar.js';
-import { askHost } from '../dht/relay/ask-host.js';
 import { Bridges } from '../dht/relay/bridges.js';
+import { OutOfReach } from '../dht/relay/out-of-reach.js';
 import { RelayService } from '../dht/relay/relay-service.js';
 import { Reports } from '../dht/reports.js';
 import { Quarantine } from '../dht/routing/quarantine.js';
@@ -38,6 +42,7 @@ import { type NodesQuery, type RequestOptions, RpcClient } from '../net/rpc/clie
 import { DialPolicy } from '../net/session/dial-policy.js';
 import { PeerKeyCache } from '../net/session/peer-key-cache.js';
 import { RateLimiter } from '../net/session/rate-limiter.js';
+import type { RoundTrip } from '../net/session/round-trip.js';
 import { SeenNonces } from '../net/session/seen-nonces.js';
 import { SessionPool } from '../net/session/session-pool.js';
 import { Dispatcher } from './dispatcher.js';
@@ -62,12 +67,19 @@ export class Engine {
   readonly seenNonces = new SeenNonces();
   readonly dialPolicy: DialPolicy;
   readonly rateLimiter: RateLimiter;
+  /** The round-trip estimate over all peers. */
+  readonly roundTrip: RoundTrip;
   readonly pool: SessionPool;
   readonly client: RpcClient;
   readonly peers: Peers;
   readonly bridges: Bridges;
   readonly routing: Routing;
   readonly lookupRunner: LookupRunner;
+  readonly silentNodes = new SilentNodes();
+  readonly outOfReach: OutOfReach;
+  readonly hostChecks: HostChecks;
+  readonly confirmer: Confirmer;
+  readonly notices: Notices;
   readonly finder: Finder;
   readonly holder: Holder;
   readonly handOver: HandOver;
@@ -103,7 +115,9 @@ export class Engine {
     this.peerKeys = new PeerKeyCache(() => runtime.randomBytes(SEED_BYTES));
     this.dialPolicy = new DialPolicy(this);
     this.rateLimiter = new RateLimiter(this);
-    this.pool = new SessionPool(options.transports, new Inbound(this), this.dialPolicy);
+    const inbound = new Inbound(this);
+    this.roundTrip = inbound.roundTrip;
+    this.pool = new SessionPool(options.transports, inbound, this.dialPolicy);
     this.client = new RpcClient(this.pool, dispatcher);
 
     // Routing
@@ -127,6 +141,10 @@ export class Engine {
     this.bootstrap = new Bootstrap(this);
 
     // Finding, holding and registering
+    this.outOfReach = new OutOfReach(this);
+    this.hostChecks = new HostChecks(this);
+    this.confirmer = new Confirmer(this);
+    this.notices = new Notices(this);
     this.finder = new Finder(this);
     this.holder = new Holder(this);
     this.handOver = new HandOver(this);
@@ -173,27 +191,24 @@ export class Engine {
       return Promise.reject(DisgoverError.from(parsed));
     }
     return this.client.findNode(contact, query, options, (nodes) => {
-      if ('id' in query.target) this.routing.heard(nodes.contacts, contact);
+      if ('id' in query.target) {
+        this.routing.heard(nodes.contacts, contact);
+        this.outOfReach.heard(nodes, contact);
+      }
       return nodes.mark === undefined ? nodes : liftWithdrawals(contact, query, nodes, this, options);
     }) as Promise<Nodes>;
   }
 
   /** Asks a bridge (a node with transports that we lack) to run the lookup. @throws as `RpcClient.ping`. */
-  async findThrough(bridge: EncodedContact, target: Target, signal: Abortable): Promise<Nodes> {
+  async findThrough(bridge: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes> {
     try {
-      return await this.client.findThrough(bridge, target, { signal });
+      return await this.client.findThrough(bridge, query, { signal });
     } catch (error) {
       // A bridge that limits our rate is alive.
       const isBusy = error instanceof DisgoverError && error.code === 'ERR_RATE_LIMITED';
       if (!signal.aborted && !isBusy) this.bridges.failed(bridge.id);
       throw error;
     }
-  }
-
-  /** The host's current contact, or `undefined` if it does not host the id. @throws as `RpcClient.ping`. */
-  async askHost(contact: EncodedContact, signal: Abortable): Promise<EncodedContact | undefined> {
-    if (this.isHostOf(contact)) return this.contacts.hosted(contact.id);
-    return askHost(contact, this, signal, (current) => current);
   }
 
   /** The contact of the node at an address. @throws as `RpcClient.ping`. */
@@ -233,7 +248,7 @@ export class Engine {
     const sourcesClosed = this.bootstrap.close();
     this.routing.close();
     this.pool.close();
-    this.alarms.clear();
+    this.alarms.close();
     this.tickBudget.close();
     this.#releaseInterner();
     return sourcesClosed;

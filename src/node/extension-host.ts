@@ -97,7 +97,9 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
     routing.left(node);
     contacts.cache.forgetHost(node);
     contacts.deadHosts.add(node);
-    contacts.registrations.restore((current) => contacts.isOfDeadHost(current));
+    contacts.registrations.restore(
+      ({ contact, isMerge }) => !isMerge && contacts.deadHosts.hasHostOf(contact),
+    );
   }
 
   answered(contact: Contact): void {
@@ -123,13 +125,13 @@ export class EngineExtensionHost implements NodeExtensionHost, Registrations {
   }
 
   isShared(own: Contact, other: Contact): boolean {
-    const { arbitration } = this.#engine;
-    const current = EncodedContact.from(other);
-    return (
-      arbitration.isPart(current) ||
-      arbitration.isMerged(EncodedContact.from(own), current) ||
-      arbitration.isOfSeveral(current)
-    );
+    const { arbitration, contacts } = this.#engine;
+    const [ours, theirs] = [EncodedContact.from(own), EncodedContact.from(other)];
+    if (arbitration.isSet(theirs)) return true;
+    const rival = contacts.registrations.rival(theirs.id);
+    if (rival?.isMerge && rival.contact.equals(theirs)) return true;
+    const result = arbitration.decide(ours, theirs);
+    return !result.equals(ours) && !result.equals(theirs);
   }
 
   get number(): number {

@@ -4,7 +4,6 @@ import { areDifferentArbiters } from '../base/arbiter/described.js';
 import type { Refusal } from '../base/errors.js';
 import type { ContactId } from '../base/id/contact-id.js';
 import type { Key } from '../base/id/key.js';
-import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import type { TickBudget } from '../base/runtime/tick-budget.js';
 import type { EncodedContact } from '../base/wire/contact-codec.js';
@@ -13,7 +12,9 @@ import {
   type FindNode,
   type HandedOver,
   NONCE_BYTES,
+  type Question,
   type Request,
+  type Wanted,
 } from '../base/wire/messages.js';
 import type { Contacts } from '../dht/contacts/contacts.js';
 import type { HandOver } from '../dht/holder/hand-over.js';
@@ -155,22 +156,20 @@ export class Inbound implements SessionHost, ReceiveParts {
     return this.#parts.contacts.hosted(id);
   }
 
-  exact(id: ContactId): ReturnType<Contacts['exact']> {
-    const { contacts, extensions } = this.#parts;
-    const exact = contacts.exact(id);
-    if (exact === undefined || contacts.staleness(exact.contact) !== 'ended') return exact;
-    // The held contact has ended. An extension may know another registration of the id, which now wins.
-    const listed = extensions.find(id);
-    return listed && { contact: listed, ttlMs: Math.min(exact.ttlMs, limits.cacheMs) };
+  wordOn(id: ContactId, question: Question): ReturnType<Registrar['wordOn']> {
+    return this.#parts.registrar.wordOn(id, question);
   }
 
-  isInDoubt(contact: EncodedContact): boolean {
-    const { handOver, contacts } = this.#parts;
-    return handOver.isInDoubt(contact) || contacts.staleness(contact) === 'doubtful';
+  exact(id: ContactId, wanted?: Wanted): ReturnType<Holder['exact']> {
+    return this.#parts.holder.exact(id, wanted);
   }
 
   closest(target: Key, count: number, asker: Session): readonly EncodedContact[] {
     return this.#parts.routing.closest(target, count, reachOf(asker));
+  }
+
+  isHolder(target: Key, asker: Session): boolean {
+    return !this.#parts.routing.isTooFarToHold(target, reachOf(asker));
   }
 
   isBeyond(asker: Session): boolean {
@@ -181,12 +180,20 @@ export class Inbound implements SessionHost, ReceiveParts {
     return this.#parts.holder.isUnreached(asker);
   }
 
-  findFor(id: ContactId, asker: Session): ReturnType<RelayService['find']> {
-    return this.#parts.relayService.find(id, asker);
+  isDeferred(asker: Session): boolean {
+    return this.#parts.holder.isDeferred(asker);
   }
 
-  passOn(id: ContactId, asker: Session): ReturnType<RelayService['ping']> {
-    return this.#parts.relayService.ping(id, asker);
+  isDeclined(contact: EncodedContact): boolean {
+    return this.#parts.contacts.held.isDeclined(contact);
+  }
+
+  findFor(id: ContactId, asker: Session, wanted: Wanted): ReturnType<RelayService['find']> {
+    return this.#parts.relayService.find(id, asker, wanted);
+  }
+
+  passOn(id: ContactId, asker: Session, question?: Question): ReturnType<RelayService['ping']> {
+    return this.#parts.relayService.ping(id, asker, question);
   }
 
   ready(request: FindNode, session: Session): Promise<void> | undefined {
@@ -194,16 +201,12 @@ export class Inbound implements SessionHost, ReceiveParts {
     return holder.ready(request, session) ?? peers.ready(request, session);
   }
 
-  announced(contact: EncodedContact, session: Session, afterMark?: number): ReturnType<Holder['announced']> {
-    return this.#parts.holder.announced(contact, session, afterMark);
+  announced(contact: EncodedContact, session: Session, request: FindNode): ReturnType<Holder['announced']> {
+    return this.#parts.holder.announced(contact, session, request);
   }
 
-  markFor(announced: readonly EncodedContact[], { peer }: Session): number | undefined {
-    return this.#parts.contacts.markFor(announced, (peer as EncodedContact).id);
-  }
-
-  withdrawn(contact: EncodedContact, session: Session): Refusal | undefined {
-    return this.#parts.holder.withdrawn(contact, session);
+  withdrawn(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined {
+    return this.#parts.holder.withdrawn(contact, session, request);
   }
 
   joined({ peer }: Session): void {

@@ -30,7 +30,8 @@ export function snapshotOf(engine: Engine): Snapshot {
   const { self, bootstrap, routing, bridges, contacts, pool, dialPolicy, lookupRunner, unreachable } = engine;
   const { registrar, relayService, peerKeys, seenNonces, handOver, rateLimiter, options, reports } = engine;
   const { finds, relayed, onward } = relayService.sizes();
-  const { relays, relaysFailed, relayedEntities, republications, withdrawals } = registrar.sizes();
+  const { relays, relaysFailed, relayedEntities, republications, withdrawals, redeliveries } =
+    registrar.sizes();
   const { table, replacements, quarantine, verifications, lost, hints, residents } = routing.sizes();
   return {
     contact: self.contact.contact,
@@ -56,6 +57,10 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'cache', size: contacts.cache.size, cap: limits.cacheEntries },
       { name: 'misses', size: contacts.cache.misses, cap: limits.misses },
       { name: 'held', size: contacts.held.size, cap: limits.heldEntries },
+      { name: 'silentHosts', size: engine.hostChecks.silentHosts, cap: limits.silentHosts },
+      { name: 'silentNodes', size: engine.silentNodes.size, cap: limits.silentHosts },
+      { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
+      { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
       { name: 'unconfirmed', size: handOver.unconfirmed, cap: MAX_UNCONFIRMED },
       { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },

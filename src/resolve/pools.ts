@@ -20,6 +20,7 @@ interface Loading {
   readonly exact: Promise<Pool>;
   /** The last list, if the source is slow or away. */
   readonly timely: Promise<Pool>;
+  readonly isFresh: boolean;
 }
 
 const MAX_NAMES = 10_000;
@@ -59,11 +60,14 @@ export class Pools {
       this.runtime.now() < validUntil && version === this.source.version?.(name, pool.endpoints);
     if (hasAnswer && isRecent && !fresh) return pool;
     this.#entries.set(name, entry);
+    const waits = fresh && this.source.asksHosts;
+    // A lookup from the cache may be under way, and would return the endpoint that has failed.
+    if (waits && entry.loading?.isFresh === false) await entry.loading.timely;
     entry.loading ??= this.#load(name, entry, fresh);
     if (entry.loading === undefined) return pool;
     const { exact, timely } = entry.loading;
-    if (hasAnswer) return timely;
-    return isOptional ? exact.catch((error) => lastList(pool, error)) : exact;
+    if (hasAnswer && !waits) return timely;
+    return hasAnswer || isOptional ? exact.catch((error) => lastList(pool, error)) : exact;
   }
 
   close(): void {
@@ -95,7 +99,7 @@ export class Pools {
     });
     // All calls may wait for `exact`.
     timely.catch(() => {});
-    return { exact, timely };
+    return { exact, timely, isFresh: fresh };
   }
 
   #keep(entry: Entry, endpoints: readonly Endpoint[]): Pool {

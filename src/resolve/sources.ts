@@ -20,6 +20,8 @@ export interface Source {
   lookUp(name: string, fresh: boolean, last: Pool): readonly Endpoint[] | Promise<readonly Endpoint[]>;
   /** How long a result is used. */
   readonly maxAgeMs: number;
+  /** A fresh lookup asks the hosts. A silent one delays it, and then it may find another, so calls wait. */
+  readonly asksHosts?: boolean;
   /** A number that differs when `known` may be out of date. */
   version?(name: string, known: readonly Endpoint[]): number;
   /** The host of the agent. The interceptor must not resolve it: that would ask the agent. */
@@ -72,6 +74,7 @@ function ofNode(node: Node, signal: AbortSignal): Source {
       resolveName({ instances: () => [], entity: () => node.find(idOf(name), { fresh, signal }) }, name),
     // The node has a cache of its own.
     maxAgeMs: 0,
+    asksHosts: true,
   };
 }
 

@@ -46,6 +46,13 @@ describe('AgentClient', () => {
 
   afterEach(() => agent.close());
 
+  it('sends alive and every maximum age that a node takes', async () => {
+    await client.put(printer);
+    for (const maxAgeMs of [0, 0.5, 5_000, Infinity])
+      expect((await client.find(id, { fresh: true, alive: true, maxAgeMs }))?.id).to.equal(id);
+    await expectCode(client.find(id, { maxAgeMs: -1 }), 'ERR_BAD_DURATION');
+  });
+
   it('warns once of a miss if a service has the name, or if the id looks like a name', async () => {
     await client.put(printer);
     const warnings: string[] = [];

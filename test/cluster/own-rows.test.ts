@@ -20,8 +20,7 @@ function started(isHeld = false) {
   });
   own = new OwnRows({ origin, directory, registrations, run: 1, isHeld, onRows: () => {} });
   const register = (name: string, data = 1) => {
-    const contact = encodedOf(name, { data });
-    registrations.set(contact, contact, 0);
+    registrations.set(encodedOf(name, { data }));
   };
   const data = (name: string) => directory.find(idOf(name))?.contact.data;
   return { registrations, directory, own, register, data };

@@ -59,6 +59,7 @@ export const arbiters = [
   'signed',
   'g-set',
   'g-set with leases',
+  'nested set',
 ] as const;
 
 export type Kind = keyof typeof weights | keyof typeof controlWeights;
@@ -126,7 +127,10 @@ export function titleOf({ arbiter, control }: History): string {
 }
 
 /** Leaves out steps for as long as the history stays wrong. */
-export async function shrink(history: History, isWrong: (history: History) => Promise<boolean>) {
+export async function shrink<Whole extends { readonly steps: readonly unknown[] }>(
+  history: Whole,
+  isWrong: (history: Whole) => Promise<boolean>,
+): Promise<Whole> {
   let { steps } = history;
   for (const size of [8, 4, 2, 1, 1]) {
     for (let end = steps.length; end > 0; end -= size) {

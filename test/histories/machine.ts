@@ -8,9 +8,10 @@ import { Permits } from '../../src/agent/http/watch/permits.js';
 import { Identity } from '../../src/base/identity/identity.js';
 import { limits } from '../../src/base/limits.js';
 import { type Cluster, type ClusterOptions, joinCluster } from '../../src/cluster/index.js';
-import { Disgover, type DisgoverOptions, type Runtime } from '../../src/index.js';
+import { Disgover, type DisgoverOptions } from '../../src/index.js';
 import { SimulatedNetwork, VirtualRuntime } from '../../src/testing/index.js';
 import { memory } from '../../transports/memory/index.js';
+import { SimulatedProcess } from '../support/simulated-process.js';
 import { ControlStore } from './control/store.js';
 import { Disk } from './disk.js';
 
@@ -70,8 +71,7 @@ export class Machine {
   agent!: Agent;
   readonly #world: World;
   #app!: ReturnType<typeof makeApp>;
-  /** `overdue`: the timers that wait for the end of a pause. */
-  #process: { hasEnded: boolean; overdue?: Set<() => void> | undefined } = { hasEnded: true };
+  #process: SimulatedProcess | undefined;
 
   constructor(world: World, slot: number, kind: Machine['kind'], host = `127.1.0.${slot + 1}`) {
     this.#world = world;
@@ -94,7 +94,7 @@ export class Machine {
   }
 
   get isPaused(): boolean {
-    return this.#process.overdue !== undefined;
+    return this.#process?.isPaused ?? false;
   }
 
   async start(options: Partial<AgentOptions> = {}, signal?: AbortSignal): Promise<void> {
@@ -105,11 +105,12 @@ export class Machine {
       onLog(this, message);
     };
     network.restart(host);
+    this.#process = new SimulatedProcess(this.#world.runtime, () => this.clockMs);
     const node = {
       transport: memory({ network, host, port }),
       seeds: machines.filter((other) => other !== this).map(({ host, port }) => `memory://${host}:${port}`),
       identity: this.identity,
-      runtime: this.#newProcess(),
+      runtime: this.#process,
       logger: { debug() {}, info: write, warn: write, error: write },
       ...nodeOptions(slot),
     };
@@ -140,7 +141,7 @@ export class Machine {
     this.isUp = false;
     if (how === 'close') await (this.agent?.close(options) ?? this.node.close());
     if (how === 'kill') this.disk.sync();
-    this.#process.hasEnded = true;
+    this.#process?.end();
     this.#world.network.crash(this.host);
     // The ended process would dial again if its host returned before its links have broken.
     await this.#world.runtime.sleep(50);
@@ -148,13 +149,7 @@ export class Machine {
 
   /** Holds the timers of the process back. Returns the function that lets them run. */
   pause(): () => void {
-    const process = this.#process;
-    const overdue = new Set<() => void>();
-    process.overdue = overdue;
-    return () => {
-      process.overdue = undefined;
-      for (const run of overdue) this.#world.runtime.setTimer(0, run);
-    };
+    return (this.#process as SimulatedProcess).pause();
   }
 
   async ask(method: string, url: string, body?: object, headers: Record<string, string> = {}) {
@@ -182,31 +177,6 @@ export class Machine {
         const own = { permits: new Permits(() => limits.http), dataDir: undefined };
         this.#app = makeApp(Object.assign(Object.create(parts), own));
         return { url: `http://${this.host}`, reload() {}, close: async () => {} };
-      },
-    };
-  }
-
-  #newProcess(): Runtime {
-    const { runtime } = this.#world;
-    this.#process = { hasEnded: false };
-    const process = this.#process;
-    return {
-      now: () => runtime.now(),
-      wallClock: () => runtime.wallClock() + this.clockMs,
-      randomBytes: (count) => runtime.randomBytes(count),
-      setTimer(ms, run) {
-        let isCancelled = false;
-        const fire = () => {
-          if (process.overdue !== undefined) process.overdue.add(fire);
-          else if (!process.hasEnded && !isCancelled) run();
-        };
-        const timer = runtime.setTimer(ms, fire);
-        return {
-          cancel() {
-            isCancelled = true;
-            timer.cancel();
-          },
-        };
       },
     };
   }

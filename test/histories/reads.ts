@@ -7,7 +7,7 @@ import { dnsOf } from '../support/responders.js';
 import { linkOf } from './faults.js';
 import { names } from './history.js';
 import type { Machine } from './machine.js';
-import type { Data, Scene } from './scene.js';
+import { type Data, hostsOf, type Scene } from './scene.js';
 import { SERVER } from './writes.js';
 
 /** Longer than a suspicion lasts. */
@@ -16,7 +16,6 @@ const LINKED_MS = 60_000;
 const NOT_CRITICAL = encodeURIComponent('not Checks.Status == critical');
 
 const portOf = (contact: Contact | undefined) => (contact?.data as Data | undefined)?.port;
-const hostsOf = (contact: Contact | undefined) => (contact?.data as Data | undefined)?.hosts ?? [];
 const valuesOf = (contacts: readonly Contact[]) =>
   contacts.flatMap((contact) => portOf(contact) ?? []).sort();
 const textOf = (contacts: Iterable<Contact>) => Array.from(contacts, (one) => JSON.stringify(one)).sort();
@@ -82,6 +81,12 @@ export async function checkSettled(scene: Scene): Promise<void> {
     assert(allowed.has(value), `${key} is ${value}, and should be ${[...allowed].map(String).join(' or ')}`);
     if (running.length === world.machines.length && !scene.isSet) model.decide(key, value);
   }
+  for (const name of scene.isSet ? names : []) {
+    const hosts = running[0]?.cluster.hosts(idOf(name)) ?? [];
+    const slots = running.filter(({ node }) => hosts.includes(node.id)).map(({ slot }) => slot);
+    const members = hostsOf(list.find(({ id }) => id === idOf(name)));
+    assert.deepEqual(members, slots, `${name} has the members ${members}, and the hosts ${slots}`);
+  }
   for (const { slot, node } of agents) {
     const expected = model.agentMaintenance.get(slot);
     for (const { cluster } of expected === 'unsure' ? [] : running) {
@@ -144,7 +149,11 @@ async function checkRoutes(agent: Machine, list: readonly Contact[]): Promise<vo
   assert.equal((await get('/registry/list'))[SERVER]?.last_update, serverIn(list), '/registry/list differs');
 }
 
-async function checkFinds({ history, running }: Scene, machine: Machine, name: string): Promise<void> {
+async function checkFinds(
+  { history, running, isSet, model }: Scene,
+  machine: Machine,
+  name: string,
+): Promise<void> {
   const { node, cluster, slot, kind } = machine;
   const id = idOf(name);
   const get = async (url: string) => {
@@ -160,7 +169,7 @@ async function checkFinds({ history, running }: Scene, machine: Machine, name: s
       '/v1/names': () => get(`/v1/names/${name}`),
     }),
   };
-  if (kind === 'agent' && running.length > 1 && !history.arbiter.startsWith('g-set')) {
+  if (kind === 'agent' && running.length > 1 && !isSet) {
     const listed = portOf(cluster.get(id));
     const { rcode, answers } = await dnsOf(machine.agent)(`${name}.disgover`, 'SRV');
     const isRight = listed === undefined ? rcode === 'NXDOMAIN' : answers[0]?.data.port === listed;
@@ -174,9 +183,10 @@ async function checkFinds({ history, running }: Scene, machine: Machine, name: s
     if (JSON.stringify(cluster.get(id)) !== JSON.stringify(listed)) continue;
     const message = `${way} of ${name} at ${slot} gives ${JSON.stringify(found)}, the list ${JSON.stringify(listed)}`;
     // Holders keep the members of a set without leases after their hosts have gone.
-    if (history.arbiter === 'g-set')
+    const wasPut = (host: number) => model.entries.some(({ key }) => key === `${name}@${host}`);
+    if (isSet && history.arbiter !== 'g-set with leases')
       assert(
-        hostsOf(listed).every((host) => hostsOf(found).includes(host)),
+        hostsOf(listed).every((host) => hostsOf(found).includes(host)) && hostsOf(found).every(wasPut),
         message,
       );
     else assert.deepEqual(found?.data, listed?.data, message);

@@ -4,6 +4,7 @@ import { gSet } from '../../arbiters/g-set.js';
 import { lastWriteWins } from '../../arbiters/last-write-wins.js';
 import { signed } from '../../arbiters/signed.js';
 import type { Contact, DisgoverOptions } from '../../src/index.js';
+import { vectorClock } from '../../src/plugin.js';
 import { ControlPlane } from './control/plane.js';
 import type { Image } from './disk.js';
 import type { History } from './history.js';
@@ -16,6 +17,8 @@ export interface Data {
   readonly priority?: number;
   /** In a set: the slots of the hosts. */
   readonly hosts?: readonly number[];
+  /** The same in a nested set. */
+  readonly pool?: { readonly hosts: readonly number[] };
 }
 
 /** A request that has registered something. */
@@ -31,7 +34,24 @@ export interface Sent {
 export const targetsOf = (value: number) => [`127.0.0.1:${value}`, `127.0.0.2:${value}`];
 
 const rank = ({ data }: Contact) => `${(data as Data)?.priority ?? 0} ${(data as Data)?.port}`;
+const { arbiter: latest, arbiterDefaults } = vectorClock();
 const owner = identityOf('owner');
+
+export function hostsOf(contact: Contact | undefined): readonly number[] {
+  const data = contact?.data as Data | undefined;
+  return (data?.pool ?? data)?.hosts ?? [];
+}
+
+/** A user's arbiter that says nothing about sets. Only its results show that it merges. */
+function mergeNested(a: Contact | undefined, b: Contact): Contact {
+  if (a === undefined) return b;
+  const withHosts = (one: Contact, hosts: number[]) => ({
+    ...one,
+    data: { ...(one.data as Data), pool: { hosts } },
+  });
+  const hosts = [...new Set([...hostsOf(a), ...hostsOf(b)])].sort();
+  return hosts.length === 0 ? latest(a, b) : withHosts(latest(withHosts(a, []), withHosts(b, [])), hosts);
+}
 
 const arbiters: Record<History['arbiter'], () => Partial<DisgoverOptions>> = {
   'vector-clock': () => ({}),
@@ -43,6 +63,7 @@ const arbiters: Record<History['arbiter'], () => Partial<DisgoverOptions>> = {
   signed: () => signed({ identity: owner }),
   'g-set': () => gSet({ path: 'hosts' }),
   'g-set with leases': () => gSet({ path: 'hosts', leases: true }),
+  'nested set': () => ({ arbiter: mergeNested, arbiterDefaults }),
 };
 
 /** Gets each line of the story, and the details between them. */
@@ -72,7 +93,7 @@ export class Scene {
   constructor(history: History, print?: Print) {
     this.#print = print;
     this.history = history;
-    this.isSet = history.arbiter.startsWith('g-set');
+    this.isSet = history.arbiter.includes('set');
     this.world = new World(history.seed, () => ({ k: history.k, ...arbiters[history.arbiter]() }));
     this.#startedAt = this.now;
     this.model = new Model({

@@ -6,7 +6,7 @@ import { idOf } from '../../src/index.js';
 import { type Choose, names } from './history.js';
 import type { Machine } from './machine.js';
 import type { Write } from './model.js';
-import { type Data, type Scene, type Sent, targetsOf } from './scene.js';
+import { type Data, hostsOf, type Scene, type Sent, targetsOf } from './scene.js';
 
 /** `value`: a number that no other step has. */
 export type Action = (scene: Scene, choose: Choose, value: number) => Promise<void> | void;
@@ -30,7 +30,8 @@ async function send(scene: Scene, machine: Machine, ...request: Parameters<Machi
 }
 
 function contactOf(scene: Scene, { slot }: Machine, choose: Choose, port: number) {
-  const data: Data = { port, priority: choose([1, 1, 1, 2]), ...(scene.isSet && { hosts: [slot] }) };
+  const set = scene.history.arbiter === 'nested set' ? { pool: { hosts: [slot] } } : { hosts: [slot] };
+  const data: Data = { port, priority: choose([1, 1, 1, 2]), ...(scene.isSet && set) };
   return { service: 'web', data };
 }
 
@@ -180,13 +181,21 @@ export const writes = {
       for (const entry of model.hosted(key, machine.slot)) entry.isDropped = true;
       return;
     }
-    const listed = machine.cluster.get(idOf(name))?.data as Data | undefined;
+    const contact = machine.cluster.get(idOf(name));
+    const listed = contact?.data as Data | undefined;
+    // Without a merge, this arbiter's set looks like a single registration, which any agent can delete.
+    const looksSingle =
+      scene.history.arbiter === 'nested set' &&
+      hostsOf(contact).length < 2 &&
+      !certainlyHas(scene, key, machine);
     const { status, isSure, mayCount } = await send(scene, machine, 'DELETE', `/v1/names/${name}`);
     const isKnown = model.entries.some(
       (one) => one.key === key && one.kind === 'record' && one.seenAt.has(machine.slot) && model.exists(one),
     );
     assert(status !== 404 || !isKnown, 'the agent denies a registration that it has seen');
     if (mayCount) model.delete(key, machine.slot, isSure, listed?.port);
+    for (const entry of mayCount && looksSingle ? model.entries : [])
+      entry.mayBeGone ||= entry.kind === 'record' && entry.key.startsWith(`${name}@`);
   },
 
   check(scene, choose) {

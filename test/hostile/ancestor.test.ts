@@ -10,7 +10,17 @@ import type { ArbiterFunction, Contact } from '../../src/index.js';
 import { contactWith } from '../support/bad-json.js';
 import { expectCode } from '../support/expect-code.js';
 import { idOf, keyAtDistance, keyOfName } from '../support/ids.js';
-import { frames, type NodesFields, RawListener, RawPeer, short, u8, u16, u32 } from '../support/raw-peer.js';
+import {
+  frames,
+  type NodesFields,
+  type RawContact,
+  RawListener,
+  RawPeer,
+  short,
+  u8,
+  u16,
+  u32,
+} from '../support/raw-peer.js';
 import { Victim } from '../support/victim.js';
 
 const x = idOf('x');
@@ -44,13 +54,16 @@ describe('the faults of the predecessor library', () => {
     return listener;
   };
 
-  /** Announces the contacts, one after the other, and lets go. */
+  /** Announces the contacts one after the other, each from a host of its own. */
   const announce = async (...contacts: (Contact | Record<string, unknown>)[]) => {
-    const peer = await RawPeer.greeted(victim.address);
-    for (const contact of contacts) await peer.found({ target: { id: x }, announced: [contact as Contact] });
-    const { exact } = await peer.found({ target: { id: (contacts[0] as Contact).id } });
-    peer.close();
-    return exact?.contact;
+    let exact: RawContact | undefined;
+    for (const [i, contact] of contacts.entries()) {
+      const peer = await RawPeer.greeted(victim.address, { id: idOf(`host ${i}`) });
+      await peer.found({ target: { id: x }, announced: [contact as Contact] });
+      exact = (await peer.found({ target: { id: (contacts[0] as Contact).id } })).exact?.contact;
+      peer.close();
+    }
+    return exact;
   };
 
   context('ping-without-sender', () => {
@@ -209,8 +222,8 @@ describe('the faults of the predecessor library', () => {
       const { transport } = silent.contact;
       const contacts = Array.from({ length: 20 }, (_, i) => ({ id: idOf(`${i}`), transport }));
       await publisher({ contacts });
-      // The one that answered does not know it, and was the only one to answer.
-      await settles(undefined, () => silent.accept());
+      // Only one of the closest nodes has answered, so the id may exist.
+      await settles('ERR_LOOKUP_TIMEOUT', () => silent.accept());
     });
   });
 
@@ -274,6 +287,15 @@ describe('the faults of the predecessor library', () => {
       for (const { distanceBits } of steps) expect(distanceBits).to.be.within(1, 256);
       await victim.expectSound();
     });
+  });
+
+  it('does not hold what another node calls a merge, if its arbiter never merges', async () => {
+    const held = await announce({ id: x, data: 'true' });
+    await publisher({ exact: { contact: { id: x, vectorClock: 99 }, ttlSeconds: 3_600 }, isMerge: true });
+    await victim.node.find(x, { agree: 2 });
+    const peer = await RawPeer.greeted(victim.address);
+    expect((await peer.found({ target: { id: x } })).exact?.contact).to.deep.equal(held);
+    peer.close();
   });
 
   context('merge-lost', () => {
@@ -352,8 +374,7 @@ describe('the faults of the predecessor library', () => {
         victim.node.on('arbiterFault', ({ code }) => faults.push(code));
         expect((await announce({ id: x, data: 1 }, { id: x, data: 2 }))?.data).to.equal(1);
         await publisher({ exact: { contact: { id: x, data: 3 }, ttlSeconds: 60 } });
-        expect((await victim.node.trace(x)).found?.data).to.equal(1);
-        expect(faults.length).to.equal(2);
+        expect((await victim.node.find(x))?.data).to.equal(1);
         expect(faults[0]).to.be.oneOf(['ARBITER_THREW', 'ARBITER_BAD_RESULT']);
         await victim.expectSound();
       });

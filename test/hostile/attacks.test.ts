@@ -211,37 +211,28 @@ describe('a node under attack', () => {
     });
 
     it('holds contacts as bytes, and frees their parsed form', () => {
-      const held = new HeldContacts(
-        keyOfName('own'),
-        () => 0,
-        (incumbent) => incumbent,
-      );
-      for (const keep of ['announce', 'lose', 'bury'] as const) {
-        const contact = EncodedContact.ofBytes(contactWith(idOf('x'), Buffer.from('{"data":[[],[]]}')));
-        const parsed = contact.parse();
-        if (keep === 'bury') held.bury(contact);
-        else held.announce(undefined, contact, contact);
-        if (keep === 'lose') {
-          contact.parse();
-          held.announce(contact, EncodedContact.ofBytes(contactWith(idOf('x'), Buffer.from('{}'))), contact);
-        }
-        expect(contact.parse(), keep).not.to.equal(parsed);
-      }
+      const held = new HeldContacts(keyOfName('own'), () => 0);
+      const contact = EncodedContact.ofBytes(contactWith(idOf('x'), Buffer.from('{"data":[[],[]]}')));
+      const parsed = contact.parse();
+      held.set(contact.id, [{ contact, until: 1, seenAt: 0, stamp: 0 }]);
+      const again = held.of(contact.id)[0]?.contact.parse();
+      expect(again).to.deep.equal(parsed);
+      expect(again).not.to.equal(parsed);
+      held.tombstones.add(contact);
+      expect(contact.parse()).not.to.equal(parsed);
     });
 
-    it('counts the addresses of all hosts of a merged contact towards the byte limit', () => {
-      const held = new HeldContacts(
-        keyOfName('own'),
-        () => 0,
-        (incumbent) => incumbent,
-      );
-      const of = (host: string) =>
-        EncodedContact.from({ id: idOf('x'), transport: { type: 'tcp', host: host.repeat(1_000) } });
-      held.announce(undefined, of('a'), of('a'));
-      const before = held.bytes;
-      for (const host of ['b', 'c', 'd'])
-        held.announce(of('a'), of(host), EncodedContact.from({ id: idOf('x') }));
-      expect(held.bytes).to.be.above(before + 2_000);
+    it('counts the copies of all hosts of an id towards the byte limit', () => {
+      const held = new HeldContacts(keyOfName('own'), () => 0);
+      const copyAt = (host: string) => {
+        const contact = EncodedContact.from({
+          id: idOf('x'),
+          transport: { type: 'tcp', host: host.repeat(1_000) },
+        });
+        return { contact, until: 1, seenAt: 0, stamp: 0 };
+      };
+      held.set(idOf('x'), ['a', 'b', 'c', 'd'].map(copyAt));
+      expect(held.bytes).to.be.above(4_000);
     });
   });
 

@@ -158,7 +158,8 @@ describe('a node at a public address', () => {
       spy.passed.length = 0; // the liar itself
       for (let i = 0; i < all.length; i += 10) {
         contacts = all.slice(i, i + 10);
-        expect(await node.find(x, { fresh: true })).to.equal(undefined);
+        const outcome = await node.find(x, { fresh: true }).catch(({ code }) => code);
+        expect(outcome).to.be.oneOf([undefined, 'ERR_LOOKUP_TIMEOUT']);
       }
       expect(new Set(spy.refused)).to.deep.equal(new Set(refused.map(([, code]) => code)));
       expect(spy.refused).to.have.length.of.at.least(all.length);

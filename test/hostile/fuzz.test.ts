@@ -233,7 +233,7 @@ class Arena {
       console.error(`DISGOVER_TEST_SEED=${seed} npx mocha test/hostile/fuzz.test.ts\n${input}`);
       throw faults[0] ?? fault;
     } finally {
-      await node.close();
+      await runtime.run(() => node.close());
       await arena.transport.close();
       process.off('uncaughtException', onFault);
       process.off('unhandledRejection', onFault);

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Contact } from '../../src/index.js';
 import { idOf } from '../support/ids.js';
-import { RawPeer } from '../support/raw-peer.js';
+import { frames, RawPeer } from '../support/raw-peer.js';
 import { Victim } from '../support/victim.js';
 
 describe('a neighbour that hands over contacts', () => {
@@ -36,10 +36,30 @@ describe('a neighbour that hands over contacts', () => {
     ];
     const made = { ...real, id: idOf('made up') };
     await handOver(made, { ...changed, data: 'other' }, real);
-    await victim.until(() => victim.sizes.held === 1);
-    expect(await heldOf(real.id)).to.deep.equal({ contact: real, ttlSeconds: 3_000 });
+    await victim.until(() => victim.sizes.held === 2);
+    const held = await heldOf(real.id);
+    expect(held?.contact).to.deep.equal(real);
+    expect(held?.ttlSeconds).to.be.within(2_800, 3_000);
     expect(await heldOf(made.id)).to.equal(undefined);
-    expect(await heldOf(changed.id)).to.equal(undefined);
+    expect((await heldOf(changed.id))?.contact).to.deep.equal(changed);
+  });
+
+  it('cannot confirm a contact itself by claiming the address of its host', async () => {
+    const ended = await host.node.register({ id: idOf('ended') });
+    await host.node.unregister(ended.id);
+    const liar = await RawPeer.greeted(victim.address, { fields: { transport: ended.transport } });
+    let isAsked = false;
+    liar.serve({
+      ping: () => {
+        isAsked = true;
+        return ended;
+      },
+    });
+    const handedOver = [{ contact: ended, ttlSeconds: 3_000 }];
+    liar.send(frames.findNode(1, { target: { id: victim.node.id }, handedOver, origin: liar.id }));
+    await victim.until(() => isAsked && victim.sizes.unconfirmed === 0);
+    expect(await heldOf(ended.id)).to.equal(undefined);
+    liar.close();
   });
 
   it('cannot revive an unregistered contact', async () => {

@@ -220,7 +220,7 @@ describe('false bridges', () => {
     });
   }
 
-  it('that are all silent delay a find by at most the lookup timeout', () => {
+  it('that are all silent make a find reject within the lookup timeout', () => {
     const scene = new Scene();
     return scene.nodes.run(async () => {
       const liars = ['a', 'b', 'c', 'd', 'e'].map((name) => new FalseBridge(scene, name, () => undefined));
@@ -229,7 +229,7 @@ describe('false bridges', () => {
       for (const liar of liars) tab.add(liar.contact.contact);
       await scene.runtime.sleep(SETTLED_MS);
       const startMs = scene.runtime.now();
-      expect(await tab.find(id, { fresh: true })).to.equal(undefined);
+      await expectCode(tab.find(id, { fresh: true }), 'ERR_LOOKUP_TIMEOUT');
       expect(scene.runtime.now() - startMs).to.be.at.most(limits.lookupMs);
       expect(liars.reduce((sum, { asked }) => sum + asked, 0)).to.equal(limits.onBehalfAsked);
       await expectCode(tab.find(id, { fresh: true, timeoutMs: 3_000 }), 'ERR_LOOKUP_TIMEOUT');

@@ -251,8 +251,9 @@ describe('liars in a signed group', () => {
       ];
       for (const [i, liar] of world.liars.entries()) {
         const lie = EncodedContact.from({ ...(made[i % made.length] as Contact) });
-        liar.contacts.registrations.set(lie, lie, Number.POSITIVE_INFINITY);
-        expect(liar.contacts.exact(now.id)?.contact.equals(lie)).to.equal(true);
+        liar.contacts.registrations.set(lie);
+        liar.contacts.held.delete(now.id);
+        expect(liar.contacts.known(now.id)?.equals(lie)).to.equal(true);
       }
       const refused: string[] = [];
       finder.on('refused', ({ code }) => refused.push(code));

@@ -480,7 +480,8 @@ describe('hostile bytes', () => {
       expect(exact?.contact.data).to.deep.equal({ note: 'still here' });
       expect(before).to.deep.equal([exact?.contact]);
       expect(conflicts).to.deep.equal([['a claim', { note: 'still here' }]]);
-      victim.expectNothingKept();
+      // The loser is kept as one copy, since it is the value once the winner has ended.
+      expect(victim.sizes.held).to.equal(1);
       peer.close();
       await victim.expectSound();
     });

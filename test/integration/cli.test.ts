@@ -288,7 +288,8 @@ describe('disgover, in a network of two nodes', () => {
     expect(contact).to.deep.include({ id: idOf('printer'), data: { room: 7 } });
     expect(contact.transport).to.deep.equal({ type: 'tcp', host: '127.0.0.1', port });
 
-    const byId = await runQuickly('find', contact.id, '--seed', seed.address, '--agree', '2', '--paths', '2');
+    const flags = ['--agree', '2', '--paths', '2', '--alive', '--max-age', '1s'];
+    const byId = await runQuickly('find', contact.id, '--seed', seed.address, ...flags);
     expect(byId).to.include({ code: 0, stderr: '' });
     expect(byId.stdout.split('\n').slice(0, 3)).to.deep.equal([
       'id           cHJpbnRlcg== ("printer")',

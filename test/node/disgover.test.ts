@@ -643,25 +643,26 @@ describe('Disgover', () => {
   });
 
   describe('unreachable', () => {
-    it('hides the contact from finds until its quarantine ends', () =>
-      withNodes(3, async (nodes, a, b) => {
-        const registered = await a?.register({ id });
-        await b?.find(id);
-        b?.unreachable(registered as Contact);
+    it('makes the next find return the contact only if its host confirms it', () =>
+      withNodes(3, async (_nodes, a, b) => {
+        const registered = (await a?.register({ id })) as Contact;
+        b?.unreachable(registered);
+        expect(await b?.find(id)).to.deep.equal(registered);
+        await a?.close({ withdraw: false });
+        expect(await b?.find(id)).to.deep.equal(registered);
+        b?.unreachable(registered);
         expect(await b?.find(id)).to.equal(undefined);
-        await nodes.runtime.sleep(limits.quarantineFirstMs + limits.missMs);
-        expect((await b?.find(id))?.id).to.equal(id);
       }));
 
-    it('takes an id alone, or a name, for the contact that is known', () =>
-      withNodes(3, async (_nodes, a, b) => {
-        for (const given of [{ id }, { name: 'thing' }]) {
+    for (const given of [{ id }, { name: 'thing' }])
+      it(`takes ${JSON.stringify(given)} for the contact that is known`, () =>
+        withNodes(3, async (_nodes, a, b) => {
           await a?.register({ id, data: given });
-          expect(await b?.find(id, { fresh: true })).to.deep.include({ data: given });
+          await a?.close({ withdraw: false });
+          expect(await b?.find(id)).to.deep.include({ data: given });
           b?.unreachable(given);
           expect(await b?.find(id)).to.equal(undefined);
-        }
-      }));
+        }));
 
     it('does not keep another contact of the same id from being found', () =>
       withNodes(3, async (_nodes, a, b) => {

@@ -125,6 +125,7 @@ describe('a copy that an extension vets', () => {
       await b.register({ id, data: 'old' });
       await b.close({ withdraw: false });
       await nodes.start('b', ['a']);
+      await nodes.runtime.sleep(10_000);
       for (const node of [a, c]) extend(node, vetting('doubtful'));
       expect(await (await visitor(nodes)).find(id)).to.equal(undefined);
       expect(await a.find(id)).to.equal(undefined);
@@ -218,7 +219,7 @@ describe('the versions of an extension', () => {
       await publish(versions, version);
       expect([versions.rival(id), await a.find(id)]).to.deep.equal([rival, rival]);
       versions.reinstate(id);
-      expect([versions.rival(id), await a.find(id)]).to.deep.equal([undefined, version.contact]);
+      expect([versions.rival(id), await a.ping(version.contact)]).to.deep.equal([undefined, version.contact]);
     }));
 });
 

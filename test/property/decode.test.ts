@@ -5,7 +5,15 @@ import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import { decode } from '../../src/base/wire/decode.js';
 import { encode } from '../../src/base/wire/encode.js';
-import { type BadFrame, Kind, type Message } from '../../src/base/wire/messages.js';
+import {
+  type BadFrame,
+  type FindNode,
+  Kind,
+  type Message,
+  type Nodes,
+  type Ping,
+  type Pong,
+} from '../../src/base/wire/messages.js';
 import { message } from '../support/arbitraries.js';
 import { seed } from '../support/seed.js';
 import { sized } from '../support/size.js';
@@ -57,6 +65,48 @@ describe('decode', () => {
         expect(Buffer.from(encode(decoded as Message))).to.deep.equal(frame);
       }),
       { numRuns: sized(200, 1_000) },
+    );
+  });
+
+  it('returns the values in the parts about copies', () => {
+    const partsOf = (each: object) => {
+      const { question, word, wanted, host, copy, waited, deferred, declined, announced, handedOver } =
+        each as Partial<
+          Omit<Ping, 'type'> & Omit<Pong, 'type'> & Omit<FindNode, 'type'> & Omit<Nodes, 'type'>
+        >;
+      const stamps = announced?.map(({ stamp }) => stamp);
+      const origins = handedOver?.map(({ origin }) => origin);
+      const better = word?.better && { ...word.better, contact: word.better.contact.contact };
+      return [
+        question,
+        word && { ...word, better },
+        wanted,
+        host,
+        copy,
+        waited,
+        deferred,
+        declined,
+        stamps,
+        origins,
+      ];
+    };
+    fc.assert(
+      fc.property(message, (each) => {
+        expect(partsOf(decode(encode(each)))).to.deep.equal(partsOf(each));
+      }),
+      { numRuns: sized(200, 1_000) },
+    );
+  });
+
+  it('decodes or refuses messages whose optional parts were changed', () => {
+    const change = fc.record({ fromEnd: fc.nat(60), byte: fc.oneof(fc.nat(11), fc.nat(255)) });
+    fc.assert(
+      fc.property(message, fc.array(change, { minLength: 1, maxLength: 3 }), (each, changes) => {
+        const frame = Buffer.from(encode(each));
+        for (const { fromEnd, byte } of changes) frame[Math.max(0, frame.length - 1 - fromEnd)] = byte;
+        check(frame);
+      }),
+      { numRuns: sized(500, 5_000) },
     );
   });
 

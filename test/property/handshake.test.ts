@@ -150,7 +150,7 @@ describe('a session whose peer never proves its identity', () => {
             ...options,
             announced: (one) => {
               announced.push(one);
-              return undefined;
+              return [];
             },
           });
           const raw = await world.raw('stranger');

@@ -4,7 +4,9 @@ import { expect } from 'chai';
 import { idOf } from '../../src/base/id/contact-id.js';
 import { AgentClient } from '../../src/client/index.js';
 import { joinCluster } from '../../src/cluster/index.js';
+import { Attempts } from '../../src/resolve/attempts.js';
 import { type Resolver, resolver } from '../../src/resolve/index.js';
+import { Pools } from '../../src/resolve/pools.js';
 import { expectCode, expectThrowsCode } from '../support/expect-code.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 
@@ -78,6 +80,35 @@ describe('a resolver', () => {
       await expectCode(names.endpoints('db'), 'ERR_CLOSED');
     }),
   );
+
+  for (const other of ['standby', 'successor'])
+    it(
+      `of a plain node takes a failed call to the ${other} of a silent host`,
+      simulated(async (nodes) => {
+        await nodes.startMany(30);
+        const seed = ['node-0'];
+        const [primary, next, caller] = [
+          await nodes.start('a', seed),
+          await nodes.start('b', seed),
+          await nodes.start('c', seed),
+        ];
+        const register = (node: typeof next, host: string) =>
+          node.register({ id: idOf('db'), data: { host } });
+        if (other === 'standby') await register(next, 'next');
+        await register(primary, 'primary');
+        const pools = new Pools(caller, nodes.runtime);
+        const call = new Attempts(pools, 'db', undefined);
+        expect((await call.next())?.host).to.equal('primary');
+        nodes.network.partition(['a'], ['b', 'c', ...Array.from({ length: 30 }, (_, i) => `node-${i}`)]);
+        if (other === 'successor') await register(next, 'next');
+        await nodes.runtime.sleep(100);
+        call.failed();
+        // Another call has just begun a lookup in the cache.
+        void pools.get('db');
+        expect((await call.next())?.host).to.equal('next');
+        expect((await new Attempts(pools, 'db', undefined).next())?.host).to.equal('next');
+      }),
+    );
 
   it(
     'shares one request to the agent among all calls of half a second',

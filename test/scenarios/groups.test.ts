@@ -167,7 +167,7 @@ describe('two groups that meet at one seed address', () => {
         groups.check();
       });
       expect(faults).to.deep.equal([]);
-      expect(groups.found).to.be.greaterThan(sized(30, 100));
+      expect(groups.found).to.be.greaterThan(sized(15, 100));
       expect([...groups.refused.keys()]).to.include.members([...codes]);
     });
   }

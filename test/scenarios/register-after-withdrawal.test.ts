@@ -178,25 +178,47 @@ describe('a contact that its host withdraws and registers again', () => {
       expect((await asker.trace(id)).end).not.to.equal('found');
     }));
 
-  it('is refused while a tombstone of a better contact of another host exists', () =>
+  it('is held although another host has withdrawn a better contact', () =>
     world(byPriority, async (nodes) => {
       await nodes.get('node-1').register({ id, data: { priority: 9 } });
       await nodes.get('node-1').unregister(id);
       await nodes.get('host').register(billing);
       const [holder] = closest(nodes) as [string];
-      expect(sizeOf(nodes.get(holder), 'held')).to.equal(0);
+      expect(sizeOf(nodes.get(holder), 'held')).to.equal(1);
+    }));
+
+  /** Registers after a restart, at holders that ignore version 0 as an earlier release does. */
+  async function registerAtReleased(nodes: SimulatedNodes, mark?: number) {
+    const withdrawn = await nodes.get('host').register(billing);
+    const marked = new Set<string>();
+    const transport = rewriting(memory({ network: nodes.network, host: 'host', port: 1 }), (message) => {
+      const contact = message.type === 'nodes' ? message.exact?.contact : undefined;
+      if (message.type !== 'nodes' || !contact || contact.contact.vectorClock !== withdrawn.vectorClock)
+        return message;
+      // Each holder names other nodes. It takes the contact after it has sent its mark.
+      const holder = String(message.contacts.map(({ id }) => id));
+      if (mark !== undefined && marked.has(holder)) return message;
+      marked.add(holder);
+      return {
+        type: 'nodes',
+        requestId: message.requestId,
+        contacts: message.contacts,
+        conflicts: [contact],
+        ...(mark && { mark }),
+      };
+    });
+    return (await restart(nodes, 'host', { transport })).register(billing);
+  }
+
+  it('keeps its version at holders of a release that sends a mark', () =>
+    world({}, async (nodes) => {
+      expect((await registerAtReleased(nodes, 7)).vectorClock).to.equal(0);
+      expect(await foundByAll(nodes)).to.deep.equal([5]);
     }));
 
   it('gets a new version for holders of a release that sends no mark', () =>
     world({}, async (nodes) => {
-      await nodes.get('host').register(billing);
-      const transport = rewriting(memory({ network: nodes.network, host: 'host', port: 1 }), (message) => {
-        if (message.type !== 'nodes') return message;
-        const { mark: _, ...released } = message;
-        return released;
-      });
-      const host = await restart(nodes, 'host', { transport });
-      expect((await host.register(billing)).vectorClock).to.equal(1);
+      expect((await registerAtReleased(nodes)).vectorClock).to.equal(1);
       expect(await foundByAll(nodes)).to.deep.equal([5]);
     }));
 });

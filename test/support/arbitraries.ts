@@ -5,7 +5,7 @@ import { type ContactId, contactIdOfBytes } from '../../src/base/id/contact-id.j
 import { type Key, keyOfBytes } from '../../src/base/id/key.js';
 import { limits } from '../../src/base/limits.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Message } from '../../src/base/wire/messages.js';
+import { ANY_AGE, MAX_STAMP, type Message, SILENCES } from '../../src/base/wire/messages.js';
 
 const forbidden = ['__proto__', 'constructor', 'prototype'];
 
@@ -76,6 +76,31 @@ const requestId = fc.nat({ max: 2 ** 32 - 1 });
 const code = fc.string({ maxLength: 40 });
 const few = fc.array(encodedContact, { maxLength: 4 });
 
+const flag = fc.constant(true);
+const maybe = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined });
+const stamp = fc.integer({ min: 1, max: MAX_STAMP });
+const origin = { stamp: fc.oneof(fc.constant(0), stamp), host: maybe(contactId) };
+const question = fc.record({ host: maybe(contactId), isOutranked: fc.boolean() });
+const word = fc.record(
+  { ...origin, isStarting: fc.boolean(), better: fc.record({ ...origin, contact: encodedContact }) },
+  { requiredKeys: ['stamp', 'host', 'isStarting'] },
+);
+const wanted = fc.record({
+  maxAgeMs: fc.oneof(fc.nat(ANY_AGE - 1), fc.constant(Infinity)),
+  waitMs: fc.nat(2 ** 16 - 1),
+  alive: fc.boolean(),
+});
+const copy = fc.record({
+  ...origin,
+  ageMs: fc.nat(ANY_AGE),
+  isMerge: fc.boolean(),
+  silence: fc.constantFrom(...SILENCES),
+});
+const stamped = fc
+  .tuple(encodedContact, maybe(stamp))
+  .map(([each, at]) => Object.assign(each, { stamp: at }));
+const handedOver = fc.record({ contact: encodedContact, ttlSeconds: requestId, origin: fc.record(origin) });
+
 export const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record(
     {
@@ -90,18 +115,27 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
     { requiredKeys: ['type', 'minVersion', 'maxVersion', 'nonce', 'group', 'contact'] },
   ),
   fc.record({ type: fc.constant('close' as const), code }),
-  fc.record({ type: fc.constant('ping' as const), requestId, id: idBytes }),
   fc.record(
-    { type: fc.constant('pong' as const), requestId, contact: encodedContact },
+    { type: fc.constant('ping' as const), requestId, id: idBytes, question },
+    { requiredKeys: ['type', 'requestId', 'id'] },
+  ),
+  fc.record(
+    { type: fc.constant('pong' as const), requestId, contact: encodedContact, word },
     { requiredKeys: ['type', 'requestId'] },
   ),
-  fc.record({
-    type: fc.constant('findNode' as const),
-    requestId,
-    target: fc.oneof(fc.record({ id: idBytes }), fc.record({ key })),
-    announced: few,
-    withdrawn: few,
-  }),
+  fc.record(
+    {
+      type: fc.constant('findNode' as const),
+      requestId,
+      target: fc.oneof(fc.record({ id: idBytes }), fc.record({ key })),
+      announced: fc.array(stamped, { maxLength: 4 }),
+      withdrawn: few,
+      handedOver: fc.array(handedOver, { minLength: 1, maxLength: 1 }),
+      host: contactId,
+      wanted,
+    },
+    { requiredKeys: ['type', 'requestId', 'target', 'announced', 'withdrawn'] },
+  ),
   fc.record(
     {
       type: fc.constant('nodes' as const),
@@ -109,6 +143,10 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
       exact: fc.record({ contact: encodedContact, ttlSeconds: requestId }),
       contacts: few,
       conflicts: few,
+      copy,
+      waited: flag,
+      deferred: flag,
+      declined: fc.array(fc.nat(limits.contactsInAnnounce - 1), { minLength: 1, maxLength: 4 }),
     },
     { requiredKeys: ['type', 'requestId', 'contacts', 'conflicts'] },
   ),

@@ -3,6 +3,7 @@
 import type { Contact } from '../../src/base/contracts/contact.js';
 import type { Key } from '../../src/base/id/key.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
+import type { Exact } from '../../src/base/wire/messages.js';
 import { idInBucket, idOf, keyAtDistance } from './ids.js';
 
 /** A contact whose id is that of `name`. */
@@ -68,4 +69,9 @@ export function fillBucket(
   const nodes = nodesInBucket(own, index, count);
   for (const node of nodes) table.add(node, now);
   return nodes;
+}
+
+/** A holder's answer with a contact that its host has just confirmed. */
+export function confirmedExact(contact: EncodedContact, ttlMs: number): Exact {
+  return { contact, ttlMs, facts: { stamp: 0, ageMs: 0, isMerge: false, silence: 'none' } };
 }

@@ -7,7 +7,7 @@ import { DisgoverError, type FaultCode, RequestRefused } from '../../src/base/er
 import { type Abortable, abortable, onAbort } from '../../src/base/runtime/abort.js';
 import { Alarms } from '../../src/base/runtime/alarms.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Nodes } from '../../src/base/wire/messages.js';
+import type { CopyFacts, Nodes } from '../../src/base/wire/messages.js';
 import { LookupRunner } from '../../src/dht/lookup/lookup-runner.js';
 import type { NodesQuery } from '../../src/net/rpc/client.js';
 import { VirtualRuntime } from '../../src/testing/virtual-runtime.js';
@@ -65,6 +65,8 @@ export class LookupNetwork {
   readonly table: number[];
   answerMs = 10;
   ttlSeconds = 3_600;
+  /** What holders say about their copies. `undefined`: they are of an earlier release, and say nothing. */
+  facts: Partial<CopyFacts> | undefined = {};
   #inFlight = 0;
 
   constructor({ start, knows = {}, k = 3, bridging, bridges = [], ...node }: LookupNetworkOptions) {
@@ -111,12 +113,10 @@ export class LookupNetwork {
         const code = this.refuses.get(distance);
         const isTold = [...(query.announced ?? []), ...(query.withdrawn ?? [])].length > 0;
         if (code !== undefined && isTold) return reject(new RequestRefused(code, 'said by the peer'));
-        const held = this.holds.get(distance);
-        const exact = held && { contact: EncodedContact.from(held), ttlSeconds: this.ttlSeconds };
         resolve(
           this.network.replyOf(contact, {
             conflicts: this.conflicts.get(distance) ?? [],
-            ...(exact && { exact }),
+            ...this.#exactOf(this.holds.get(distance)),
             ...(this.beyond.has(distance) && { beyond: true }),
           }),
         );
@@ -133,8 +133,16 @@ export class LookupNetwork {
     const isLost = this.lostFor.has(distance);
     await abortable(this.runtime.sleep(isLost ? LOST_MS : this.answerMs), signal);
     if (isLost) throw new DisgoverError('TIMEOUT', 'it has not come back');
-    const found = this.findsFor.get(distance);
-    const exact = found && { contact: EncodedContact.from(found), ttlSeconds: this.ttlSeconds };
-    return this.network.replyOf(contact, { ...(exact && { exact }) });
+    return this.network.replyOf(contact, this.#exactOf(this.findsFor.get(distance)));
+  }
+
+  #exactOf(held: Contact | undefined): Pick<Nodes, 'exact' | 'copy'> {
+    if (held === undefined) return {};
+    const copy =
+      this.facts && ({ stamp: 0, ageMs: 0, isMerge: false, silence: 'none', ...this.facts } as const);
+    return {
+      exact: { contact: EncodedContact.from(held), ttlSeconds: this.ttlSeconds },
+      ...(copy && { copy }),
+    };
   }
 }

@@ -1,41 +1,55 @@
 // What a node may learn of contacts, as values: for tests that go through several kinds of it.
 
 import type { Refusal } from '../../src/base/errors.js';
+import type { ContactId } from '../../src/base/id/contact-id.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Found, HandedOver, Observed, Reported } from '../../src/dht/contacts/contact-rules.js';
 import type { Contacts } from '../../src/dht/contacts/contacts.js';
+import { type Copy, hearsay } from '../../src/dht/contacts/copy.js';
 import type { Sender } from '../../src/dht/contacts/rights.js';
 
 export type Observation =
-  | { readonly type: 'registered' }
-  | { readonly type: 'unregistered' | 'released'; readonly withdrawal?: EncodedContact }
-  | ({ readonly type: 'found' } & Found)
-  | { readonly type: 'pinged' }
-  | ({ readonly type: 'reported' } & Reported)
+  | { readonly type: 'registered' | 'pinged' }
+  | { readonly type: 'released'; readonly withdrawal?: EncodedContact }
+  | { readonly type: 'found' | 'handedOver'; readonly ttlMs: number; readonly host?: ContactId }
+  | { readonly type: 'reported'; readonly ttlMs: number; readonly from: EncodedContact }
   | { readonly type: 'buried'; readonly from?: EncodedContact }
-  | ({ readonly type: 'handedOver' } & HandedOver)
   | ({ readonly type: 'announced' | 'withdrawn' } & Sender);
 
-export function observe(contacts: Contacts, contact: EncodedContact, how: Observation): Observed | Refusal {
+export interface Observer {
+  readonly contacts: Contacts;
+  readonly now: number;
+}
+
+/** Returns a Refusal, or the other contacts that an announcer is told of. */
+export function observe(
+  { contacts, now }: Observer,
+  contact: EncodedContact,
+  how: Observation,
+): readonly EncodedContact[] | Refusal | undefined {
   switch (how.type) {
     case 'registered':
-      return contacts.register(contact);
-    case 'unregistered':
-      return contacts.unregister(contact, how.withdrawal);
+      return void contacts.register(contact);
     case 'released':
-      return contacts.release(contact, how.withdrawal);
+      return void contacts.release(contact.id, how.withdrawal ?? contact);
     case 'found':
-      return contacts.found(contact, how);
+    case 'handedOver': {
+      const copy = { contact, until: now + how.ttlMs, seenAt: now, stamp: 0, host: how.host };
+      return void (how.type === 'found' ? contacts.found(copy) : contacts.replicas.handedOver(copy));
+    }
     case 'pinged':
       return contacts.pinged(contact);
     case 'reported':
-      return contacts.reported(contact, how);
+      return contacts.reported(hearsay(contact, now + how.ttlMs), how.from);
     case 'buried':
       return contacts.buried(contact, how.from);
-    case 'handedOver':
-      return contacts.handedOver(contact, how);
     case 'announced':
     case 'withdrawn':
-      return contacts[how.type](contact, how);
+      return contacts.replicas[how.type](contact, how);
   }
+}
+
+/** The value that the node gives to others, with its remaining lifetime. */
+export function served({ contacts, now }: Observer, id: ContactId) {
+  const value: Copy | undefined = contacts.values.of(contacts.copiesOf(id));
+  return value && { contact: value.contact, ttlMs: value.until - now };
 }

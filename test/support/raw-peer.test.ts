@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
 import {
   framed,
@@ -93,6 +94,14 @@ function write(message: MessageVector): Buffer {
   }
 }
 
+/** The peer lacks the parts about copies, as earlier releases do (docs/PROTOCOL.md, 8.9). */
+const LACKED = /^(question|word|stamps|origin|wanted|copy|waited|deferred|declined)$/;
+
+function withoutLacked(message: MessageVector): MessageVector {
+  const { host: _, ...rest } = message as MessageVector & { host?: string };
+  return JSON.parse(JSON.stringify(rest, (field, value) => (LACKED.test(field) ? undefined : value)));
+}
+
 describe('RawPeer', () => {
   const { both, withUnknownParts } = readVectors<Record<'both' | 'withUnknownParts', Vector[]>>('frames');
 
@@ -107,12 +116,13 @@ describe('RawPeer', () => {
       const plain = JSON.parse(JSON.stringify(read), (_, value) =>
         value?.type === 'Buffer' ? Buffer.from(value.data).toString('hex') : value,
       );
-      expect(plain).to.deep.equal(message);
+      expect(plain).to.deep.equal(withoutLacked(message));
       expect(bytes.toString('hex')).to.equal(hex);
     });
   }
 
   for (const { name, message, hex } of both) {
+    if (!isDeepStrictEqual(message, withoutLacked(message))) continue;
     it(`writes ${name}`, () => {
       expect(write(message).toString('hex')).to.equal(hex);
     });

@@ -139,6 +139,8 @@ export interface FindNodeFields {
   readonly isJoining?: boolean | undefined;
   readonly afterMark?: number | undefined;
   readonly handedOver?: readonly { readonly contact: Sendable; readonly ttlSeconds: number }[] | undefined;
+  /** The host that is named for the one contact that is handed over. */
+  readonly origin?: string | undefined;
 }
 
 /** A contact that a host is said to announce: its id as text, and the first 16 bytes of its hash in hexadecimal. */
@@ -154,6 +156,8 @@ export interface NodesFields {
   readonly beyond?: boolean | undefined;
   readonly unreached?: boolean | undefined;
   readonly mark?: number | undefined;
+  /** Calls `exact` a young merge. */
+  readonly isMerge?: boolean | undefined;
 }
 
 export const frames = {
@@ -198,6 +202,9 @@ export const frames = {
         ...(fields.isJoining ? [[4, Buffer.alloc(0)] as const] : []),
         ...(fields.handedOver ? [[5, Buffer.concat(fields.handedOver.map(handedBytes))] as const] : []),
         ...(fields.afterMark === undefined ? [] : [[6, u32(fields.afterMark)] as const]),
+        ...(fields.origin
+          ? [[9, Buffer.concat([Buffer.alloc(6, 1), short(Buffer.from(fields.origin, 'base64'))])] as const]
+          : []),
       ]),
     ]),
   pong: (requestId: number, contact?: Sendable, confirmed?: readonly boolean[]): Buffer =>
@@ -209,7 +216,7 @@ export const frames = {
     ]),
   nodes: (
     requestId: number,
-    { exact, contacts = [], conflicts = [], beyond, unreached, mark }: NodesFields = {},
+    { exact, contacts = [], conflicts = [], beyond, unreached, mark, isMerge }: NodesFields = {},
   ): Buffer =>
     Buffer.concat([
       u8(0x91),
@@ -224,6 +231,7 @@ export const frames = {
         ...(beyond ? [[1, Buffer.alloc(0)] as const] : []),
         ...(unreached ? [[2, Buffer.alloc(0)] as const] : []),
         ...(mark === undefined ? [] : [[3, u32(mark)] as const]),
+        ...(isMerge ? [[4, Buffer.concat([Buffer.alloc(11), u8(1), u8(0)])] as const] : []),
       ]),
     ]),
   error: (requestId: number, code: string): Buffer =>

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { contactIdOfBytes, parseContactId } from '../../src/base/id/contact-id.js';
 import { keyOfBytes } from '../../src/base/id/key.js';
 import { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Claim, Message, Target } from '../../src/base/wire/messages.js';
+import { ANY_AGE, type Claim, type Message, type Target } from '../../src/base/wire/messages.js';
 import { idBytesOf } from './ids.js';
 
 type Json = Record<string, unknown>;
@@ -29,6 +29,7 @@ export function messageOf(vector: MessageVector): Message {
     contact,
     announced,
     lifetimes,
+    stamps,
     withdrawn,
     contacts,
     conflicts,
@@ -39,12 +40,13 @@ export function messageOf(vector: MessageVector): Message {
     exact,
     claims,
     handedOver,
+    word,
     ...rest
   } = vector;
   return {
     ...rest,
     ...(contact !== undefined && { contact: EncodedContact.from(contact) }),
-    ...(announced !== undefined && { announced: withLifetimes(listOf(announced), lifetimes) }),
+    ...(announced !== undefined && { announced: announcedOf(announced, lifetimes, stamps) }),
     ...(withdrawn !== undefined && { withdrawn: listOf(withdrawn) }),
     ...(contacts !== undefined && { contacts: listOf(contacts) }),
     ...(conflicts !== undefined && { conflicts: listOf(conflicts) }),
@@ -52,30 +54,29 @@ export function messageOf(vector: MessageVector): Message {
     ...(id !== undefined && { id: idBytesOf(parseContactId(id)) }),
     ...(expectedId !== undefined && { expectedId: idBytesOf(parseContactId(expectedId)) }),
     ...(claims !== undefined && { claims: (claims as Json[]).map(claimOf) }),
-    ...(handedOver !== undefined && {
-      handedOver: (handedOver as Json[]).map((each) => ({
-        ...each,
-        contact: EncodedContact.from(each.contact),
-      })),
-    }),
+    ...(handedOver !== undefined && { handedOver: (handedOver as Json[]).map(withContact) }),
+    ...(word !== undefined && { word: wordOf(word as Json) }),
     ...(target !== undefined && { target: targetOf(target as Json) }),
-    ...(exact !== undefined && {
-      exact: { ...(exact as Json), contact: EncodedContact.from((exact as Json).contact) },
-    }),
+    ...(exact !== undefined && { exact: withContact(exact as Json) }),
   } as unknown as Message;
 }
 
 /** The way back: what a decoded message says, in the form of the vectors. */
 export function vectorOf(message: Message): Json {
-  const fields = Object.entries(message).map(([field, value]) => [field, plain(field, value)]);
-  const lifetimes = (message.type === 'findNode' ? message.announced : []).map(
-    ({ lifetimeSeconds = 0 }) => lifetimeSeconds,
-  );
-  return { ...Object.fromEntries(fields), ...(lifetimes.some((seconds) => seconds > 0) && { lifetimes }) };
+  const fields = Object.entries(message).filter(([, value]) => value !== undefined);
+  const announced = message.type === 'findNode' ? message.announced : [];
+  const lifetimes = announced.map(({ lifetimeSeconds = 0 }) => lifetimeSeconds);
+  const stamps = announced.map(({ stamp = 0 }) => stamp);
+  return {
+    ...Object.fromEntries(fields.map(([field, value]) => [field, plain(field, value)])),
+    ...(lifetimes.some((seconds) => seconds > 0) && { lifetimes }),
+    ...(stamps.some((stamp) => stamp > 0) && { stamps }),
+  };
 }
 
 function plain(field: string, value: unknown): unknown {
   if (value instanceof EncodedContact) return value.contact;
+  if (field === 'maxAgeMs' && value === Infinity) return ANY_AGE;
   if (Array.isArray(value)) return value.map((item) => plain(field, item));
   if (value instanceof Uint8Array) {
     return field === 'id' || field === 'expectedId' ? contactIdOfBytes(value) : hexOf(value);
@@ -87,11 +88,22 @@ function listOf(contacts: unknown): EncodedContact[] {
   return (contacts as unknown[]).map((contact) => EncodedContact.from(contact));
 }
 
-/** `lifetimes`: in seconds, 0 for as long as usual. */
-function withLifetimes(announced: EncodedContact[], lifetimes: unknown = []): EncodedContact[] {
-  for (const [i, seconds] of (lifetimes as number[]).entries())
-    if (seconds > 0) Object.assign(announced[i] as EncodedContact, { lifetimeSeconds: seconds });
-  return announced;
+/** `lifetimes`: in seconds. In both lists, 0 stands for none. */
+function announcedOf(contacts: unknown, lifetimes: unknown = [], stamps: unknown = []): EncodedContact[] {
+  return listOf(contacts).map((contact, i) =>
+    Object.assign(contact, {
+      lifetimeSeconds: (lifetimes as number[])[i] || undefined,
+      stamp: (stamps as number[])[i] || undefined,
+    }),
+  );
+}
+
+function withContact(fields: Json): Json {
+  return { ...fields, contact: EncodedContact.from(fields.contact) };
+}
+
+function wordOf(word: Json): Json {
+  return word.better === undefined ? word : { ...word, better: withContact(word.better as Json) };
 }
 
 function claimOf({ id, hash }: Json): Claim {

@@ -90,6 +90,10 @@ def u32(value):
     return value.to_bytes(4, 'big')
 
 
+def u48(value):
+    return value.to_bytes(6, 'big')
+
+
 def short(data):
     return u8(len(data)) + data
 
@@ -127,6 +131,27 @@ def claim(value):
     return {'id': value['id'], 'hash': hashlib.sha256(contact(value)).hexdigest()[:32]}
 
 
+def host(value):
+    return short(id_bytes(value.get('host', '')))
+
+
+def origin(value):
+    return u48(value['stamp']) + host(value)
+
+
+def word(value):
+    better = u8(1) + long(contact(value['better']['contact'])) + origin(value['better']) if 'better' in value else u8(0)
+    return origin(value) + u8(value['isStarting']) + better
+
+
+def wanted(value):
+    return u32(value['maxAgeMs']) + u16(value['waitMs']) + u8(value['alive'])
+
+
+def copy(value):
+    return origin(value) + u32(value['ageMs']) + u8(value['isMerge']) + u8(('none', 'some', 'all').index(value['silence']))
+
+
 MAGIC = b'DSGV'
 NONE = u8(0)
 
@@ -152,8 +177,13 @@ def frame(message, ending=NONE):
         return u8(0x02) + u8(how) + identity + secret + ending
     request_id = u32(message['requestId'])
     if kind == 'ping':
+        tagged = []
         if 'claims' in message:
-            ending = parts((1, b''.join(short(id_bytes(claim['id'])) + bytes.fromhex(claim['hash']) for claim in message['claims'])))
+            tagged.append((1, b''.join(short(id_bytes(claim['id'])) + bytes.fromhex(claim['hash']) for claim in message['claims'])))
+        if 'question' in message:
+            tagged.append((2, host(message['question']) + u8(message['question']['isOutranked'])))
+        if tagged:
+            ending = parts(*tagged)
         return u8(0x10) + request_id + short(id_bytes(message['id'])) + ending
     if kind == 'findNode':
         target = message['target']
@@ -167,6 +197,14 @@ def frame(message, ending=NONE):
             tagged.append((5, b''.join(u32(each['ttlSeconds']) + long(contact(each['contact'])) for each in message['handedOver'])))
         if 'afterMark' in message:
             tagged.append((6, u32(message['afterMark'])))
+        if 'stamps' in message:
+            tagged.append((7, b''.join(u48(stamp) for stamp in message['stamps'])))
+        if 'host' in message:
+            tagged.append((8, host(message)))
+        if any('origin' in each for each in message.get('handedOver', [])):
+            tagged.append((9, b''.join(origin(each['origin']) for each in message['handedOver'])))
+        if 'wanted' in message:
+            tagged.append((10, wanted(message['wanted'])))
         if tagged:
             ending = parts(*tagged)
         return u8(0x11) + request_id + where + contacts16(message['announced']) + contacts16(message['withdrawn']) + ending
@@ -174,6 +212,8 @@ def frame(message, ending=NONE):
         present = u8(1) + long(contact(message['contact'])) if 'contact' in message else u8(0)
         if 'confirmed' in message:
             ending = parts((1, bytes(message['confirmed'])))
+        if 'word' in message:
+            ending = parts((2, word(message['word'])))
         return u8(0x90) + request_id + present + ending
     if kind == 'nodes':
         exact = u8(0)
@@ -183,6 +223,11 @@ def frame(message, ending=NONE):
         flags = [(tag, b'') for tag, part in ((1, 'beyond'), (2, 'unreached')) if message.get(part)]
         if 'mark' in message:
             flags.append((3, u32(message['mark'])))
+        if 'copy' in message:
+            flags.append((4, copy(message['copy'])))
+        flags += [(tag, b'') for tag, part in ((5, 'waited'), (6, 'deferred')) if message.get(part)]
+        if 'declined' in message:
+            flags.append((7, b''.join(u16(index) for index in message['declined'])))
         if flags:
             ending = parts(*flags)
         return u8(0x91) + request_id + exact + near + contacts16(message['conflicts']) + ending
@@ -483,6 +528,13 @@ HELLO = {'type': 'hello', 'minVersion': 1, 'maxVersion': 1, 'nonce': NONCE, 'gro
 PING = {'type': 'ping', 'requestId': 1, 'id': NODE['id']}
 FIND = {'type': 'findNode', 'requestId': 2, 'target': {'id': ACTOR['id']}, 'announced': [], 'withdrawn': []}
 NODES = {'type': 'nodes', 'requestId': 2, 'contacts': [], 'conflicts': []}
+PONG = {'type': 'pong', 'requestId': 1}
+EXACT = {**NODES, 'exact': {'contact': ACTOR, 'ttlSeconds': 3588}}
+ORIGIN = {'stamp': 1767225600000, 'host': NODE['id']}
+WORD = {**ORIGIN, 'isStarting': False}
+OUTRANKED = {'stamp': 1767225500000, 'host': OTHER['id'], 'isStarting': False, 'better': {'contact': ACTOR, **ORIGIN}}
+WANTED = {'maxAgeMs': 30000, 'waitMs': 1000, 'alive': False}
+COPY = {**ORIGIN, 'ageMs': 12000, 'isMerge': False, 'silence': 'none'}
 
 
 def many(count):
@@ -545,6 +597,24 @@ def frames():
         ('the example of section 13: HELLO of A', {**HELLO, 'nonce': bytes(range(0xa0, 0xb0)).hex(), 'expectedId': name('b'), 'contact': {'id': name('a'), 'transport': {**TCP, 'port': 6741}}}),
         ('the example of section 13: FIND-NODE', {**FIND, 'requestId': 1, 'target': {'id': name('actor-1')}}),
         ('the example of section 13: NODES', {**NODES, 'requestId': 1, 'exact': {'contact': {'id': name('actor-1'), 'vectorClock': 7}, 'ttlSeconds': 3600}}),
+        ('PING with a question', {**PING, 'id': ACTOR['id'], 'question': {'isOutranked': False}}),
+        ('PING that tells a relayed host that it is outranked', {**PING, 'id': ACTOR['id'], 'question': {'host': NODE['id'], 'isOutranked': True}}),
+        ('PONG with a word that confirms', {**PONG, 'contact': ACTOR, 'word': WORD}),
+        ('PONG with a word that names a better contact', {**PONG, 'contact': OLD_ACTOR, 'word': OUTRANKED}),
+        ('PONG with a word that denies', {**PONG, 'word': {**WORD, 'stamp': 0}}),
+        ('PONG with the word of a starting host', {**PONG, 'word': {**WORD, 'stamp': 0, 'isStarting': True}}),
+        ('FIND-NODE with the greatest stamp, and an unknown one', {**FIND, 'announced': [ACTOR, NODE], 'stamps': [2**48 - 1, 0]}),
+        ('FIND-NODE of a relay that announces for a host', {**FIND, 'announced': [ACTOR], 'lifetimes': [30], 'stamps': [ORIGIN['stamp']], 'host': NODE['id']}),
+        ('FIND-NODE that hands over a merge and a copy, with their origins', {**FIND, 'handedOver': [
+            {'contact': OLD_ACTOR, 'ttlSeconds': 3600, 'origin': {'stamp': 0}}, {'contact': ACTOR, 'ttlSeconds': 2400, 'origin': ORIGIN}]}),
+        ('FIND-NODE that wants a copy of at most 30 seconds', {**FIND, 'wanted': WANTED}),
+        ('FIND-NODE that wants the word of living hosts now', {**FIND, 'wanted': {'maxAgeMs': 0, 'waitMs': 5000, 'alive': True}}),
+        ('FIND-NODE that wants a copy of any age', {**FIND, 'wanted': {**WANTED, 'maxAgeMs': 2**32 - 1, 'waitMs': 0}}),
+        ('NODES with the origin and age of its copy', {**EXACT, 'copy': COPY}),
+        ('NODES that has waited for a silent host', {**EXACT, 'copy': {**COPY, 'ageMs': 2**32 - 1, 'silence': 'all'}, 'waited': True}),
+        ('NODES with a merge, some of whose hosts are silent', {**EXACT, 'copy': {'stamp': 0, 'ageMs': 0, 'isMerge': True, 'silence': 'some'}}),
+        ('NODES that defers the announced contacts', {**NODES, 'deferred': True}),
+        ('NODES that declines two announced contacts', {**NODES, 'declined': [0, 511]}),
     ]
     unknown = parts((0x7f, b''), (0xff, b'\x00\x01\x02'))
     full = parts(*[(0x40 + tag, bytes(256)) for tag in range(16)])
@@ -557,13 +627,18 @@ def frames():
     with_parts += [(f'PROOF of {what}, with two unknown parts', {'type': 'proof', **fields}, unknown, 2) for what, fields in (
         ('an identity, signed', {'identity': signed}), ('an identity, keyed, and of the secret', {'identity': keyed, 'secret': secret}),
         ('the secret alone', {'secret': secret}))]
+    longer = [('a question', PING, 'question', {'isOutranked': True}, 2, short(b'') + u8(1)), ('a word', PONG, 'word', WORD, 2, word(WORD)),
+              ('host', FIND, 'host', NODE['id'], 8, host(ORIGIN)), ('wanted', FIND, 'wanted', WANTED, 10, wanted(WANTED)),
+              ('copy', EXACT, 'copy', COPY, 4, copy(COPY))]
     return {
         'both': [{'name': what, 'message': message, 'hex': frame(message).hex()} for what, message in messages],
         'extended': [{'name': f"{message['type']} with a part of an extension", 'message': message,
                       'extra': [{'tag': tag, 'hex': data.hex()} for tag, data in EXTRA], 'hex': extended(message).hex()}
                      for message in (HELLO, {**HELLO, 'arbiter': 'vector-clock'}, PING, {**PING, 'claims': [claim(ACTOR)]}, {'type': 'pong', 'requestId': 1},
                                      FIND, {**FIND, 'exactWillDo': True}, NODES, {**NODES, 'beyond': True})],
-        'withUnknownParts': [{'name': what, 'message': message, 'hex': frame(message, ending).hex(), 'unknownParts': count} for what, message, ending, count in with_parts],
+        'withUnknownParts': [{'name': what, 'message': message, 'hex': frame(message, ending).hex(), 'unknownParts': count} for what, message, ending, count in with_parts]
+        + [{'name': f'{what} with bytes behind its last field', 'message': {**message, field: value},
+            'hex': frame(message, parts((tag, data + b'\x07\x07'))).hex(), 'unknownParts': 0} for what, message, field, value, tag, data in longer],
     }
 
 
@@ -641,6 +716,19 @@ def bad_frames():
         ('NODES without the seconds of its exact contact', u8(0x91) + u32(2) + u8(1) + long(node) + u16(0), 'BAD_FRAME', 'reply', 2),
         ('NODES with an empty contact', head + u8(1) + long(b'') + u16(0) + NONE, 'BAD_CONTACT', 'reply', 2),
         ('ERROR with a code that is not UTF-8', u8(0x9f) + u32(1) + short(b'\xff') + NONE, 'BAD_ENCODING', 'reply', 1),
+        # The parts about copies
+        ('PING with a question without its flag', frame(PING, parts((2, host(ORIGIN)))), 'BAD_FRAME', 'request', 1),
+        ('PONG with a word that ends in its stamp', frame(PONG, parts((2, word(WORD)[:5]))), 'BAD_FRAME', 'reply', 1),
+        ('PONG with a word that is neither with nor without a better contact', frame(PONG, parts((2, word(WORD)[:-1] + u8(2)))), 'BAD_FRAME', 'reply', 1),
+        ('PONG with a better contact without an id', frame(PONG, parts((2, word(WORD)[:-1] + u8(1) + long(b'\x00{}') + origin(ORIGIN)))), 'BAD_CONTACT', 'reply', 1),
+        ('PONG with a better contact whose origin is cut', frame(PONG, parts((2, word(OUTRANKED)[:-1]))), 'BAD_FRAME', 'reply', 1),
+        ('FIND-NODE with fewer stamps than it announces', frame({**FIND, 'announced': [ACTOR, NODE], 'stamps': [1]}), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with more stamps than it announces', frame({**FIND, 'announced': [ACTOR], 'stamps': [1, 2]}), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with a host past the end of its part', frame(FIND, parts((8, host(ORIGIN)[:-1]))), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with an origin without its host', frame(FIND, parts((5, u32(60) + long(node)), (9, u48(1)))), 'BAD_FRAME', 'request', 2),
+        ('FIND-NODE with wanted without its flag', frame(FIND, parts((10, wanted(WANTED)[:-1]))), 'BAD_FRAME', 'request', 2),
+        ('NODES with a copy without its silence', frame(EXACT, parts((4, copy(COPY)[:-1]))), 'BAD_FRAME', 'reply', 2),
+        ('NODES with half an index of a declined contact', frame(NODES, parts((7, u16(0) + u8(1)))), 'BAD_FRAME', 'reply', 2),
     ]
     return [{'name': what, 'hex': data.hex(), 'code': code, 'of': of, **({} if request_id is None else {'requestId': request_id})}
             for what, data, code, of, request_id in cases]

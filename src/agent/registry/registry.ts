@@ -153,7 +153,7 @@ export class Registry implements RowListener {
     // The id is passed as bytes. As text, a client's bare name would cause a warning in the agent's log.
     return node.find(bytesOfContactId(id), options).catch((error) => {
       const isAbsent = node.state === 'alone' || rows.rules.tombstones.of(id).length > 0;
-      if (error?.code === 'ERR_NO_NODES' && isAbsent) return undefined;
+      if (['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT'].includes(error?.code) && isAbsent) return undefined;
       throw error;
     });
   }

@@ -2,6 +2,7 @@
 
 import { quote } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import { sleep } from '../../base/runtime/sleep.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -18,6 +19,7 @@ import type { RegistrationRecord } from './record.js';
 /** Longest time that a write waits for other hosts. */
 export const HOST_MS = 2_000;
 const POLL_MS = 20;
+const MAX_SHARED = 10_000;
 
 export const isLiving = ({ status }: Listing) => status !== 'hidden';
 
@@ -26,6 +28,8 @@ export class Rivals {
   readonly #self: ContactId;
   /** In seconds since the Unix epoch. */
   readonly #startedAt: number;
+  /** Ids that a record has shared with other hosts. A lone part that is left may not show that it is one. */
+  readonly #shared = new LatestMap<ContactId, true>(MAX_SHARED);
 
   constructor(rows: AgentRows) {
     this.#rows = rows;
@@ -43,9 +47,11 @@ export class Rivals {
 
   /** The rows that conflict with the contact: all except standbys and other parts of a set. */
   of(contact: EncodedContact): readonly Listing[] {
-    return this.all(contact.id).filter(
-      (other) => !other.state?.isStandby && !this.areParts(contact, other.contact),
-    );
+    const others = this.all(contact.id).filter(({ state }) => !state?.isStandby);
+    const rivals = others.filter((other) => !this.areParts(contact, other.contact));
+    if (rivals.length > 0) this.#shared.delete(contact.id);
+    else if (others.length > 0) this.#shared.set(contact.id, true);
+    return rivals;
   }
 
   /** The contact that conditions refer to: the listed one, or else one that fails. */
@@ -74,9 +80,9 @@ export class Rivals {
 
   /** The row that has taken the place of a registration whose record has gone. */
   successorOf(id: ContactId, { stamp, isStandby }: Handle): Listing | undefined {
+    if (isStandby || this.#shared.has(id)) return undefined;
     return this.all(id).find((other) => {
-      if (isStandby || other.state?.isStandby || other.state?.stamp === stamp || this.isPart(other.contact))
-        return false;
+      if (other.state?.isStandby || other.state?.stamp === stamp || this.isPart(other.contact)) return false;
       return isLiving(other) || (other.state?.stamp ?? 0) > stamp;
     });
   }
@@ -152,13 +158,19 @@ export class Rivals {
     return EncodedContact.from(this.#rows.host.arbitrate(incumbent.contact, candidate.contact));
   }
 
-  areParts({ contact: a }: EncodedContact, { contact: b }: EncodedContact): boolean {
-    return this.#rows.host.isShared(a, b) || this.#rows.host.isShared(b, a);
+  /** Whether the arbiter merges the two contacts, or one of them is a set or a merge. */
+  areParts(a: EncodedContact, b: EncodedContact): boolean {
+    const { host, directory } = this.#rows;
+    const isShared = (own: EncodedContact, other: EncodedContact) =>
+      directory.isMerge(other) || host.isShared(own.contact, other.contact);
+    return isShared(a, b) || isShared(b, a);
   }
 
-  /** Whether the arbiter would merge the contact with those of other hosts. */
+  /** Whether the contact is a set or a merge, or the arbiter merges it with a row of its id. */
   isPart(contact: EncodedContact): boolean {
-    const { transport: _, ...elsewhere } = contact.contact;
-    return this.areParts(contact, EncodedContact.from(elsewhere));
+    const rows = this.#rows.directory
+      .listings(contact.id)
+      .filter(({ status }) => status !== 'refused' && status !== 'deleted');
+    return this.areParts(contact, contact) || rows.some((row) => this.areParts(contact, row.contact));
   }
 }

@@ -5,9 +5,8 @@ import type { Identity } from '../identity/identity.js';
 import type { Contact } from './contact.js';
 
 /**
- * Resolves a conflict between the stored contact (the incumbent) and a new one with the same id (the
- * candidate). Returns the incumbent, the candidate, or a merge of both with the same id. The node stores the
- * result.
+ * Resolves a conflict between two contacts with the same id. The incumbent is the one that was registered or
+ * stored first. Returns the incumbent, the candidate, or a merge of both with the same id.
  *
  * The node calls it for routing table entries, cached contacts, replicas, local registrations that meet a
  * remote contact, and `unregister`. It is synchronous and runs often, so keep it below a millisecond.
@@ -93,8 +92,8 @@ export type ArbiterAdmission = {
 
 /**
  * Whether the contact is one host's part of a value that several hosts register under one id, such as a set.
- * Holders store each host's part separately and answer with the merge of all parts. For other contacts they
- * store a single version.
+ * Holders answer with the merge of the current parts. A merge of other contacts keeps all that it ever had,
+ * until the last host of the id has ended.
  *
  * A part ends when its host withdraws or replaces it, when it expires, or when another node is found at its
  * host's address.

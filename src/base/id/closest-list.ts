@@ -35,6 +35,7 @@ export class ClosestList<Item extends { readonly key: Key }> {
     const isFull = items.length >= this.#capacity;
     if (isFull && distance > (distances[items.length - 1] ?? -1)) return item;
     let at = items.length;
+    while (at > 0 && (distances[at - 1] as number) > distance) at--;
     while (at > 0 && this.#compare(at - 1, item.key, distance) > 0) at--;
     if (at >= this.#capacity || (at > 0 && this.#compare(at - 1, item.key, distance) === 0)) return item;
     const dropped = isFull ? items[items.length - 1] : undefined;

@@ -75,6 +75,7 @@ export class Alarms {
   #timer: Timer | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #ringing: Slot | undefined;
+  #isClosed = false;
 
   /** `onAbsence` is called after the process has stalled for 10 seconds or more. */
   constructor(runtime: Runtime, onAbsence: () => void = () => {}) {
@@ -84,6 +85,7 @@ export class Alarms {
 
   /** Runs `ring` once at `deadline` (by the runtime's clock) or up to 16 ms later. */
   at(deadline: number, ring: () => void): Alarm {
+    if (this.#isClosed) return { cancel() {} };
     const point = Math.ceil(deadline / GRID_MS);
     const slot = this.#slots.get(point) ?? this.#open(point);
     const entry = new Entry(ring, slot);
@@ -98,6 +100,12 @@ export class Alarms {
   /** Resolves after `ms`. It never settles if the alarms are cleared before. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => void this.after(ms, resolve));
+  }
+
+  /** Like `clear`, and later alarms never ring. Work that ends after its node then leaves no timer. */
+  close(): void {
+    this.clear();
+    this.#isClosed = true;
   }
 
   clear(): void {

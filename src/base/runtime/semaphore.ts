@@ -2,6 +2,7 @@
 
 import { DisgoverError } from '../errors.js';
 import { type Abortable, abortable } from './abort.js';
+import { withResolvers } from './with-resolvers.js';
 
 export class Semaphore {
   readonly #max: number;
@@ -34,10 +35,7 @@ export class Semaphore {
         'BUSY',
         `${this.#taken} ${this.#what} under way, ${this.#waiting.size} waiting`,
       );
-    let grant = () => {};
-    const granted = new Promise<void>((resolve) => {
-      grant = resolve;
-    });
+    const { promise: granted, resolve: grant } = withResolvers();
     this.#waiting.add(grant);
     try {
       await abortable(granted, signal);

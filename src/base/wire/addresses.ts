@@ -2,7 +2,6 @@
 
 import type { TransportInfo } from '../contracts/transport.js';
 import { Refusal } from '../errors.js';
-import { equalBytes } from '../id/bytes.js';
 import { type ContactId, checkContactId } from '../id/contact-id.js';
 import { EncodedContact } from './contact-codec.js';
 
@@ -53,14 +52,6 @@ export function addressKey(address: TransportInfo): string {
 /** Whether two contacts have the same set of addresses. */
 export function haveSameAddresses(a: EncodedContact, b: EncodedContact): boolean {
   return a === b || placeOf(a) === placeOf(b);
-}
-
-/** Whether two versions of a contact differ in their addresses and in nothing else. */
-export function isRelocated(before: EncodedContact, now: EncodedContact): boolean {
-  if (equalBytes(before.bytes, now.bytes) || haveSameAddresses(before, now)) return false;
-  const [a, b] = [before, now].map(({ id, contact }) => EncodedContact.encodeEntity(id, contact));
-  before.forgetParsed();
-  return a instanceof EncodedContact && b instanceof EncodedContact && a.equals(b);
 }
 
 /** A map key for all addresses of a contact. Empty if it has none. */

@@ -75,6 +75,7 @@ export class EncodedContact {
   #marks = 0;
   #change = 0;
   #lifetimeSeconds: number | undefined;
+  #stamp: number | undefined;
 
   private constructor(bytes: Uint8Array, isShared = false) {
     this.bytes = bytes;
@@ -167,6 +168,15 @@ export class EncodedContact {
 
   set lifetimeSeconds(seconds: number | undefined) {
     this.#lifetimeSeconds = seconds;
+  }
+
+  /** When the contact was registered; see `Origin`. It travels as `lifetimeSeconds` does. */
+  get stamp(): number | undefined {
+    return this.#stamp;
+  }
+
+  set stamp(stamp: number | undefined) {
+    this.#stamp = stamp;
   }
 
   /** On the host: the number of the change that registered this contact, counted from the node's start. */

@@ -8,6 +8,16 @@ import { ByteReader, nameOf } from './byte-reader.js';
 import { EncodedContact } from './contact-codec.js';
 import { contactIn } from './contact-interner.js';
 import {
+  readAll,
+  readFacts,
+  readHost,
+  readOrigin,
+  readQuestion,
+  readStamp,
+  readWanted,
+  readWord,
+} from './copy-parts.js';
+import {
   type BadFrame,
   CLAIM_HASH_BYTES,
   type Claim,
@@ -24,6 +34,7 @@ import {
   NONCE_BYTES,
   type Nodes,
   NodesPart,
+  type Origin,
   type Ping,
   PingPart,
   type Pong,
@@ -105,8 +116,8 @@ function readParts(reader: ByteReader, onPart: (tag: number, bytes: Uint8Array) 
   for (const [tag, bytes] of parts) onPart(tag, bytes);
 }
 
-type FindNodePartName = 'onBehalf' | 'exactWillDo' | 'isJoining' | 'handedOver' | 'afterMark';
-type HelloPartName = 'key' | 'exchangeKey' | 'remembered' | 'provesSecret' | 'arbiter' | 'isVisit';
+/** The optional fields of a message, while its parts are read. */
+type Parts<Whole> = { -readonly [Name in keyof Whole]?: Whole[Name] };
 
 function readHello(reader: ByteReader, onUnknownPart?: OnUnknownPart): Hello {
   if (!equalBytes(reader.raw(MAGIC.length, 'magic'), MAGIC))
@@ -117,7 +128,7 @@ function readHello(reader: ByteReader, onUnknownPart?: OnUnknownPart): Hello {
   const group = readText(reader, 'group', limits.groupBytes);
   const expectedId = reader.short('expected id');
   const contact = readContact(reader, 'contact');
-  const parts: { -readonly [Name in HelloPartName]?: Hello[Name] } = {};
+  const parts: Parts<Hello> = {};
   readParts(reader, (tag, bytes) => {
     if (tag === HelloPart.key) parts.key = keyPart(bytes, 'key');
     else if (tag === HelloPart.exchangeKey) parts.exchangeKey = keyPart(bytes, 'exchange key');
@@ -168,32 +179,32 @@ function readProof(reader: ByteReader): Proof {
 function readPing(reader: ByteReader, requestId: number, onUnknownPart?: OnUnknownPart): Ping {
   const ping: Ping = { type: 'ping', requestId, id: readId(reader) };
   if (reader.endsWithoutParts()) return ping;
-  let claims: readonly Claim[] | undefined;
+  const parts: Parts<Ping> = {};
   readParts(reader, (tag, bytes) => {
-    if (tag === PingPart.claims) claims = readClaims(bytes);
+    if (tag === PingPart.claims) parts.claims = readAll(bytes, readClaim);
+    else if (tag === PingPart.question) parts.question = readQuestion(new ByteReader(bytes));
     else onUnknownPart?.(tag, bytes);
   });
-  return claims === undefined ? ping : { ...ping, claims };
+  return Object.assign(ping, parts);
 }
 
-function readClaims(bytes: Uint8Array): readonly Claim[] {
-  const reader = new ByteReader(bytes);
-  const claims: Claim[] = [];
-  while (reader.at < bytes.length)
-    claims.push({ id: readId(reader), hash: reader.raw(CLAIM_HASH_BYTES, 'hash').slice() });
-  return claims;
+function readClaim(reader: ByteReader): Claim {
+  return { id: readId(reader), hash: reader.raw(CLAIM_HASH_BYTES, 'hash').slice() };
 }
 
 function readPong(reader: ByteReader, requestId: number, onUnknownPart?: OnUnknownPart): Pong {
   const contact = readOptional(reader, 'contact');
   const pong: Pong = contact ? { type: 'pong', requestId, contact } : { type: 'pong', requestId };
   if (reader.endsWithoutParts()) return pong;
-  let confirmed: readonly boolean[] | undefined;
+  const parts: Parts<Pong> = {};
   readParts(reader, (tag, bytes) => {
-    if (tag === PongPart.confirmed) confirmed = Array.from(bytes, (byte) => byte === 1);
-    else onUnknownPart?.(tag, bytes);
+    if (tag === PongPart.confirmed) parts.confirmed = Array.from(bytes, (byte) => byte === 1);
+    else if (tag === PongPart.word) {
+      const part = new ByteReader(bytes);
+      parts.word = readWord(part, () => readOptional(part, 'better'));
+    } else onUnknownPart?.(tag, bytes);
   });
-  return confirmed === undefined ? pong : { ...pong, confirmed };
+  return Object.assign(pong, parts);
 }
 
 function readFindNode(reader: ByteReader, requestId: number, onUnknownPart?: OnUnknownPart): FindNode {
@@ -202,7 +213,8 @@ function readFindNode(reader: ByteReader, requestId: number, onUnknownPart?: OnU
   const withdrawn = readAnnounced(reader, 'withdrawn');
   const message: FindNode = { type: 'findNode', requestId, target, announced, withdrawn };
   if (reader.endsWithoutParts()) return message;
-  const flags: { -readonly [Name in FindNodePartName]?: FindNode[Name] } = {};
+  const flags: Parts<FindNode> = {};
+  let origins: readonly Origin[] | undefined;
   readParts(reader, (tag, bytes) => {
     // The content of a flag is ignored, so that later versions can add some.
     if (tag === FindNodePart.onBehalf) flags.onBehalf = true;
@@ -211,9 +223,15 @@ function readFindNode(reader: ByteReader, requestId: number, onUnknownPart?: OnU
     else if (tag === FindNodePart.isJoining) flags.isJoining = true;
     else if (tag === FindNodePart.handedOver) flags.handedOver = readHandedOver(bytes);
     else if (tag === FindNodePart.afterMark) flags.afterMark = readMark(bytes);
+    else if (tag === FindNodePart.stamps) readStamps(bytes, announced);
+    else if (tag === FindNodePart.host) flags.host = readHost(new ByteReader(bytes));
+    else if (tag === FindNodePart.origins) origins = readAll(bytes, readOrigin);
+    else if (tag === FindNodePart.wanted) flags.wanted = readWanted(new ByteReader(bytes));
     else onUnknownPart?.(tag, bytes);
   });
-  return { ...message, ...flags };
+  if (origins !== undefined)
+    flags.handedOver = flags.handedOver?.map((one, i) => ({ ...one, origin: origins?.[i] }));
+  return Object.assign(message, flags);
 }
 
 function readMark(bytes: Uint8Array): number {
@@ -247,6 +265,12 @@ function readLifetimes(bytes: Uint8Array, announced: EncodedContact[]): void {
   }
 }
 
+function readStamps(bytes: Uint8Array, announced: readonly EncodedContact[]): void {
+  const reader = new ByteReader(bytes);
+  for (const contact of announced) contact.stamp = readStamp(reader) || undefined;
+  reader.end();
+}
+
 function readTarget(reader: ByteReader): Target {
   const kind = reader.u8('target');
   if (kind === 0) return { id: readId(reader) };
@@ -259,12 +283,16 @@ function readNodes(reader: ByteReader, requestId: number, onUnknownPart?: OnUnkn
   const ttlSeconds = exact === undefined ? 0 : reader.u32('ttl');
   const contacts = readList(reader, 'contacts', reader.u8('contacts'), limits.contactsInReply);
   const conflicts = readList(reader, 'conflicts', reader.u16('conflicts'), limits.contactsInAnnounce);
-  const flags: { beyond?: true; unreached?: true; mark?: number } = {};
+  const flags: Parts<Nodes> = {};
   if (!reader.endsWithoutParts())
     readParts(reader, (tag, bytes) => {
       if (tag === NodesPart.beyond) flags.beyond = true;
       else if (tag === NodesPart.unreached) flags.unreached = true;
       else if (tag === NodesPart.mark) flags.mark = readMark(bytes);
+      else if (tag === NodesPart.copy) flags.copy = readFacts(new ByteReader(bytes));
+      else if (tag === NodesPart.waited) flags.waited = true;
+      else if (tag === NodesPart.deferred) flags.deferred = true;
+      else if (tag === NodesPart.declined) flags.declined = readAll(bytes, (part) => part.u16('declined'));
       else onUnknownPart?.(tag, bytes);
     });
   return {

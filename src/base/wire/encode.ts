@@ -4,6 +4,16 @@ import { bytesOfU32, joinBytes, utf8 } from '../id/bytes.js';
 import { ByteWriter } from './byte-writer.js';
 import type { EncodedContact } from './contact-codec.js';
 import {
+  partOf,
+  writeFacts,
+  writeHost,
+  writeOrigin,
+  writeQuestion,
+  writeStamp,
+  writeWanted,
+  writeWord,
+} from './copy-parts.js';
+import {
   type Claim,
   type FindNode,
   FindNodePart,
@@ -11,13 +21,14 @@ import {
   type Hello,
   HelloPart,
   Kind,
-  LIFETIME_BYTES,
   MAGIC,
   type Message,
   type Nodes,
   NodesPart,
   type Part,
+  type Ping,
   PingPart,
+  type Pong,
   PongPart,
   type Proof,
 } from './messages.js';
@@ -36,20 +47,9 @@ export function encode(message: Message): Uint8Array {
     case 'close':
       return writer.start(Kind.close).short(utf8(message.code)).u8(NO_PARTS).frame();
     case 'ping':
-      writer.start(Kind.ping).u32(message.requestId).short(message.id);
-      if (message.claims === undefined && message.extra === undefined) return writer.u8(NO_PARTS).frame();
-      return writeParts(
-        [[PingPart.claims, message.claims && bytesOfClaims(message.claims)]],
-        message.extra,
-      ).frame();
+      return encodePing(message);
     case 'pong':
-      writer.start(Kind.pong).u32(message.requestId);
-      writeOptional(message.contact);
-      if (message.confirmed === undefined && message.extra === undefined) return writer.u8(NO_PARTS).frame();
-      return writeParts(
-        [[PongPart.confirmed, message.confirmed && Uint8Array.from(message.confirmed, Number)]],
-        message.extra,
-      ).frame();
+      return encodePong(message);
     case 'findNode':
       return encodeFindNode(message);
     case 'nodes':
@@ -86,17 +86,41 @@ function encodeProof({ identity, secret }: Proof): Uint8Array {
   return writer.u8(NO_PARTS).frame();
 }
 
+function encodePing({ requestId, id, claims, question, extra }: Ping): Uint8Array {
+  writer.start(Kind.ping).u32(requestId).short(id);
+  if ((claims ?? question ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
+  const parts: OptionalPart[] = [
+    [PingPart.claims, claims && bytesOfClaims(claims)],
+    [PingPart.question, partOf(question, writeQuestion)],
+  ];
+  return writeParts(parts, extra).frame();
+}
+
+function encodePong({ requestId, contact, confirmed, word, extra }: Pong): Uint8Array {
+  writer.start(Kind.pong).u32(requestId);
+  writeOptional(contact);
+  if ((confirmed ?? word ?? extra) === undefined) return writer.u8(NO_PARTS).frame();
+  const parts: OptionalPart[] = [
+    [PongPart.confirmed, confirmed && Uint8Array.from(confirmed, Number)],
+    [PongPart.word, partOf(word, writeWord)],
+  ];
+  return writeParts(parts, extra).frame();
+}
+
 function encodeFindNode(message: FindNode): Uint8Array {
   const { requestId, target, announced, withdrawn, onBehalf, exactWillDo, isJoining, handedOver } = message;
-  const { afterMark, extra } = message;
+  const { afterMark, host, wanted, extra } = message;
   writer.start(Kind.findNode).u32(requestId);
   if ('id' in target) writer.u8(0).short(target.id);
   else writer.u8(1).raw(target.key);
   writeList(announced);
   writeList(withdrawn);
-  const lifetimes = lifetimesOf(announced);
-  const isPlain = !onBehalf && !exactWillDo && !isJoining && afterMark === undefined && extra === undefined;
-  if (isPlain && lifetimes === undefined && handedOver === undefined) return writer.u8(NO_PARTS).frame();
+  const lifetimes = listPart(
+    announced,
+    ({ lifetimeSeconds }) => lifetimeSeconds,
+    0,
+    (to, s) => to.u32(s),
+  );
   const parts: OptionalPart[] = [
     [FindNodePart.onBehalf, onBehalf ? EMPTY : undefined],
     [FindNodePart.exactWillDo, exactWillDo ? EMPTY : undefined],
@@ -104,6 +128,13 @@ function encodeFindNode(message: FindNode): Uint8Array {
     [FindNodePart.isJoining, isJoining ? EMPTY : undefined],
     [FindNodePart.handedOver, handedOver && bytesOfHandedOver(handedOver)],
     [FindNodePart.afterMark, bytesOfMark(afterMark)],
+    [FindNodePart.stamps, listPart(announced, ({ stamp }) => stamp, 0, writeStamp)],
+    [FindNodePart.host, partOf(host, writeHost)],
+    [
+      FindNodePart.origins,
+      handedOver && listPart(handedOver, ({ origin }) => origin, { stamp: 0 }, writeOrigin),
+    ],
+    [FindNodePart.wanted, partOf(wanted, writeWanted)],
   ];
   return writeParts(parts, extra).frame();
 }
@@ -126,29 +157,45 @@ function bytesOfHandedOver(handedOver: readonly HandedOver[]): Uint8Array {
   return joinBytes(fields);
 }
 
-/** The bytes of the `lifetimes` part. `undefined` if all contacts have the default lifetime. */
-function lifetimesOf(announced: readonly EncodedContact[]): Uint8Array | undefined {
-  if (announced.every(({ lifetimeSeconds }) => lifetimeSeconds === undefined)) return undefined;
-  const bytes = new Uint8Array(LIFETIME_BYTES * announced.length);
-  const view = new DataView(bytes.buffer);
-  for (const [i, { lifetimeSeconds = 0 }] of announced.entries())
-    view.setUint32(LIFETIME_BYTES * i, lifetimeSeconds);
-  return bytes;
+/** A part with one value for each item, and `absent` for those without. `undefined` if no item has one. */
+function listPart<Item, Value>(
+  items: readonly Item[],
+  read: (item: Item) => Value | undefined,
+  absent: Value,
+  write: (to: ByteWriter, value: Value) => unknown,
+): Uint8Array | undefined {
+  if (items.every((item) => read(item) === undefined)) return undefined;
+  return partOf(items, (to) => {
+    for (const item of items) write(to, read(item) ?? absent);
+  });
 }
 
 function encodeNodes(nodes: Nodes): Uint8Array {
   const { requestId, exact, contacts, conflicts, beyond, unreached, mark, extra } = nodes;
+  const { copy, waited, deferred, declined } = nodes;
   writer.start(Kind.nodes).u32(requestId);
   writeOptional(exact?.contact);
   if (exact !== undefined) writer.u32(exact.ttlSeconds);
   writer.u8(contacts.length);
   for (const contact of contacts) writer.long(contact.bytes);
   writeList(conflicts);
-  if (!beyond && !unreached && mark === undefined && extra === undefined) return writer.u8(NO_PARTS).frame();
   const parts: readonly OptionalPart[] = [
     [NodesPart.beyond, beyond ? EMPTY : undefined],
     [NodesPart.unreached, unreached ? EMPTY : undefined],
     [NodesPart.mark, bytesOfMark(mark)],
+    [NodesPart.copy, partOf(copy, writeFacts)],
+    [NodesPart.waited, waited ? EMPTY : undefined],
+    [NodesPart.deferred, deferred ? EMPTY : undefined],
+    [
+      NodesPart.declined,
+      declined &&
+        listPart(
+          declined,
+          (index) => index,
+          0,
+          (to, index) => to.u16(index),
+        ),
+    ],
   ];
   return writeParts(parts, extra).frame();
 }

@@ -3,13 +3,16 @@
 import { limits } from '../limits.js';
 import type { EncodedContact } from './contact-codec.js';
 
+/** The lifetimes and stamps of this many contacts fit into the optional parts of a request. */
+export const ANNOUNCED_AT_ONCE = 400;
+
 /** Splits contacts into batches that fit a frame. The reply can hold as many bytes of conflicts. */
 export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
   return batchesOf(
     limits.sweepFrameBytes,
     contacts,
     ({ bytes }) => LENGTH_BYTES + bytes.length,
-    limits.contactsInAnnounce,
+    ANNOUNCED_AT_ONCE,
   );
 }
 

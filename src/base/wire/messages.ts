@@ -1,6 +1,7 @@
 // The messages of the protocol, as one tagged union. docs/PROTOCOL.md specifies their bytes.
 
 import type { FaultCode } from '../errors.js';
+import type { ContactId } from '../id/contact-id.js';
 import type { Key } from '../id/key.js';
 import type { EncodedContact } from './contact-codec.js';
 
@@ -28,8 +29,8 @@ export const Kind = {
 export const HelloPart = { key: 1, exchangeKey: 2, remembered: 3, secret: 4, arbiter: 5, visit: 6 } as const;
 
 /** The optional parts of PING, and of PONG. */
-export const PingPart = { claims: 1 } as const;
-export const PongPart = { confirmed: 1 } as const;
+export const PingPart = { claims: 1, question: 2 } as const;
+export const PongPart = { confirmed: 1, word: 2 } as const;
 
 /** The optional parts of FIND-NODE, and of NODES. */
 export const FindNodePart = {
@@ -39,8 +40,20 @@ export const FindNodePart = {
   isJoining: 4,
   handedOver: 5,
   afterMark: 6,
+  stamps: 7,
+  host: 8,
+  origins: 9,
+  wanted: 10,
 } as const;
-export const NodesPart = { beyond: 1, unreached: 2, mark: 3 } as const;
+export const NodesPart = {
+  beyond: 1,
+  unreached: 2,
+  mark: 3,
+  copy: 4,
+  waited: 5,
+  deferred: 6,
+  declined: 7,
+} as const;
 
 /** The tags of extension parts. disgover's own extensions use those below 64. */
 export const extensionTags = { first: 32, last: 127 } as const;
@@ -50,6 +63,10 @@ export type Part = readonly [tag: number, bytes: Uint8Array];
 
 /** The size of each entry in FIND-NODE's `lifetimes` part. */
 export const LIFETIME_BYTES = 4;
+export const STAMP_BYTES = 6;
+export const MAX_STAMP = 2 ** (8 * STAMP_BYTES) - 1;
+/** The greatest age on the wire. As a `maxAgeMs`, it allows any age. */
+export const ANY_AGE = 2 ** 32 - 1;
 export const PUBLIC_KEY_BYTES = 32;
 export const KEYED_HASH_BYTES = 32;
 export const SIGNATURE_BYTES = 64;
@@ -104,6 +121,63 @@ export interface Claim {
   readonly hash: Uint8Array;
 }
 
+/** When and where a contact was registered. */
+export interface Origin {
+  /** Orders the registrations of an id: milliseconds since the Unix epoch, or 0 if unknown. */
+  readonly stamp: number;
+  /** The node that hosts the contact, if known. */
+  readonly host?: ContactId | undefined;
+}
+
+/** Asks a host for its own registration of the id, even if another one outranks it. */
+export interface Question {
+  /** Tells a relay which of its hosts is meant. */
+  readonly host?: ContactId | undefined;
+  /** The sender knows a better contact, so the host should ask the holders. */
+  readonly isOutranked: boolean;
+}
+
+/** A host's answer to a `Question`. The origin is that of the contact in the PONG. */
+export interface HostWord extends Origin {
+  /** The process has just started, and may yet register the id again. */
+  readonly isStarting: boolean;
+  /** Another host's contact that outranks the registration. */
+  readonly better?: (Origin & { readonly contact: EncodedContact }) | undefined;
+}
+
+/** How true the `exact` of an answer must be. */
+export interface Wanted {
+  /** Older copies must be confirmed by their hosts. */
+  readonly maxAgeMs: number;
+  /** How long the asker waits for that. */
+  readonly waitMs: number;
+  /** Whether a set should lack the parts of silent hosts. */
+  readonly alive: boolean;
+}
+
+/** For lookups that need only the nodes of the answers. */
+export const ANY_COPY: Wanted = Object.freeze({ maxAgeMs: Infinity, waitMs: 0, alive: false });
+
+/** How many hosts of a value do not answer. Only a set can have `some`. */
+export type Silence = 'none' | 'some' | 'all';
+export const SILENCES: readonly Silence[] = ['none', 'some', 'all'];
+
+/** What a holder knows about its `exact`. */
+export interface CopyFacts extends Origin {
+  /** The time from the host's last word to the arrival of the request. */
+  readonly ageMs: number;
+  /** The arbiter has made the contact from several, so no host can confirm it. */
+  readonly isMerge: boolean;
+  readonly silence: Silence;
+}
+
+/** The value of a requested id, and its remaining lifetime. */
+export interface Exact {
+  readonly contact: EncodedContact;
+  readonly ttlMs: number;
+  readonly facts: CopyFacts;
+}
+
 /** Asks whether the receiver hosts the id. */
 export interface Ping {
   readonly type: 'ping';
@@ -111,6 +185,7 @@ export interface Ping {
   readonly id: Uint8Array;
   /** Asks instead whether the receiver announces each of these contacts. */
   readonly claims?: readonly Claim[] | undefined;
+  readonly question?: Question | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
@@ -121,6 +196,8 @@ export interface Pong {
   readonly contact?: EncodedContact;
   /** Which of the claims are true, in their order. Absent from nodes of earlier releases. */
   readonly confirmed?: readonly boolean[];
+  /** Answers `question`. Absent from nodes of earlier releases. */
+  readonly word?: HostWord | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
@@ -128,6 +205,7 @@ export interface Pong {
 export interface HandedOver {
   readonly contact: EncodedContact;
   readonly ttlSeconds: number;
+  readonly origin?: Origin | undefined;
 }
 
 /** An id, for which a node may return the exact contact, or a bare key (bucket refresh, sweeps). */
@@ -138,7 +216,7 @@ export interface FindNode {
   readonly type: 'findNode';
   readonly requestId: number;
   readonly target: Target;
-  /** Contacts that the sender hosts, each with its `lifetimeSeconds`. */
+  /** Contacts that the sender hosts, each with its `lifetimeSeconds` and its `stamp`. */
   readonly announced: readonly EncodedContact[];
   readonly withdrawn: readonly EncodedContact[];
   /** Asks the receiver to run the lookup itself, including nodes that the sender cannot dial. */
@@ -151,6 +229,10 @@ export interface FindNode {
   readonly handedOver?: readonly HandedOver[] | undefined;
   /** The `mark` of the receiver's reply. The receiver drops the sender's tombstones up to that number. */
   readonly afterMark?: number | undefined;
+  /** The node for which a relay announces or withdraws the contacts. */
+  readonly host?: ContactId | undefined;
+  /** Absent from nodes of earlier releases. */
+  readonly wanted?: Wanted | undefined;
   readonly extra?: readonly Part[] | undefined;
 }
 
@@ -166,7 +248,7 @@ export interface Nodes {
   readonly exact?: { readonly contact: EncodedContact; readonly ttlSeconds: number };
   /** The k closest verified nodes, without sender and asker. Empty if `exactWillDo` lets `exact` suffice. */
   readonly contacts: readonly EncodedContact[];
-  /** The contacts that the sender held for the announced ids, where they differ from the announced ones. */
+  /** The other contacts that the sender has or had for the announced ids. */
   readonly conflicts: readonly EncodedContact[];
   /** The answering node knows nodes that the asker cannot dial. */
   readonly beyond?: boolean;
@@ -174,6 +256,14 @@ export interface Nodes {
   readonly unreached?: boolean;
   /** The sender's last tombstone number. Present if the asker's own withdrawal blocks its announce. */
   readonly mark?: number;
+  /** Goes with `exact`. Absent from nodes of earlier releases. */
+  readonly copy?: CopyFacts;
+  /** The sender has waited for another node, so the answer measures no round trip. */
+  readonly waited?: boolean;
+  /** The sender has not stored the announced contacts yet, because it is verifying the asker's address. */
+  readonly deferred?: boolean;
+  /** The indexes of the announced contacts for which the sender has no room. */
+  readonly declined?: readonly number[];
   readonly extra?: readonly Part[] | undefined;
 }
 

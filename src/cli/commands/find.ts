@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander';
 import { shownContact } from '../../agent/http/shown.js';
+import { parseDuration } from '../../base/duration.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Contact } from '../../client/index.js';
 import { contactLines } from '../contact-text.js';
@@ -12,6 +13,8 @@ import { type AskFlags, addAskFlags, ask } from '../question.js';
 
 interface Flags extends AskFlags {
   readonly name?: ContactId;
+  readonly alive?: boolean;
+  readonly maxAge?: number;
   readonly agree?: number;
   readonly paths?: number;
 }
@@ -28,6 +31,10 @@ export function define(command: Command, context: Context): void {
     )
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())
+    .option('--alive', 'leave out the contacts of hosts that do not answer')
+    .addOption(
+      flag('--max-age <duration>', 'confirm an older copy with its host (default: 30s)', parseDuration),
+    )
     .addOption(
       flag(
         '--agree <count>',
@@ -36,17 +43,18 @@ export function define(command: Command, context: Context): void {
       ),
     )
     .addOption(pathsFlag());
-  addAskFlags(command).action(async (id: string | undefined, { name, ...flags }: Flags) => {
+  addAskFlags(command).action(async (id: string | undefined, { name, alive, maxAge, ...flags }: Flags) => {
     const target = targetOf(id, name);
     const { agree = 1, paths = 1 } = flags;
+    const wanted = { ...(alive && { alive }), ...(maxAge && { maxAgeMs: maxAge }) };
     const { contact, ...miss } = await ask<Answer>(flags, context, {
       agent: async (agent, call) => {
-        const contact = await agent.find(target, { ...call, onMiss: () => {} });
+        const contact = await agent.find(target, { ...call, ...wanted, onMiss: () => {} });
         return contact ? { contact } : missAtAgent(agent, target, call);
       },
       network: async (node, call) => {
         const endsAt = performance.now() + call.timeoutMs;
-        const contact = await node.find(target, { ...call, agree, paths });
+        const contact = await node.find(target, { ...call, ...wanted, agree, paths });
         if (contact) return { contact };
         const { missInCluster } = await import('../observed-cluster.js');
         const timeoutMs = Math.max(1, Math.ceil(endsAt - performance.now()));

@@ -232,6 +232,12 @@ export class Directory {
     return this.#merged.get(id);
   }
 
+  /** Whether the contact is the visible one of its id and equals none of the rows that make it up. */
+  isMerge(contact: EncodedContact): boolean {
+    const isInput = (row: Listing) => row.status === 'counts' && row.contact.equals(contact);
+    return this.find(contact.id)?.equals(contact) === true && !this.listings(contact.id).some(isInput);
+  }
+
   /** Number of visible contacts. */
   get contactCount(): number {
     return this.#merged.size;

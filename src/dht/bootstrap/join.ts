@@ -9,6 +9,7 @@ import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { jittered, randomFraction } from '../../base/runtime/random.js';
+import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { DialTarget } from '../../net/session/dial-policy.js';
@@ -82,7 +83,7 @@ export class Join {
   /** Whether a regular seed (not a fallback) has answered. */
   #isAnswered = false;
   #state: JoinState = 'joining';
-  #round: ReturnType<typeof newRound> | undefined;
+  #round: (Round & Resolvers<void> & { readonly tried: Set<KnownSeed> }) | undefined;
   /** No seed is asked before this time. That gives the seed that was asked last a head start. */
   #headStartUntil = 0;
   #alarm: Alarm | undefined;
@@ -110,13 +111,13 @@ export class Join {
   async join(signal?: Abortable): Promise<void> {
     if (this.#isClosed) return;
     if (this.#round === undefined) {
-      this.#round = newRound(this.#now + limits.handshakeMs);
+      this.#round = { until: this.#now + limits.handshakeMs, tried: new Set(), ...withResolvers() };
       for (const seed of this.seeds.others) seed.nextAt = Math.min(seed.nextAt, this.#now);
       if (!this.#isStarted) this.#headStartUntil = this.#randomTimeWithin(this.#startMs);
       this.#isStarted = true;
       this.update();
     }
-    await abortable(this.#round?.over ?? Promise.resolve(), signal);
+    await abortable(this.#round?.promise ?? Promise.resolve(), signal);
   }
 
   /** Ends the random wait before the first request. Resolves when the first join has ended. */
@@ -124,7 +125,7 @@ export class Join {
     if (this.#round === undefined || this.wasJoined) return;
     if (this.seeds.others.every(isUntried)) this.#headStartUntil = 0;
     this.update();
-    await this.#round?.over;
+    await this.#round?.promise;
   }
 
   /** Asks all seeds in parallel and waits for all of them. */
@@ -300,19 +301,11 @@ export class Join {
   }
 
   #endRound(): void {
-    this.#round?.end();
+    this.#round?.resolve();
     this.#round = undefined;
   }
 }
 
 function isUntried({ triedAt }: KnownSeed): boolean {
   return triedAt === undefined;
-}
-
-function newRound(until: number): Round & { readonly over: Promise<void>; readonly end: () => void } {
-  let end = () => {};
-  const over = new Promise<void>((resolve) => {
-    end = resolve;
-  });
-  return { over, end, until, tried: new Set<KnownSeed>() };
 }

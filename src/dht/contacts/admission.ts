@@ -10,6 +10,8 @@ export interface Circumstances extends Omit<AdmissionContext, 'now' | 'known'> {
 }
 
 export class Admission {
+  /** Whether owners sign their contacts, as a verdict has shown. An id then has one copy, whatever its host. */
+  hasOwners = false;
   readonly #admit: ArbiterAdmission;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
@@ -35,6 +37,7 @@ export class Admission {
       verdict = this.#admit(candidate.draft(), context);
       if (verdict instanceof Refusal) return verdict;
       const read = readVerdict(verdict);
+      this.hasOwners ||= read?.isVouched === true;
       if (read !== undefined) return read;
     } catch (cause) {
       return fault('ARBITER_THREW', quoteThrown(cause), cause);

@@ -1,6 +1,7 @@
 // Calls the user's arbiter safely: even a faulty one yields a valid contact and cannot change stored ones.
 
 import { descriptionOf } from '../../base/arbiter/described.js';
+import { isSetOf } from '../../base/arbiter/sets.js';
 import type { ArbiterFunction, ArbiterParts } from '../../base/contracts/arbiter.js';
 import type { Contact } from '../../base/contracts/contact.js';
 import { type FaultCode, quoteThrown, Refusal, typeName } from '../../base/errors.js';
@@ -20,7 +21,14 @@ export interface ArbiterFault {
 const FAULTS_ALLOWED = 100;
 const PAUSE_MS = 60_000;
 
+/** The shipped arbiters that always return one of their arguments. */
+const CHOOSING = /^(vector-clock|last-write-wins|signed)\b/;
+
 export class Arbitration {
+  /** False only if the arbiter is known never to merge. */
+  readonly mayMerge: boolean;
+  /** True once the arbiter has merged two contacts. */
+  #hasMerged = false;
   readonly #arbiter: ArbiterFunction;
   readonly #now: () => number;
   readonly #onFault: (fault: ArbiterFault) => void;
@@ -41,6 +49,7 @@ export class Arbitration {
     this.#now = now;
     this.#onFault = onFault;
     this.#onlyReads = descriptionOf(arbiter) !== undefined;
+    this.mayMerge = !CHOOSING.test(descriptionOf(arbiter) ?? '');
   }
 
   /**
@@ -66,13 +75,25 @@ export class Arbitration {
     const merged = readResult(result, candidate);
     if (merged instanceof Refusal) return this.#fault(merged, incumbent, candidate);
     if (incumbent?.equals(merged)) return this.#succeeded(incumbent);
-    return this.#succeeded(candidate.equals(merged) ? candidate : merged);
+    if (candidate.equals(merged)) return this.#succeeded(candidate);
+    this.#hasMerged ||= this.mayMerge && incumbent !== undefined;
+    return this.#succeeded(merged);
   }
 
   /** Whether the arbiter prefers `stored`, unchanged, to `contact`. If so, `unregister(contact)` fails. */
   keeps(stored: EncodedContact, contact: EncodedContact): boolean {
     if (stored.equals(contact)) return false;
     return this.decide(stored, contact) === stored;
+  }
+
+  /** Whether the contact may be a merge, as far as the arbiter has said or shown. It must parse. */
+  merges(contact: EncodedContact): boolean {
+    return this.#hasMerged || this.isSet(contact);
+  }
+
+  /** Whether the arbiter says that the contact is a set, with or without leases. It must parse. */
+  isSet(contact: EncodedContact): boolean {
+    return this.isPart(contact) || (this.mayMerge && isSetOf(this.#arbiter, contact.contact));
   }
 
   /** Whether the contact is one host's part of a set. It must parse. */
@@ -84,35 +105,6 @@ export class Arbitration {
       const candidate = contact.contact;
       this.#onFault({ code: 'ARBITER_THREW', detail, incumbent: undefined, candidate, cause });
       return false;
-    }
-  }
-
-  /**
-   * Whether `other` is a merge that includes `own`, as a set is, and not a replacement of `own`. To find out,
-   * it empties the lists in a copy of `other`: an arbiter that merges puts the items of `own` back.
-   */
-  isMerged(own: EncodedContact, other: EncodedContact): boolean {
-    const emptied = filterLists(other.draft(), () => false);
-    return emptied !== undefined && this.#merges(own, emptied);
-  }
-
-  /**
-   * Whether the contact merges the registrations of several hosts, as a set does. It must parse. As a test,
-   * its lists are split over two contacts: an arbiter that merges joins them again.
-   */
-  isOfSeveral(contact: EncodedContact): boolean {
-    const draft = contact.draft();
-    const [even, odd] = [0, 1].map((half) => filterLists(draft, (i) => i % 2 === half));
-    return even !== undefined && odd !== undefined && !even.equals(odd) && this.#merges(even, odd);
-  }
-
-  /** Whether the arbiter merges `a` and `b` into a new contact, instead of choosing one of them. */
-  #merges(a: EncodedContact, b: EncodedContact): boolean {
-    try {
-      const result = readResult(this.#arbiter(a.draft(), b.draft()), b);
-      return result instanceof EncodedContact && !result.equals(a) && !result.equals(b);
-    } catch {
-      return false; // the arbiter may throw on these made-up contacts
     }
   }
 
@@ -135,21 +127,6 @@ export class Arbitration {
     this.#onFault({ code, detail, incumbent: incumbent?.contact, candidate: candidate.contact, ...thrown });
     return incumbent ?? candidate;
   }
-}
-
-/** Filters the arrays and objects at the top of `data` by index. `undefined` if `data` is no object. */
-function filterLists({ data, ...rest }: Contact, keeps: (i: number) => boolean): EncodedContact | undefined {
-  if (typeof data !== 'object' || data === null) return undefined;
-  const filter = (value: unknown) => {
-    if (Array.isArray(value)) return value.filter((_, i) => keeps(i));
-    if (typeof value !== 'object' || value === null) return value;
-    return Object.fromEntries(Object.entries(value).filter((_, i) => keeps(i)));
-  };
-  const filtered = Array.isArray(data)
-    ? filter(data)
-    : Object.fromEntries(Object.entries(data).map(([name, value]) => [name, filter(value)]));
-  const encoded = EncodedContact.encode({ ...rest, data: filtered });
-  return encoded instanceof Refusal ? undefined : encoded;
 }
 
 /** Encodes the arbiter's result. Catches errors, since reading it may run a getter or a Proxy trap. */

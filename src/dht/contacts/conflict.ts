@@ -31,14 +31,27 @@ interface ConflictsParts {
 
 /** The contact that the arbiter keeps. Emits `conflict` when that is not the candidate. */
 export function settle(
-  { arbitration, reports }: ConflictsParts,
+  parts: ConflictsParts,
   incumbent: EncodedContact | undefined,
   candidate: EncodedContact,
-): EncodedContact {
-  const standing = arbitration.decide(incumbent, candidate);
-  if (incumbent !== undefined && !standing.equals(candidate) && !incumbent.equals(candidate)) {
-    const [before, arrived] = [incumbent.contact, candidate.contact];
-    reports.happened('conflict', { incumbent: before, candidate: arrived, standing: standing.contact });
-  }
+) {
+  const standing = parts.arbitration.decide(incumbent, candidate);
+  if (incumbent !== undefined) reportConflict(parts, incumbent, candidate, standing);
   return standing;
+}
+
+/** Emits `conflict` unless the candidate is the contact that stands. Returns whether it did. */
+export function reportConflict(
+  { reports }: ConflictsParts,
+  incumbent: EncodedContact,
+  candidate: EncodedContact,
+  standing = incumbent,
+): boolean {
+  if (standing.equals(candidate)) return false;
+  reports.happened('conflict', {
+    incumbent: incumbent.contact,
+    candidate: candidate.contact,
+    standing: standing.contact,
+  });
+  return true;
 }

@@ -1,10 +1,11 @@
-// The cache of found contacts. An entry expires with the holder's replica, or after limits.cacheMs at most.
+// The cache of found values. An entry expires with the holder's replica at the latest.
 
 import { LRUCache } from 'lru-cache';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Copy } from './copy.js';
 
 interface Clock {
   readonly perf: { readonly now: () => number };
@@ -15,7 +16,7 @@ export class ContactCache {
   readonly #clock: Clock;
   // Bounded by limits.cacheEntries and limits.cacheBytes. Created on first use, because an LRUCache allocates
   // all its entries at once (bench: `memory`).
-  #cache: LRUCache<ContactId, EncodedContact> | undefined;
+  #cache: LRUCache<ContactId, Copy> | undefined;
   // The negative cache: ids that were not found. Bounded by limits.misses, and created on first use.
   #misses: LRUCache<ContactId, true> | undefined;
 
@@ -36,26 +37,22 @@ export class ContactCache {
     return this.#misses?.size ?? 0;
   }
 
-  get(id: ContactId): EncodedContact | undefined {
+  get(id: ContactId): Copy | undefined {
     return this.#cache?.get(id);
   }
 
-  /** The remaining lifetime of the entry. */
-  ttlMs(id: ContactId): number {
-    return this.#cache?.getRemainingTTL(id) ?? 0;
-  }
-
-  set(contact: EncodedContact, ttlMs: number): void {
-    this.#misses?.delete(contact.id);
-    const ttl = Math.ceil(Math.min(ttlMs, limits.cacheMs));
+  set(value: Copy, maxMs: number): void {
+    const { id } = value.contact;
+    this.delete(id);
+    const ttl = Math.ceil(Math.min(value.until - this.#clock.perf.now(), maxMs));
     if (ttl <= 0) return;
     this.#cache ??= new LRUCache({
       ...this.#clock,
       max: limits.cacheEntries,
       maxSize: limits.cacheBytes,
-      sizeCalculation: ({ bytes }) => bytes.length,
+      sizeCalculation: ({ contact }) => contact.bytes.length,
     });
-    this.#cache.set(contact.id, contact, { ttl });
+    this.#cache.set(id, value, { ttl });
   }
 
   delete(id: ContactId): void {
@@ -65,7 +62,7 @@ export class ContactCache {
 
   /** Drops the contacts of a host that is gone. Its entities may have moved. */
   forgetHost(host: EncodedContact): void {
-    for (const [id, contact] of [...(this.#cache?.entries() ?? [])])
+    for (const [id, { contact }] of [...(this.#cache?.entries() ?? [])])
       if (haveSameAddresses(contact, host)) this.#cache?.delete(id);
   }
 
@@ -74,7 +71,7 @@ export class ContactCache {
     this.#misses.set(id, true);
   }
 
-  isMissing(id: ContactId): boolean {
-    return this.#misses?.has(id) ?? false;
+  isMissing(id: ContactId, maxAgeMs = Number.POSITIVE_INFINITY): boolean {
+    return this.#misses?.has(id) === true && limits.missMs - this.#misses.getRemainingTTL(id) < maxAgeMs;
   }
 }

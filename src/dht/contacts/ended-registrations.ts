@@ -19,6 +19,10 @@ export class EndedRegistrations {
     return this.#numbers.size;
   }
 
+  has(id: ContactId): boolean {
+    return this.#numbers.has(id);
+  }
+
   add(id: ContactId, number: number): void {
     this.#forgottenUpTo = this.#numbers.set(id, number) ?? this.#forgottenUpTo;
   }

@@ -3,15 +3,10 @@
 import { equalBytes } from '../../base/id/bytes.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Copy } from './copy.js';
 import { EndedRegistrations } from './ended-registrations.js';
-
-/** A contact that is current in place of our registration: another host's winning contact, or a merge. */
-interface Override {
-  readonly contact: EncodedContact;
-  /** When it expires. Our own registration is then current again. */
-  readonly until: number;
-}
 
 /** A registration was added, replaced or ended. */
 export interface Change {
@@ -26,10 +21,11 @@ export class LocalRegistrations {
   readonly overtaken = new WeakSet<EncodedContact>();
   // The contacts that are republished, in the order of their last change. Bounded by the application.
   #own = new Map<ContactId, EncodedContact>();
-  // A separate map, so that the usual registration needs no extra entry (bench: `memory`). Bounded by #own.
-  readonly #overrides = new Map<ContactId, Override>();
-  // Ids for which our registration is one part of a set. Bounded by #own.
-  readonly #parts = new Set<ContactId>();
+  // Values that are not our registration: another host's contact, or a merge. A separate map, so that the
+  // usual registration needs no extra entry (bench: `memory`). Bounded by #own.
+  readonly #rivals = new Map<ContactId, Copy>();
+  // When the holders of the latest announces have answered without a rival.
+  readonly #unrivalledAt = new LatestMap<ContactId, number>(limits.unrivalled);
   readonly #ended: EndedRegistrations;
   readonly #now: () => number;
   /** Higher than all change numbers of this host's earlier processes. */
@@ -90,7 +86,7 @@ export class LocalRegistrations {
 
   /** The contact that this node gives to other nodes. */
   current(id: ContactId): EncodedContact | undefined {
-    return this.#overrideOf(id)?.contact ?? this.#own.get(id);
+    return this.rival(id)?.contact ?? this.#own.get(id);
   }
 
   has(id: ContactId): boolean {
@@ -101,11 +97,21 @@ export class LocalRegistrations {
     return this.#own.get(id);
   }
 
-  /** The remaining lifetime of the current contact. Our own has its full lifetime, or `Infinity` if unset. */
-  ttlMs(id: ContactId): number {
-    const override = this.#overrideOf(id);
-    if (override !== undefined) return override.until - this.#now();
-    return 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Infinity);
+  /** The value of a registered id as last heard, if that is not our registration. */
+  rival(id: ContactId): Copy | undefined {
+    const rival = this.#rivals.size === 0 ? undefined : this.#rivals.get(id);
+    return rival !== undefined && this.#now() < rival.until ? rival : undefined;
+  }
+
+  /** Whether the holders have answered an announce since that time, and no rival is known. */
+  isUnrivalled(id: ContactId, since: number): boolean {
+    const at = this.#unrivalledAt.get(id);
+    return at !== undefined && at >= since;
+  }
+
+  /** Whether this process has registered and ended the id, as far as it remembers. */
+  hasEnded(id: ContactId): boolean {
+    return this.#ended.has(id);
   }
 
   /** How long holders keep the registration after each announce. */
@@ -113,69 +119,49 @@ export class LocalRegistrations {
     return Math.min(limits.registrationMs, 1_000 * (this.#own.get(id)?.lifetimeSeconds ?? Infinity));
   }
 
-  /** Adds or replaces a registration. `ttlMs`: the lifetime of `current`, if that is not `own`. */
-  set(own: EncodedContact, current: EncodedContact, ttlMs: number): void {
+  /** Adds or replaces a registration. A changed one has no rival yet. */
+  set(own: EncodedContact): void {
     // A new version that the engine makes inherits the lifetime.
     const before = this.#own.get(own.id);
     const lifetimeSeconds = before?.lifetimeSeconds;
     if (lifetimeSeconds !== undefined) own.lifetimeSeconds ??= lifetimeSeconds;
-    // A displaced registration that becomes current again is a change: listeners took it for moved.
-    const countsAgain = current === own && this.#overrides.has(own.id);
-    const isChanged = countsAgain || before === undefined || !equalBytes(before.bytes, own.bytes);
-    if (isChanged) this.#change(own);
-    else own.change = before.change;
+    this.#unrivalledAt.delete(own.id);
+    if (before === undefined || !equalBytes(before.bytes, own.bytes)) return this.#change(own);
+    own.change = before.change;
     this.#own.set(own.id, own);
-    this.#parts.delete(own.id);
-    if (current === own) this.#overrides.delete(own.id);
-    else this.#overrides.set(own.id, { contact: current, until: this.#now() + ttlMs });
-    if (isChanged) this.#notify(own.id, own);
   }
 
-  /** Adds or replaces our part of a set. */
-  setPart(own: EncodedContact): void {
-    this.set(own, own, 0);
-    this.#parts.add(own.id);
-  }
-
-  isPart(id: ContactId): boolean {
-    return this.#parts.has(id);
-  }
-
-  /** Records the arbiter's result for our registration and another node's contact. */
-  learn(id: ContactId, current: EncodedContact, ttlMs: number): void {
+  /** A registration that loses its rival counts as changed, since listeners have taken it for moved. */
+  setRival(id: ContactId, rival?: Copy): void {
     const own = this.#own.get(id);
-    if (own !== undefined) this.set(own, current, ttlMs);
+    if (own === undefined) return;
+    if (rival === undefined) return this.#rivals.has(id) ? this.#change(own) : undefined;
+    this.#rivals.set(id, rival);
+    this.#unrivalledAt.delete(id);
   }
 
-  /** Extends the lifetime of the current contact, which another node has confirmed. */
-  renew(id: ContactId, ttlMs: number): void {
-    if (this.ttlMs(id) < ttlMs) this.learn(id, this.current(id) as EncodedContact, ttlMs);
+  /** The holders have answered an announce that was sent at that time. */
+  onAnnounced(id: ContactId, at: number): void {
+    if (this.#own.has(id) && !this.#rivals.has(id)) this.#unrivalledAt.set(id, at);
   }
 
-  /** Makes registrations current again if the host that displaced them has died. Notifies the listeners. */
-  restore(hasDied: (contact: EncodedContact) => boolean): void {
-    for (const [id, { contact }] of [...this.#overrides]) {
-      const own = this.#own.get(id);
-      if (own === undefined || !hasDied(contact)) continue;
-      this.#overrides.delete(id);
-      this.#change(own);
-      this.#own.set(id, own);
-      this.#notify(id, own);
-    }
+  /** Makes registrations count again if the host that displaced them has died. */
+  restore(hasDied: (rival: Copy) => boolean): void {
+    for (const [id, rival] of [...this.#rivals]) if (hasDied(rival)) this.setRival(id);
   }
 
   /** Removes all registrations and returns them. */
   clear(): Map<ContactId, EncodedContact> {
     const own = this.#own;
     this.#own = new Map();
-    this.#overrides.clear();
-    this.#parts.clear();
+    this.#rivals.clear();
+    this.#unrivalledAt.clear();
     return own;
   }
 
   delete(id: ContactId): boolean {
-    this.#overrides.delete(id);
-    this.#parts.delete(id);
+    this.#rivals.delete(id);
+    this.#unrivalledAt.delete(id);
     if (!this.#own.delete(id)) return false;
     this.#ended.add(id, this.#firstNumber + ++this.#changes);
     this.#notify(id);
@@ -185,17 +171,15 @@ export class LocalRegistrations {
   #change(own: EncodedContact): void {
     own.change = ++this.#changes;
     this.#own.delete(own.id); // so that it comes last
+    this.#own.set(own.id, own);
+    this.#rivals.delete(own.id);
     this.#ended.delete(own.id);
+    this.#notify(own.id, own);
   }
 
   #notify(id: ContactId, contact?: EncodedContact): void {
     if (this.#listeners.size === 0) return;
     const change = { number: this.number, id, ...(contact && { contact }) };
     for (const listener of this.#listeners) listener(change);
-  }
-
-  #overrideOf(id: ContactId): Override | undefined {
-    const override = this.#overrides.size === 0 ? undefined : this.#overrides.get(id);
-    return override !== undefined && this.#now() < override.until ? override : undefined;
   }
 }

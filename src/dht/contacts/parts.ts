@@ -1,18 +1,18 @@
-// What `Contacts` and its rules need from the rest of the node, and the stores that they share.
+// What `Contacts` needs from the rest of the node, and the stores that its parts share.
 
 import type { Staleness } from '../../base/contracts/extension.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
-import type { Key } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Reach } from '../routing/reach.js';
 import type { Admission } from './admission.js';
 import type { Arbitration } from './arbitrate.js';
 import type { Conflict, Equivocation } from './conflict.js';
 import type { ContactCache } from './contact-cache.js';
+import type { Copy } from './copy.js';
 import type { DeadHosts } from './dead-hosts.js';
 import type { HeldContacts } from './held-contacts.js';
 import type { LocalRegistrations } from './local-registrations.js';
+import type { Values } from './values.js';
 
 export interface ContactsParts {
   readonly options: { readonly runtime: Pick<Runtime, 'now' | 'wallClock'> };
@@ -28,7 +28,6 @@ export interface ContactsParts {
     vet(copy: EncodedContact): Staleness | undefined;
     covers(node: ContactId): boolean;
   };
-  readonly routing: { isTooFarToHold(key: Key, reach: Reach | undefined): boolean };
   readonly reports: {
     happened(name: 'conflict', conflict: Conflict): void;
     happened(name: 'equivocation', equivocation: Equivocation): void;
@@ -36,15 +35,17 @@ export interface ContactsParts {
   readonly registrar: {
     /** Another node's claim to an id that is registered here has lost. Our contact should be republished. */
     onClaimRefused(id: ContactId): void;
-    /** A registration has lost to the contact of another node. */
-    onDisplaced(own: EncodedContact, current: EncodedContact): void;
+    /** The rival of a registration may have changed. `isConfirmed`: its host has just said that it has it. */
+    onRanked(id: ContactId, isConfirmed: boolean): void;
   };
+  /** Tells the host of a copy that it is outranked. */
+  readonly notices: { tell(loser: Copy): void };
 }
 
-/** The stores of contacts, which `Contacts` and its rules share. */
 export interface ContactStores {
   readonly registrations: LocalRegistrations;
   readonly held: HeldContacts;
   readonly cache: ContactCache;
   readonly deadHosts: DeadHosts;
+  readonly values: Values;
 }

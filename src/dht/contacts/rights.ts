@@ -1,14 +1,13 @@
 // Authorisation: only a contact's host and the relays that it names may announce and withdraw it.
 
-import { sha256 } from '#platform';
 import type { Contact } from '../../base/contracts/contact.js';
 import { Refusal } from '../../base/errors.js';
-import { base64Of } from '../../base/id/base64.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { isRelayedOnly, relaysOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { canonicalJson } from '../../base/wire/json.js';
 import type { Reach } from '../routing/reach.js';
+import type { Copy } from './copy.js';
 
 /** The node that announces or withdraws a contact. */
 export interface Sender {
@@ -19,8 +18,10 @@ export interface Sender {
   readonly isAddressTaken?: boolean;
   /** The sender's transports. Default: those of this node. */
   readonly reach?: Reach;
-  /** The announce is newer than all tombstones up to this number. If absent, it may be older than any. */
-  readonly afterMark?: number | undefined;
+  /** Whether the sender hands over a contact that outranks its own, or a merge. Default false. */
+  readonly knowsRival?: boolean | undefined;
+  /** The node for which the sender relays, as the sender says. */
+  readonly host?: ContactId | undefined;
 }
 
 /**
@@ -43,11 +44,17 @@ export function refusalIfForeign(contact: EncodedContact, { from }: Sender): Ref
 }
 
 /**
- * Whether the sender may withdraw `current`. The sender must be the contact's announcer or one of its relays,
- * or must have answered at the contact's address (a host that restarted with another id).
+ * Whether the sender's announce or withdrawal of `contact` ends the copy. The sender must be the copy's node,
+ * a relay that the copy names, or must have answered at the copy's address (a restart with another key).
  */
-export function mayWithdraw(current: EncodedContact, announcer: ContactId | undefined, sender: Sender) {
-  return announcer === sender.from.id || isHostOrRelay(current, sender);
+export function mayReplace(copy: Copy, contact: EncodedContact, sender: Sender): boolean {
+  const { from, isAddressProved } = sender;
+  if (copy.isMerge) return false;
+  if (copy.host === from.id || (isAddressProved === true && isAt(copy.contact, from))) return true;
+  const isByRelay = isRelayFor(copy.contact, from);
+  if (isByRelay && sender.host !== undefined && copy.host !== undefined) return copy.host === sender.host;
+  // A relay of an earlier release does not say for which of its hosts it speaks.
+  return (isByRelay || copy.host === undefined) && copy.contact.equals(contact);
 }
 
 /** Whether the sender has answered at the contact's address, or is one of the contact's relays. */
@@ -55,14 +62,11 @@ export function isHostOrRelay(contact: EncodedContact, { from, isAddressProved }
   return (isAddressProved === true && isAt(contact, from)) || isRelayFor(contact, from);
 }
 
-/**
- * A key for the host of a part: its address, or its node id if it cannot be dialled. A relay may announce
- * parts for several hosts, so those keys also have a hash of the part.
- */
-export function hostOf(part: EncodedContact, announcer: ContactId): string {
-  if (!isRelayedOnly(part)) return textOf(part.contact.transport) ?? announcer;
-  const isByRelay = relaysOf(part).some(({ via }) => via === announcer);
-  return isByRelay ? `${announcer} ${base64Of(sha256(part.bytes))}` : announcer;
+/** The node that hosts an announced contact, if known. */
+export function hostOf(contact: EncodedContact, { from, host }: Sender): ContactId | undefined {
+  if (isRelayFor(contact, from)) return host;
+  // Any node may pass a signed contact on.
+  return refusalIfForeign(contact, { from }) === undefined ? from.id : undefined;
 }
 
 /** Whether the contact has addresses, and they are those of the node. */

@@ -1,48 +1,28 @@
 // Receives replicas from other holders, and stores each one only after its host has confirmed it.
 
-import type { TransportInfo } from '../../base/contracts/transport.js';
-import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import { addressesOf, addressKey } from '../../base/wire/addresses.js';
-import { claimOf } from '../../base/wire/claims.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { batchesOf } from '../../base/wire/frames.js';
-import { CLAIM_HASH_BYTES, type Claim, type HandedOver } from '../../base/wire/messages.js';
-import { wasNotDialled } from '../../net/session/dial-policy.js';
-
-export interface Confirmation {
-  /** For each claim, whether the host has registered it. Empty if the host does not support claims. */
-  readonly confirmed: readonly boolean[];
-  /** The host's own contact. */
-  readonly host: EncodedContact;
-  /** The serial number of our newest tombstone when we asked the host. Its answer lifts those up to it. */
-  readonly afterMark?: number;
-}
+import type { HandedOver } from '../../base/wire/messages.js';
+import { type Copy, hearsay, hostKeyOf, type Word } from '../contacts/copy.js';
 
 export interface HandOverReceiverParts {
   readonly now: () => number;
   readonly alarms: Alarms;
   /** Whether this node should hold the contact but does not yet. */
   readonly isWanted: (contact: EncodedContact) => boolean;
-  /** Called for each wanted contact, including a merged set that has no host to ask. */
+  /** Called for each wanted contact that may be a merge. */
   readonly onOffered?: (contact: EncodedContact) => void;
-  /** Asks the host at these addresses. @throws as a request. */
-  readonly confirm: (addresses: readonly TransportInfo[], claims: readonly Claim[]) => Promise<Confirmation>;
-  readonly hold: (contact: EncodedContact, ttlMs: number, host: EncodedContact, afterMark?: number) => void;
-}
-
-interface Waiting {
-  readonly contact: EncodedContact;
-  readonly until: number;
+  readonly ask: (copy: Copy) => Promise<Word>;
+  readonly hold: (copy: Copy) => void;
 }
 
 /** One host, and the replicas with its addresses that wait for its confirmation. */
 interface Host {
-  readonly addresses: readonly TransportInfo[];
-  readonly waiting: Map<ContactId, Waiting>;
+  readonly key: string;
+  readonly waiting: Map<ContactId, Copy>;
   attempts: number;
 }
 
@@ -51,6 +31,9 @@ const ATTEMPTS = 6;
 const FIRST_PAUSE_MS = 5_000;
 /** Asking a host takes a concurrency slot for at least this long. This limits the dials that peers cause. */
 const MIN_SLOT_MS = (1_000 * limits.claimsAtOnce) / limits.verificationsPerSecond;
+
+/** Copies that wait for a host at a time. The questions of finds wait behind them. */
+const ASKED_AT_ONCE = 96;
 
 export class HandOverReceiver {
   readonly #parts: HandOverReceiverParts;
@@ -75,11 +58,13 @@ export class HandOverReceiver {
 
   /** Queues replicas for confirmation. Skips those over the memory limit or without an address. */
   take(handedOver: readonly HandedOver[]): void {
-    for (const { contact, ttlSeconds } of handedOver) {
-      const addresses = addressesOf(contact);
+    for (const [i, { contact, ttlSeconds, origin }] of handedOver.entries()) {
+      const until = this.#parts.now() + Math.min(1_000 * ttlSeconds, limits.registrationMs);
       if (this.#bytes + costOf(contact) <= limits.handedBytes && this.#parts.isWanted(contact)) {
-        this.#parts.onOffered?.(contact);
-        if (addresses.length > 0) this.#add(addresses, contact, this.#parts.now() + 1_000 * ttlSeconds);
+        // A merge has no stamp. Earlier releases send no stamps, but send the hosts' copies after it.
+        const mayBeMerge = origin ? origin.stamp === 0 : handedOver[i + 1]?.contact.id === contact.id;
+        if (mayBeMerge) this.#parts.onOffered?.(contact);
+        if (contact.addresses.length > 0) this.#add(hearsay(contact, until, origin));
       }
       contact.forgetParsed();
     }
@@ -92,13 +77,14 @@ export class HandOverReceiver {
     this.#due.clear();
   }
 
-  #add(addresses: readonly TransportInfo[], contact: EncodedContact, until: number): void {
-    const key = addresses.map(addressKey).join();
-    const host = this.#hosts.get(key) ?? { addresses, waiting: new Map(), attempts: 0 };
+  #add(copy: Copy): void {
+    const { contact } = copy;
+    const key = hostKeyOf(contact, copy.host);
+    const host = this.#hosts.get(key) ?? { key, waiting: new Map(), attempts: 0 };
     if (!this.#hosts.has(key)) this.#due.add(host);
     this.#hosts.set(key, host);
     this.#forget(host, contact.id);
-    host.waiting.set(contact.id, { contact, until });
+    host.waiting.set(contact.id, copy);
     this.#bytes += costOf(contact);
   }
 
@@ -129,24 +115,19 @@ export class HandOverReceiver {
 
   /** Stores the replicas that the host confirms. Resolves to false if the host must be asked again later. */
   async #confirm(host: Host): Promise<boolean> {
-    const { confirm, hold, now } = this.#parts;
-    const bytesOf = ({ contact }: Waiting) => 1 + contact.idBytes.length + CLAIM_HASH_BYTES;
-    try {
-      while (host.waiting.size > 0 && !this.#isClosed) {
-        const [asked = []] = batchesOf(limits.partsBytes, host.waiting.values(), bytesOf);
-        const claims = asked.map(({ contact }) => claimOf(contact));
-        const { confirmed, host: peer, afterMark } = await confirm(host.addresses, claims);
-        for (const [i, { contact, until }] of asked.entries()) {
-          this.#forget(host, contact.id);
-          if (confirmed[i]) hold(contact, until - now(), peer, afterMark);
-        }
-      }
+    const askOne = async (copy: Copy) => {
+      const word = await this.#parts.ask(copy);
+      if (word.type === 'silent') return false;
+      if (host.waiting.get(copy.contact.id) === copy) this.#forget(host, copy.contact.id);
+      if (word.type === 'confirmed' && !this.#isClosed) this.#parts.hold(word.copy);
       return true;
-    } catch (error) {
-      if (!(error instanceof DisgoverError && wasNotDialled(error))) return false;
-      for (const id of host.waiting.keys()) this.#forget(host, id);
-      return true;
+    };
+    while (host.waiting.size > 0 && !this.#isClosed) {
+      const asked: Promise<boolean>[] = [];
+      for (const copy of host.waiting.values()) if (asked.push(askOne(copy)) === ASKED_AT_ONCE) break;
+      if ((await Promise.all(asked)).includes(false)) return false;
     }
+    return true;
   }
 
   #forget({ waiting }: Host, id: ContactId): void {
@@ -158,7 +139,7 @@ export class HandOverReceiver {
 
   #drop(host: Host): void {
     for (const id of host.waiting.keys()) this.#forget(host, id);
-    this.#hosts.delete(host.addresses.map(addressKey).join());
+    this.#hosts.delete(host.key);
   }
 }
 

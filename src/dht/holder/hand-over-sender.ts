@@ -12,7 +12,7 @@ import { batchesOf } from '../../base/wire/frames.js';
 import type { HandedOver } from '../../base/wire/messages.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import type { Contacts } from '../contacts/contacts.js';
-import { lifetimeMsOf } from '../contacts/held-contacts.js';
+import { lifetimeMsOf } from '../contacts/copy.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
@@ -46,8 +46,8 @@ const AROUND = 3;
 const MIN_LEFT = 0.5;
 /** Replicas that are scanned in one turn of the event loop. */
 const SLICE = 256;
-/** The bytes before each contact in a frame: its remaining lifetime and its length. */
-const HEAD_BYTES = 6;
+/** The bytes beside each contact in a frame: its remaining lifetime, its length, and its origin without the id. */
+const HEAD_BYTES = 13;
 
 export class HandOverSender {
   readonly #parts: HandOverSenderParts;
@@ -66,8 +66,13 @@ export class HandOverSender {
   }
 
   joined(node: EncodedContact): void {
+    // To a node that has just started, all others seem to join. Their real joins must still count.
+    if (this.#parts.contacts.held.size === 0) return;
+    const now = this.#parts.options.runtime.now();
+    for (const [id, at] of this.#joinedAt)
+      if (now - at >= SERVED_MS && !this.#unserved.has(id)) this.#joinedAt.delete(id);
     if (this.#joinedAt.has(node.id) || this.#joinedAt.size >= limits.changesRemembered) return;
-    this.#joinedAt.set(node.id, this.#parts.options.runtime.now());
+    this.#joinedAt.set(node.id, now);
     this.#unserved.set(node.id, node);
     this.#runSoon();
   }
@@ -106,7 +111,6 @@ export class HandOverSender {
     const isKnown = (node: EncodedContact) => routing.known(node) !== undefined;
     const settling = new Set<ContactId>();
     for (const [id, at] of this.#joinedAt) {
-      if (now - at >= SERVED_MS) this.#joinedAt.delete(id);
       if (now - at < SETTLING_MS) settling.add(id);
       else this.#unserved.delete(id);
     }
@@ -130,19 +134,28 @@ export class HandOverSender {
 
   async #handOver(changes: Changes): Promise<void> {
     const { self, routing, contacts, alarms } = this.#parts;
-    const { k } = this.#parts.options;
+    const { k, runtime } = this.#parts.options;
     // Bounded by k nodes and SLICE contacts for each.
     const lists = new Map<EncodedContact, HandedOver[]>();
     let scanned = 0;
-    for (const { contact, ttlMs, isPart } of contacts.held.entries()) {
-      const isFresh = ttlMs >= MIN_LEFT * lifetimeMsOf(contact);
-      const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000) };
-      const servers = isPart ? SERVING_PARTS : 1;
-      const holders = isFresh
-        ? newHoldersOf(contact, self.contact, routing.closest(contact.key, k), k, changes, servers)
-        : [];
-      for (const node of holders) lists.set(node, [...(lists.get(node) ?? []), handedOver]);
-      contact.forgetParsed();
+    for (const id of contacts.held.ids()) {
+      const copies = contacts.held.of(id);
+      const servers = copies.length > 1 ? SERVING_PARTS : 1;
+      for (const { contact, until, stamp, host } of copies) {
+        const ttlMs = Math.min(until - runtime.now(), limits.registrationMs);
+        if (ttlMs < MIN_LEFT * lifetimeMsOf(contact)) continue;
+        const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000), origin: { stamp, host } };
+        for (const node of newHoldersOf(
+          contact,
+          self.contact,
+          routing.closest(contact.key, k),
+          k,
+          changes,
+          servers,
+        ))
+          lists.set(node, [...(lists.get(node) ?? []), handedOver]);
+        contact.forgetParsed();
+      }
       if (++scanned % SLICE > 0) continue;
       await this.#send(lists);
       await alarms.sleep(0);
@@ -154,7 +167,8 @@ export class HandOverSender {
   /** Sends the lists and empties them. */
   async #send(lists: Map<EncodedContact, readonly HandedOver[]>): Promise<void> {
     const sendTo = async ([node, list]: [EncodedContact, readonly HandedOver[]]) => {
-      const bytesOf = ({ contact }: HandedOver) => HEAD_BYTES + contact.bytes.length;
+      const bytesOf = ({ contact, origin }: HandedOver) =>
+        HEAD_BYTES + contact.bytes.length + (origin?.host?.length ?? 0);
       // The target is the receiver's own id, so that its answer lists no other nodes.
       const query = { target: { id: node.idBytes }, exactWillDo: true };
       try {

@@ -7,21 +7,22 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Claim, HandedOver } from '../../base/wire/messages.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
+import type { HostChecks } from '../confirm/host-checks.js';
 import type { Contacts } from '../contacts/contacts.js';
-import type { Known } from '../contacts/held-contacts.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
 import { HandOverReceiver } from './hand-over-receiver.js';
 import { HandOverSender, type HandOverSenderParts } from './hand-over-sender.js';
+import { MAYBE_DEAD } from './holder.js';
 import { SetCompletion, type SetCompletionParts } from './set-completion.js';
-import { StaleReplicas } from './stale-replicas.js';
 
 /** The constructor may use only the parts that `Engine` has already created. */
 export interface HandOverParts extends HandOverSenderParts, SetCompletionParts {
-  readonly self: Pick<OwnNode, 'contact' | 'canDial' | 'isDialOnly'>;
+  readonly self: Pick<OwnNode, 'contact' | 'isDialOnly'>;
   readonly routing: Pick<Routing, 'closest' | 'isTooFarToHold' | 'known' | 'size'>;
-  readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'handedOver'>;
-  readonly client: Pick<RpcClient, 'ping' | 'findNode' | 'confirm'>;
+  readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'replicas'>;
+  readonly client: Pick<RpcClient, 'ping' | 'findNode'>;
+  readonly hostChecks: Pick<HostChecks, 'ask'>;
   readonly pool: Pick<SessionPool, 'get'>;
 }
 
@@ -36,41 +37,25 @@ export class HandOver {
   readonly #parts: HandOverParts;
   readonly #sender: HandOverSender;
   readonly #receiver: HandOverReceiver;
-  readonly #staleReplicas: StaleReplicas;
   readonly #sets: SetCompletion;
   readonly #startedAt: number;
 
   constructor(parts: HandOverParts) {
     this.#parts = parts;
-    const { alarms, options, self } = parts;
+    const { alarms, options } = parts;
     const now = () => options.runtime.now();
     this.#startedAt = now();
     this.#sets = new SetCompletion(parts);
     this.#sender = new HandOverSender(parts);
-    this.#staleReplicas = new StaleReplicas({
-      alarms,
-      k: options.k,
-      own: self.contact.key,
-      held: parts.contacts.held,
-      nodes: () => parts.routing.closest(self.contact.key, parts.routing.size),
-      onReturned: (stale) => this.#reconfirm(stale),
-    });
     this.#receiver = new HandOverReceiver({
       now,
       alarms,
       isWanted: (contact) => this.#isWanted(contact),
       onOffered: (contact) => this.#sets.onOffered(contact),
-      confirm: (host, claims) => {
-        const afterMark = parts.contacts.held.tombstones.mark;
-        return parts.client.confirm(host, self.contact.idBytes, claims, ({ confirmed = [] }, { peer }) => ({
-          confirmed,
-          host: peer as EncodedContact,
-          afterMark,
-        }));
-      },
-      hold: (contact, ttlMs, host, afterMark) => {
-        parts.contacts.handedOver(contact, { ttlMs, from: host, announcer: host.id, afterMark });
-        this.#sets.onHeld(contact.id);
+      ask: (copy) => parts.hostChecks.ask(copy),
+      hold: (copy) => {
+        parts.contacts.replicas.handedOver(copy);
+        this.#sets.onHeld(copy.contact.id);
       },
     });
   }
@@ -80,7 +65,7 @@ export class HandOver {
     return this.#receiver.size;
   }
 
-  /** Called when `node` has said that it is joining the network. */
+  /** Called when `node` has said that it is joining, or has entered the routing table. */
   joined(node: EncodedContact): void {
     this.#sender.joined(node);
   }
@@ -88,30 +73,18 @@ export class HandOver {
   /** Called when `node` has left the routing table. */
   left(node: EncodedContact): void {
     this.#sender.left(node);
-    this.#staleReplicas.reviewSoon();
-  }
-
-  /** Called when a node has entered the routing table, or entries may have stopped or resumed answering. */
-  onNodesChanged(): void {
-    this.#staleReplicas.reviewSoon();
-  }
-
-  /** Whether we are among the k closest but our replica is stale. If so, its host is asked soon. */
-  isInDoubt(contact: EncodedContact): boolean {
-    const { contacts, routing } = this.#parts;
-    if (!contacts.held.hasLapsed(contact.id) || routing.isTooFarToHold(contact.key)) return false;
-    this.#staleReplicas.reviewSoon();
-    return true;
   }
 
   take(handedOver: readonly HandedOver[]): void {
     this.#receiver.take(handedOver);
   }
 
-  /** Whether the claim matches a registration of this node. New holders ask before they store a replica. */
+  /** Whether the claim matches a registration of this node that no other contact outranks. */
   isAnnounced(claim: Claim): boolean {
-    const own = this.#parts.contacts.registrations.own(contactIdOfBytes(claim.id));
-    return own !== undefined && isClaimOf(claim, own);
+    const { registrations } = this.#parts.contacts;
+    const own = registrations.own(contactIdOfBytes(claim.id));
+    const rival = own && registrations.rival(own.id);
+    return own !== undefined && (rival === undefined || rival.isMerge === true) && isClaimOf(claim, own);
   }
 
   /**
@@ -135,21 +108,12 @@ export class HandOver {
 
   close(): void {
     this.#sender.close();
-    this.#staleReplicas.close();
     this.#receiver.close();
   }
 
-  /** Asks the host to confirm a stale replica. The replica stays stale if this node cannot dial the host. */
-  #reconfirm({ contact, ttlMs }: Known): void {
-    const { self, contacts } = this.#parts;
-    if (!self.canDial(contact)) return;
-    contacts.held.drop(contact);
-    this.#receiver.take([{ contact, ttlSeconds: Math.floor(ttlMs / 1_000) }]);
-  }
-
-  /** Whether this node is one of the k closest, as far as it knows, and does not hold the contact yet. */
+  /** Whether this node may be one of the k closest, and does not hold the contact yet. */
   #isWanted(contact: EncodedContact): boolean {
     const { routing, contacts } = this.#parts;
-    return !routing.isTooFarToHold(contact.key) && !contacts.held.has(contact);
+    return !routing.isTooFarToHold(contact.key, undefined, MAYBE_DEAD) && !contacts.held.has(contact);
   }
 }

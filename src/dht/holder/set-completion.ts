@@ -1,19 +1,17 @@
 // Completes a handed-over set. A set without leases keeps the members of dead hosts, which no host confirms.
 // So once a host has confirmed one part, the new holder finds the set at other holders and merges the result.
 
-import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LatestMap } from '../../base/runtime/latest-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
-import type { Contacts } from '../contacts/contacts.js';
 import type { Finder } from '../lookup/find.js';
 
 export interface SetCompletionParts {
-  readonly arbitration: Pick<Arbitration, 'keeps' | 'isPart' | 'isOfSeveral'>;
-  readonly contacts: Pick<Contacts, 'held'>;
-  readonly finder: Pick<Finder, 'find'>;
+  readonly arbitration: Pick<Arbitration, 'mayMerge'>;
+  readonly contacts: { readonly held: { of(id: ContactId): readonly unknown[] } };
+  readonly finder: Pick<Finder, 'valueOf'>;
 }
 
 /** How many answers the find needs: ours and three others, since some of those may be new holders too. */
@@ -29,14 +27,12 @@ export class SetCompletion {
     this.#parts = parts;
   }
 
-  /** Another holder has handed over the contact. */
+  /** Another holder has handed over a contact that may be a merge. */
   onOffered(contact: EncodedContact): void {
     const { arbitration, contacts } = this.#parts;
-    if (contact.parse() instanceof Refusal || arbitration.isPart(contact)) return;
-    const held = contacts.held.get(contact.id)?.contact;
-    if (!arbitration.isOfSeveral(contact) || (held && arbitration.keeps(held, contact))) return;
+    if (!arbitration.mayMerge) return;
     this.#offered.set(contact.id, false);
-    if (held !== undefined) this.onHeld(contact.id);
+    if (contacts.held.of(contact.id).length > 0) this.onHeld(contact.id);
   }
 
   /** A host has confirmed a contact of the id. */
@@ -53,7 +49,7 @@ export class SetCompletion {
       if (!isDue) continue;
       this.#offered.delete(id);
       // If the find fails, the set keeps only the members of live hosts.
-      await this.#parts.finder.find(id, { agree: AGREE }).catch(() => {});
+      await this.#parts.finder.valueOf(id, { agree: AGREE }).catch(() => {});
     }
     this.#isRunning = false;
   }

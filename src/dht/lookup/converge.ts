@@ -5,7 +5,9 @@
 // the next announce misses.
 
 import { keyOf } from '../../base/id/key.js';
+import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { ANY_COPY } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { LookupRunner, RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
@@ -13,18 +15,21 @@ import type { QueryStep } from './run-lookup.js';
 export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count'> {
   /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
+  /** If given, the burst begins after this time at the latest. */
+  readonly approachMs?: number;
 }
 
 /** Yields the answers and failures of the burst. `count` defaults to k. @throws as `LookupRunner.run`. */
 export async function* converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
-  { signal, count = lookupRunner.k, onNamed = () => {} }: ConvergeOptions = {},
+  { signal, count = lookupRunner.k, approachMs = limits.lookupMs, onNamed = () => {} }: ConvergeOptions = {},
 ): AsyncGenerator<QueryStep, void, undefined> {
   const { target } = query;
   const nearest = lookupRunner.nearest('key' in target ? target.key : keyOf(target.id), count);
   onNamed(nearest.items);
-  await lookupRunner.run({ target }, { signal, count: lookupRunner.alpha }, (step) => {
+  const first = { signal, count: lookupRunner.alpha, timeoutMs: approachMs };
+  const approach = lookupRunner.run({ target, wanted: ANY_COPY }, first, (step) => {
     if (step.type === 'failed') return false;
     onNamed(step.nodes.contacts);
     // Prefer the address at which the node has answered. Other replies may contain an old one.
@@ -32,6 +37,9 @@ export async function* converge(
     nearest.add(step.peer.contact);
     for (const contact of step.nodes.contacts) if (lookupRunner.isEligible(contact)) nearest.add(contact);
     return false;
+  });
+  await approach.catch((error) => {
+    if (approachMs === limits.lookupMs || error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
   });
   yield* lookupRunner.steps(query, { signal, count, start: nearest.items, concurrency: count });
 }

@@ -1,144 +1,111 @@
-// Decides the result of one find from the replies: found, absent, or ask the host. It does no I/O.
-//
-// A replica may be stale, because a node that is no longer among the k closest misses updates and
-// withdrawals. Only the host knows the current contact, so it decides every doubtful case.
+// Collects the answers of one find, and computes its value. It does no I/O.
 
-import { compareDistance } from '../../base/id/distance.js';
+import { closestOf } from '../../base/id/closest-list.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import type { Key } from '../../base/id/key.js';
+import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { LookupEnd } from './lookup.js';
-import type { QueryStep } from './run-lookup.js';
-import type { HostCheck } from './verify-with-host.js';
+import { type Copy, isSameHost } from '../contacts/copy.js';
+import type { Values } from '../contacts/values.js';
+import { isWithin } from '../routing/reach.js';
 
-/** A find for a contact that is registered here ends once this many holders have returned it unchanged. */
-const ECHOES = 3;
 /** A find for a set asks at least this many holders. A new holder may not know all hosts of the set yet. */
 const HOLDERS_OF_SET = 3;
-/** A contact is in doubt if this many closer nodes lack it. A single such node has usually just joined. */
-const DISPUTING_NODES = 2;
-
-/** The contact in one reply, by how far it can be trusted. At most one field is set. */
-export interface Reply {
-  /** The arbiter's result for this reply and the earlier ones. */
-  readonly found?: EncodedContact | undefined;
-  /** This node has a tombstone for the contact. Its host may have registered it again. */
-  readonly withdrawn?: EncodedContact;
-  /** The contact comes from a former holder. */
-  readonly stale?: EncodedContact;
-}
-
-/** `isConclusive`: the miss may be cached; with `ask-host`, only if no host confirms a contact. */
-export type Verdict =
-  | { readonly type: 'found'; readonly contact: EncodedContact }
-  | { readonly type: 'absent'; readonly isConclusive: boolean }
-  | { readonly type: 'ask-host'; readonly isConclusive: boolean; readonly checks: readonly HostCheck[] };
-
-export interface TallyRules {
-  /** Whether the contact is a set that several hosts share. */
-  isShared(contact: EncodedContact): boolean;
-  /** Whether the contact is a merge of several hosts' contacts. */
-  isMerged(contact: EncodedContact): boolean;
-  /** Whether the contact can be used without asking its host. */
-  isFresh(contact: EncodedContact): boolean;
-  /** Whether we are a member of a cluster whose complete list lacks the contact. */
-  isUnlisted(contact: EncodedContact): boolean;
-}
 
 export interface FindStart {
-  /** How many holders must answer with the contact. */
+  readonly key: Key;
+  readonly k: number;
+  /** How many holders must answer with a contact. */
   readonly agree: number;
-  /** Whether the lookup also asks nodes with other transports to search for us. */
-  readonly onBehalf: boolean;
-  /** The contact that is registered at this node. */
-  readonly own?: EncodedContact | undefined;
-  /** The contact that this node would answer with, and whether it may be out of date. */
-  readonly local?: EncodedContact | undefined;
-  readonly isLocalStale?: boolean;
+  /** The registration of this node. */
+  readonly own: Copy | undefined;
 }
 
+/** `holder`: one of the k closest. `bridge`: it has searched for us. `other`: it may have missed other hosts. */
+export type Role = 'holder' | 'bridge' | 'other';
+
+interface Answer {
+  readonly node: EncodedContact;
+  readonly key: Key;
+  readonly role: Role;
+  readonly copy: Copy | undefined;
+}
+
+const hasSilentParts = ({ silence }: Copy) => silence === 'some';
+
 export class FindTally {
-  readonly #rules: TallyRules;
+  readonly #values: Values;
   readonly #start: FindStart;
-  // The keys of nodes that answered with and without the contact. Bounded by the requests of a lookup.
-  readonly #having: Key[] = [];
-  readonly #lacking: Key[] = [];
-  #current: EncodedContact | undefined;
-  #withdrawn: EncodedContact | undefined;
-  #stale: EncodedContact | undefined;
-  #isSet: boolean;
-  #agreed: number;
-  #echoes = 0;
-  #isFoundOnBehalf = false;
-  /** Whether nodes outside our reach may have the id and were not asked. */
-  #hasGaps = false;
+  // By node and role. Bounded by the requests of a lookup.
+  readonly #answers = new Map<string, Answer>();
+  readonly #living: Copy[] = [];
 
-  constructor(rules: TallyRules, start: FindStart) {
-    const { agree, own, local, isLocalStale } = start;
-    const trusted = isLocalStale ? undefined : local;
-    const known = trusted ?? own;
-    this.#rules = rules;
+  constructor(values: Values, start: FindStart) {
+    this.#values = values;
     this.#start = start;
-    this.#isSet = known !== undefined && rules.isShared(known);
-    const merges = agree > 1 || this.#isSet;
-    this.#agreed = merges && trusted !== undefined ? 1 : 0;
-    if (merges || own !== undefined) this.#current = known;
-    if (this.#current === undefined) this.#stale = local;
   }
 
-  /** The best contact so far. */
-  get current(): EncodedContact | undefined {
-    return this.#current;
+  /** Counts a node's answer. Returns whether enough holders have a confirmed value. */
+  add(node: EncodedContact, role: Role, copy: Copy | undefined): boolean {
+    const name = role === 'bridge' ? ` ${node.id}` : node.id;
+    const isRepeated = this.#answers.get(name)?.copy !== undefined;
+    this.#answers.set(name, { node, key: node.key, role, copy });
+    if (copy !== undefined && copy.silence !== 'all' && role !== 'other' && !isRepeated)
+      this.#living.push(copy);
+    const { agree, k } = this.#start;
+    if (role === 'bridge' && copy !== undefined) return true;
+    if (this.#living.length < agree) return false;
+    const { length: withSilent } = this.#living.filter(hasSilentParts);
+    if (withSilent > 0 && Math.max(withSilent, this.#living.length - withSilent) < k / 2) return false;
+    return this.#living.length >= HOLDERS_OF_SET || !this.#living.some((one) => this.#values.isSet(one));
   }
 
-  /** Counts a reply or a failure. Returns true once enough holders have answered. */
-  add(step: QueryStep, { found, withdrawn, stale }: Reply): boolean {
-    const { agree, own, onBehalf } = this.#start;
-    if (step.type === 'failed' ? step.isOnBehalf : step.nodes.beyond && !onBehalf) this.#hasGaps = true;
-    if (step.type === 'failed') return false;
-    const hasContact = (found ?? withdrawn) !== undefined;
-    (hasContact ? this.#having : this.#lacking).push(step.peer.key);
-    if (hasContact && step.isOnBehalf) this.#isFoundOnBehalf = true;
-    this.#withdrawn ??= withdrawn;
-    this.#stale ??= stale;
-    if (found === undefined) return false;
-    this.#current = found;
-    this.#isSet ||= this.#rules.isShared(found);
-    if (agree === 1 && !this.#isSet && own?.equals(found)) return ++this.#echoes === ECHOES;
-    return ++this.#agreed >= (this.#isSet ? Math.max(agree, HOLDERS_OF_SET) : agree);
+  /** The confirmed copies of holders and our own. Of one host's versions, the latest counts. */
+  get living(): readonly Copy[] {
+    const { own } = this.#start;
+    // As in `silent`, a minority may have missed the withdrawal of a part.
+    const whole = this.#living.filter((copy) => !hasSilentParts(copy));
+    const held = whole.length > this.#living.length / 2 ? whole : this.#living;
+    const all = own === undefined ? held : [own, ...held.filter((one) => !isSameHost(one, own))];
+    return this.#values.latestOf(all);
   }
 
-  /** The result of the find. `end`: why the lookup ended; `undefined` if `add` has returned true. */
-  verdict(end: LookupEnd | undefined): Verdict {
-    const current = this.#current;
-    if (current !== undefined && this.#rules.isFresh(current)) return this.#verdictOn(current);
-    const withdrawn = this.#withdrawn;
-    const stale = current ?? this.#stale;
-    const checks: HostCheck[] = [];
-    if (withdrawn)
-      checks.push({ contact: withdrawn, ifSilent: 'drop', isUndisputed: !this.#isDisputed(withdrawn) });
-    if (stale) checks.push({ contact: stale, ifSilent: 'drop' });
-    const isConclusive = end === 'closest' && !this.#hasGaps;
-    return checks.length === 0
-      ? { type: 'absent', isConclusive }
-      : { type: 'ask-host', isConclusive, checks };
+  /** The confirmed copies of nodes that are no holders. */
+  get hints(): readonly Copy[] {
+    return [...this.#answers.values()].flatMap(({ role, copy }) =>
+      role === 'other' && copy !== undefined && copy.silence !== 'all' ? copy : [],
+    );
   }
 
-  #verdictOn(contact: EncodedContact): Verdict {
-    // No single host can confirm a set or a merged contact.
-    if (this.#start.own !== undefined || this.#isSet) return { type: 'found', contact };
-    const ifRefused = this.#rules.isUnlisted(contact) ? 'drop' : 'keep';
-    const isDoubtful = ifRefused === 'drop' || this.#isDisputed(contact);
-    if (!isDoubtful || this.#rules.isMerged(contact)) return { type: 'found', contact };
-    return { type: 'ask-host', isConclusive: false, checks: [{ contact, ifSilent: 'keep', ifRefused }] };
+  /** The copies of silent hosts that half of the closest nodes hold. Fewer may have missed a withdrawal. */
+  get silent(): readonly Copy[] {
+    const answers = [...this.#answers.values()];
+    return answers.flatMap(({ role, copy }) => {
+      if (copy?.silence !== 'all') return [];
+      return role === 'bridge' || this.#isHeldByHalf(copy, answers) ? copy : [];
+    });
   }
 
-  /**
-   * Whether several nodes without the contact are closer to its key than all nodes that have it. In a fast
-   * growing network a holder may not know that closer nodes have replaced it.
-   */
-  #isDisputed(contact: EncodedContact): boolean {
-    const isCloser = (key: Key) =>
-      this.#having.every((other) => compareDistance(contact.key, key, other) < 0);
-    return !this.#isFoundOnBehalf && this.#lacking.filter(isCloser).length >= DISPUTING_NODES;
+  /** Whether most of the k closest nodes with the transport are among `silent`, and have not answered. */
+  isUnheard(silent: readonly EncodedContact[], transport: string): boolean {
+    const { key, k } = this.#start;
+    const unheard = new Map<ContactId, EncodedContact>(silent.map((node) => [node.id, node]));
+    const answered = [...this.#answers.values()].map(({ node }) => node);
+    for (const { id } of answered) unheard.delete(id);
+    const nodes = unheard.size === 0 ? [] : [...answered, ...unheard.values()];
+    const able = nodes.filter((node) => addressesOf(node).some(({ type }) => type === transport));
+    const closest = closestOf(key, able, k);
+    return closest.filter(({ id }) => unheard.has(id)).length > closest.length / 2;
+  }
+
+  #isHeldByHalf({ contact, isMerge }: Copy, answers: readonly Answer[]): boolean {
+    // A host announces to the nodes that it can dial.
+    const reach = new Set(addressesOf(contact).map(({ type }) => type));
+    const able = answers.filter(
+      ({ node, role }) => role !== 'bridge' && (reach.size === 0 || isWithin(reach, node)),
+    );
+    const closest = closestOf(this.#start.key, able, this.#start.k);
+    const having = closest.filter(({ copy }) => copy && (isMerge || copy.contact.equals(contact)));
+    return having.length >= closest.length / 2;
   }
 }

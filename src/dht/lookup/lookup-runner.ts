@@ -11,7 +11,7 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import { Semaphore } from '../../base/runtime/semaphore.js';
 import { addressesOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Nodes, Target } from '../../base/wire/messages.js';
+import type { Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery } from '../../net/rpc/client.js';
 import type { ResolvedOptions } from '../options.js';
 import type { Bridges } from '../relay/bridges.js';
@@ -20,7 +20,8 @@ import type { Routing } from '../routing/routing.js';
 import { DisjointLookup } from './disjoint-lookup.js';
 import { type Holders, likelyHolders } from './holders.js';
 import { Lookup, type LookupEnd } from './lookup.js';
-import { OnBehalf } from './on-behalf.js';
+import type { LookupPeer } from './lookup-peer.js';
+import { OnBehalf, type OnBehalfParts } from './on-behalf.js';
 import { type DriverParts, type QueryStep, runLookup, type Visit } from './run-lookup.js';
 import { stepsOf } from './steps.js';
 
@@ -34,16 +35,20 @@ export interface RunOptions {
   readonly count?: number;
   /** The maximum number of requests in flight. Default alpha. */
   readonly concurrency?: number;
-  /** Once the alpha closest have answered, asks all of the k closest at once. Default false. */
+  /** Once the alpha closest have answered, asks all of the k closest at once. Default `oneWillDo`. */
   readonly burst?: boolean;
   /** Set if one holder is enough. A likely holder is then asked alone first. Default false. */
   readonly oneWillDo?: boolean;
   /** With `oneWillDo`: see `Holders.denials`. Ignored if a node has failed recently. */
-  readonly denials?: number;
+  readonly denials?: number | undefined;
   /** The nodes to ask first. Default: the closest nodes in the routing table. */
   readonly start?: readonly EncodedContact[];
   /** Whether to ask nodes with other transports to search for the target after the lookup. Default false. */
   readonly onBehalf?: boolean;
+  /** With `onBehalf`: whether to ask them even if `visit` has ended the lookup. Default false. */
+  readonly asksBridges?: boolean;
+  /** Gets each answer first. The lookup waits for the promise, as for a slow node. */
+  readonly check?: (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
 }
 
 export interface LookupRunnerParts {
@@ -75,7 +80,7 @@ export interface LookupRunnerParts {
     toldBy: EncodedContact | undefined,
   ): Promise<Nodes>;
   /** Asks the node to look for the target on our behalf. */
-  findThrough(bridge: EncodedContact, target: Target, signal: Abortable): Promise<Nodes>;
+  findThrough(bridge: EncodedContact, query: NodesQuery, signal: Abortable): Promise<Nodes>;
 }
 
 /** A new session needs one round trip to connect, and one more if the handshake must end first. */
@@ -87,7 +92,7 @@ export class LookupRunner {
   readonly #parts: LookupRunnerParts;
   /** The names of this node's transports. Absent if it has only one. */
   readonly #kinds: readonly string[] | undefined;
-  readonly #driver: Omit<DriverParts, 'findNode'>;
+  readonly #driver: Omit<DriverParts, 'findNode' | 'lateMs'>;
   readonly #slots = new Semaphore(limits.lookups, limits.lookupsQueued, 'lookups');
   // `close` aborts these. Bounded by limits.lookups plus limits.lookupsQueued.
   readonly #running = new Set<AbortScope>();
@@ -102,7 +107,6 @@ export class LookupRunner {
     this.#driver = {
       now: () => runtime.now(),
       alarms: parts.alarms,
-      lateMs: (contact) => this.#lateMs(contact),
       isEligible: (contact) => this.isEligible(contact),
     };
   }
@@ -184,39 +188,44 @@ export class LookupRunner {
     lookup: Lookup | DisjointLookup,
     query: NodesQuery,
     target: Key,
-    { onBehalf }: RunOptions,
+    { onBehalf, asksBridges, check }: RunOptions,
     stop: AbortScope,
     visit: Visit,
   ): Promise<LookupEnd | undefined> {
+    const checked = (answer: Promise<Nodes>, from: EncodedContact) =>
+      check === undefined ? answer : answer.then((nodes) => check(nodes, from)?.then(() => nodes) ?? nodes);
     const findNode: DriverParts['findNode'] = ({ contact, toldBy, exactWillDo }, signal) => {
       const request = exactWillDo ? { ...query, exactWillDo } : query;
-      return this.#parts.findNode(contact, request, { signal }, toldBy?.contact);
+      return checked(this.#parts.findNode(contact, request, { signal }, toldBy?.contact), contact);
     };
-    const deps = { ...this.#driver, findNode };
+    const lateMs = ({ contact, isLikely }: LookupPeer) =>
+      this.#lateMs(contact, isLikely && check !== undefined);
+    const deps = { ...this.#driver, findNode, lateMs };
     if (!onBehalf) return runLookup(lookup, deps, stop, visit);
-    const others = this.#onBehalf(query.target, target);
+    const others = this.#onBehalf(target, (bridge, signal) =>
+      checked(this.#parts.findThrough(bridge, query, signal), bridge),
+    );
     const end = await runLookup(lookup, deps, stop, (step) => {
       others.note(step);
       return visit(step);
     });
-    if (end === undefined || end === 'no-nodes') return end;
+    if ((end === undefined && !asksBridges) || end === 'no-nodes') return end;
     return (await others.ask(stop, visit)) ? undefined : end;
   }
 
-  #onBehalf(target: Target, key: Key): OnBehalf {
+  #onBehalf(key: Key, findThrough: OnBehalfParts['findThrough']): OnBehalf {
     const { self, bridges } = this.#parts;
     return new OnBehalf(key, {
-      now: this.#driver.now,
+      ...this.#driver,
       isBridging: (contact) => isBridging(self.transportNames, contact),
-      isEligible: this.#driver.isEligible,
       bridges: () => bridges.contacts,
-      findThrough: (contact, signal) => this.#parts.findThrough(contact, target, signal),
+      findThrough,
     });
   }
 
   #lookup(
     target: Key,
-    { paths = 1, count, concurrency, burst, oneWillDo, denials }: RunOptions,
+    { paths = 1, count, concurrency, oneWillDo, burst = oneWillDo, denials }: RunOptions,
   ): Lookup | DisjointLookup {
     const kinds = this.#kinds?.length ?? 1;
     const { contact: self } = this.#parts.self;
@@ -243,10 +252,12 @@ export class LookupRunner {
     };
   }
 
-  #lateMs(contact: EncodedContact): number {
+  /** `mayConfirm`: the node may dial a host and ask it before it answers. */
+  #lateMs(contact: EncodedContact, mayConfirm: boolean): number {
     const { pool } = this.#parts;
     const { lateMs, ms = 0 } = pool.roundTripOf(contact.id);
-    return pool.get(contact)?.isOpen ? lateMs : lateMs + DIAL_ROUND_TRIPS * ms;
+    const dials = Number(!pool.get(contact)?.isOpen) + Number(mayConfirm);
+    return lateMs + (dials * DIAL_ROUND_TRIPS + Number(mayConfirm)) * ms;
   }
 
   #kindsOf(contact: EncodedContact): readonly string[] {

@@ -5,7 +5,8 @@ import { asDisgoverError } from '../../base/errors.js';
 import { ClosestList } from '../../base/id/closest-list.js';
 import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
-import type { Abortable } from '../../base/runtime/abort.js';
+import { type Abortable, abortable } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { LookupPeer } from './lookup-peer.js';
@@ -13,6 +14,7 @@ import type { QueryStep, Visit } from './run-lookup.js';
 
 export interface OnBehalfParts {
   readonly now: () => number;
+  readonly alarms: Alarms;
   /** Asks the node to search for the target. Rejects if it refuses or does not answer. */
   readonly findThrough: (contact: EncodedContact, signal: Abortable) => Promise<Nodes>;
   /** Whether the node has a transport that we lack. */
@@ -22,6 +24,9 @@ export interface OnBehalfParts {
   /** Known nodes with such a transport, most recently met first. */
   readonly bridges: () => readonly EncodedContact[];
 }
+
+/** The pause before each round. Busy bridges are asked again, since only they can know the better contact. */
+const PAUSES_MS = [0, 100, 200, 400, 800, 1_600];
 
 export class OnBehalf {
   readonly #parts: OnBehalfParts;
@@ -45,9 +50,16 @@ export class OnBehalf {
 
   /** Asks the nodes in turn. Resolves to true once `visit` returns true. @throws the signal's reason. */
   async ask(signal: Abortable, visit: Visit): Promise<boolean> {
-    for (const peer of this.#toAsk()) {
-      signal.throwIfAborted();
-      if (visit(await this.#ask(peer, signal))) return true;
+    for (const pauseMs of PAUSES_MS) {
+      if (pauseMs > 0) await abortable(this.#parts.alarms.sleep(pauseMs), signal);
+      const steps: QueryStep[] = [];
+      for (const peer of this.#toAsk()) {
+        signal.throwIfAborted();
+        steps.unshift(await this.#ask(peer, signal));
+        if (visit(steps[0] as QueryStep)) return true;
+      }
+      const isBusy = steps.some((step) => step.type === 'failed' && step.error.code === 'ERR_RATE_LIMITED');
+      if (!isBusy || steps.some(({ type }) => type === 'answered')) break;
     }
     return false;
   }

@@ -6,6 +6,7 @@
 import { asDisgoverError, DisgoverError } from '../../base/errors.js';
 import { type Abortable, AbortScope, unwait, type Waiter, wait } from '../../base/runtime/abort.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
@@ -36,7 +37,7 @@ export interface DriverParts {
   /** Sends the request. Rejects when the peer does not answer. */
   readonly findNode: (peer: LookupPeer, signal: Abortable) => Promise<Nodes>;
   /** The time after which a request to the peer counts as late. */
-  readonly lateMs: (contact: EncodedContact) => number;
+  readonly lateMs: (peer: LookupPeer) => number;
   /** Whether a lookup may ask the contact. False for our own node and for quarantined contacts. */
   readonly isEligible: (contact: EncodedContact) => boolean;
 }
@@ -67,19 +68,18 @@ export function runLookup(
   signal: Abortable,
   visit: Visit,
 ): Promise<LookupEnd | undefined> {
-  return new Promise((resolve, reject) => {
-    if (signal.aborted) reject(signal.reason);
-    else new Driver(lookup, parts, signal, visit, resolve, reject).run();
-  });
+  if (signal.aborted) return Promise.reject(signal.reason);
+  const driver = new Driver(lookup, parts, signal, visit);
+  driver.run();
+  return driver.outcome.promise;
 }
 
 class Driver implements Waiter {
+  readonly outcome = withResolvers<LookupEnd | undefined>();
   readonly #lookup: LookupMachine;
   readonly #parts: DriverParts;
   readonly #signal: Abortable;
   readonly #visit: Visit;
-  readonly #resolve: (end: LookupEnd | undefined) => void;
-  readonly #reject: (reason: unknown) => void;
   readonly #requests = new AbortScope();
   // Bounded by the requests in flight.
   readonly #arrived: QueryStep[] = [];
@@ -89,26 +89,17 @@ class Driver implements Waiter {
   #isRunning = false;
   #isOver = false;
 
-  constructor(
-    lookup: LookupMachine,
-    parts: DriverParts,
-    signal: Abortable,
-    visit: Visit,
-    resolve: (end: LookupEnd | undefined) => void,
-    reject: (reason: unknown) => void,
-  ) {
+  constructor(lookup: LookupMachine, parts: DriverParts, signal: Abortable, visit: Visit) {
     this.#lookup = lookup;
     this.#parts = parts;
     this.#signal = signal;
     this.#visit = visit;
-    this.#resolve = resolve;
-    this.#reject = reject;
     wait(signal, this);
   }
 
   onAbort(reason: unknown): void {
     this.#finish(reason);
-    this.#reject(reason);
+    this.outcome.reject(reason);
   }
 
   /** Proceeds until the lookup needs another reply. A re-entrant call returns at once. */
@@ -119,7 +110,7 @@ class Driver implements Waiter {
       while (!this.#isOver && this.#step());
     } catch (error) {
       this.#finish(ended);
-      this.#reject(error);
+      this.outcome.reject(error);
     } finally {
       this.#isRunning = false;
     }
@@ -157,7 +148,7 @@ class Driver implements Waiter {
   #ask(peer: LookupPeer): void {
     const { now, lateMs, findNode } = this.#parts;
     const sentAt = now();
-    this.#lookup.asked(peer, sentAt + lateMs(peer.contact));
+    this.#lookup.asked(peer, sentAt + lateMs(peer));
     findNode(peer, this.#requests).then(
       (nodes) => this.#arrive({ type: 'answered', peer, nodes, ms: now() - sentAt }),
       (error) => this.#arrive({ type: 'failed', peer, error: asDisgoverError(error), ms: now() - sentAt }),
@@ -183,7 +174,7 @@ class Driver implements Waiter {
   #end(reason: LookupEnd | undefined): void {
     if (this.#isOver) return;
     this.#finish(ended);
-    this.#resolve(reason);
+    this.outcome.resolve(reason);
   }
 
   #finish(reason: unknown): void {

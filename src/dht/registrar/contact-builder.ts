@@ -86,7 +86,9 @@ export class ContactBuilder {
       ...(data !== undefined && { data }),
       ...Object.fromEntries(kept),
     });
-    return this.fill(next.draft(), known);
+    const refilled = this.fill(next.draft(), known);
+    // Defaults that do not count up would make it an earlier version.
+    return this.#parts.arbitration.keeps(known, refilled) ? filled : refilled;
   }
 
   /**

@@ -5,11 +5,13 @@ import type { NodesQuery, RequestOptions, RpcClient } from '../../net/rpc/client
 import type { Admission } from '../contacts/admission.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
+import type { Finder } from '../lookup/find.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
 import type { OwnNode } from '../own-node.js';
 import type { Peers } from '../peers.js';
 import type { Bridges } from '../relay/bridges.js';
+import type { OutOfReach } from '../relay/out-of-reach.js';
 import type { Reports } from '../reports.js';
 import type { Routing } from '../routing/routing.js';
 
@@ -27,6 +29,8 @@ export interface RegistrarParts {
   readonly peers: Pick<Peers, 'meetNeighbours'>;
   readonly client: RpcClient;
   readonly lookupRunner: LookupRunner;
+  readonly finder: Pick<Finder, 'valueOf'>;
+  readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
   /** Sends FIND-NODE to a node that another node has named. @throws if the request fails. */
   findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
 }

@@ -9,6 +9,8 @@ import type { Contact } from '../../base/contracts/contact.js';
 import { DisgoverError } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Question } from '../../base/wire/messages.js';
+import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
 import { Relays } from '../relay/relays.js';
 import { Announcer } from './announcer.js';
@@ -21,10 +23,14 @@ import type { RegistrarParts } from './parts.js';
 import { Publisher } from './publish/publisher.js';
 import { RelayedEntities } from './relayed-entities.js';
 import { RepublishTriggers } from './republish-triggers.js';
+import { Standing } from './standing.js';
 import { ExactVersions } from './versions.js';
 
 /** How long a closing node may take to withdraw its registrations. */
 const WITHDRAW_MS = 1_500;
+
+/** For this long, a process that lacks an id may be about to register it again (`withdrawOnClose: false`). */
+const STARTING_MS = 10_000;
 
 export class Registrar {
   readonly versions: ExactVersions;
@@ -32,6 +38,7 @@ export class Registrar {
   readonly #node: RegistrarParts;
   readonly #parts: CallParts;
   readonly #publisher: Publisher;
+  readonly #startedAt: number;
 
   constructor(node: RegistrarParts) {
     this.#node = node;
@@ -41,7 +48,16 @@ export class Registrar {
     const relays = this.#createRelays();
     const builder = new ContactBuilder(node, relays);
     const relayed = new RelayedEntities(node, builder, relays);
-    const publisher = new Publisher(node, relays, relayed);
+    const overlaps = new Overlaps();
+    const standing: Standing = new Standing({
+      contacts,
+      arbitration: node.arbitration,
+      finder: node.finder,
+      reports,
+      isRegistering: (id) => overlaps.has(id),
+      onSilentRival: (rival) => publisher.notifyLater(rival.contact),
+    });
+    const publisher = new Publisher(node, relays, relayed, standing);
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
     this.#parts = {
       self,
@@ -51,10 +67,12 @@ export class Registrar {
       builder,
       relayed,
       announcer,
-      overlaps: new Overlaps(registrations, (event) => reports.happened('displaced', event)),
+      overlaps,
+      standing,
       calls: new CallQueue(runtime),
     };
     this.#publisher = publisher;
+    this.#startedAt = runtime.now();
     this.versions = new ExactVersions(this.#parts);
     this.triggers = new RepublishTriggers({ runtime, routing, announcer, relayed });
   }
@@ -99,9 +117,22 @@ export class Registrar {
     this.triggers.onRivalClaim(id);
   }
 
-  /** A registration has lost to the contact of another node. */
-  onDisplaced(own: EncodedContact, winner: EncodedContact): void {
-    this.#parts.overlaps.displaced(own, winner);
+  /** See `Standing.onRanked`. */
+  onRanked(id: ContactId, isConfirmed: boolean): void {
+    this.#parts.standing.onRanked(id, isConfirmed);
+  }
+
+  /** Answers a holder that asks for our registration of the id. */
+  wordOn(id: ContactId, { isOutranked }: Question): HostAnswer {
+    const { contacts, options, self } = this.#node;
+    const { registrations } = contacts;
+    const contact = registrations.own(id);
+    const better = this.#parts.standing.winnerOver(id);
+    if (contact !== undefined && isOutranked && better === undefined) this.triggers.onRivalClaim(id);
+    const isYoung = options.runtime.now() - this.#startedAt < STARTING_MS;
+    const isStarting = isYoung && contact === undefined && !registrations.hasEnded(id);
+    const word = { stamp: contact?.stamp ?? 0, host: self.contact.id, isStarting, better };
+    return contact === undefined ? { word } : { contact, word };
   }
 
   onSessionClosed(session: Session): void {
@@ -115,6 +146,7 @@ export class Registrar {
       relays: relays.size,
       relaysFailed: relays.failed,
       relayedEntities: relayed.size,
+      redeliveries: this.#publisher.redeliveries,
       ...announcer.sizes(),
     };
   }

@@ -3,20 +3,20 @@
 // for each republish, since holders treat a second announce of one version as a replay.
 
 import type { Contact } from '../../base/contracts/contact.js';
-import { DisgoverError, Refusal } from '../../base/errors.js';
+import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
-import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { batchesOf } from '../../base/wire/frames.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { ANNOUNCED_AT_ONCE, batchesOf } from '../../base/wire/frames.js';
 import { canonicalJson, copyOfJson } from '../../base/wire/json.js';
-import { LIFETIME_BYTES } from '../../base/wire/messages.js';
+import { LIFETIME_BYTES, STAMP_BYTES } from '../../base/wire/messages.js';
 import type { Relays } from '../relay/relays.js';
 import type { ContactBuilder } from './contact-builder.js';
 import type { RegistrarParts } from './parts.js';
 
-/** The bytes that a frame adds to each contact: its length and its lifetime. */
-const ADDED_BYTES = 2 + LIFETIME_BYTES;
+/** The bytes that a frame adds to each contact: its length, its lifetime and its stamp. */
+const ADDED_BYTES = 2 + LIFETIME_BYTES + STAMP_BYTES;
 
 export class RelayedEntities {
   readonly #parts: RegistrarParts;
@@ -55,8 +55,8 @@ export class RelayedEntities {
   }
 
   /**
-   * Whether the contact names former relays, or holders would treat its next announce as a replay. False if
-   * the entity has moved to another host.
+   * Whether the contact names former relays, or holders would treat its next announce as a replay. False for
+   * a signed contact that has moved to another host, since a new signature would take it back.
    */
   isOutdated(id: ContactId): boolean {
     const { registrations } = this.#parts.contacts;
@@ -64,7 +64,7 @@ export class RelayedEntities {
     const transport = this.#relays.addresses;
     if (own === undefined || current === undefined || transport.length === 0) return false;
     const isStale = !isAt(own, transport) || (this.#announced.has(own) && this.#isEcho(own));
-    const isOutdated = isStale && isAt(current, own.contact.transport);
+    const isOutdated = isStale && (this.#parts.admission === undefined || current === own);
     own.forgetParsed(); // saves memory with many registrations
     return isOutdated;
   }
@@ -75,14 +75,20 @@ export class RelayedEntities {
     const { registrations } = contacts;
     const [given, own, current] = [this.#given.get(id), registrations.own(id), registrations.current(id)];
     if (given === undefined || own === undefined || current === undefined) return;
+    if (current !== own) {
+      // A newer version would outrank the rival, so only the addresses change.
+      const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
+      moved.stamp = own.stamp;
+      return registrations.set(moved);
+    }
     // If the application set the version fields, they yield no newer version. So try again without them.
     const { data } = given.contact;
     for (const fields of [given.contact, { id, ...(data !== undefined && { data }) }]) {
       const renewed = this.#builder.fill(copyOfJson(fields), current);
       const winner = arbitration.decide(own, renewed);
       if (winner.equals(own) || !isAt(winner, this.#relays.addresses)) continue;
-      const observed = contacts.register(renewed);
-      if (observed instanceof Refusal) throw DisgoverError.from(observed);
+      // The new version keeps its place in the order of registration.
+      contacts.register(renewed).stamp = own.stamp;
       return;
     }
   }
@@ -94,7 +100,7 @@ export class RelayedEntities {
   batches(): Iterable<readonly EncodedContact[]> {
     const bytesOf = ({ bytes }: EncodedContact) => bytes.length + ADDED_BYTES;
     const maxBytes = limits.frameBytes - limits.envelopeBytes;
-    return batchesOf(maxBytes, this.#contacts(), bytesOf, limits.contactsInAnnounce);
+    return batchesOf(maxBytes, this.#contacts(), bytesOf, ANNOUNCED_AT_ONCE);
   }
 
   *#contacts(): Iterable<EncodedContact> {

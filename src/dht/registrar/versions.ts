@@ -47,14 +47,13 @@ export class ExactVersions implements Versions {
     const { contacts, builder } = this.#parts;
     const contact = packed instanceof EncodedContact ? packed : EncodedContact.from(packed.contact);
     // The arbiter must not choose between this version and the one that it replaces.
-    if (contacts.registrations.has(contact.id)) contacts.registrations.set(contact, contact, 0);
+    if (contacts.registrations.has(contact.id)) contacts.registrations.set(contact);
+    contacts.registrations.setRival(contact.id);
     registerVersion(this.#parts, contact, new Publication(contact, builder, onDone));
   }
 
   reinstate(id: ContactId): void {
-    const own = this.own(id);
-    if (own !== undefined && !this.#parts.contacts.registrations.isPart(id))
-      this.#parts.contacts.registrations.set(own, own, 0);
+    this.#parts.contacts.registrations.setRival(id);
   }
 
   withdraw(id: ContactId): void {

@@ -4,18 +4,19 @@ import { DisgoverError, Refusal } from '../../base/errors.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
 import { addressesOf, type RelayAddress, relaysOf } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Pong } from '../../base/wire/messages.js';
+import type { Question } from '../../base/wire/messages.js';
 import type { RpcClient } from '../../net/rpc/client.js';
+import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { OwnNode } from '../own-node.js';
 import type { Routing } from '../routing/routing.js';
-import type { RelayService } from './relay-service.js';
+import type { RelayedHosts } from './relayed-hosts.js';
 
-interface AskingParts {
+export interface AskingParts {
   readonly self: OwnNode;
   readonly client: RpcClient;
   readonly routing: Routing;
   /** Used if this node is itself a relay of the host. */
-  readonly relayService: RelayService;
+  readonly relayService: Pick<RelayedHosts, 'ping'>;
 }
 
 /**
@@ -38,22 +39,24 @@ export function askHost<Result>(
       return read(contactIn(pong, asked));
     });
   }
-  return askRelays(asked, parts, signal).then(read);
+  return askRelays(asked, parts, signal).then(({ contact }) => read(contact));
 }
 
-async function askRelays(
+/** The first answer of the host that a relay passes on. It is empty if none does. @throws as `askHost`. */
+export async function askRelays(
   asked: EncodedContact,
   parts: AskingParts,
   signal: Abortable | undefined,
-): Promise<EncodedContact | undefined> {
+  question?: Question,
+): Promise<HostAnswer> {
   let isAnswered = false;
   let last: unknown = new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
   for (const relay of relaysOf(asked)) {
-    const ask = askerOf(relay, asked, parts, signal);
+    const ask = askerOf(relay, asked, parts, signal, question);
     if (ask === undefined) continue;
     try {
-      const contact = await ask();
-      if (contact !== undefined) return contact;
+      const answer = await ask();
+      if (contactIn(answer, asked) !== undefined || answer.word !== undefined) return answer;
       isAnswered = true;
     } catch (error) {
       if (signal?.aborted || (error instanceof DisgoverError && error.code === 'ERR_CLOSED')) throw error;
@@ -61,7 +64,7 @@ async function askRelays(
     }
   }
   if (!isAnswered) throw last;
-  return undefined;
+  return {};
 }
 
 /** Returns a function that asks the relay, or `undefined` if this node cannot reach the relay. */
@@ -70,22 +73,26 @@ function askerOf(
   asked: EncodedContact,
   { self, client, routing, relayService }: AskingParts,
   signal: Abortable | undefined,
-): (() => Promise<EncodedContact | undefined>) | undefined {
+  question: Question | undefined,
+): (() => Promise<HostAnswer>) | undefined {
   if (via === self.contact.id) {
     return async () => {
-      const passed = await abortable(Promise.resolve(relayService.ping(asked.id)), signal);
+      const passed = await abortable(
+        Promise.resolve(relayService.ping(asked.id, undefined, question)),
+        signal,
+      );
       if (passed instanceof Refusal) throw DisgoverError.from(passed);
-      return passed;
+      return passed ?? {};
     };
   }
   // Prefer the relay's address in our routing table. The host may reach the relay at a different one.
   const known = routing.get(via);
   if (known === undefined && !self.hasTransport(address.type)) return undefined;
   const relay = known ?? EncodedContact.from({ id: via, transport: address });
-  return async () => contactIn(await client.pingThrough(relay, asked.idBytes, { signal }), asked);
+  return () => client.pingThrough(relay, asked.idBytes, { signal }, question);
 }
 
-function contactIn({ contact }: Pong, asked: EncodedContact): EncodedContact | undefined {
+function contactIn({ contact }: HostAnswer, asked: EncodedContact): EncodedContact | undefined {
   if (contact === undefined || contact.id === asked.id) return contact;
   throw new DisgoverError('ID_MISMATCH', `asked ${asked.id} got ${contact.id}`);
 }

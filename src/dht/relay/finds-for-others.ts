@@ -5,6 +5,7 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, AbortScope } from '../../base/runtime/abort.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
+import type { Wanted } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 
 interface Finds {
@@ -16,13 +17,13 @@ interface Finds {
 const left = new DisgoverError('LINK_LOST', 'the asker has left');
 
 export class FindsForOthers<Found> {
-  readonly #find: (id: ContactId, signal: Abortable) => Promise<Found | undefined>;
+  readonly #find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>;
   // By the asker's session. Bounded by limits.findsForOthers, and per session by findsForOthersPerSession.
   readonly #inFlight = new LazyMap<Session, Finds>();
   #count = 0;
 
   /** `find` must not delegate the search again, or two nodes could pass it back and forth. */
-  constructor(find: (id: ContactId, signal: Abortable) => Promise<Found | undefined>) {
+  constructor(find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>) {
     this.#find = find;
   }
 
@@ -31,14 +32,14 @@ export class FindsForOthers<Found> {
   }
 
   /** Resolves to the result, or gives a Refusal if too many finds are running. Rejects on internal errors. */
-  run(id: ContactId, asker: Session): Promise<Found | undefined | Refusal> | Refusal {
+  run(id: ContactId, asker: Session, wanted: Wanted): Promise<Found | undefined | Refusal> | Refusal {
     const finds = this.#inFlight.get(asker) ?? { count: 0, stop: new AbortScope() };
     if (this.#count >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
       return tooMany();
     this.#inFlight.set(asker, finds);
     finds.count++;
     this.#count++;
-    return this.#run(id, asker, finds);
+    return this.#run(id, asker, wanted, finds);
   }
 
   /** Aborts the finds of a session that has ended. */
@@ -46,13 +47,18 @@ export class FindsForOthers<Found> {
     this.#inFlight.get(asker)?.stop.abort(left);
   }
 
-  async #run(id: ContactId, asker: Session, finds: Finds): Promise<Found | undefined | Refusal> {
+  async #run(
+    id: ContactId,
+    asker: Session,
+    wanted: Wanted,
+    finds: Finds,
+  ): Promise<Found | undefined | Refusal> {
     try {
-      return await this.#find(id, finds.stop);
+      return await this.#find(id, wanted, finds.stop);
     } catch (error) {
       if (!(error instanceof DisgoverError)) throw error;
-      // A lookup that reached no node or timed out counts as a miss. Only BUSY becomes a refusal.
-      return error.code === 'ERR_BUSY' ? tooMany() : undefined;
+      // A bridge that knows no other node has searched all that it can. Any other failure is no miss.
+      return error.code === 'ERR_NO_NODES' ? undefined : tooMany();
     } finally {
       this.#count--;
       finds.count--;

@@ -19,8 +19,8 @@ export interface ForwarderParts {
   /** Whether this node knows nodes that the host cannot dial. */
   readonly isBeyond: (host: Session) => boolean;
   /** Sends the contact to its holders. Rejects if none answers. */
-  readonly announce: (contact: EncodedContact) => Promise<unknown>;
-  readonly withdraw: (contact: EncodedContact) => Promise<unknown>;
+  readonly announce: (contact: EncodedContact, host: ContactId) => Promise<unknown>;
+  readonly withdraw: (contact: EncodedContact, host: ContactId) => Promise<unknown>;
 }
 
 interface Update {
@@ -124,12 +124,12 @@ export class Forwarder {
   }
 
   async #send(update: Update): Promise<void> {
-    const { how, contact } = update;
+    const { how, contact, by } = update;
     const { announce, withdraw } = this.#parts;
     this.#running++;
     this.#inFlight.set(contact.id, update);
     try {
-      await (how === 'announced' ? announce(contact) : withdraw(contact));
+      await (how === 'announced' ? announce(contact, by) : withdraw(contact, by));
     } catch {
       // No retry is needed: the host republishes, and a withdrawn contact expires.
     } finally {

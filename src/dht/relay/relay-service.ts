@@ -1,14 +1,17 @@
 // The services of a relay: it passes PINGs on to hosts that cannot be dialled, forwards their announces, and
 // runs finds for nodes that have fewer transports.
 
-import type { Refusal } from '../../base/errors.js';
+import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Exact } from '../../net/rpc/handlers/find-node.js';
+import type { Exact, Question, Wanted } from '../../base/wire/messages.js';
+import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
+import { exactOf } from '../contacts/copy.js';
 import type { Finder } from '../lookup/find.js';
 import type { LookupRunner } from '../lookup/lookup-runner.js';
 import type { ResolvedOptions } from '../options.js';
@@ -28,7 +31,7 @@ export interface RelayServiceParts {
   readonly contacts: Contacts;
   readonly routing: Pick<Routing, 'isBeyond'>;
   readonly lookupRunner: LookupRunner;
-  readonly finder: Pick<Finder, 'findFor'>;
+  readonly finder: Pick<Finder, 'valueOf'>;
 }
 
 export class RelayService {
@@ -42,20 +45,25 @@ export class RelayService {
     const { runtime } = parts.options;
     this.#arbitration = arbitration;
     this.#hosts = new RelayedHosts(self.contact.id);
-    this.#finds = new FindsForOthers((id, signal) => parts.finder.findFor(id, signal));
+    this.#finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
+      const now = runtime.now();
+      const asked = { maxAgeMs, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
+      const value = await parts.finder.valueOf(id, asked);
+      return value && exactOf(value, now);
+    });
     this.#forwarder = new Forwarder({
       now: () => runtime.now(),
       alarms,
       randomBytes: (count) => runtime.randomBytes(count),
       isBeyond: (host) => parts.routing.isBeyond(reachOf(host)),
-      announce: (contact) => announceFor(contact, parts),
-      withdraw: (contact) => withdraw(contact, parts),
+      announce: (contact, host) => announceFor(contact, host, parts),
+      withdraw: (contact, host) => withdraw(contact, parts, {}, host),
     });
   }
 
   /** See `RelayedHosts.ping`. */
-  ping(id: ContactId, asker?: Session): Promise<EncodedContact | undefined> | Refusal | undefined {
-    return this.#hosts.ping(id, asker);
+  ping(id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
+    return this.#hosts.ping(id, asker, question);
   }
 
   /** Whether a connected host has announced exactly this contact and has not withdrawn it. */
@@ -64,21 +72,23 @@ export class RelayService {
   }
 
   /** See `FindsForOthers.run`. */
-  find(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal {
-    return this.#finds.run(id, asker);
+  find(id: ContactId, asker: Session, wanted: Wanted): Promise<Exact | undefined | Refusal> | Refusal {
+    return this.#finds.run(id, asker, wanted);
   }
 
   /** Handles an accepted announce. If the contact names this relay, its PINGs now go to the session. */
   announced(contact: EncodedContact, session: Session): void {
+    if (this.#hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
     const host = this.#hosts.get(contact.id);
     const isAnother = host !== undefined && host.session.peer?.id !== session.peer?.id;
     if (isAnother && this.#arbitration.decide(host.contact, contact) === host.contact)
       void this.#replaceSilent(contact, session);
-    else this.#take(contact, session);
+    else this.#hosts.add(contact, session);
   }
 
   withdrawn(contact: EncodedContact, session: Session): void {
-    if (this.#hosts.remove(contact.id, session)) this.#forwarder.add('withdrawn', contact, session);
+    if (this.#hosts.remove(contact.id, session) || this.#hosts.serves(contact, session))
+      this.#forwarder.add('withdrawn', contact, session);
   }
 
   /** Called when the session has ended. */
@@ -95,13 +105,10 @@ export class RelayService {
     this.#forwarder.close();
   }
 
-  #take(contact: EncodedContact, session: Session): void {
-    if (this.#hosts.add(contact, session)) this.#forwarder.add('announced', contact, session);
-  }
-
   /** Routes the id to a new host that has lost in arbitration, but only if the current host is silent. */
   async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
     const answer = await this.#hosts.ping(contact.id);
-    if (answer === undefined && session.endedBy === undefined) this.#take(contact, session);
+    const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;
+    if (isSilent && session.endedBy === undefined) this.#hosts.add(contact, session);
   }
 }

@@ -7,6 +7,8 @@ import { limits } from '../../base/limits.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import { relaysOf } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Question } from '../../base/wire/messages.js';
+import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
 
 export interface RelayedHost {
@@ -20,6 +22,8 @@ export class RelayedHosts {
   readonly #hosts = new LazyMap<ContactId, RelayedHost>();
   // The ids of each session, oldest first. Bounded by limits.sessions and limits.relayedIdsPerSession.
   readonly #ids = new LazyMap<Session, Set<ContactId>>();
+  // The latest session of each host, also of those whose ids lead to another. Bounded by limits.sessions.
+  readonly #nodes = new LazyMap<ContactId, Session>();
   // PINGs in flight per asker. Bounded by limits.sessions and limits.requestsInFlightPerPeer.
   readonly #inFlight = new LazyMap<Session, number>();
 
@@ -31,14 +35,22 @@ export class RelayedHosts {
     return this.#hosts.size;
   }
 
+  /** Whether the contact names this relay, and the host has no address of its own. If so, it is remembered. */
+  serves(contact: EncodedContact, session: Session): boolean {
+    const peer = session.peer as EncodedContact;
+    if (peer.contact.transport !== undefined || !relaysOf(contact).some(({ via }) => via === this.#own))
+      return false;
+    if (session.endedBy === undefined) this.#nodes.set(peer.id, session);
+    return true;
+  }
+
   /**
-   * Routes the id to the session if the contact names this relay and the host has no address of its own. The
-   * latest host of an id wins. Returns whether the id is routed to the session.
+   * Routes the id to the session if this relay serves the contact. The latest host of an id wins. Returns
+   * whether the id is routed to the session.
    */
   add(contact: EncodedContact, session: Session): boolean {
     const { id } = contact;
-    const hasAddress = session.peer?.contact.transport !== undefined;
-    if (hasAddress || !relaysOf(contact).some(({ via }) => via === this.#own)) {
+    if (!this.serves(contact, session)) {
       this.remove(id, session);
       return false;
     }
@@ -66,29 +78,41 @@ export class RelayedHosts {
   forget(session: Session): void {
     for (const id of this.#ids.get(session) ?? []) this.#hosts.delete(id);
     this.#ids.delete(session);
+    if (session.peer && this.#nodes.get(session.peer.id) === session) this.#nodes.delete(session.peer.id);
   }
 
   /**
-   * Pings the host. Gives `undefined` if the host lacks the id, is silent, is gone or is the asker, and a
-   * Refusal if too many PINGs are in flight. `asker` is absent if this node asks for itself.
+   * Pings the host that the question names, or else the host of the id. Gives `undefined` if it is gone or is
+   * the asker, an empty answer if it is silent, and a Refusal if too many PINGs are in flight. `asker` is
+   * absent if this node asks for itself.
    */
-  ping(id: ContactId, asker?: Session): Promise<EncodedContact | undefined> | Refusal | undefined {
-    const host = this.#hosts.get(id)?.session;
+  ping(id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
+    const host = question?.host === undefined ? this.#hosts.get(id)?.session : this.#nodes.get(question.host);
     if (host === undefined || host === asker) return undefined;
     const isTooMuch = asker !== undefined && this.#inFlightOf(asker) >= limits.requestsInFlightPerPeer;
     if (isTooMuch || host.pending.size >= limits.requestsInFlightPerPeer)
       return new Refusal('RATE_LIMITED', 'relayed PINGs');
-    return this.#ask(host, id, asker);
+    return this.#ask(host, id, asker, question);
   }
 
-  async #ask(host: Session, id: ContactId, asker: Session | undefined): Promise<EncodedContact | undefined> {
+  async #ask(
+    host: Session,
+    id: ContactId,
+    asker: Session | undefined,
+    question?: Question,
+  ): Promise<HostAnswer> {
     if (asker !== undefined) this.#count(asker, 1);
     try {
-      const make = (requestId: number) => ({ type: 'ping', requestId, id: bytesOfContactId(id) }) as const;
-      const { contact } = await host.pending.request(make, 'pong', {});
-      return contact?.id === id ? contact : undefined;
+      const make = (requestId: number) =>
+        ({ type: 'ping', requestId, id: bytesOfContactId(id), question }) as const;
+      const { contact, word } = await host.pending.request(make, 'pong', {});
+      // The session proves which host speaks.
+      return {
+        ...(contact?.id === id && { contact }),
+        ...(word && { word: { ...word, host: host.peer?.id } }),
+      };
     } catch {
-      return undefined; // a timeout, an ERROR and a closed session look the same to the asker
+      return {}; // a timeout, an ERROR and a closed session look the same to the asker
     } finally {
       if (asker !== undefined) this.#count(asker, -1);
     }

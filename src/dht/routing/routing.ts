@@ -294,10 +294,10 @@ export class Routing implements CheckedTable {
       : this.#quarantine.holdsContact(contact, now);
   }
 
-  /** Whether k known nodes are closer to the key than we are. With `reach`, only nodes within it count. */
-  isTooFarToHold(key: Key, reach?: Reach): boolean {
+  /** Whether `times` k known nodes are closer to the key than we are. With `reach`, only those within it count. */
+  isTooFarToHold(key: Key, reach?: Reach, times = 1): boolean {
     const { own, k } = this.#parts;
-    return this.#table.areCloser(k, key, own, reach);
+    return this.#table.areCloser(times * k, key, own, reach);
   }
 
   /** The healthy entries closest to a key, closest first. Replies to other nodes use this list. */

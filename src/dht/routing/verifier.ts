@@ -3,6 +3,7 @@
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 
@@ -59,10 +60,7 @@ export class Verifier {
     const waiting = this.#queue.get(key);
     if (waiting !== undefined) return waiting.done;
     if (this.#queue.size >= limits.verifications) return undefined;
-    let end: Check['end'] = () => {};
-    const done = new Promise((resolve) => {
-      end = resolve;
-    });
+    const { promise: done, resolve: end } = withResolvers<unknown>();
     this.#queue.set(key, { key, contact, isAtAsker, done, end });
     this.#run();
     return done;

@@ -1,8 +1,20 @@
 // The RPC client: sends PING and FIND-NODE over an existing or a new session. One promise per request.
 
+import type { TransportInfo } from '../../base/contracts/transport.js';
+import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Claim, HandedOver, Nodes, Part, Pong, Target } from '../../base/wire/messages.js';
+import type {
+  Claim,
+  HandedOver,
+  Nodes,
+  Part,
+  Ping,
+  Pong,
+  Question,
+  Target,
+  Wanted,
+} from '../../base/wire/messages.js';
 import type { DialTarget } from '../session/dial-policy.js';
 import type { Session } from '../session/session.js';
 import type { SessionPool } from '../session/session-pool.js';
@@ -23,6 +35,10 @@ export interface NodesQuery {
   readonly handedOver?: readonly HandedOver[] | undefined;
   /** The tombstone number (`mark`) from the receiver's reply. The receiver drops our tombstones up to it. */
   readonly afterMark?: number | undefined;
+  /** The node for which a relay sends the contacts. */
+  readonly host?: ContactId | undefined;
+  /** Default: as for a node of an earlier release. */
+  readonly wanted?: Wanted | undefined;
 }
 
 const NONE: readonly EncodedContact[] = Object.freeze([]);
@@ -69,20 +85,27 @@ export class RpcClient {
    * Pings an id through a relay. A failure does not count against the relay, because the host behind it may
    * be the one that is slow or gone. @throws as `ping`.
    */
-  pingThrough(relay: EncodedContact, id: Uint8Array, { signal } = NO_OPTIONS): Promise<Pong> {
+  pingThrough(
+    relay: EncodedContact,
+    id: Uint8Array,
+    { signal } = NO_OPTIONS,
+    question?: Question,
+  ): Promise<Pong> {
     const options = { signal, extraMs: limits.requestFirstMs };
-    return this.#ask<Pong, Pong>(relay, pingOf(id), options, unchanged);
+    return this.#ask<Pong, Pong>(relay, { ...pingOf(id), question }, options, unchanged);
   }
 
-  /** Asks a host which of the claimed contacts it announces. `own` fills PING's id. @throws as `ping`. */
-  confirm<Result>(
+  /**
+   * Asks a host for its registration of the id, or which of the claims are true. It is a visit, and a failure
+   * does not count against the node: a copy may name the wrong one. @throws as `ping`.
+   */
+  confirm(
     host: DialTarget,
-    own: Uint8Array,
-    claims: readonly Claim[],
-    read: (pong: Pong, session: Session) => Result,
-  ): Promise<Result> {
-    const options = { once: true, visit: true, events: this.#events };
-    return this.#ask(host, pingOf(own, claims), options, read);
+    { id, claims, question }: Pick<Ping, 'id' | 'claims' | 'question'>,
+  ): Promise<readonly [pong: Pong, from: EncodedContact, dialledAt?: TransportInfo | undefined]> {
+    const read = (pong: Pong, { peer, dialledAddress }: Session) =>
+      [pong, peer as EncodedContact, dialledAddress] as const;
+    return this.#ask(host, { ...pingOf(id, claims), question }, { visit: true }, read);
   }
 
   /** Sends an extension's bytes in a PING and resolves to its bytes in the PONG. @throws as `ping`. */
@@ -114,9 +137,9 @@ export class RpcClient {
   }
 
   /** Asks `bridge` to run the lookup for us. The outcome is not reported to `events`. @throws as `ping`. */
-  findThrough(bridge: EncodedContact, target: Target, { signal } = NO_OPTIONS): Promise<Nodes> {
+  findThrough(bridge: EncodedContact, query: NodesQuery, { signal } = NO_OPTIONS): Promise<Nodes> {
     const options = { signal, extraMs: limits.onBehalfMs };
-    return this.#ask<Nodes, Nodes>(bridge, findNodeOf({ target }, true), options, unchanged);
+    return this.#ask<Nodes, Nodes>(bridge, findNodeOf(query, true), options, unchanged);
   }
 
   #ask<Answer extends Pong | Nodes, Result>(
@@ -131,7 +154,7 @@ export class RpcClient {
   }
 }
 
-function pingOf(id: Uint8Array, claims?: readonly Claim[], extra?: readonly Part[]): UnsentRequest {
+function pingOf(id: Uint8Array, claims?: readonly Claim[], extra?: readonly Part[]): Ping {
   return { type: 'ping', requestId: 0, id, claims, extra };
 }
 
@@ -147,5 +170,7 @@ function findNodeOf(query: NodesQuery, onBehalf: boolean): UnsentRequest {
     isJoining: query.isJoining ?? false,
     handedOver: query.handedOver,
     afterMark: query.afterMark,
+    host: query.host,
+    wanted: query.wanted,
   };
 }

@@ -26,6 +26,8 @@ export interface OutgoingRequest {
   readonly expects: Answer['type'];
   readonly signal: Abortable | undefined;
   readonly extraMs: number;
+  /** Extra time that the peer may use. Its answer says whether it has. */
+  readonly waitMs?: number;
   message(requestId: number): Request;
   onAnswer(answer: Answer): void;
   onFailure(reason: unknown): void;
@@ -53,16 +55,20 @@ class Pending implements Waiter {
 
   /** Starts or restarts the timeout. */
   begin(now: number): void {
-    this.#latest = now + limits.requestCeilingMs + this.outgoing.extraMs;
+    this.#latest = now + limits.requestCeilingMs + this.#extraMs;
     this.deadline = this.#latest;
   }
 
   /** Sets the deadline when the request is sent. `usualMs`: the peer's current request timeout (RTO). */
   sent(now: number, usualMs: number): void {
-    const deadline = now + usualMs + this.outgoing.extraMs;
+    const deadline = now + usualMs + this.#extraMs;
     this.sentAt = now;
     this.isCutShort = deadline > this.#latest;
     this.deadline = this.isCutShort ? this.#latest : deadline;
+  }
+
+  get #extraMs(): number {
+    return this.outgoing.extraMs + (this.outgoing.waitMs ?? 0);
   }
 
   onAbort(reason: unknown): void {
@@ -161,7 +167,7 @@ export class PendingRequests {
     const { outgoing } = pending;
     if (reply.type !== outgoing.expects) return false;
     this.#remove(pending);
-    if (outgoing.extraMs === 0) {
+    if (outgoing.extraMs === 0 && !(reply.type === 'nodes' && reply.waited)) {
       const ms = this.#node.now() - pending.sentAt;
       this.#session.roundTrip.learn(ms);
       this.#node.roundTrip.learn(ms);

@@ -18,6 +18,27 @@ async function outsider({ world, b, sleep }: Story, options: Partial<DisgoverOpt
   return async (name: string) => (await node.find({ name }, { fresh: true }))?.data;
 }
 
+describe('a find at an agent, of an entity outside the cluster', () => {
+  it(
+    'asks the host if the copy is older than maxAge, and leaves a silent host out with alive',
+    story(async ({ world, a, sleep }) => {
+      const transport = memory({ network: world.network, host: '127.1.0.99', port: 1 });
+      const host = await Disgover.start({ transport, runtime: world.runtime, seeds: [a.node.contact] });
+      await host.register({ id: idOf('db'), data: 1 });
+      const statusOf = async (query: string) => (await a.ask('GET', `/v1/names/db?${query}`)).status;
+      expect(await statusOf('alive=true')).to.equal(200);
+      world.network.partition(
+        ['127.1.0.99'],
+        world.machines.map(({ host }) => host),
+      );
+      await sleep(2_000);
+      expect(await statusOf('alive=true')).to.equal(200);
+      expect(await statusOf('alive=true&maxAge=1s')).to.equal(404);
+      expect(await statusOf('maxAge=1s')).to.equal(200);
+    }),
+  );
+});
+
 describe('a program that is killed and returns at another port', () => {
   it(
     'leaves no contact that members find, even members that never knew its former address',

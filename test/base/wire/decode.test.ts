@@ -103,7 +103,7 @@ describe('decode', () => {
         let passedOver = 0;
         const frame = Buffer.concat([
           frameOf(message).subarray(0, -1),
-          frameOfHex('02', '07 0000', 'ff 0003 aabbcc'),
+          frameOfHex('02', '1f 0000', 'ff 0003 aabbcc'),
         ]);
         const decoded = decode(frame, () => passedOver++);
         expect(frameOf(decoded as Message)).to.deep.equal(frameOf(message));

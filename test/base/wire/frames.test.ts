@@ -27,10 +27,10 @@ describe('framesOf', () => {
     );
   });
 
-  it('needs one frame for 512 small ones, and a second for one more', () => {
-    const many = Array.from({ length: 513 }, () => small);
-    expect(Array.from(framesOf(many.slice(1)), ({ length }) => length)).to.deep.equal([512]);
-    expect(Array.from(framesOf(many), ({ length }) => length)).to.deep.equal([512, 1]);
+  it('needs one frame for 400 small ones, and a second for one more', () => {
+    const many = Array.from({ length: 401 }, () => small);
+    expect(Array.from(framesOf(many.slice(1)), ({ length }) => length)).to.deep.equal([400]);
+    expect(Array.from(framesOf(many), ({ length }) => length)).to.deep.equal([400, 1]);
   });
 
   it('makes no frame for no contacts', () => expect([...framesOf([])]).to.deep.equal([]));

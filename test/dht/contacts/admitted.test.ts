@@ -17,7 +17,7 @@ import { Contacts } from '../../../src/dht/contacts/contacts.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { type Observation, observe } from '../../support/observe.js';
+import { type Observation, observe, served } from '../../support/observe.js';
 
 const START = 1_000_000;
 const ttlMs = limits.registrationMs;
@@ -29,8 +29,7 @@ const version = (vectorClock: number, at = host, fields: Record<string, unknown>
   EncodedContact.from({ id, transport: at.contact.transport, vectorClock, ...fields });
 
 const elsewhere: readonly Observation[] = [
-  { type: 'found', ttlMs },
-  { type: 'found', ttlMs, from: other },
+  { type: 'pinged' },
   { type: 'reported', ttlMs, from: other },
   { type: 'buried', from: other },
   { type: 'announced', from: host },
@@ -67,7 +66,7 @@ class Node {
   }
 
   observe(contact: EncodedContact, how: Observation) {
-    return observe(this.contacts, contact, how);
+    return observe(this, contact, how);
   }
 
   get known(): EncodedContact | undefined {
@@ -89,7 +88,6 @@ describe('Contacts, with an admission', () => {
     expect(asked).to.deep.equal([
       [false, false, false, undefined, START],
       [false, false, false, other.id, START],
-      [false, false, false, other.id, START],
       [true, false, false, other.id, START],
       [false, true, false, host.id, START],
       [false, true, true, host.id, START],
@@ -102,8 +100,6 @@ describe('Contacts, with an admission', () => {
     node.verdict = new Refusal('BAD_SIGNATURE', '');
     node.observe(version(1, own), { type: 'registered' });
     node.observe(version(1, own), { type: 'released' });
-    node.observe(version(2, own), { type: 'registered' });
-    node.observe(version(2, own), { type: 'unregistered' });
     for (const how of elsewhere) node.observe(own, how);
     expect(node.asked).to.deep.equal([]);
   });
@@ -124,7 +120,7 @@ describe('Contacts, with an admission', () => {
       node.observe(version(1), { type: 'announced', from: host, isAddressProved: true });
       node.verdict = new Refusal('STALE_SEQ', '');
       node.observe(version(2), how);
-      expect(node.known).to.deep.equal(node.contacts.held.get(id)?.contact);
+      expect(node.contacts.held.size).to.equal(1);
       expect(node.known?.contact).to.deep.equal(version(1).contact);
     }
   });
@@ -140,7 +136,7 @@ describe('Contacts, with an admission', () => {
       const node = new Node();
       node.verdict = { isVouched: true };
       node.observe(contact, how);
-      node.observe(version(2), { type: 'found', ttlMs });
+      node.observe(version(2), { type: 'pinged' });
       expect(node.asked.at(-1)?.known, how.type).to.deep.equal(contact.contact);
     }
   });
@@ -161,13 +157,13 @@ describe('Contacts, with an admission', () => {
       node.verdict = { isVouched: true, isEcho: true };
       return node.observe(version(1), { type: 'announced', from: other });
     };
-    expect(echo()).to.deep.equal({ isEcho: true });
+    expect(echo()).to.equal(undefined);
     expect(node.known).to.equal(undefined);
     node.verdict = { isVouched: true };
     node.observe(version(1), { type: 'announced', from: host, isAddressProved: true });
     node.now += limits.registrationMs - 1;
-    expect(echo()).to.deep.include({ isEcho: true });
-    expect(node.contacts.exact(id)?.ttlMs).to.equal(1);
+    expect(echo()).to.equal(undefined);
+    expect(served(node, id)?.ttlMs).to.equal(1);
   });
 
   it('reports an equivocation with both contacts', () => {
@@ -202,12 +198,10 @@ describe('Contacts, with an admission', () => {
 
   it('stores the given withdrawal as the tombstone of an unregistered contact', () => {
     const withdrawal = version(2, own, { withdrawn: true });
-    for (const type of ['unregistered', 'released'] as const) {
-      const node = new Node();
-      node.observe(version(1, own), { type: 'registered' });
-      node.observe(version(1, own), { type, withdrawal });
-      expect(node.contacts.held.tombstones.of(id)).to.equal(withdrawal);
-    }
+    const node = new Node();
+    node.observe(version(1, own), { type: 'registered' });
+    node.observe(version(1, own), { type: 'released', withdrawal });
+    expect(node.contacts.held.tombstones.of(id)).to.equal(withdrawal);
   });
 
   context('when ours has given way to a version at another host of the same owner', () => {

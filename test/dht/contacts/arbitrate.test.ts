@@ -223,21 +223,18 @@ describe('Arbitration', () => {
     });
   });
 
-  describe('isOfSeveral', () => {
-    const pool = encodedOf('a', { data: { workers: ['a', 'b'] }, clock: 1 });
-
-    it('knows a set by an arbiter that merges', () => {
-      expect(guard(gSet({ path: 'workers' }).arbiter).arbitration.isOfSeveral(pool)).to.equal(true);
-    });
-
-    it('sees no set if the arbiter picks one of two contacts', () => {
-      expect(guard(vectorClock().arbiter).arbitration.isOfSeveral(pool)).to.equal(false);
-      expect(guard((stored) => stored).arbitration.isOfSeveral(pool)).to.equal(false);
-    });
-
-    it('treats a set with one member as the registration of one host', () => {
-      const alone = encodedOf('a', { data: { workers: ['a'] } });
-      expect(guard(gSet({ path: 'workers' }).arbiter).arbitration.isOfSeveral(alone)).to.equal(false);
+  describe('mayMerge', () => {
+    it('is false only for the shipped arbiters that pick one of two contacts', () => {
+      const arbiters = [vectorClock().arbiter, gSet({ path: 'workers' }).arbiter, () => incumbent.contact];
+      const mayMerge = arbiters.map(
+        (arbiter) =>
+          new Arbitration(
+            arbiter,
+            () => 0,
+            () => {},
+          ).mayMerge,
+      );
+      expect(mayMerge).to.deep.equal([false, true, true]);
     });
   });
 });

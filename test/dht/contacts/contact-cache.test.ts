@@ -7,40 +7,41 @@ import { idOf } from '../../support/ids.js';
 
 function setUp() {
   const clock = { now: 1_000_000 };
-  return { clock, cache: new ContactCache(() => clock.now) };
+  const cache = new ContactCache(() => clock.now);
+  const set = (contact: EncodedContact, ttlMs: number) =>
+    cache.set({ contact, until: clock.now + ttlMs, seenAt: clock.now, stamp: 0 }, limits.cacheMs);
+  return { clock, cache, set };
 }
 
 const contact = encodedOf('a');
 
 describe('ContactCache', () => {
   it('returns a found contact for as long as its holder keeps it', () => {
-    const { cache, clock } = setUp();
-    cache.set(contact, 5_000);
+    const { cache, clock, set } = setUp();
+    set(contact, 5_000);
     clock.now += 4_999;
-    expect(cache.get(contact.id)).to.equal(contact);
-    expect(cache.ttlMs(contact.id)).to.equal(1);
+    expect(cache.get(contact.id)?.contact).to.equal(contact);
     clock.now += 2;
     expect(cache.get(contact.id)).to.equal(undefined);
   });
 
   it('keeps nothing for longer than half a minute', () => {
-    const { cache, clock } = setUp();
-    cache.set(contact, limits.registrationMs);
-    expect(cache.ttlMs(contact.id)).to.equal(limits.cacheMs);
+    const { cache, clock, set } = setUp();
+    set(contact, limits.registrationMs);
     clock.now += limits.cacheMs + 1;
     expect(cache.get(contact.id)).to.equal(undefined);
   });
 
   it('does not keep an expired contact', () => {
-    const { cache } = setUp();
-    cache.set(contact, 0);
-    cache.set(contact, -5);
-    expect([cache.size, cache.ttlMs(contact.id)]).to.deep.equal([0, 0]);
+    const { cache, set } = setUp();
+    set(contact, 0);
+    set(contact, -5);
+    expect(cache.size).to.equal(0);
   });
 
   it('forgets a deleted contact', () => {
-    const { cache } = setUp();
-    cache.set(contact, 5_000);
+    const { cache, set } = setUp();
+    set(contact, 5_000);
     cache.missed(idOf('b'));
     cache.delete(contact.id);
     cache.delete(idOf('b'));
@@ -59,9 +60,9 @@ describe('ContactCache', () => {
     });
 
     it('forgets it as soon as the id is found', () => {
-      const { cache } = setUp();
+      const { cache, set } = setUp();
       cache.missed(contact.id);
-      cache.set(contact, 1_000);
+      set(contact, 1_000);
       expect(cache.isMissing(contact.id)).to.equal(false);
     });
 
@@ -75,19 +76,19 @@ describe('ContactCache', () => {
 
   context('when it is full', () => {
     it('evicts the least recently used contact', () => {
-      const { cache } = setUp();
-      for (let i = 0; i < limits.cacheEntries; i++) cache.set(encodedOf(`n${i}`), 1_000);
+      const { cache, set } = setUp();
+      for (let i = 0; i < limits.cacheEntries; i++) set(encodedOf(`n${i}`), 1_000);
       cache.get(idOf('n0'));
-      cache.set(contact, 1_000);
+      set(contact, 1_000);
       expect(cache.size).to.equal(limits.cacheEntries);
       expect(cache.get(idOf('n0'))).not.to.equal(undefined);
       expect(cache.get(idOf('n1'))).to.equal(undefined);
     });
 
     it('counts bytes', () => {
-      const { cache } = setUp();
+      const { cache, set } = setUp();
       const large = EncodedContact.from(contactOfLength(limits.contactBytes));
-      cache.set(large, 1_000);
+      set(large, 1_000);
       expect(cache.bytes).to.equal(limits.contactBytes);
       // As many as fit by number would not fit by bytes if all of them were as large as a contact may be.
       expect(limits.cacheEntries * limits.contactBytes).to.be.below(limits.cacheBytes);

@@ -7,13 +7,12 @@ import { Refusal } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { type ArbiterFault, Arbitration } from '../../../src/dht/contacts/arbitrate.js';
-import type { Conflict, Displacement } from '../../../src/dht/contacts/conflict.js';
+import type { Conflict } from '../../../src/dht/contacts/conflict.js';
 import { Contacts } from '../../../src/dht/contacts/contacts.js';
-import type { Reach } from '../../../src/dht/routing/reach.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idOf } from '../../support/ids.js';
-import { type Observation, observe } from '../../support/observe.js';
+import { type Observation, observe, served } from '../../support/observe.js';
 
 const HOUR = limits.registrationMs;
 // Not 0, which lru-cache takes for no time at all.
@@ -32,11 +31,9 @@ const part = (at: EncodedContact, ...workers: readonly string[]) =>
 
 class Node {
   now = START;
-  isTooFar = false;
-  /** The reach that each question about the distance was asked with. */
-  readonly reaches: (Reach | undefined)[] = [];
   readonly conflicts: Conflict[] = [];
-  readonly displaced: Displacement[] = [];
+  /** The contacts whose hosts are told that they are outranked. */
+  readonly told: EncodedContact[] = [];
   readonly claimsRefused: string[] = [];
   readonly faults: ArbiterFault[] = [];
   readonly contacts: Contacts;
@@ -48,19 +45,15 @@ class Node {
         own,
         now,
         arbitration: new Arbitration(arbiter, now, (fault) => this.faults.push(fault)),
-        isTooFarToHold: (_key, reach) => {
-          this.reaches.push(reach);
-          return this.isTooFar;
-        },
         onConflict: (conflict) => this.conflicts.push(conflict),
-        onDisplaced: (displacement) => this.displaced.push(displacement),
+        tell: ({ contact }) => this.told.push(contact),
         onClaimRefused: (claimed) => this.claimsRefused.push(claimed),
       }),
     );
   }
 
   observe(contact: EncodedContact, how: Observation) {
-    const observed = observe(this.contacts, contact, how);
+    const observed = observe(this, contact, how);
     if (observed instanceof Refusal) throw new Error(`${observed.code}: ${observed.detail}`);
     return observed;
   }
@@ -70,7 +63,14 @@ class Node {
   }
 
   register(contact: EncodedContact) {
-    return this.observe(contact, { type: 'registered' });
+    this.contacts.register(contact);
+    return this.contacts.registered(contact.id);
+  }
+
+  /** Whether another host's contact beats the registration. */
+  get isDisplaced(): boolean {
+    const rival = this.contacts.rivalOf(id);
+    return rival !== undefined && !rival.isMerge;
   }
 
   get known(): EncodedContact | undefined {
@@ -84,43 +84,24 @@ class Node {
 }
 
 describe('Contacts', () => {
-  context('when an older contact is announced than the one in the cache', () => {
-    it('keeps the newer contact, and reports no withdrawal', () => {
-      const node = new Node();
-      const newer = version(2, encodedNodeOf('elsewhere'));
-      node.observe(newer, { type: 'found', ttlMs: HOUR });
-      for (let i = 0; i < 2; i++) {
-        expect(node.announce(version(1)).before).to.equal(undefined);
-        expect(node.contacts.known(id)?.contact).to.deep.equal(newer.contact);
-        expect(node.contacts.exact(id)).to.equal(undefined);
-      }
-    });
-  });
-
   context('when a host announces its entity', () => {
     it('holds it for an hour', () => {
       const node = new Node();
-      expect(node.announce(version(1))).to.deep.equal({ current: version(1) });
-      expect(node.contacts.exact(id)).to.deep.equal({ contact: version(1), ttlMs: HOUR });
-    });
-
-    it('passes the reach of the host to the check for closer holders', () => {
-      const node = new Node();
-      const reach = new Set(['ws']);
-      node.observe(version(1), { type: 'announced', from: host, isAddressProved: true, reach });
-      expect(node.reaches).to.deep.equal([reach]);
+      expect(node.announce(version(1))).to.deep.equal([]);
+      expect(node.known?.equals(version(1))).to.equal(true);
+      expect(served(node, id)?.ttlMs).to.equal(HOUR);
     });
 
     it('refuses a contact that is hosted elsewhere', () => {
       const node = new Node();
       const foreign = version(1, encodedNodeOf('elsewhere'));
-      expectRefusal(observe(node.contacts, foreign, { type: 'announced', from: host }), 'FOREIGN_TRANSPORT');
+      expectRefusal(observe(node, foreign, { type: 'announced', from: host }), 'FOREIGN_TRANSPORT');
       expectRefusal(
-        observe(node.contacts, foreign, { type: 'withdrawn', from: host, isAddressProved: true }),
+        observe(node, foreign, { type: 'withdrawn', from: host, isAddressProved: true }),
         'FOREIGN_TRANSPORT',
       );
       expectRefusal(
-        observe(node.contacts, foreign, { type: 'announced', from: encodedOf('dial-only') }),
+        observe(node, foreign, { type: 'announced', from: encodedOf('dial-only') }),
         'FOREIGN_TRANSPORT',
       );
       expect(node.known).to.equal(undefined);
@@ -137,7 +118,7 @@ describe('Contacts', () => {
       const at = (...transport: readonly object[]) => EncodedContact.from({ id, transport });
       const outcome = (contact: EncodedContact, from: EncodedContact) => {
         const node = new Node();
-        const observed = observe(node.contacts, contact, { type: 'announced', from });
+        const observed = observe(node, contact, { type: 'announced', from });
         return observed instanceof Refusal ? observed.code : node.known?.contact.transport;
       };
 
@@ -145,11 +126,11 @@ describe('Contacts', () => {
         expect(outcome(at(relay), encodedOf('dial-only'))).to.deep.equal([relay]);
         const node = new Node();
         node.announce(at(relay), encodedOf('dial-only'));
-        const withdrawn = observe(node.contacts, at(relay), {
+        const withdrawn = observe(node, at(relay), {
           type: 'withdrawn',
           from: encodedOf('dial-only'),
         });
-        expect([withdrawn, node.known]).to.deep.equal([{}, undefined]);
+        expect([withdrawn, node.known]).to.deep.equal([undefined, undefined]);
       });
 
       it('accepts it from one of its relays, and from no other listening node', () => {
@@ -161,7 +142,7 @@ describe('Contacts', () => {
         const node = new Node();
         node.announce(at(relay), encodedOf('dial-only'));
         const how = { type: 'withdrawn', from: encodedNodeOf('relay') } as const;
-        expect([observe(node.contacts, at(relay), how), node.known]).to.deep.equal([{}, undefined]);
+        expect([observe(node, at(relay), how), node.known]).to.deep.equal([undefined, undefined]);
       });
 
       it('refuses it from a relay if it also has a direct address', () => {
@@ -187,32 +168,18 @@ describe('Contacts', () => {
 
     it('refuses a contact that does not parse', () => {
       const broken = EncodedContact.ofBytes(Uint8Array.of(1, 0x61, 0x7b));
-      expectRefusal(observe(new Node().contacts, broken, { type: 'announced', from: host }), 'BAD_JSON');
+      expectRefusal(observe(new Node(), broken, { type: 'announced', from: host }), 'BAD_JSON');
     });
 
-    it('does not hold a contact that is too far from its own key', () => {
+    it('only updates an id that it has, if it is no holder', () => {
       const node = new Node();
-      node.isTooFar = true;
-      expect(node.announce(version(1))).to.deep.equal({});
+      const stray = (clock: number) =>
+        node.contacts.replicas.announced(version(clock), { from: host, isAddressProved: true }, true);
+      stray(1);
       expect(node.known).to.equal(undefined);
-    });
-
-    it('stops answering finds locally once closer nodes have joined', () => {
-      const node = new Node();
       node.announce(version(1));
-      expect(node.contacts.findLocally(id)?.equals(version(1))).to.equal(true);
-      node.isTooFar = true;
-      expect(node.contacts.findLocally(id)).to.equal(undefined);
-    });
-
-    it('updates its cached copy of a contact that is too far to hold', () => {
-      const node = new Node();
-      node.observe(version(1), { type: 'found', ttlMs: 20_000 });
-      node.isTooFar = true;
-      node.announce(version(2));
+      stray(2);
       expect(node.known?.equals(version(2))).to.equal(true);
-      expect(node.contacts.cache.ttlMs(id)).to.equal(20_000);
-      expect(node.contacts.held.size).to.equal(0);
     });
 
     it('holds it in place of the cached contact', () => {
@@ -228,7 +195,7 @@ describe('Contacts', () => {
       const node = new Node();
       node.announce(version(1));
       const observed = node.announce(version(2, encodedNodeOf('new')), encodedNodeOf('new'));
-      expect(observed.before?.equals(version(1))).to.equal(true);
+      expect(observed?.[0]?.equals(version(1))).to.equal(true);
       expect(node.known?.contact).to.include({ vectorClock: 2 });
       expect(node.conflicts).to.deep.equal([]);
     });
@@ -237,7 +204,7 @@ describe('Contacts', () => {
       const node = new Node();
       node.announce(version(2));
       const observed = node.announce(version(1, encodedNodeOf('late')), encodedNodeOf('late'));
-      expect(observed.current?.equals(version(2))).to.equal(true);
+      expect(observed?.[0]?.equals(version(2))).to.equal(true);
       expect(node.conflicts).to.have.length(1);
       expect(node.conflicts[0]).to.deep.include({
         incumbent: version(2).contact,
@@ -260,33 +227,83 @@ describe('Contacts', () => {
         return candidate;
       });
       node.announce(version(1));
-      node.announce(version(2));
+      node.now++;
+      node.announce(version(2, encodedNodeOf('new')), encodedNodeOf('new'));
       expect(node.known?.contact).to.include({ vectorClock: 1 });
-      expect(node.faults.map(({ code }) => code)).to.deep.equal(['ARBITER_THREW']);
+      expect(node.faults[0]?.code).to.equal('ARBITER_THREW');
+    });
+  });
+
+  context('when several hosts announce the id', () => {
+    const backup = encodedNodeOf('backup');
+
+    it('serves the loser once the winner is withdrawn', () => {
+      const node = new Node();
+      node.announce(version(1, backup), backup);
+      node.announce(version(2));
+      node.observe(version(2), { type: 'withdrawn', from: host });
+      expect(node.known?.equals(version(1, backup))).to.equal(true);
+    });
+
+    it('replaces the copy of the same host, whatever the arbiter prefers', () => {
+      const node = new Node();
+      for (const clock of [5, 1]) node.announce(version(clock));
+      expect([node.known?.contact.vectorClock, node.contacts.held.size]).to.deep.equal([1, 1]);
+    });
+
+    it('does not let the tombstone of one host keep out another', () => {
+      const node = new Node();
+      node.announce(version(5));
+      node.observe(version(5), { type: 'withdrawn', from: host });
+      node.announce(version(1, backup), backup);
+      expect(node.known?.equals(version(1, backup))).to.equal(true);
+    });
+
+    it('tells the outranked host only if the announcer cannot dial it', () => {
+      for (const [type, told] of [
+        ['memory', 0],
+        ['ws', 1],
+      ] as const) {
+        const node = new Node();
+        node.announce(version(1, backup), backup);
+        node.observe(version(2), {
+          type: 'announced',
+          from: host,
+          isAddressProved: true,
+          reach: new Set([type]),
+        });
+        expect(node.told).to.have.length(told);
+      }
+    });
+
+    it('drops the worst loser when there are too many, and declines a worse one', () => {
+      const node = new Node();
+      const announce = (clock: number) => {
+        const at = encodedNodeOf(`host-${clock}`);
+        node.announce(version(clock, at), at);
+        return version(clock, at);
+      };
+      const all = Array.from({ length: limits.partsOfContact + 1 }, (_, i) => announce(i + 2));
+      const declined = [...all, announce(1)].filter((contact) => node.contacts.held.isDeclined(contact));
+      expect(declined.map(({ contact }) => contact.vectorClock)).to.deep.equal([2, 1]);
     });
   });
 
   context('when a contact is about this node itself', () => {
-    for (const how of [
-      { type: 'announced', from: own },
-      { type: 'found', ttlMs: HOUR },
-      { type: 'withdrawn', from: own },
-      { type: 'registered' },
-      { type: 'unregistered' },
-    ] as const) {
-      it(`is not changed by a contact that is ${how.type} (steal-own-id)`, () => {
+    for (const type of ['announced', 'withdrawn'] as const) {
+      it(`is not changed by a contact that is ${type} (steal-own-id)`, () => {
         const node = new Node();
         const claim = encodedNodeOf('own', { vectorClock: Number.MAX_SAFE_INTEGER, data: 'mine' });
-        expect(node.observe(claim, how).current).to.equal(own);
+        node.observe(claim, { type, from: own });
         expect(node.contacts.hosted(own.id)).to.equal(own);
-        expect(node.conflicts).to.have.length(1);
+        expect(node.conflicts).to.have.length(type === 'announced' ? 1 : 0);
         expect(node.contacts.known(own.id)).to.equal(own);
       });
     }
 
     it('is no conflict if the content is the same', () => {
       const node = new Node();
-      expect(node.announce(encodedNodeOf('own'), own)).to.deep.equal({ current: own });
+      expect(node.announce(encodedNodeOf('own'), own)).to.deep.equal([]);
       expect(node.conflicts).to.deep.equal([]);
     });
   });
@@ -294,24 +311,22 @@ describe('Contacts', () => {
   context('when an entity is registered here', () => {
     it('hosts it', () => {
       const node = new Node();
-      expect(node.register(version(1, own)).current).to.deep.equal(version(1, own));
+      expect(node.register(version(1, own))?.contact).to.deep.equal(version(1, own).contact);
       expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
-      expect(node.contacts.exact(id)?.ttlMs).to.equal(HOUR);
+      expect(served(node, id)?.ttlMs).to.equal(HOUR);
     });
 
     it('is not replaced by an older version that is registered after it', () => {
       const node = new Node();
       node.register(version(2, own));
-      expect(node.register(version(1, own)).current?.contact).to.include({ vectorClock: 2 });
+      expect(node.register(version(1, own))?.contact).to.include({ vectorClock: 2 });
     });
 
-    it('yields to a newer announced contact, and reports it', () => {
+    it('yields to a newer announced contact', () => {
       const node = new Node();
       node.register(version(1, own));
       node.announce(version(2));
       expect(node.contacts.hosted(id)?.equals(version(2))).to.equal(true);
-      expect(node.displaced).to.deep.equal([{ own: version(1, own).contact, standing: version(2).contact }]);
-      expect(node.contacts.held.size).to.equal(0);
     });
 
     it('is current again when the newer contact has not been announced for an hour', () => {
@@ -330,7 +345,6 @@ describe('Contacts', () => {
         node.now += HOUR / 3;
         expect(node.known?.equals(version(2))).to.equal(true);
       }
-      expect(node.displaced).to.have.length(1);
     });
 
     it('is not displaced by a set that has it as a part', () => {
@@ -344,9 +358,9 @@ describe('Contacts', () => {
       ] as const) {
         const node = new Node(arbiter);
         node.register(version(1, own, { data: dataOf('a') }));
-        node.observe(version(2, host, { data: dataOf('a', 'b') }), { type: 'found', ttlMs: HOUR });
+        node.announce(version(2, host, { data: dataOf('b') }));
         expect(node.known?.contact.data).to.deep.equal(dataOf('a', 'b'));
-        expect(node.displaced).to.deep.equal([]);
+        expect(node.isDisplaced).to.equal(false);
       }
     });
 
@@ -357,48 +371,24 @@ describe('Contacts', () => {
         type: 'found',
         ttlMs: HOUR,
       });
-      expect(node.displaced).to.have.length(1);
+      expect(node.isDisplaced).to.equal(true);
     });
 
     it('is displaced by a newer contact whose lists contain its own', () => {
       const node = new Node();
       node.register(version(1, own, { data: { topics: ['a'] } }));
       node.observe(version(2, host, { data: { topics: ['a', 'b'] } }), { type: 'found', ttlMs: HOUR });
-      expect(node.displaced).to.have.length(1);
-    });
-
-    it('wins against the previous contact of a holder if the arbiter always takes the later one', () => {
-      const [registered, other] = [version(1, own), version(1)];
-      for (const [isFormer, standing] of [
-        [true, registered],
-        [false, other],
-      ] as const) {
-        const node = new Node((_incumbent, candidate) => candidate);
-        node.register(registered);
-        node.observe(other, { type: 'reported', ttlMs: HOUR, isFormer });
-        expect(node.known?.equals(standing)).to.equal(true);
-      }
+      expect(node.isDisplaced).to.equal(true);
     });
 
     it('keeps the newer contact only for the time that its holder has reported', () => {
       const node = new Node();
       node.register(version(1, own));
-      node.observe(version(2), { type: 'reported', ttlMs: 90_000 });
-      expect(node.contacts.exact(id)?.ttlMs).to.equal(90_000);
+      node.observe(version(2), { type: 'reported', from: host, ttlMs: 90_000 });
+      expect(served(node, id)?.ttlMs).to.equal(90_000);
       node.now = START + 60_000;
-      node.observe(version(2), { type: 'reported', ttlMs: 30_000 });
-      expect(node.contacts.exact(id)?.ttlMs).to.equal(30_000);
-    });
-
-    it('is current again after an hour, even if a holder reports a longer time for the newer contact', () => {
-      for (const type of ['reported', 'found'] as const) {
-        const node = new Node();
-        node.register(version(1, own));
-        node.observe(version(2), { type, ttlMs: (2 ** 32 - 1) * 1_000 });
-        expect(node.contacts.exact(id)?.ttlMs).to.equal(HOUR);
-        node.now = START + HOUR;
-        expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
-      }
+      node.observe(version(2), { type: 'reported', from: host, ttlMs: 30_000 });
+      expect(served(node, id)?.ttlMs).to.equal(30_000);
     });
 
     it('refuses an older claim, and has its own announced again', () => {
@@ -420,9 +410,8 @@ describe('Contacts', () => {
     it('reports no conflict if a holder had an older contact', () => {
       const node = new Node();
       node.register(version(2, own));
-      expect(
-        node.observe(version(1), { type: 'reported', ttlMs: HOUR }).current?.equals(version(2, own)),
-      ).to.equal(true);
+      node.observe(version(1), { type: 'reported', from: host, ttlMs: HOUR });
+      expect(node.known?.equals(version(2, own))).to.equal(true);
       expect([node.conflicts, node.claimsRefused]).to.deep.equal([[], []]);
     });
 
@@ -439,8 +428,7 @@ describe('Contacts', () => {
     it('follows the version that was held or found before', () => {
       const node = new Node();
       node.announce(version(5));
-      expect(node.register(version(1, own)).current?.equals(version(5))).to.equal(true);
-      expect([node.contacts.held.size, node.contacts.cache.size]).to.deep.equal([0, 0]);
+      expect(node.register(version(1, own))?.equals(version(5))).to.equal(true);
     });
   });
 
@@ -475,10 +463,12 @@ describe('Contacts', () => {
       expect(node.claimsRefused).to.deep.equal([]);
     });
 
-    it('has only its own part when no other has been announced for an hour', () => {
+    it('keeps the members of hosts that have gone, as long as it is registered', () => {
       const node = setUp();
       node.now = START + HOUR;
-      expect(node.workers).to.deep.equal(['mine']);
+      expect(node.workers).to.deep.equal(['a', 'b', 'mine']);
+      node.observe(part(own, 'mine'), { type: 'released' });
+      expect(node.workers).to.deep.equal([]);
     });
   });
 
@@ -486,26 +476,22 @@ describe('Contacts', () => {
     it('forgets it, and remembers that it was withdrawn', () => {
       const node = new Node();
       node.register(version(1, own));
-      expect(node.observe(version(1, own), { type: 'unregistered' })).to.deep.equal({});
+      node.observe(version(1, own), { type: 'released' });
       expect(node.known).to.equal(undefined);
       expect(node.contacts.held.tombstones.of(id)).not.to.equal(undefined);
     });
 
-    it('changes nothing when the arbiter keeps the known contact', () => {
+    it('says whether the arbiter keeps the known contact', () => {
       const node = new Node();
+      expect(node.contacts.isKept(version(4, own))).to.equal(false);
       node.register(version(5, own));
-      expect(node.observe(version(4, own), { type: 'unregistered' }).current).not.to.equal(undefined);
-      expect(node.contacts.registrations.has(id)).to.equal(true);
-    });
-
-    it('treats an unknown contact as gone', () => {
-      expect(new Node().observe(version(1, own), { type: 'unregistered' })).to.deep.equal({});
+      expect([4, 5].map((clock) => node.contacts.isKept(version(clock, own)))).to.deep.equal([true, false]);
     });
 
     it('can be registered anew, by the same contact', () => {
       const node = new Node();
       node.register(version(1, own));
-      node.observe(version(1, own), { type: 'unregistered' });
+      node.observe(version(1, own), { type: 'released' });
       node.register(version(1, own));
       expect(node.contacts.hosted(id)?.equals(version(1, own))).to.equal(true);
       expect(node.contacts.held.tombstones.size).to.equal(0);
@@ -536,45 +522,18 @@ describe('Contacts', () => {
       ['same', 2],
       ['older', 1],
     ] as const) {
-      it(`is not restored by a late announce of the ${what} version, whose sender gets the tombstone`, () => {
+      it(`counts after an announce of the ${what} version only once its host has confirmed it`, () => {
         const node = withdrawn();
-        const observed = node.announce(version(clock));
-        expect(observed.current).to.equal(undefined);
-        expect(observed.before?.equals(version(2))).to.equal(true);
-        expect(node.known).to.equal(undefined);
+        node.announce(version(clock));
+        expect(node.contacts.held.of(id).map(({ seenAt }) => seenAt)).to.deep.equal([-Infinity]);
       });
     }
 
-    const announceAfter = (node: Node, afterMark: number | undefined, from = host) =>
-      node.observe(version(2), { type: 'announced', from, isAddressProved: true, afterMark });
-
-    it('is restored when its host echoes the mark of the tombstone', () => {
+    it('casts no doubt on an older contact of another host', () => {
       const node = withdrawn();
-      announceAfter(node, node.contacts.markFor([version(2)], host.id));
-      expect(node.known?.equals(version(2))).to.equal(true);
-    });
-
-    it('is not brought back by a late announce with the mark of an earlier withdrawal', () => {
-      const node = withdrawn();
-      const mark = node.contacts.markFor([version(2)], host.id);
-      announceAfter(node, mark);
-      node.observe(version(2), { type: 'withdrawn', from: host, isAddressProved: true });
-      announceAfter(node, mark);
-      expect(node.known).to.equal(undefined);
-    });
-
-    it('is not brought back by a hand-over that its host confirmed before the withdrawal arrived', () => {
-      const node = withdrawn();
-      const afterMark = node.contacts.held.tombstones.mark - 1;
-      node.observe(version(2), { type: 'handedOver', ttlMs: HOUR, from: host, afterMark });
-      expect(node.known).to.equal(undefined);
-    });
-
-    it('gives no mark for a newer contact, or for an older one of another host', () => {
-      const { contacts } = withdrawn();
       const other = encodedNodeOf('other');
-      expect(contacts.markFor([version(3)], host.id)).to.equal(undefined);
-      expect(contacts.markFor([version(1, other)], other.id)).to.equal(undefined);
+      node.observe(version(1, other), { type: 'announced', from: other, isAddressProved: true });
+      expect(node.contacts.held.of(id).map(({ seenAt }) => seenAt)).to.deep.equal([node.now]);
     });
 
     it('is brought back by a newer one', () => {
@@ -617,7 +576,7 @@ describe('Contacts', () => {
       node.register(version(1, own));
       node.observe(version(3), { type: 'buried' });
       node.observe(version(2), { type: 'buried' });
-      node.observe(version(2), { type: 'reported', ttlMs: 60_000 });
+      node.observe(version(2), { type: 'reported', from: host, ttlMs: 60_000 });
       expect(node.contacts.displacerOf(version(1, own))?.equals(version(3))).to.equal(true);
     });
   });
@@ -659,10 +618,10 @@ describe('Contacts', () => {
   });
 
   it('refuses an announce at an address where the sender has not answered', () => {
-    const { contacts } = new Node();
-    expectRefusal(observe(contacts, version(1), { type: 'announced', from: host }), 'DIAL_FAILED');
+    const node = new Node();
+    expectRefusal(observe(node, version(1), { type: 'announced', from: host }), 'DIAL_FAILED');
     const isTaken = { type: 'announced', from: host, isAddressTaken: true } as const;
-    expect(observe(contacts, version(1), isTaken)).to.deep.equal({ current: version(1) });
+    expect(observe(node, version(1), isTaken)).to.deep.equal([]);
   });
 
   it('yields to a contact of another host only for the lifetime of that contact', () => {
@@ -681,43 +640,16 @@ describe('Contacts', () => {
       const node = new Node();
       node.observe(version(1), { type: 'found', ttlMs: 30_000 });
       expect(node.known?.equals(version(1))).to.equal(true);
-      expect(node.contacts.exact(id)).to.equal(undefined);
+      expect(served(node, id)).to.equal(undefined);
       node.now = START + 30_001;
       expect(node.known).to.equal(undefined);
     });
 
-    it('keeps the newer one that was cached', () => {
-      const node = new Node();
-      node.observe(version(2), { type: 'found', ttlMs: 30_000 });
-      expect(node.observe(version(1), { type: 'found', ttlMs: 30_000 }).current?.equals(version(2))).to.equal(
-        true,
-      );
-    });
-
-    it('prefers its own tombstone to an older contact', () => {
-      const node = new Node();
-      node.observe(version(2), { type: 'unregistered' });
-      expect(node.observe(version(1), { type: 'found', ttlMs: HOUR })).to.deep.equal({});
-      expect(node.known).to.equal(undefined);
-      expect(node.observe(version(3), { type: 'found', ttlMs: HOUR }).current?.equals(version(3))).to.equal(
-        true,
-      );
-    });
-
     it('accepts the contact of another host, although it looks older than the withdrawn one', () => {
       const node = new Node();
-      node.observe(version(2, own), { type: 'unregistered' });
+      node.observe(version(2, own), { type: 'released' });
       node.observe(version(1), { type: 'found', ttlMs: HOUR });
       expect(node.known?.equals(version(1))).to.equal(true);
-    });
-
-    it('changes the held contact and not its lifetime', () => {
-      const node = new Node();
-      node.announce(version(1));
-      node.now = START + HOUR / 2;
-      node.observe(version(2), { type: 'found', ttlMs: HOUR });
-      expect(node.contacts.exact(id)?.contact.equals(version(2))).to.equal(true);
-      expect(node.contacts.exact(id)?.ttlMs).to.equal(HOUR / 2);
     });
   });
 });

@@ -1,49 +1,32 @@
 import { expect } from 'chai';
+import type { ContactId } from '../../../src/base/id/contact-id.js';
 import { compareDistance } from '../../../src/base/id/distance.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import type { Copy } from '../../../src/dht/contacts/copy.js';
 import { HeldContacts } from '../../../src/dht/contacts/held-contacts.js';
-import { contactOfLength, encodedNodeOf, encodedOf } from '../../support/contacts.js';
+import { contactOfLength, encodedOf } from '../../support/contacts.js';
 import { idOf, keyOfName } from '../../support/ids.js';
 
 const own = keyOfName('own');
 
 class Holder {
   now = 0;
-  readonly held = new HeldContacts(
-    own,
-    () => this.now,
-    (_incumbent, candidate) => candidate,
-  );
+  readonly held = new HeldContacts(own, () => this.now);
 
-  /** As a merging arbiter decides: items of both. */
-  merge(contact: EncodedContact): void {
-    const before = this.held.get(contact.id)?.contact;
-    const items = [before, contact].flatMap((each) => (each?.contact.data as string[] | undefined) ?? []);
-    const union = [...new Set(items)].sort();
-    const sameAs = (each: EncodedContact) => String(each.contact.data) === String(union);
-    const standing =
-      before !== undefined && sameAs(before)
-        ? before
-        : sameAs(contact)
-          ? contact
-          : encodedOf('set', { data: union });
-    this.held.announce(before, contact, standing);
+  copy(contact: EncodedContact, ttlMs: number = HOUR): Copy {
+    return { contact, until: this.now + ttlMs, seenAt: this.now, stamp: 0 };
   }
 
-  /** Nothing else is there, or `standing` wins over it. */
-  announce(contact: EncodedContact, standing = contact): void {
-    this.held.announce(this.held.get(contact.id)?.contact, contact, standing);
+  announce(contact: EncodedContact): void {
+    this.held.set(contact.id, [this.copy(contact)]);
   }
 
-  dataOf(name: string): unknown {
-    return this.held.get(idOf(name))?.contact.contact.data;
+  get(id: ContactId) {
+    const [copy] = this.held.of(id);
+    return copy && { contact: copy.contact, ttlMs: copy.until - this.now };
   }
 }
-
-/** What host `name` announces of the set. */
-const partOf = (name: string, ...items: readonly string[]) =>
-  EncodedContact.from({ ...encodedNodeOf(name).contact, id: idOf('set'), data: items });
 
 const HOUR = limits.registrationMs;
 const contact = encodedOf('a', { data: 1 });
@@ -53,135 +36,79 @@ describe('HeldContacts', () => {
     const holder = new Holder();
     holder.announce(contact);
     holder.now = HOUR - 1;
-    expect(holder.held.get(contact.id)).to.deep.equal({ contact, ttlMs: 1 });
+    expect(holder.get(contact.id)).to.deep.equal({ contact, ttlMs: 1 });
     holder.now = HOUR;
-    expect(holder.held.get(contact.id)).to.equal(undefined);
+    expect(holder.get(contact.id)).to.equal(undefined);
   });
 
   it('frees the memory of expired contacts', () => {
     const holder = new Holder();
     holder.announce(contact);
-    holder.held.bury(encodedOf('b'));
+    holder.held.tombstones.add(encodedOf('b'));
     holder.now = HOUR + 1;
     holder.held.dropExpired();
     expect([holder.held.size, holder.held.bytes, holder.held.tombstones.size]).to.deep.equal([0, 0, 0]);
-  });
-
-  it('keeps a merge as long as its longest-lived source', () => {
-    for (const [first, second, seconds] of [
-      [30, 60, 60],
-      [30, undefined, 3_600],
-    ]) {
-      const holder = new Holder();
-      const parts = [partOf('a', 'one'), partOf('b', 'two')] as const;
-      parts[0].lifetimeSeconds = first;
-      parts[1].lifetimeSeconds = second;
-      for (const part of parts) holder.merge(part);
-      expect(holder.held.get(idOf('set'))?.ttlMs).to.equal(1_000 * (seconds ?? 0));
-    }
   });
 
   it('keeps it for another hour from each announce on', () => {
     const holder = new Holder();
     holder.announce(contact);
     holder.now = HOUR / 3;
-    holder.announce(encodedOf('a', { data: 1 }), contact);
-    expect(holder.held.get(contact.id)?.ttlMs).to.equal(HOUR);
+    holder.announce(encodedOf('a', { data: 1 }));
+    expect(holder.get(contact.id)?.ttlMs).to.equal(HOUR);
     expect(holder.held.size).to.equal(1);
   });
 
-  it('is not renewed by an announce that lost', () => {
-    const holder = new Holder();
-    holder.announce(contact);
-    holder.now = HOUR / 2;
-    holder.announce(encodedOf('a', { data: 0 }), contact);
-    expect(holder.held.get(contact.id)?.ttlMs).to.equal(HOUR / 2);
-  });
+  context('when several hosts have the id', () => {
+    const { id } = contact;
+    const [other, merged] = [encodedOf('a', { data: 2 }), encodedOf('a', { data: 3 })];
+    const dataIn = ({ held }: Holder) => held.of(id).map((copy) => copy.contact.contact.data);
 
-  it('does not hold a winner that it only knew from elsewhere', () => {
-    const holder = new Holder();
-    const cached = encodedOf('a', { data: 2 });
-    holder.held.announce(cached, contact, cached);
-    expect(holder.held.get(contact.id)).to.equal(undefined);
-  });
-
-  it('replaces a held contact and keeps its expiry time', () => {
-    const holder = new Holder();
-    holder.announce(contact);
-    holder.now = HOUR / 2;
-    holder.held.replace(encodedOf('a', { data: 2 }));
-    expect(holder.dataOf('a')).to.equal(2);
-    expect(holder.held.get(contact.id)?.ttlMs).to.equal(HOUR / 2);
-    holder.held.replace(encodedOf('b'));
-    expect(holder.held.size).to.equal(1);
-  });
-
-  context('when it holds a set', () => {
-    it('is kept alive by each of them', () => {
+    it('keeps the copy of each with its age, its stamp and its host', () => {
       const holder = new Holder();
-      for (const name of ['a', 'b', 'c']) holder.merge(partOf(name, name));
-      expect(holder.dataOf('set')).to.deep.equal(['a', 'b', 'c']);
-      for (let third = 0; third < 6; third++) {
-        holder.now += HOUR / 3;
-        holder.merge(partOf('b', 'b'));
-      }
-      expect(holder.dataOf('set')).to.deep.equal(['a', 'b', 'c']);
+      const facts = { seenAt: -5, stamp: 7, host: idOf('host') };
+      holder.held.set(id, [holder.copy(contact), { ...holder.copy(other), ...facts }]);
+      expect([dataIn(holder), holder.held.size]).to.deep.equal([[1, 2], 2]);
+      expect(holder.held.of(id)[1]).to.include(facts);
     });
 
-    it('is kept alive by the others when one of them announces all of it', () => {
+    it('ends each copy at its own time', () => {
       const holder = new Holder();
-      for (const name of ['a', 'b']) holder.merge(partOf(name, name));
-      holder.merge(partOf('a', 'a', 'b'));
-      for (let third = 0; third < 6; third++) {
-        holder.now += HOUR / 3;
-        holder.merge(partOf('b', 'b'));
-      }
-      expect(holder.dataOf('set')).to.deep.equal(['a', 'b']);
+      holder.held.set(id, [holder.copy(contact, 1_000), holder.copy(other)]);
+      holder.now = 1_000;
+      expect(dataIn(holder)).to.deep.equal([2]);
+      holder.held.dropExpired();
+      expect(holder.held.bytes).to.equal(other.bytes.length + limits.heldEntryOverheadBytes);
     });
 
-    it('expires when none of them announces any more', () => {
+    it('keeps their merge until the last copy ends', () => {
       const holder = new Holder();
-      for (const name of ['a', 'b']) holder.merge(partOf(name, name));
-      holder.now = HOUR;
-      expect(holder.held.get(idOf('set'))).to.equal(undefined);
-      holder.merge(partOf('b', 'b'));
-      expect(holder.dataOf('set')).to.deep.equal(['b']);
-    });
-
-    it('remembers no more than 128 of them', () => {
-      const holder = new Holder();
-      for (let i = 0; i < 130; i++) holder.merge(partOf(`host-${i}`, `item-${i}`));
-      holder.now = HOUR / 2;
-      holder.merge(partOf('host-0', 'item-0'));
-      expect(holder.held.get(idOf('set'))?.ttlMs).to.equal(HOUR / 2);
-      holder.merge(partOf('host-129', 'item-129'));
-      expect(holder.held.get(idOf('set'))?.ttlMs).to.equal(HOUR);
+      const merge = { ...holder.copy(merged, Infinity), isMerge: true };
+      holder.held.set(id, [merge, holder.copy(contact, 1_000), holder.copy(other, 2_000)]);
+      holder.now = 1_999;
+      expect(dataIn(holder)).to.deep.equal([3, 2]);
+      holder.now = 2_000;
+      expect(dataIn(holder)).to.deep.equal([]);
+      holder.held.dropExpired();
+      expect([holder.held.size, holder.held.bytes, ...holder.held.ids()]).to.deep.equal([0, 0]);
     });
   });
 
   context('when a contact was withdrawn', () => {
-    it('forgets it, and remembers that for an hour', () => {
+    it('remembers that for an hour', () => {
       const holder = new Holder();
-      holder.announce(contact);
-      holder.held.bury(contact);
-      expect(holder.held.get(contact.id)).to.equal(undefined);
+      holder.held.tombstones.add(contact);
       holder.now = HOUR - 1;
       expect(holder.held.tombstones.of(contact.id)).to.equal(contact);
       holder.now = HOUR;
       expect(holder.held.tombstones.of(contact.id)).to.equal(undefined);
+      holder.held.dropExpired();
       expect(holder.held.tombstones.size).to.equal(0);
-    });
-
-    it('forgets that when another is announced', () => {
-      const holder = new Holder();
-      holder.held.bury(contact);
-      holder.announce(encodedOf('a', { data: 2 }));
-      expect(holder.held.tombstones.of(contact.id)).to.equal(undefined);
     });
 
     it('remembers ten thousand, the last ones', () => {
       const { held } = new Holder();
-      for (let i = 0; i <= limits.tombstones; i++) held.bury(encodedOf(`n${i}`));
+      for (let i = 0; i <= limits.tombstones; i++) held.tombstones.add(encodedOf(`n${i}`));
       expect(held.tombstones.size).to.equal(limits.tombstones);
       expect(held.tombstones.of(idOf('n0'))).to.equal(undefined);
       expect(held.tombstones.of(idOf('n1'))).not.to.equal(undefined);
@@ -195,7 +122,7 @@ describe('HeldContacts', () => {
       holder.announce(contact);
       expect(holder.held.bytes).to.equal(contact.bytes.length + limits.heldEntryOverheadBytes);
       const longer = encodedOf('a', { data: 'longer' });
-      holder.held.replace(longer);
+      holder.announce(longer);
       expect(holder.held.bytes).to.equal(longer.bytes.length + limits.heldEntryOverheadBytes);
       holder.announce(contact);
       holder.held.delete(contact.id);
@@ -213,7 +140,7 @@ describe('HeldContacts', () => {
       for (const each of all) holder.announce(each);
       expect(holder.held.bytes).to.be.at.most(limits.heldBytes);
       const closestFirst = [...all].sort((a, b) => compareDistance(own, a.key, b.key));
-      const kept = closestFirst.map(({ id }) => holder.held.get(id) !== undefined);
+      const kept = closestFirst.map(({ id }) => holder.get(id) !== undefined);
       expect(kept.lastIndexOf(true) + 1).to.equal(holder.held.size);
       expect(holder.held.size).to.be.within(0.94 * most, most);
     });
@@ -230,13 +157,14 @@ describe('HeldContacts', () => {
       for (const each of others) holder.announce(each);
       const { size } = holder.held;
       holder.announce(furthest);
+      expect([furthest, nearest].map((one) => holder.held.isDeclined(one))).to.deep.equal([true, false]);
       expect(holder.held.size).to.equal(size);
       holder.announce(nearest);
       expect(holder.held.size).to.equal(size + 1);
       holder.now = HOUR / 2;
-      const last = others.filter(({ id }) => holder.held.get(id)).at(-1) as EncodedContact;
+      const last = others.filter(({ id }) => holder.get(id)).at(-1) as EncodedContact;
       holder.announce(last);
-      expect(holder.held.get(last.id)?.ttlMs).to.equal(HOUR);
+      expect(holder.get(last.id)?.ttlMs).to.equal(HOUR);
     });
 
     it('evicts expired contacts first', () => {

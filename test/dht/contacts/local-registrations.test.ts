@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { hearsay } from '../../../src/dht/contacts/copy.js';
 import { LocalRegistrations } from '../../../src/dht/contacts/local-registrations.js';
 import { encodedOf } from '../../support/contacts.js';
 
@@ -15,7 +16,7 @@ function setUp() {
 describe('LocalRegistrations', () => {
   it('returns the registered contact', () => {
     const { registrations } = setUp();
-    registrations.set(own, own, limits.registrationMs);
+    registrations.set(own);
     expect(registrations.current(own.id)).to.equal(own);
     expect(registrations.own(own.id)).to.equal(own);
     expect([registrations.has(own.id), registrations.size]).to.deep.equal([true, 1]);
@@ -23,54 +24,32 @@ describe('LocalRegistrations', () => {
 
   it('gives the contact of another node for as long as that node vouches for it', () => {
     const { registrations, clock } = setUp();
-    registrations.set(own, own, limits.registrationMs);
-    registrations.learn(own.id, theirs, 5_000);
+    registrations.set(own);
+    registrations.setRival(own.id, hearsay(theirs, 5_000));
     expect(registrations.current(own.id)).to.equal(theirs);
     expect(registrations.own(own.id)).to.equal(own);
-    expect(registrations.ttlMs(own.id)).to.equal(5_000);
     clock.now = 4_999;
     expect(registrations.current(own.id)).to.equal(theirs);
     clock.now = 5_000;
     expect(registrations.current(own.id)).to.equal(own);
-    expect(registrations.ttlMs(own.id)).to.equal(Number.POSITIVE_INFINITY);
-  });
-
-  it('gives it for longer when it is heard of again, and never for less', () => {
-    const { registrations, clock } = setUp();
-    registrations.set(own, own, 0);
-    registrations.learn(own.id, theirs, 5_000);
-    clock.now = 2_000;
-    registrations.renew(own.id, 4_000);
-    registrations.renew(own.id, 1_000);
-    expect(registrations.ttlMs(own.id)).to.equal(4_000);
-    expect(registrations.current(own.id)).to.equal(theirs);
-  });
-
-  it('renews nothing while its own contact is current', () => {
-    const { registrations, clock } = setUp();
-    registrations.set(own, own, 0);
-    registrations.renew(own.id, 1_000);
-    registrations.renew(encodedOf('b').id, 1_000);
-    clock.now = 10_000;
-    expect([registrations.current(own.id), registrations.size]).to.deep.equal([own, 1]);
   });
 
   it('never expires a registration', () => {
     const { registrations, clock } = setUp();
-    registrations.set(own, own, limits.registrationMs);
+    registrations.set(own);
     clock.now = 100 * limits.registrationMs;
     expect(registrations.current(own.id)).to.equal(own);
   });
 
   it('ignores contacts of ids that are not registered', () => {
     const { registrations } = setUp();
-    registrations.learn(own.id, theirs, 5_000);
+    registrations.setRival(own.id, hearsay(theirs, 5_000));
     expect([registrations.size, registrations.current(own.id)]).to.deep.equal([0, undefined]);
   });
 
   it('forgets a deleted registration', () => {
     const { registrations } = setUp();
-    registrations.set(own, own, limits.registrationMs);
+    registrations.set(own);
     expect([registrations.delete(own.id), registrations.delete(own.id)]).to.deep.equal([true, false]);
     expect(registrations.has(own.id)).to.equal(false);
   });
@@ -86,7 +65,7 @@ describe('LocalRegistrations', () => {
 
     function register(...contacts: readonly EncodedContact[]): LocalRegistrations {
       const registrations = new LocalRegistrations(() => START_MS);
-      for (const contact of contacts) registrations.set(contact, contact, 0);
+      for (const contact of contacts) registrations.set(contact);
       return registrations;
     }
 
@@ -98,7 +77,7 @@ describe('LocalRegistrations', () => {
     it('numbers each change, and lists the last one of each id in order', () => {
       const registrations = register(a, b, newer);
       registrations.delete(b.id);
-      registrations.set(c, c, 0);
+      registrations.set(c);
       expect(changes(registrations)).to.deep.equal([
         [3, newer],
         [4, b.id],
@@ -116,14 +95,14 @@ describe('LocalRegistrations', () => {
 
     it('gives no new number to an unchanged registration or to the contact of another node', () => {
       const registrations = register(a, b, encodedOf('a'));
-      registrations.learn(a.id, theirs, 5_000);
+      registrations.setRival(a.id, hearsay(theirs, 5_000));
       expect(changes(registrations)?.map(([number]) => number)).to.deep.equal([1, 2]);
     });
 
     it('lists an id once that is registered again after its end', () => {
       const registrations = register(a);
       registrations.delete(a.id);
-      registrations.set(a, a, 0);
+      registrations.set(a);
       expect(changes(registrations)).to.deep.equal([[3, a]]);
     });
 

@@ -9,7 +9,7 @@ import { Arbitration } from '../../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../../src/dht/contacts/contacts.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
-import { type Observation, observe } from '../../support/observe.js';
+import { type Observation, observe, served } from '../../support/observe.js';
 
 const HOUR = limits.registrationMs;
 const id = idOf('printing');
@@ -27,7 +27,6 @@ const part = ({ contact: { transport } }: EncodedContact, ...workers: readonly s
 class Node {
   // Not 0, which lru-cache takes for no time at all.
   now = 1_000_000;
-  isTooFar = false;
   readonly contacts: Contacts;
 
   constructor() {
@@ -41,9 +40,8 @@ class Node {
         own,
         now,
         arbitration: new Arbitration(arbiter, now, unexpected, arbiterParts),
-        isTooFarToHold: () => this.isTooFar,
         onConflict: unexpected,
-        onDisplaced: unexpected,
+        tell: unexpected,
         onEquivocation: unexpected,
         onClaimRefused: unexpected,
       }),
@@ -51,7 +49,7 @@ class Node {
   }
 
   observe(contact: EncodedContact, how: Observation): void {
-    const observed = observe(this.contacts, contact, how);
+    const observed = observe(this, contact, how);
     if (observed instanceof Refusal) throw new Error(`${observed.code}: ${observed.detail}`);
   }
 
@@ -63,7 +61,7 @@ class Node {
 
   /** What others are told. */
   get answer(): string | undefined {
-    return workersIn(this.contacts.exact(id)?.contact);
+    return workersIn(served(this, id)?.contact);
   }
 
   get known(): string | undefined {
@@ -75,29 +73,23 @@ function workersIn(contact: EncodedContact | undefined): string | undefined {
   return (contact?.contact.data as { workers?: string[] } | undefined)?.workers?.join();
 }
 
-describe('SharedContacts', () => {
+describe('Contacts, with a set that has leases', () => {
   context('at a holder', () => {
     it('answers with the parts of all hosts, until the first of them ends', () => {
       const node = new Node();
       node.announce(ada, ['a'], 60);
       node.announce(grace, ['g'], 30);
       expect(node.answer).to.equal('a,g');
-      expect(node.contacts.exact(id)?.ttlMs).to.equal(30_000);
+      expect(served(node, id)?.ttlMs).to.equal(30_000);
       node.now += 30_000;
       expect(node.answer).to.equal('a');
       node.now += 30_000;
+      node.contacts.held.dropExpired();
       expect([node.answer, node.contacts.held.size, node.contacts.held.bytes]).to.deep.equal([
         undefined,
         0,
         0,
       ]);
-    });
-
-    it('answers nothing when enough other nodes are closer to hold it', () => {
-      const node = new Node();
-      node.announce(ada, ['a']);
-      node.isTooFar = true;
-      expect(node.answer).to.equal(undefined);
     });
 
     it('ends a part for its host alone, and for a node that has proved to be at its address', () => {
@@ -115,10 +107,10 @@ describe('SharedContacts', () => {
       const node = new Node();
       const successor = encodedOf('successor', { transport: grace.contact.transport });
       for (const host of [ada, grace]) node.announce(host, [host.id]);
-      node.contacts.replaced(ada);
+      node.contacts.replicas.replaced(ada);
       expect(node.answer).to.equal(grace.id);
       node.announce(successor, ['s']);
-      node.contacts.replaced(grace);
+      node.contacts.replicas.replaced(grace);
       expect(node.answer).to.equal('s');
     });
 
@@ -150,13 +142,11 @@ describe('SharedContacts', () => {
     it('announces its own part, and knows those of others for as long as it has just heard of them', () => {
       const node = new Node();
       node.observe(part(own, 'o'), { type: 'registered' });
-      node.isTooFar = true;
-      node.observe(part(ada, 'a', 'o'), { type: 'reported', ttlMs: HOUR });
+      node.observe(part(ada, 'a', 'o'), { type: 'reported', ttlMs: HOUR, from: grace });
       expect(workersIn(node.contacts.registrations.own(id))).to.equal('o');
-      expect([node.known, node.answer]).to.deep.equal(['a,o', undefined]);
-      expect(workersIn(node.contacts.findLocally(id))).to.equal('a,o');
-      node.now += limits.setMs + 1;
-      expect([node.known, node.contacts.findLocally(id)]).to.deep.equal(['o', undefined]);
+      expect([workersIn(node.contacts.registered(id)), node.answer]).to.deep.equal(['a,o', 'o']);
+      node.now += limits.cacheMs + 1;
+      expect(workersIn(node.contacts.registered(id))).to.equal('o');
     });
 
     it('replaces its own part, and ends it alone', () => {
@@ -167,30 +157,28 @@ describe('SharedContacts', () => {
       expect(node.answer).to.equal('a,p');
       node.observe(part(own, 'p'), { type: 'released' });
       expect(node.answer).to.equal('a');
-      node.observe(part(own, 'p'), { type: 'handedOver', ttlMs: HOUR, from: ada });
+      node.observe(part(own, 'p'), { type: 'handedOver', ttlMs: HOUR, host: own.id });
       expect(node.answer).to.equal('a');
     });
   });
 
-  context('when a lookup brings a set', () => {
-    const found = (node: Node, workers: readonly string[], earlier?: EncodedContact) =>
-      observe(node.contacts, part(ada, ...workers), { type: 'found', ttlMs: HOUR, earlier });
-
-    it('replaces the results of earlier lookups, and merges the replies of one lookup', () => {
+  context('when a find brings a set', () => {
+    it('replaces the result of an earlier find', () => {
       const node = new Node();
-      found(node, ['a', 'dead']);
-      const { current: standing } = found(node, ['a']) as { current: EncodedContact };
+      node.observe(part(ada, 'a', 'dead'), { type: 'found', ttlMs: HOUR });
+      node.observe(part(ada, 'a'), { type: 'found', ttlMs: HOUR });
       expect(node.known).to.equal('a');
-      found(node, ['g'], standing);
-      expect(node.known).to.equal('a,g');
     });
 
     it('believes it for 5 seconds, or less where a part of it ends', () => {
-      const node = new Node();
-      found(node, ['a']);
-      expect(node.contacts.cache.ttlMs(id)).to.equal(limits.setMs);
-      node.observe(part(ada, 'a'), { type: 'found', ttlMs: 2_000 });
-      expect(node.contacts.cache.ttlMs(id)).to.equal(2_000);
+      for (const ttlMs of [HOUR, 2_000]) {
+        const node = new Node();
+        node.observe(part(ada, 'a'), { type: 'found', ttlMs });
+        node.now += Math.min(ttlMs, limits.setMs) - 1;
+        expect(node.known).to.equal('a');
+        node.now += 2;
+        expect(node.known).to.equal(undefined);
+      }
     });
   });
 
@@ -220,14 +208,13 @@ describe('SharedContacts', () => {
             continue;
           }
           const { type, workers, seconds } = step;
-          const isRepeated = String(live.get(step.host)?.workers) === String(workers);
-          if (type === 'announced' || !isRepeated)
-            live.set(step.host, { workers, until: node.now + 1_000 * seconds });
+          live.set(step.host, { workers, until: node.now + 1_000 * seconds });
           if (type === 'announced') node.announce(from, workers, seconds);
-          else node.observe(part(from, ...workers), { type, ttlMs: 1_000 * seconds, from: own });
+          else node.observe(part(from, ...workers), { type, ttlMs: 1_000 * seconds, host: from.id });
         }
         const union = [...new Set([...live.values()].flatMap(({ workers }) => workers))].sort().join();
         expect(node.answer ?? '').to.equal(union);
+        node.contacts.held.dropExpired();
         expect(node.contacts.held.size).to.equal(live.size);
       }),
       { numRuns: 100 },

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
-import { DisgoverError } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import { Alarms } from '../../../src/base/runtime/alarms.js';
 import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import type { HandedOver } from '../../../src/base/wire/messages.js';
-import { type Confirmation, HandOverReceiver } from '../../../src/dht/holder/hand-over-receiver.js';
+import { SILENT } from '../../../src/dht/confirm/questions.js';
+import type { Copy, Word } from '../../../src/dht/contacts/copy.js';
+import { HandOverReceiver } from '../../../src/dht/holder/hand-over-receiver.js';
 import { VirtualRuntime } from '../../../src/testing/virtual-runtime.js';
 import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
 
@@ -19,39 +20,33 @@ const hostedAt = ({ contact: { transport } }: EncodedContact, count: number): Ha
   }));
 
 describe('HandOverReceiver', () => {
-  /** `answer`: what becomes of each request to a host, in their order. */
-  const world = (answer: (request: number, claims: number) => boolean[] | DisgoverError) => {
+  /** `answer`: what the host says to each question, in their order. */
+  const world = (answer: (question: number, copy: Copy) => Word) => {
     const runtime = new VirtualRuntime({ seed: 1 });
-    const asked: { readonly at: number; readonly claims: number }[] = [];
+    const asked: { readonly at: number }[] = [];
     const held: { readonly contact: EncodedContact; readonly ttlMs: number }[] = [];
     const receiver = new HandOverReceiver({
       now: () => runtime.now(),
       alarms: new Alarms(runtime),
       isWanted: () => true,
-      confirm: async (_addresses, claims): Promise<Confirmation> => {
-        asked.push({ at: runtime.now() - start, claims: claims.length });
-        const confirmed = answer(asked.length, claims.length);
-        if (confirmed instanceof DisgoverError) throw confirmed;
-        return { confirmed, host };
-      },
-      hold: (contact, ttlMs) => held.push({ contact, ttlMs }),
+      ask: async (copy) => answer(asked.push({ at: runtime.now() }), copy),
+      hold: ({ contact, until }) => held.push({ contact, ttlMs: until - runtime.now() }),
     });
-    const start = runtime.now();
     return { runtime, asked, held, receiver };
   };
-  const all = (_request: number, claims: number) => Array<boolean>(claims).fill(true);
+  const all = (_question: number, copy: Copy): Word => ({ type: 'confirmed', copy });
 
-  it('asks a host of many contacts in few requests', async () => {
+  it('asks a host of many contacts about all of them at once', async () => {
     const { runtime, asked, held, receiver } = world(all);
     receiver.take(hostedAt(host, 1_000));
     await runtime.advance(MINUTE);
     expect(held).to.have.length(1_000);
-    expect(asked).to.have.length.below(12);
+    expect(new Set(asked.map(({ at }) => at)).size).to.equal(1);
   });
 
   it('asks a host that does not answer again, and then holds the contact for what is left of its time', async () => {
-    const { runtime, held, receiver } = world((request, claims) =>
-      request < 3 ? new DisgoverError('TIMEOUT', 'asleep') : all(request, claims),
+    const { runtime, held, receiver } = world((question, copy) =>
+      question < 3 ? SILENT : all(question, copy),
     );
     receiver.take(hostedAt(host, 1));
     await runtime.advance(MINUTE);
@@ -61,16 +56,16 @@ describe('HandOverReceiver', () => {
   });
 
   it('gives up a host that never answers', async () => {
-    const { runtime, asked, receiver } = world(() => new DisgoverError('TIMEOUT', 'gone'));
-    receiver.take(hostedAt(host, 3));
+    const { runtime, asked, receiver } = world(() => SILENT);
+    receiver.take(hostedAt(host, 1));
     await runtime.advance(10 * MINUTE);
     expect(asked).to.have.length(6);
     expect(receiver.size).to.equal(0);
   });
 
   it('drops the replicas of a host that it may not dial', async () => {
-    const { runtime, asked, receiver } = world(() => new DisgoverError('NO_TRANSPORT_FOR', 'a page'));
-    receiver.take(hostedAt(host, 3));
+    const { runtime, asked, receiver } = world(() => ({ type: 'trusted' }));
+    receiver.take(hostedAt(host, 1));
     await runtime.advance(MINUTE);
     expect(asked).to.have.length(1);
     expect(receiver.size).to.equal(0);
@@ -88,7 +83,7 @@ describe('HandOverReceiver', () => {
   });
 
   it('keeps no more than it has room for', async () => {
-    const { receiver } = world(() => new DisgoverError('TIMEOUT', 'asleep'));
+    const { receiver } = world(() => SILENT);
     for (let i = 0; i < 30; i++) receiver.take(hostedAt(encodedNodeOf(`host-${i}`), 1_000));
     const most = limits.handedBytes / limits.heldEntryOverheadBytes;
     expect(receiver.size).to.be.within(most / 2, most);

@@ -1,66 +1,86 @@
 import { expect } from 'chai';
-import { DisgoverError } from '../../../src/base/errors.js';
-import type { Nodes } from '../../../src/base/wire/messages.js';
-import { FindTally, type TallyRules } from '../../../src/dht/lookup/find-tally.js';
-import { LookupPeer } from '../../../src/dht/lookup/lookup-peer.js';
-import type { QueryStep } from '../../../src/dht/lookup/run-lookup.js';
-import { contactAtDistance, encodedOf } from '../../support/contacts.js';
+import type { Copy } from '../../../src/dht/contacts/copy.js';
+import { type FindStart, FindTally } from '../../../src/dht/lookup/find-tally.js';
+import { AskedHosts, hostedAt } from '../../support/asked-hosts.js';
+import { contactAtDistance } from '../../support/contacts.js';
 
-const contact = encodedOf('thing');
+const world = new AskedHosts();
+const copy = world.copy(hostedAt('host'), 0);
+const silent: Copy = { ...copy, silence: 'all' };
+const at = (distance: number) => contactAtDistance(copy.contact.key, distance);
 
-function tallyOf(rules: Partial<TallyRules> = {}): FindTally {
-  const no = () => false;
-  const usual = { isShared: no, isMerged: no, isUnlisted: no, isFresh: () => true };
-  return new FindTally({ ...usual, ...rules }, { agree: 1, onBehalf: true });
+function tallyOf(start: Partial<FindStart> = {}): FindTally {
+  const usual = { key: copy.contact.key, k: 4, agree: 1, alive: false, own: undefined };
+  return new FindTally(world.contacts.values, { ...usual, ...start });
 }
 
-function answerAt(distance: number): QueryStep {
-  const peer = new LookupPeer(contactAtDistance(contact.key, distance));
-  return { type: 'answered', peer, ms: 1, nodes: {} as Nodes };
-}
+/** Adds the answers of holders, the closest first. Returns whether each has ended the find. */
+const hear = (tally: FindTally, ...copies: readonly (Copy | undefined)[]) =>
+  copies.map((each, i) => tally.add(at(i + 1), 'holder', each));
 
 describe('FindTally', () => {
-  it('finds a contact with the first holder, although one closer node lacks it', () => {
+  it('ends with the first confirmed copy, although closer nodes lack it', () => {
     const tally = tallyOf();
-    expect([tally.add(answerAt(1), {}), tally.add(answerAt(5), { found: contact })]).to.deep.equal([
-      false,
-      true,
-    ]);
-    expect(tally.verdict(undefined)).to.deep.equal({ type: 'found', contact });
-  });
-
-  it('asks the host when two closer nodes lack the contact, and keeps it if the host is silent', () => {
-    const tally = tallyOf();
-    for (const distance of [1, 2]) tally.add(answerAt(distance), {});
-    tally.add(answerAt(5), { found: contact });
-    const checks = [{ contact, ifSilent: 'keep', ifRefused: 'keep' }];
-    expect(tally.verdict(undefined)).to.deep.equal({ type: 'ask-host', isConclusive: false, checks });
-  });
-
-  it('asks the host of a withdrawn contact before that of a stale one, and drops both if it is silent', () => {
-    const tally = tallyOf();
-    const stale = encodedOf('thing', { data: 'old' });
-    tally.add(answerAt(9), { stale });
-    tally.add(answerAt(1), { withdrawn: contact });
-    const checks = [
-      { contact, ifSilent: 'drop', isUndisputed: true },
-      { contact: stale, ifSilent: 'drop' },
-    ];
-    expect(tally.verdict('closest')).to.deep.equal({ type: 'ask-host', isConclusive: true, checks });
+    expect(hear(tally, undefined, undefined, copy)).to.deep.equal([false, false, true]);
+    expect(tally.living).to.deep.equal([copy]);
   });
 
   it('waits for three holders of a set', () => {
-    const tally = tallyOf({ isShared: () => true });
-    const ends = [1, 2, 3].map((distance) => tally.add(answerAt(distance), { found: contact }));
-    expect(ends).to.deep.equal([false, false, true]);
+    const merge = { ...copy, isMerge: true };
+    expect(hear(tallyOf(), merge, merge, merge)).to.deep.equal([false, false, true]);
   });
 
-  it('calls a miss conclusive only if the closest nodes have answered and no search on its behalf has failed', () => {
+  it('counts a holder once, however often it answers', () => {
+    const tally = tallyOf({ agree: 2 });
+    expect([1, 1, 2].map((i) => tally.add(at(i), 'holder', copy))).to.deep.equal([false, false, true]);
+  });
+
+  it('takes the copy of a node that is no holder as a hint', () => {
     const tally = tallyOf();
-    expect(tally.verdict('closest')).to.deep.equal({ type: 'absent', isConclusive: true });
-    expect(tally.verdict('requests')).to.deep.equal({ type: 'absent', isConclusive: false });
-    const error = new DisgoverError('TIMEOUT', 'no answer');
-    tally.add({ ...answerAt(1), type: 'failed', error, isOnBehalf: true }, {});
-    expect(tally.verdict('closest')).to.deep.equal({ type: 'absent', isConclusive: false });
+    expect(tally.add(at(9), 'other', copy)).to.equal(false);
+    expect([tally.living, tally.hints]).to.deep.equal([[], [copy]]);
+  });
+
+  it('keeps only the latest version of a host, even if the arbiter prefers an earlier one', () => {
+    const tally = tallyOf({ agree: 2 });
+    const later = { ...copy, stamp: 2 };
+    hear(tally, world.copy(hostedAt('host', { clock: 9 }), 0, { stamp: 1 }), later);
+    expect(tally.living).to.deep.equal([later]);
+  });
+
+  it('takes our registration in place of the copies that holders have of it', () => {
+    const own = world.copy(hostedAt('own'), 0);
+    const tally = tallyOf({ own });
+    hear(tally, world.copy(hostedAt('own', { clock: 9 }), 0, { stamp: 5 }), copy);
+    expect(tally.living).to.deep.equal([own, copy]);
+  });
+
+  it("keeps a silent host's copy only if half of the closest nodes hold it", () => {
+    const [half, fewer] = [tallyOf(), tallyOf()];
+    expect(hear(half, silent, undefined, undefined, silent, undefined)).not.to.include(true);
+    hear(fewer, silent, undefined, undefined, undefined, silent);
+    expect([half.silent[0], half.living, fewer.silent]).to.deep.equal([silent, [], []]);
+  });
+
+  it('does not expect the copy at nodes that its host cannot dial', () => {
+    const tally = tallyOf();
+    const transport = { type: 'ws', host: 'other', port: 1 };
+    for (const i of [2, 3, 4])
+      tally.add(contactAtDistance(copy.contact.key, i, { transport }), 'holder', undefined);
+    hear(tally, silent);
+    expect(tally.silent).to.deep.equal([silent]);
+  });
+
+  it('says whether most of the closest nodes are silent', () => {
+    const tally = tallyOf();
+    for (const i of [1, 5, 6]) tally.add(at(i), 'holder', undefined);
+    const lists = [[], [2, 3], [2, 3, 4], [1, 2, 3], [7, 8, 9, 10]];
+    expect(lists.map((list) => tally.isUnheard(list.map(at), 'memory'))).to.deep.equal([
+      false,
+      false,
+      true,
+      false,
+      false,
+    ]);
   });
 });

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { ArbiterFunction, ArbiterParts } from '../../../src/base/contracts/arbiter.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import { hostedAt, wordOn } from '../../support/asked-hosts.js';
 import { contactOf, encodedNodeOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { Finding } from '../../support/finding.js';
@@ -15,12 +16,16 @@ const union: ArbiterFunction = (incumbent, candidate) => {
 describe('Finder', () => {
   describe('find', () => {
     context('when the id is registered here', () => {
-      it('asks no node', async () => {
+      it('asks no node while the answer of the holders is young', async () => {
         const finding = new Finding({ start: [1] });
         const registered = EncodedContact.from(finding.thing({ data: 'mine' }));
         finding.contacts.register(registered);
+        finding.contacts.registrations.onAnnounced(finding.id, finding.runtime.now());
         expect(await finding.find()).to.deep.equal(registered.contact);
         expect(finding.requests).to.equal(0);
+        await finding.runtime.advance(limits.cacheMs + 1);
+        finding.holds.set(1, hostedAt('host', { clock: 1 }).contact);
+        expect(await finding.find()).to.include({ clock: 1 });
       });
 
       it('asks the network when a fresh answer is wanted: the entity may have moved', async () => {
@@ -28,7 +33,6 @@ describe('Finder', () => {
         const registered = EncodedContact.from(finding.thing({ clock: 1 }));
         finding.contacts.register(registered);
         expect(await finding.find({ fresh: true }), 'nobody holds it').to.deep.equal(registered.contact);
-        finding.holds.set(1, registered.contact);
         finding.holds.set(2, finding.thing({ clock: 2 }));
         expect(await finding.find({ fresh: true })).to.include({ clock: 2 });
         expect(await finding.find()).to.include({ clock: 2 });
@@ -78,95 +82,60 @@ describe('Finder', () => {
         expect(await finding.find({ fresh: true })).to.include({ clock: 2 });
       });
 
-      it('lets the arbiter choose between the cached contact and the reply', async () => {
+      it('believes the holder, although the arbiter prefers the cached contact', async () => {
         const finding = new Finding({ start: [1] });
         finding.holds.set(1, finding.thing({ clock: 5 }));
         await finding.find();
         finding.holds.set(1, finding.thing({ clock: 4 }));
-        expect(await finding.find({ fresh: true })).to.include({ clock: 5 });
+        expect(await finding.find({ fresh: true })).to.include({ clock: 4 });
       });
 
       it('asks the host if the holder reports no remaining lifetime', async () => {
         const finding = new Finding({ start: [1] });
-        finding.holds.set(1, finding.thing());
+        const thing = hostedAt('host');
+        finding.holds.set(1, thing.contact);
         finding.ttlSeconds = 0;
-        finding.host = 'none';
+        finding.hosts.answers.set('host', wordOn());
         expect(await finding.find()).to.equal(undefined);
-        finding.host = finding.thing();
-        expect(await finding.find({ fresh: true })).to.deep.equal(finding.thing());
+        finding.hosts.answers.set('host', wordOn(thing));
+        expect(await finding.find({ fresh: true })).to.deep.equal(thing.contact);
       });
     });
 
     context('when a node has a stale replica, and is no longer among the k closest', () => {
       const former = () => {
         const finding = new Finding({ start: [9], knows: { 9: [1, 2, 3] } });
-        finding.holds.set(9, finding.thing({ data: 'old' }));
+        finding.holds.set(9, hostedAt('host', { data: 'old' }).contact);
         return finding;
       };
 
       it('goes on to a holder', async () => {
         const finding = former();
-        finding.holds.set(2, finding.thing({ data: 'new' }));
+        finding.holds.set(2, hostedAt('host', { data: 'new' }).contact);
         expect(await finding.find()).to.include({ data: 'new' });
-        expect(finding.hostsAsked).to.equal(0);
+        expect(finding.hosts.asked).to.deep.equal([]);
       });
 
       it('returns the answer of the host if no holder has the contact', async () => {
         const finding = former();
-        finding.host = finding.thing({ data: 'now' });
+        finding.hosts.answers.set('host', wordOn(hostedAt('host', { data: 'now' })));
         expect(await finding.find()).to.include({ data: 'now' });
-        expect([finding.requests, finding.hostsAsked]).to.deep.equal([4, 1]);
+        expect([finding.requests, finding.hosts.asked]).to.deep.equal([4, ['host']]);
       });
 
       for (const host of ['none', undefined] as const)
         it(`finds nothing where the host ${host ? 'has it no more' : 'is gone'}`, async () => {
           const finding = former();
-          finding.host = host;
+          if (host) finding.hosts.answers.set('host', wordOn());
           expect(await finding.find()).to.equal(undefined);
         });
 
-      it('accepts the replica if that node is the host', async () => {
+      it('accepts the replica if that node is the host, and confirms it', async () => {
         const finding = former();
         const { transport } = finding.network.at(9).contact;
         finding.holds.set(9, finding.thing({ transport }));
+        finding.hosts.answers.set('at-9', wordOn(hostedAt('at-9')));
         expect(await finding.find()).to.deep.include({ transport });
-        expect(finding.asked).to.deep.equal([9]);
-      });
-    });
-
-    context('when two closer nodes lack the contact of a holder', () => {
-      const disputed = (holder = 3) => {
-        const finding = new Finding({ start: [1, 2, 3] });
-        finding.holds.set(holder, finding.thing({ data: 'old' }));
-        return finding;
-      };
-
-      it('finds nothing, and caches nothing, where the host has it no more', async () => {
-        const finding = disputed();
-        finding.host = 'none';
-        expect([await finding.find(), await finding.find()]).to.deep.equal([undefined, undefined]);
-      });
-
-      it('returns the answer of the host', async () => {
-        const finding = disputed();
-        finding.host = finding.thing({ data: 'now', clock: 5 });
-        expect(await finding.find()).to.include({ data: 'now' });
-      });
-
-      it('believes the holder where the host is silent: after a second, or at the deadline', async () => {
-        for (const timeoutMs of [300, 10_000]) {
-          const finding = disputed();
-          finding.isHostFrozen = true;
-          const startMs = finding.runtime.now();
-          expect(await finding.find({ timeoutMs })).to.include({ data: 'old' });
-          expect(finding.runtime.now() - startMs).to.be.closeTo(Math.min(timeoutMs, 1_000), 60);
-        }
-      });
-
-      it('does not ask the host where only one of them is closer', async () => {
-        const finding = disputed(2);
-        expect(await finding.find({ agree: 3 })).to.include({ data: 'old' });
-        expect(finding.hostsAsked).to.equal(0);
       });
     });
 
@@ -255,22 +224,26 @@ describe('Finder', () => {
     });
 
     context('when the found contact was reported as unreachable', () => {
-      it('goes on to a node that has another', async () => {
+      const thing = hostedAt('host');
+      const reported = () => {
         const finding = new Finding({ start: [1, 2] });
-        const [bad, good] = [finding.thing({ data: 'bad' }), finding.thing({ data: 'good', clock: 1 })];
-        finding.holds.set(1, bad).set(2, good);
-        finding.unreachable.strike(finding.id, finding.runtime.now(), EncodedContact.from(bad));
-        expect(await finding.find()).to.deep.equal(good);
+        finding.holds.set(1, thing.contact).set(2, thing.contact);
+        finding.unreachable.strike(finding.id, finding.runtime.now(), thing);
+        return finding;
+      };
+
+      it('has it confirmed, and returns it if its host answers', async () => {
+        const finding = reported();
+        expect(await finding.find()).to.deep.equal(thing.contact);
+        expect(finding.queries[0]?.wanted?.maxAgeMs).to.equal(0);
       });
 
-      it('resolves to undefined when all have the same, and finds it again after the quarantine', async () => {
-        const finding = new Finding({ start: [1, 2] });
-        const bad = finding.thing({ data: 'bad' });
-        finding.holds.set(1, bad).set(2, bad);
-        finding.unreachable.strike(finding.id, finding.runtime.now(), EncodedContact.from(bad));
+      it('resolves to undefined if its host is silent, and finds it again after the quarantine', async () => {
+        const finding = reported();
+        finding.facts = { silence: 'all' };
         expect(await finding.find()).to.equal(undefined);
         await finding.runtime.advance(limits.quarantineFirstMs + 1);
-        expect(await finding.find()).to.deep.equal(bad);
+        expect(await finding.find()).to.deep.equal(thing.contact);
       });
     });
 
@@ -291,7 +264,7 @@ describe('Finder', () => {
       it('counts the local replica', async () => {
         const finding = new Finding({ start: [1, 2] }, union);
         const held = EncodedContact.from(finding.thing({ data: ['a'] }));
-        finding.contacts.announced(held, { from: encodedNodeOf('host') });
+        finding.contacts.replicas.announced(held, { from: encodedNodeOf('host') });
         finding.holds.set(1, finding.thing({ data: ['b'] }));
         expect(await finding.find({ agree: 2 })).to.deep.equal(finding.thing({ data: ['a', 'b'] }));
       });

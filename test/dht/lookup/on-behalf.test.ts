@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
-import { AbortScope } from '../../../src/base/runtime/abort.js';
 import { contactOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { Finding } from '../../support/finding.js';
@@ -47,7 +46,10 @@ describe('a find among nodes of which some cannot be dialled', () => {
       finding.findsFor.set(1, finding.thing());
       finding.ttlSeconds = 20;
       await finding.find();
-      expect(finding.contacts.cache.ttlMs(finding.id)).to.be.within(19_000, 20_000);
+      expect(Number(finding.contacts.cache.get(finding.id)?.until) - finding.runtime.now()).to.be.within(
+        19_000,
+        20_000,
+      );
       await finding.find();
       expect(finding.askedOnBehalf).to.deep.equal([1]);
     });
@@ -121,6 +123,8 @@ describe('a find among nodes of which some cannot be dialled', () => {
   });
 
   context('when it runs on behalf of another node', () => {
+    const findFor = ({ finder, id }: Finding) =>
+      finder.valueOf(id, { onBehalf: false, timeoutMs: limits.onBehalfMs });
     const finding = () => {
       const world = new Finding({ start: [1] });
       world.beyond.add(1);
@@ -130,7 +134,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
 
     it('does not delegate it again, and caches no miss', async () => {
       const world = finding();
-      const found = await world.runtime.run(world.finder.findFor(world.id, new AbortScope()));
+      const found = await world.runtime.run(findFor(world));
       expect([found, world.askedOnBehalf, world.contacts.cache.misses]).to.deep.equal([undefined, [], 0]);
       expect(await world.find()).to.deep.equal(world.thing());
     });
@@ -140,10 +144,7 @@ describe('a find among nodes of which some cannot be dialled', () => {
       world.silent.add(1);
       const startMs = world.runtime.now();
       const own = world.finder.find(world.id).catch(({ code }) => code);
-      await expectCode(
-        world.runtime.run(world.finder.findFor(world.id, new AbortScope())),
-        'ERR_LOOKUP_TIMEOUT',
-      );
+      await expectCode(world.runtime.run(findFor(world)), 'ERR_LOOKUP_TIMEOUT');
       expect(world.runtime.now() - startMs).to.be.within(limits.onBehalfMs, limits.onBehalfMs + 16);
       expect(world.finder.size).to.equal(1);
       expect(await world.runtime.run(own)).to.equal('ERR_LOOKUP_TIMEOUT');
@@ -153,9 +154,9 @@ describe('a find among nodes of which some cannot be dialled', () => {
       const world = finding();
       world.holds.set(1, world.thing());
       world.ttlSeconds = 20;
-      const found = await world.runtime.run(world.finder.findFor(world.id, new AbortScope()));
+      const found = await world.runtime.run(findFor(world));
       expect(found?.contact.contact).to.deep.equal(world.thing());
-      expect(found?.ttlMs).to.be.within(19_000, 20_000);
+      expect(Number(found?.until) - world.runtime.now()).to.be.within(19_000, 20_000);
     });
   });
 

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { DisgoverError, Refusal } from '../../../src/base/errors.js';
 import { limits } from '../../../src/base/limits.js';
 import type { Abortable } from '../../../src/base/runtime/abort.js';
+import { ANY_COPY } from '../../../src/base/wire/messages.js';
 import { FindsForOthers } from '../../../src/dht/relay/finds-for-others.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { idOf } from '../../support/ids.js';
@@ -13,7 +14,7 @@ const asker = () => ({}) as Session;
 class World {
   readonly ends: ((found: string | Error | undefined) => void)[] = [];
   readonly signals: Abortable[] = [];
-  readonly finds = new FindsForOthers<string>((_id, signal) => {
+  readonly finds = new FindsForOthers<string>((_id, _wanted, signal) => {
     this.signals.push(signal);
     return new Promise((resolve, reject) => {
       this.ends.push((found) => (found instanceof Error ? reject(found) : resolve(found)));
@@ -28,7 +29,7 @@ describe('FindsForOthers', () => {
   it('resolve to the found contact, or to undefined', async () => {
     const { finds, ends } = new World();
     const outcomes = ['there', undefined].map((found) => {
-      const running = finds.run(id, asker());
+      const running = finds.run(id, asker(), ANY_COPY);
       ends.at(-1)?.(found);
       return running;
     });
@@ -39,39 +40,42 @@ describe('FindsForOthers', () => {
   it('are limited for each session', async () => {
     const { finds, ends } = new World();
     const session = asker();
-    const running = Array.from({ length: limits.findsForOthersPerSession }, () => finds.run(id, session));
-    expect(isRefused(finds.run(id, session))).to.equal(true);
+    const running = Array.from({ length: limits.findsForOthersPerSession }, () =>
+      finds.run(id, session, ANY_COPY),
+    );
+    expect(isRefused(finds.run(id, session, ANY_COPY))).to.equal(true);
     ends[0]?.('there');
     expect(await running[0]).to.equal('there');
-    expect(isRefused(finds.run(id, session))).to.equal(false);
+    expect(isRefused(finds.run(id, session, ANY_COPY))).to.equal(false);
     expect(finds.size).to.equal(limits.findsForOthersPerSession);
   });
 
   it('are limited in total', () => {
     const { finds } = new World();
-    for (let i = 0; i < limits.findsForOthers; i++) expect(isRefused(finds.run(id, asker()))).to.equal(false);
-    expect(isRefused(finds.run(id, asker()))).to.equal(true);
+    for (let i = 0; i < limits.findsForOthers; i++)
+      expect(isRefused(finds.run(id, asker(), ANY_COPY))).to.equal(false);
+    expect(isRefused(finds.run(id, asker(), ANY_COPY))).to.equal(true);
   });
 
   it('end with the session of the asking node', async () => {
     const { finds, ends, signals } = new World();
     const [gone, there] = [asker(), asker()];
-    const running = finds.run(id, gone);
-    finds.run(id, there);
+    const running = finds.run(id, gone, ANY_COPY);
+    finds.run(id, there, ANY_COPY);
     finds.forget(gone);
     expect(signals.map(({ aborted }) => aborted)).to.deep.equal([true, false]);
     ends[0]?.(signals[0]?.reason as Error);
-    expect([await running, finds.size]).to.deep.equal([undefined, 1]);
+    expect([isRefused(await running), finds.size]).to.deep.equal([true, 1]);
   });
 
-  it('resolve to undefined after a timeout or without nodes, and are refused when the node is busy', async () => {
+  it('resolve to undefined without nodes, and are refused after a timeout or when the node is busy', async () => {
     for (const [code, refused] of [
-      ['LOOKUP_TIMEOUT', false],
+      ['LOOKUP_TIMEOUT', true],
       ['NO_NODES', false],
       ['BUSY', true],
     ] as const) {
       const { finds, ends } = new World();
-      const running = finds.run(id, asker());
+      const running = finds.run(id, asker(), ANY_COPY);
       ends[0]?.(new DisgoverError(code, 'x'));
       const outcome = await running;
       expect([outcome === undefined, isRefused(outcome)], code).to.deep.equal([!refused, refused]);
@@ -80,7 +84,7 @@ describe('FindsForOthers', () => {
 
   it('reject with an internal error', async () => {
     const { finds, ends } = new World();
-    const failing = finds.run(id, asker()) as Promise<unknown>;
+    const failing = finds.run(id, asker(), ANY_COPY) as Promise<unknown>;
     ends[0]?.(new TypeError('a bug'));
     const fault = await failing.catch((reason) => reason);
     expect(fault).to.be.instanceOf(TypeError);

@@ -25,7 +25,7 @@ const relayed = (name: string, via = 'relay') =>
   encodedOf(name, { transport: [{ ...addressOf(via), via: idOf(via) }] });
 
 /** Sessions that only tell what is asked of them, and never answer. */
-function silentSession(peer?: EncodedContact): Session & { readonly asked: Request[] } {
+function silentSession(peer = encodedOf('dial-only')): Session & { readonly asked: Request[] } {
   const asked: Request[] = [];
   const pending = {
     get size() {
@@ -45,7 +45,10 @@ async function relayWorld(options: PeerOptions = {}) {
   const hosts = new RelayedHosts(relayId);
   const relay = await world.peer('relay', {
     passOn: (id, asker) => hosts.ping(id, asker),
-    announced: (contact, session) => void hosts.add(contact, session),
+    announced: (contact, session) => {
+      hosts.add(contact, session);
+      return [];
+    },
     withdrawn: (contact, session) => void hosts.remove(contact.id, session),
     ...options,
   });

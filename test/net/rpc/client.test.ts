@@ -4,7 +4,7 @@ import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { RpcClient } from '../../../src/net/rpc/client.js';
 import type { DialTarget } from '../../../src/net/session/dial-policy.js';
-import { encodedNodeOf, encodedOf } from '../../support/contacts.js';
+import { confirmedExact, encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectCode } from '../../support/expect-code.js';
 import { idBytesOf, idOf } from '../../support/ids.js';
 import { addressOf, helloOf, type PeerOptions, SessionNetwork } from '../../support/sessions.js';
@@ -36,9 +36,12 @@ describe('RpcClient', () => {
     const seen: string[] = [];
     const thing = encodedOf('thing');
     const { world, far, client } = await setUp({
-      announced: (contact) => void seen.push(`announced ${contact.id}`),
+      announced: (contact) => {
+        seen.push(`announced ${contact.id}`);
+        return [];
+      },
       withdrawn: (contact) => void seen.push(`withdrawn ${contact.id}`),
-      exact: () => ({ contact: thing, ttlMs: 60_000 }),
+      exact: () => confirmedExact(thing, 60_000),
       closest: () => [encodedNodeOf('other')],
     });
     const query = { target: { id: idBytesOf(thing.id) }, announced: [thing], withdrawn: [encodedOf('gone')] };
@@ -51,7 +54,7 @@ describe('RpcClient', () => {
   it('says that the exact contact suffices, and gets no other nodes', async () => {
     const thing = encodedOf('thing');
     const { world, far, client } = await setUp({
-      exact: () => ({ contact: thing, ttlMs: 60_000 }),
+      exact: () => confirmedExact(thing, 60_000),
       closest: () => [encodedNodeOf('other')],
     });
     const query = { target: { id: thing.idBytes }, exactWillDo: true };
@@ -66,13 +69,13 @@ describe('RpcClient', () => {
       findFor: async (id) => {
         seen.push(id);
         await world.runtime.sleep(seen.length === 1 ? limits.onBehalfMs : 60_000);
-        return { contact: thing, ttlMs: 60_000 };
+        return confirmedExact(thing, 60_000);
       },
     });
     const target = { id: idBytesOf(thing.id) };
-    const nodes = await world.run(client.findThrough(far.contact, target));
+    const nodes = await world.run(client.findThrough(far.contact, { target }));
     expect([nodes.exact?.contact.id, seen]).to.deep.equal([thing.id, [thing.id]]);
-    await expectCode(world.run(client.findThrough(far.contact, target)), 'ERR_TIMEOUT');
+    await expectCode(world.run(client.findThrough(far.contact, { target })), 'ERR_TIMEOUT');
     expect(failed).to.deep.equal([]);
   });
 

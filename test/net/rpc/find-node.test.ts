@@ -1,13 +1,12 @@
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
-import { closestOf } from '../../../src/base/id/closest-list.js';
 import { limits } from '../../../src/base/limits.js';
 import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { encode } from '../../../src/base/wire/encode.js';
 import type { FindNode, Nodes } from '../../../src/base/wire/messages.js';
 import { answerFindNode, type FindNodeParts } from '../../../src/net/rpc/handlers/find-node.js';
 import type { Session } from '../../../src/net/session/session.js';
-import { contactOfLength, encodedNodeOf, encodedOf } from '../../support/contacts.js';
+import { confirmedExact, contactOfLength, encodedNodeOf, encodedOf } from '../../support/contacts.js';
 import { expectRefusal } from '../../support/expect-code.js';
 import { idBytesOf, idOf, keyOfName } from '../../support/ids.js';
 
@@ -30,17 +29,17 @@ function answer(
     },
     session,
     {
-      own: () => encodedNodeOf('own'),
+      isHolder: () => true,
       k: limits.contactsInReply,
       exact: () => undefined,
       ready: () => undefined,
       closest: () => [],
-      isInDoubt: () => false,
+      isDeferred: () => false,
+      isDeclined: () => false,
       isUnreached: () => false,
-      markFor: () => undefined,
       isBeyond: () => false,
       findFor: () => expect.fail('nobody is to be looked for'),
-      announced: () => undefined,
+      announced: () => [],
       withdrawn: () => undefined,
       joined: () => expect.fail('the peer has joined before'),
       handedOver: () => expect.fail('nothing is handed over'),
@@ -84,7 +83,7 @@ describe('answerFindNode', () => {
       {
         announced: (contact) => {
           parsed = contact.parse();
-          return undefined;
+          return [];
         },
       },
     );
@@ -110,7 +109,7 @@ describe('answerFindNode', () => {
   it('returns a known contact with its TTL in whole seconds', () => {
     const reply = nodesOf(
       {},
-      { exact: (id) => (id === thing.id ? { contact: thing, ttlMs: 1_999 } : undefined) },
+      { exact: (id) => (id === thing.id ? confirmedExact(thing, 1_999) : undefined) },
     );
     expect(reply.exact).to.deep.equal({ contact: thing, ttlSeconds: 1 });
   });
@@ -153,12 +152,9 @@ describe('answerFindNode', () => {
     const reply = nodesOf(
       { announced: before },
       {
-        exact: () => ({
-          contact: EncodedContact.from(contactOfLength(limits.contactBytes, 'thing')),
-          ttlMs: 1,
-        }),
+        exact: () => confirmedExact(EncodedContact.from(contactOfLength(limits.contactBytes, 'thing')), 1),
         closest: () => long,
-        announced: () => before[i++],
+        announced: () => before.slice(i, ++i),
       },
     );
     expect(encode(reply).length).to.be.at.most(limits.frameBytes);
@@ -172,10 +168,13 @@ describe('answerFindNode', () => {
       { announced: [encodedOf('a')], withdrawn: [encodedOf('w')] },
       {
         withdrawn: () => void order.push('withdrawn'),
-        announced: () => void order.push('announced'),
+        announced: () => {
+          order.push('announced');
+          return [];
+        },
         exact: () => {
           order.push('exact');
-          return { contact: thing, ttlMs: 5_000 };
+          return confirmedExact(thing, 5_000);
         },
       },
     );
@@ -185,11 +184,11 @@ describe('answerFindNode', () => {
 
   it('returns the contact that an announce replaced', () => {
     const before = encodedOf('thing', { data: 'old' });
-    const reply = nodesOf({ announced: [thing] }, { announced: () => before });
+    const reply = nodesOf({ announced: [thing] }, { announced: () => [before] });
     expect(reply.conflicts).to.deep.equal([before]);
   });
 
-  it('flags nodes that the asker cannot dial when it does not know the id', () => {
+  it('flags nodes that the asker cannot dial, which may have other copies of the id', () => {
     const asked: unknown[] = [];
     const isBeyond = (...args: readonly unknown[]) => {
       asked.push(args);
@@ -198,9 +197,30 @@ describe('answerFindNode', () => {
     expect(nodesOf({}, { isBeyond }).beyond).to.equal(true);
     expect(asked).to.deep.equal([[session]]);
     expect(nodesOf({})).not.to.have.property('beyond');
-    const exact = () => ({ contact: thing, ttlMs: 1 });
-    expect(nodesOf({}, { isBeyond, exact })).not.to.have.property('beyond');
+    const exact = () => confirmedExact(thing, 1);
+    expect(nodesOf({}, { isBeyond, exact }).beyond).to.equal(true);
     expect(nodesOf({ target: { key: thing.key } }, { isBeyond })).not.to.have.property('beyond');
+  });
+
+  it('names the announced contacts for which it has no room', () => {
+    const announced = ['a', 'b', 'c'].map((name) => encodedOf(name));
+    expect(nodesOf({ announced }, { isDeclined: ({ id }) => id !== idOf('b') }).declined).to.deep.equal([
+      0, 2,
+    ]);
+    expect(nodesOf({ announced })).not.to.have.property('declined');
+  });
+
+  it('waits for a host as long as the asker says: 250 ms for an earlier release, never for an announce', () => {
+    const waits: unknown[] = [];
+    const wanted = { maxAgeMs: 0, waitMs: 900, alive: true };
+    for (const request of [{ wanted }, {}, { announced: [thing] }])
+      nodesOf(request, { exact: (_id, each) => void waits.push(each) });
+    expect(waits).to.deep.equal([wanted, { maxAgeMs: 30_000, waitMs: 250, alive: false }, undefined]);
+  });
+
+  it('says that it has waited, so that the asker measures no round trip', async () => {
+    expect(await answer({}, { exact: async () => undefined })).to.include({ waited: true });
+    expect(nodesOf({})).not.to.have.property('waited');
   });
 
   context('when the exact contact suffices', () => {
@@ -208,23 +228,19 @@ describe('answerFindNode', () => {
     const closest = () => nodes(2);
 
     it('names no other nodes if it has the contact', () => {
-      const reply = nodesOf(exactWillDo, { closest, exact: () => ({ contact: thing, ttlMs: 1_000 }) });
+      const reply = nodesOf(exactWillDo, { closest, exact: () => confirmedExact(thing, 1_000) });
       expect([reply.exact?.contact.id, reply.contacts]).to.deep.equal([thing.id, []]);
     });
 
     it('still names nodes when k others are closer, because the entity may have moved', () => {
-      const exact = () => ({ contact: thing, ttlMs: 1_000 });
-      const [nearest, furthest] = closestOf(thing.key, nodes(2), 2) as [EncodedContact, EncodedContact];
-      const others = { k: 1, closest: () => [nearest], exact };
-      expect(nodesOf(exactWillDo, { ...others, own: () => furthest }).contacts).to.deep.equal([nearest]);
+      const exact = () => confirmedExact(thing, 1_000);
+      expect(nodesOf(exactWillDo, { closest, exact, isHolder: () => false }).contacts).to.have.length(2);
     });
 
-    it('counts the asker among the closer nodes', () => {
-      const sorted = closestOf(thing.key, [from, ...nodes(60)], 61);
-      const [own, next] = sorted.slice(sorted.indexOf(from) + 1) as [EncodedContact, EncodedContact];
-      const exact = () => ({ contact: thing, ttlMs: 1_000 });
-      const reply = nodesOf(exactWillDo, { k: 1, closest: () => [from, next], own: () => own, exact });
-      expect(reply.contacts).to.deep.equal([next]);
+    it('still names nodes if the host is silent, because they may know a living one', () => {
+      const { facts, ...exact } = confirmedExact(thing, 1_000);
+      const silent = { ...exact, facts: { ...facts, silence: 'all' } } as const;
+      expect(nodesOf(exactWillDo, { closest, exact: () => silent }).contacts).to.have.length(2);
     });
 
     it('names the closest nodes if it lacks the contact', () => {
@@ -238,8 +254,8 @@ describe('answerFindNode', () => {
     it('answers after the lookup, with the contact if it was found', async () => {
       const asked: unknown[] = [];
       const findFor = async (...args: readonly unknown[]) => {
-        asked.push(args);
-        return { contact: thing, ttlMs: 5_000 };
+        asked.push(args.slice(0, 2));
+        return confirmedExact(thing, 5_000);
       };
       const reply = await answer(onBehalf, { findFor, closest: () => nodes(1) });
       expect(asked).to.deep.equal([[thing.id, session]]);
@@ -248,9 +264,7 @@ describe('answerFindNode', () => {
       expect(await answer(onBehalf, { findFor: async () => undefined })).not.to.have.property('exact');
     });
 
-    it('answers at once with a known contact, and never looks up a bare key', () => {
-      const exact = () => ({ contact: thing, ttlMs: 5_000 });
-      expect(nodesOf(onBehalf, { exact }).exact?.ttlSeconds).to.equal(5);
+    it('never looks up a bare key', () => {
       expect(nodesOf({ ...onBehalf, target: { key: thing.key } })).not.to.have.property('exact');
     });
 
@@ -268,7 +282,7 @@ describe('answerFindNode', () => {
         { [list]: [encodedOf('good'), refused] },
         {
           [list]: (contact: EncodedContact) =>
-            contact === refused ? new Refusal('BAD_JSON', 'x') : undefined,
+            contact === refused ? new Refusal('BAD_JSON', 'x') : list === 'announced' ? [] : undefined,
         },
       );
       expectRefusal(reply, 'BAD_JSON', `${list}[1]`);
@@ -277,7 +291,15 @@ describe('answerFindNode', () => {
 
   it('passes the announcing node to the holder', () => {
     const hosts: string[] = [];
-    nodesOf({ announced: [thing] }, { announced: (_contact, { peer }) => void hosts.push(String(peer?.id)) });
+    nodesOf(
+      { announced: [thing] },
+      {
+        announced: (_contact, { peer }) => {
+          hosts.push(String(peer?.id));
+          return [];
+        },
+      },
+    );
     expect(hosts).to.deep.equal([idOf('asker')]);
   });
 });

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { Refusal } from '../../../src/base/errors.js';
+import type { Question } from '../../../src/base/wire/messages.js';
 import { answerPing, type PingParts } from '../../../src/net/rpc/handlers/ping.js';
 import type { Session } from '../../../src/net/session/session.js';
 import { encodedOf } from '../../support/contacts.js';
@@ -8,12 +9,15 @@ import { idBytesOf, idOf } from '../../support/ids.js';
 const ask = (name: string) => ({ type: 'ping', requestId: 7, id: idBytesOf(idOf(name)) }) as const;
 const own = encodedOf('node');
 const hosted = encodedOf('actor');
+const registered = encodedOf('actor', { data: 'outranked' });
+const word = { stamp: 1, isStarting: false };
 const asker = {} as Session;
-const answer = (name: string, passOn: PingParts['passOn'] = () => undefined) =>
-  answerPing(ask(name), asker, {
+const answer = (name: string, passOn: PingParts['passOn'] = () => undefined, question?: Question) =>
+  answerPing({ ...ask(name), question }, asker, {
     own: () => own,
     hosted: (id) => (id === hosted.id ? hosted : undefined),
     passOn,
+    wordOn: (id) => (id === hosted.id ? { contact: registered, word } : { word }),
     isAnnounced: () => expect.fail('there are no claims'),
   });
 
@@ -32,19 +36,30 @@ describe('answerPing', () => {
     expect(answer('other')).to.deep.equal({ type: 'pong', requestId: 7 });
   });
 
+  it('answers a question with its own registration, or with a denial', () => {
+    const question = { isOutranked: false };
+    expect(answer('actor', undefined, question)).to.include({ contact: registered, word });
+    expect(answer('other', undefined, question)).to.deep.equal({ type: 'pong', requestId: 7, word });
+  });
+
+  it('neither confirms nor denies for another host that it does not reach', () => {
+    const question = { isOutranked: false, host: idOf('relayed') };
+    expect(answer('actor', undefined, question)).to.deep.equal({ type: 'pong', requestId: 7 });
+  });
+
   it('returns the answer of a relayed host later', async () => {
     const contact = encodedOf('other');
     const asked: unknown[] = [];
     const pong = answer('other', async (...args) => {
       asked.push(args);
-      return contact;
+      return { contact };
     });
     expect(await pong).to.deep.equal({ type: 'pong', requestId: 7, contact });
-    expect(asked).to.deep.equal([[idOf('other'), asker]]);
+    expect(asked).to.deep.equal([[idOf('other'), asker, undefined]]);
   });
 
   it('returns no contact when the relayed host has none, and a refusal when it may not be asked', async () => {
-    expect(await answer('other', async () => undefined)).to.deep.equal({ type: 'pong', requestId: 7 });
+    expect(await answer('other', async () => ({}))).to.deep.equal({ type: 'pong', requestId: 7 });
     const refusal = new Refusal('RATE_LIMITED', 'enough');
     expect(answer('other', () => refusal)).to.equal(refusal);
   });

@@ -35,7 +35,10 @@ class Scene {
     return takeAnnounced(request, this.session, {
       ready: () => undefined,
       turn: () => this.tickBudget.next(),
-      announced: ({ id }) => void this.taken.push(id),
+      announced: ({ id }) => {
+        this.taken.push(id);
+        return [];
+      },
       withdrawn: ({ id }) => void this.taken.push(id),
       ...deps,
     });
@@ -76,7 +79,7 @@ describe('takeAnnounced', () => {
     const announced = contacts('a', 3 * part);
     const isLast = ({ id }: EncodedContact) => id === announced[part]?.id;
     const taken = scene.take(announced, [], {
-      announced: (contact) => (isLast(contact) ? new Refusal('BAD_SIGNATURE', 'x') : undefined),
+      announced: (contact) => (isLast(contact) ? new Refusal('BAD_SIGNATURE', 'x') : []),
     });
     const refusal = await scene.runtime.run(taken as Promise<Taken>);
     expect(refusal).to.be.instanceOf(Refusal).with.property('detail', `announced[${part}]: x`);

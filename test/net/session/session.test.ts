@@ -117,7 +117,7 @@ describe('Session', () => {
           ...keyed(),
           announced: (contact) => {
             announced.push(contact);
-            return undefined;
+            return [];
           },
         },
       );
@@ -243,7 +243,7 @@ describe('Session', () => {
           ...options(),
           announced: (contact) => {
             announced.push(contact);
-            return undefined;
+            return [];
           },
         });
         const session = await world.run(a.pool.dial(b.contact));
@@ -509,7 +509,7 @@ describe('Session', () => {
         admit,
         announced: (contact) => {
           announced.push(contact);
-          return undefined;
+          return [];
         },
       });
       const session = await world.run(a.pool.dial(b.contact));

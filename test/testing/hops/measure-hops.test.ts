@@ -47,8 +47,12 @@ describe('measureHops', () => {
     const { lookups } = await measure({ latency: [[80]], alpha: 1 });
     const direct = lookups.filter(({ requests, dials = 0 }) => requests === 1 && dials <= 1);
     expect(direct).to.not.be.empty;
-    for (const { dials = 0, ms, roundTrips } of direct)
-      expect([ms, roundTrips]).to.deep.equal([80 * (1 + dials), 1 + dials]);
+    for (const { dials = 0, ms, roundTrips = 0 } of direct) {
+      expect(ms).to.equal(80 * roundTrips);
+      // The holder of an old copy first pings its host, which may take a dial.
+      expect(roundTrips - 1 - dials).to.be.oneOf([0, 1, 2]);
+    }
+    expect(direct.some(({ dials = 0, roundTrips }) => roundTrips === 1 + dials)).to.equal(true);
   });
 
   it('counts a node as found with the reply that names it', async () => {

@@ -11,6 +11,8 @@ import { contact, count, id, listOf, object, text } from '../schemas.js';
 const query = {
   health,
   fresh: yes('Ask the network even if this agent knows the contact.'),
+  alive: yes('Outside the cluster list: leave out the contacts of hosts that do not answer.'),
+  maxAge: duration('Outside the cluster list: confirm an older copy with its host; default 30s.'),
   timeout: duration('Longest time; default 10s.'),
 };
 type Query = typeof query;
@@ -26,8 +28,14 @@ function found(call: Call<Query>, parts: AgentParts): Response | Promise<Respons
 }
 
 async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts): Promise<Response> {
-  const { fresh, timeout } = call.query;
-  const options = { signal: call.signal, ...(fresh && { fresh }), ...(timeout && { timeoutMs: timeout }) };
+  const { fresh = false, alive = false, maxAge, timeout } = call.query;
+  const options = {
+    signal: call.signal,
+    fresh,
+    alive,
+    ...(maxAge && { maxAgeMs: maxAge }),
+    ...(timeout && { timeoutMs: timeout }),
+  };
   const contact = await registry.find(call.id, options);
   return contactAnswer(call, cluster, contact, call.query.health);
 }

@@ -12,11 +12,13 @@ import type { Announcer } from '../announcer.js';
 import type { ContactBuilder } from '../contact-builder.js';
 import type { RegistrarParts } from '../parts.js';
 import type { RelayedEntities } from '../relayed-entities.js';
+import type { Standing } from '../standing.js';
 import type { Overlaps } from './overlaps.js';
 
 export interface CallParts extends Pick<RegistrarParts, 'self' | 'contacts' | 'reports'> {
   readonly calls: CallQueue;
   readonly overlaps: Overlaps;
+  readonly standing: Standing;
   readonly builder: ContactBuilder;
   readonly announcer: Announcer;
   readonly relays: Relays;

@@ -3,7 +3,6 @@
 
 import type { RegisterOptions } from '../../../base/call-options.js';
 import type { Contact } from '../../../base/contracts/contact.js';
-import { DisgoverError, Refusal } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
@@ -19,14 +18,11 @@ export interface Registering extends Caller {
   readonly lifetimeSeconds: number | undefined;
 }
 
-/** Stores and announces the contact, then calls `call.onDone`. @throws if the contact is refused. */
+/** Stores and announces the contact, then calls `call.onDone`. */
 export function registerVersion(parts: CallParts, contact: EncodedContact, call: Registering): void {
   const { contacts, self, relayed, announcer } = parts;
   const { id } = contact;
-  const observed = contacts.register(contact);
-  if (observed instanceof Refusal) throw DisgoverError.from(observed);
-  const registered = contacts.registrations.own(id);
-  if (registered !== undefined) registered.lifetimeSeconds = call.lifetimeSeconds;
+  contacts.register(contact).lifetimeSeconds = call.lifetimeSeconds;
   if (self.isDialOnly) relayed.keep(call.given);
   announcer.announce(id, call);
 }
@@ -46,6 +42,8 @@ export class RegisterCall extends Call<Contact> implements Registering {
   #attempts = 0;
   /** Whether the id was not registered before this call. */
   #isNew = false;
+  /** Set once the call has asked whether its rival still counts. */
+  #isReviewed = false;
 
   constructor(parts: CallParts, contact: unknown, { signal, ttlMs }: RegisterOptions) {
     super(parts, signal);
@@ -78,14 +76,24 @@ export class RegisterCall extends Call<Contact> implements Registering {
   }
 
   protected nextStep(): Contact | undefined {
-    const { contacts, builder } = this.parts;
+    const { standing } = this.parts;
     const announced = this.#announced;
     if (announced === undefined) return this.#announceFirst();
-    const rival = this.#isLatest && this.#attempts < ATTEMPTS ? contacts.displacerOf(announced) : undefined;
+    const next = this.#isLatest && this.#attempts < ATTEMPTS ? this.#versionAfter(announced) : undefined;
+    if (next !== undefined) return this.#announce(next);
+    if (this.#isReviewed || !standing.needsReview(announced.id)) return this.#currentContact(announced);
+    this.#isReviewed = true;
+    void standing.review(announced.id).then(() => this.onDone());
+    return undefined;
+  }
+
+  /** The version that may beat the rival of `announced`. `undefined` if there is no rival, or no such version. */
+  #versionAfter(announced: EncodedContact): EncodedContact | undefined {
+    const { contacts, builder } = this.parts;
+    const rival = contacts.displacerOf(announced);
     const next = rival && builder.nextAgainst(rival, this.given);
-    return next === undefined || next.equals(announced)
-      ? this.#currentContact(announced)
-      : this.#announce(next);
+    // If the arbiter lets the later registration win a tie, a later stamp is enough.
+    return next?.equals(announced) && !contacts.wouldWinLater(announced) ? undefined : next;
   }
 
   protected override cleanUp(hasFailed: boolean): void {
@@ -95,6 +103,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     const haveAllFailed = overlap.isTentative && overlap.calls === 1;
     if (haveAllFailed || (hasFailed && this.#isNew && this.#isLatest)) this.#rollBack(overlap.id);
     this.parts.overlaps.end(overlap);
+    this.parts.standing.onRanked(overlap.id, this.#isReviewed && !hasFailed);
   }
 
   /** True until a later call changes the registration. */
@@ -118,6 +127,7 @@ export class RegisterCall extends Call<Contact> implements Registering {
     this.signal?.throwIfAborted();
     this.#announced = version;
     this.#attempts++;
+    this.#isReviewed = false;
     const { closedBy } = this.parts.calls;
     if (closedBy === undefined) registerVersion(this.parts, version, this);
     else this.onAbort(closedBy);

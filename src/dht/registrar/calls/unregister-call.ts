@@ -1,6 +1,5 @@
 // One call of `unregister`. It ends the registration, then waits until the withdrawal was sent.
 
-import { DisgoverError, Refusal } from '../../../base/errors.js';
 import { contactIdOf, isIdAlone } from '../../../base/id/contact-id.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { copyOfPlain } from '../../contact-input.js';
@@ -24,9 +23,8 @@ export function endRegistration(
   const { id } = contact;
   const registered = contacts.registrations.own(id);
   const withdrawal = registered && self.withdrawalOf(registered);
-  const observed = contacts[how](contact, withdrawal);
-  if (observed instanceof Refusal) throw DisgoverError.from(observed);
-  if (observed.current !== undefined) return false;
+  if (id === self.contact.id || (how === 'unregister' && contacts.isKept(contact))) return false;
+  contacts.release(id, withdrawal);
   relayed.forget(id);
   announcer.withdraw(id, withdrawal, caller);
   return true;

@@ -44,6 +44,11 @@ export class AckCounter {
     this.#closest.remove(key);
   }
 
+  /** The closest nodes that have not acknowledged. */
+  get missing(): readonly EncodedContact[] {
+    return this.#closest.items.filter(({ id }) => !this.#acked.has(id));
+  }
+
   get ackLevel(): AckLevel {
     if (this.#acked.size === 0) return 'none';
     const nodes = this.#closest.items;

@@ -1,36 +1,31 @@
 // Kademlia's STORE for one id: a lookup of its key, then one burst that carries the contact to the k closest.
 
-import type { TransportInfo } from '../../../base/contracts/transport.js';
 import {
   type DisgoverError,
   type FaultCode,
   isContactRefused,
+  isRefused,
   RequestRefused,
 } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { keyOf } from '../../../base/id/key.js';
-import type { Abortable } from '../../../base/runtime/abort.js';
+import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { Nodes } from '../../../base/wire/messages.js';
+import { ANY_COPY, type Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
-import { converge } from '../../lookup/converge.js';
+import { type ConvergeOptions, converge } from '../../lookup/converge.js';
 import type { LookupRunner, RunOptions } from '../../lookup/lookup-runner.js';
 import { AckCounter, type AckLevel } from './acks.js';
 import { Answers, type AnswersParts, CONFLICT_CODES } from './answers.js';
 
 export interface AnnounceParts extends AnswersParts {
   readonly lookupRunner: LookupRunner;
-  /** Sends our contact to the former host of its id. Never rejects. */
-  readonly notifyHost: (host: TransportInfo, query: NodesQuery, signal?: Abortable) => Promise<void>;
 }
 
 /** The parts needed to send to holders without handling their answers. */
 type Parts = Pick<AnnounceParts, 'contacts' | 'lookupRunner'>;
 type Options = Pick<RunOptions, 'signal'>;
-
-/** The most former hosts that one announce notifies. */
-const MAX_FORMER_HOSTS = 8;
 
 /** A query that announces the contacts and targets the first of them. */
 export function announceQuery(announced: readonly EncodedContact[]) {
@@ -46,34 +41,37 @@ export async function announce(
   parts: AnnounceParts,
   options: Options = {},
 ): Promise<AckLevel> {
-  const query = announceQuery([own]);
-  const formerHosts = new Map<string, TransportInfo>();
-  const answers = new Answers(parts, (_own, host) => {
-    if (formerHosts.size < MAX_FORMER_HOSTS) formerHosts.set(JSON.stringify(host), host);
-  });
+  // A new holder that has only our contact would serve it as the value.
+  const rival = parts.contacts.rivalOf(own.id);
+  const ttlSeconds = rival && Math.floor(Math.min(rival.until - parts.now(), limits.registrationMs) / 1_000);
+  const handedOver = rival && [{ contact: rival.contact, ttlSeconds: ttlSeconds as number, origin: rival }];
+  const query = { ...announceQuery([own]), handedOver };
+  const answers = new Answers(parts);
   // One holder per error code.
   const refusedBy = new Map<FaultCode, EncodedContact>();
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => refusedBy.set(fault, holder);
-  const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(own, nodes, from);
+  const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(nodes, from, [own], true);
+  const onMissed = (holder: EncodedContact) => parts.redelivery.toHolder(holder, own.id);
   const reportRefusals = () => {
     for (const [code, holder] of refusedBy) parts.onNotHeld(own, holder, code);
   };
-  const ackLevel = await sendToHolders(query, parts, options, onNodes, onRefused).catch((error) => {
-    reportRefusals();
-    throw error;
-  });
+  const ackLevel = await sendToHolders(query, parts, options, { onNodes, onRefused, onMissed }).catch(
+    (error) => {
+      reportRefusals();
+      throw error;
+    },
+  );
   // A refusal does not carry the rival contact, so a lookup fetches it.
   if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
     await lookUpUntil(query, parts, options, (nodes, from) => answers.handleExact(own, nodes, from));
   reportRefusals();
-  const { signal } = options;
-  await Promise.all(Array.from(formerHosts.values(), (host) => parts.notifyHost(host, query, signal)));
+  await parts.redelivery.flush();
   return ackLevel;
 }
 
 /** Announces a contact for a host that this node relays. Ignores conflicts. @throws as `announce`. */
-export function announceFor(contact: EncodedContact, parts: Parts): Promise<AckLevel> {
-  return sendToHolders(announceQuery([contact]), parts, {}, () => {});
+export function announceFor(contact: EncodedContact, host: ContactId, parts: Parts): Promise<AckLevel> {
+  return sendToHolders({ ...announceQuery([contact]), host }, parts, {});
 }
 
 /**
@@ -84,11 +82,17 @@ export function withdrawalFanout(k: number): number {
   return Math.ceil(1.5 * k);
 }
 
-/** Sends a withdrawal to the holders. @throws as `announce`. */
-export function withdraw(own: EncodedContact, parts: Parts, options: Options = {}): Promise<AckLevel> {
-  const query = { target: { id: own.idBytes }, withdrawn: [own] };
+/** Sends a withdrawal to the holders. `host`: the node for which a relay does so. @throws as `announce`. */
+export function withdraw(
+  own: EncodedContact,
+  parts: Parts,
+  options: Options = {},
+  host?: ContactId,
+): Promise<AckLevel> {
+  const query = { target: { id: own.idBytes }, withdrawn: [own], host };
   const count = withdrawalFanout(parts.lookupRunner.k);
-  return sendToHolders(query, parts, { ...options, count }, () => {});
+  // A closing node cannot wait until a silent holder has failed.
+  return sendToHolders(query, parts, { ...options, count, approachMs: 700 });
 }
 
 /** Runs a plain lookup of the target until `isDone` accepts an answer. */
@@ -100,7 +104,7 @@ async function lookUpUntil(
 ): Promise<void> {
   try {
     await lookupRunner.run(
-      { target },
+      { target, wanted: ANY_COPY },
       options,
       (step) => step.type !== 'failed' && isDone(step.nodes, step.peer.contact),
     );
@@ -109,26 +113,34 @@ async function lookUpUntil(
   }
 }
 
+interface Listeners {
+  readonly onNodes?: (nodes: Nodes, from: EncodedContact) => void;
+  readonly onRefused?: (holder: EncodedContact, refusal: RequestRefused) => void;
+  /** One of the k closest has not acknowledged, and may be running. */
+  readonly onMissed?: (holder: EncodedContact) => void;
+}
+
 async function sendToHolders(
   query: NodesQuery & { readonly target: { readonly id: Uint8Array } },
   { lookupRunner, contacts }: Parts,
-  options: Pick<RunOptions, 'signal' | 'count'>,
-  onNodes: (nodes: Nodes, from: EncodedContact) => void,
-  onRefused: (holder: EncodedContact, refusal: RequestRefused) => void = () => {},
+  options: ConvergeOptions,
+  { onNodes, onRefused, onMissed }: Listeners = {},
 ): Promise<AckLevel> {
   const isOwn = (id: ContactId) => contacts.hosted(id) !== undefined;
   const acks = new AckCounter(keyOf(query.target.id), lookupRunner.k, isOwn);
+  const gone = new Set<ContactId>(); // bounded by the requests of a lookup
   const onNamed = (nodes: readonly EncodedContact[]) => acks.add(nodes);
   try {
     for await (const step of converge(lookupRunner, query, { ...options, onNamed })) {
       const { contact } = step.peer;
       if (step.type === 'answered') {
-        onNodes(step.nodes, contact);
+        onNodes?.(step.nodes, contact);
         acks.add([contact, ...step.nodes.contacts]);
       } else {
         const { error } = step;
-        if (error instanceof RequestRefused) onRefused(contact, error);
+        if (error instanceof RequestRefused) onRefused?.(contact, error);
         else if (wasNotDialled(error)) acks.exclude(contact);
+        else if (isRefused(error)) gone.add(contact.id);
         if (!isContactRefused(error)) continue;
       }
       acks.ack(contact);
@@ -138,5 +150,6 @@ async function sendToHolders(
     const hasAck = acks.ackLevel !== 'none' && (error as DisgoverError).code === 'ERR_NO_NODES';
     if (!hasAck) throw error;
   }
+  for (const holder of acks.missing) if (!gone.has(holder.id)) onMissed?.(holder);
   return acks.ackLevel;
 }

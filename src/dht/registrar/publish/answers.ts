@@ -1,73 +1,101 @@
-// Handles the holders' answers to an announce. An answer names the holder's previous contact of the id and
-// its current one. The arbiter compares both with our registration.
+// Handles the answers to announces. An answer names the other contacts that the holder has or had for the ids.
+// The arbiter compares them with our registrations.
 
-import type { TransportInfo } from '../../../base/contracts/transport.js';
 import { type FaultCode, Refusal } from '../../../base/errors.js';
-import { addressesOf } from '../../../base/wire/addresses.js';
+import { limits } from '../../../base/limits.js';
+import { haveSameAddresses } from '../../../base/wire/addresses.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { Nodes } from '../../../base/wire/messages.js';
-import type { Observed } from '../../contacts/contact-rules.js';
-import type { Contacts } from '../../contacts/contacts.js';
+import { type Copy, hearsay } from '../../contacts/copy.js';
+import type { RegistrarParts } from '../parts.js';
+import type { Redelivery } from './redelivery.js';
 
 /** Refusals of a valid contact, because the holder has or had a rival contact of the id. */
 export const CONFLICT_CODES: ReadonlySet<FaultCode> = new Set(['ID_KEY_MISMATCH', 'STALE_SEQ']);
 
-export interface AnswersParts {
-  readonly contacts: Contacts;
+export interface AnswersParts extends Pick<RegistrarParts, 'contacts' | 'arbitration'> {
+  readonly now: () => number;
+  readonly redelivery: Pick<Redelivery, 'toHolder' | 'toHost' | 'flush'>;
+  /** How many holders an id has. */
+  readonly holderCount: () => number;
   /** A holder has answered with an invalid contact. */
   readonly onBadAnswer: (from: EncodedContact, refusal: Refusal) => void;
   /** A live holder refuses to store our contact. */
   readonly onNotHeld: (own: EncodedContact, holder: EncodedContact, code: FaultCode) => void;
 }
 
+/** The answers to one announce, or to one sweep. */
 export class Answers {
   readonly #parts: AnswersParts;
-  /** Called for the host of a contact that ours has replaced. That host has to be notified. */
-  readonly #onFormerHost: (own: EncodedContact, host: TransportInfo) => void;
+  // How many holders have no room for each contact.
+  readonly #declined = new WeakMap<EncodedContact, number>();
 
-  constructor(parts: AnswersParts, onFormerHost: (own: EncodedContact, host: TransportInfo) => void) {
+  constructor(parts: AnswersParts) {
     this.#parts = parts;
-    this.#onFormerHost = onFormerHost;
   }
 
-  /** Handles one holder's answer to the announce of `own`. */
-  handle(own: EncodedContact, nodes: Nodes, from: EncodedContact): void {
-    for (const before of nodes.conflicts) {
-      if (before.id !== own.id) continue;
-      // If the holder has no contact after our announce, `before` is a tombstone that has blocked ours.
-      if (nodes.exact === undefined) this.#check(this.#parts.contacts.buried(before, from), from);
-      else this.handlePrevious(own, before, nodes.exact.ttlSeconds * 1_000, from);
+  /** Handles a holder's answer to the announce of `sent`. `isOfTarget`: `exact` is about its only contact. */
+  handle(nodes: Nodes, from: EncodedContact, sent: readonly EncodedContact[], isOfTarget = false): void {
+    const { contacts, redelivery, onNotHeld, holderCount } = this.#parts;
+    if (nodes.deferred || nodes.unreached) for (const { id } of sent) redelivery.toHolder(from, id);
+    if (nodes.unreached) onNotHeld(sent[0] as EncodedContact, from, 'DIAL_FAILED');
+    for (const own of nodes.declined?.flatMap((index) => sent[index] ?? []) ?? []) {
+      const count = (this.#declined.get(own) ?? 0) + 1;
+      this.#declined.set(own, count);
+      if (count > holderCount() / 2) onNotHeld(own, from, 'TOO_MANY_CONTACTS');
     }
-    const isOther = this.handleExact(own, nodes, from);
-    // The holder's arbiter has kept its previous contact.
-    const kept = isOther ? nodes.conflicts.find((before) => nodes.exact?.contact.equals(before)) : undefined;
-    // The arbiters differ unless ours would keep it too, as it does a set that already has our members.
-    if (kept && (kept.parse() instanceof Refusal || !this.#parts.contacts.isBuriedBy(kept, own)))
-      this.#parts.onNotHeld(own, from, 'ARBITER_MISMATCH');
+    const byId = new Map(nodes.conflicts.length === 0 ? [] : sent.map((own) => [own.id, own]));
+    for (const other of nodes.conflicts) {
+      const own = byId.get(other.id);
+      // An id that was registered again meanwhile gets its own announce.
+      if (own === undefined || contacts.registrations.own(own.id) !== own) continue;
+      // If the holder has no contact after our announce, `other` is a tombstone that has blocked ours.
+      if (other.equals(own) || (isOfTarget && nodes.exact === undefined))
+        this.#check(contacts.buried(other, from), from);
+      else if (!nodes.exact?.contact.equals(other))
+        this.#handleOther(own, other, from, nodes.copy === undefined);
+      own.forgetParsed(); // saves memory with many registrations
+    }
+    const [own] = sent as [EncodedContact];
+    if (isOfTarget && this.handleExact(own, nodes, from) && this.#isMismatch(own, nodes))
+      onNotHeld(own, from, 'ARBITER_MISMATCH');
   }
 
-  /** Records the holder's current contact if it differs from ours. Returns whether it does. */
-  handleExact(own: EncodedContact, { exact }: Nodes, from: EncodedContact): boolean {
-    const { contact, ttlSeconds = 0 } = exact ?? {};
-    if (contact?.id !== own.id || contact.equals(own)) return false;
-    this.#check(this.#parts.contacts.reported(contact, { ttlMs: ttlSeconds * 1_000, from }), from);
-    return true;
+  /** Records a node's value of the id if it differs from our registration. Returns whether it does. */
+  handleExact(own: EncodedContact, { exact, copy: facts }: Nodes, from: EncodedContact): boolean {
+    const { contacts, arbitration, now } = this.#parts;
+    if (exact?.contact.id !== own.id || exact.contact.equals(own)) return false;
+    const until = now() + Math.min(1_000 * exact.ttlSeconds || limits.cacheMs, limits.registrationMs);
+    const copy: Copy = {
+      ...hearsay(exact.contact, until, facts),
+      isMerge: facts ? facts.isMerge && arbitration.mayMerge : arbitration.merges(own),
+    };
+    return this.#check(contacts.reported(copy, from), from);
   }
 
-  /** Records the contact that a holder had before ours. `ttlMs`: the remaining lifetime of its replica. */
-  handlePrevious(own: EncodedContact, before: EncodedContact, ttlMs: number, from: EncodedContact): void {
-    const { contacts } = this.#parts;
-    this.#check(contacts.reported(before, { ttlMs, from, isFormer: true }), from);
-    // Hosts that share an id do not replace each other.
-    if (contacts.isShared(own) || contacts.known(own.id)?.equals(before)) return;
-    const here = addressesOf(own).map((address) => JSON.stringify(address));
-    for (const host of addressesOf(before))
-      if (!here.includes(JSON.stringify(host))) this.#onFormerHost(own, host);
+  /** `mayBeMerge`: the answer does not say whether the holder's value is a merge. */
+  #handleOther(own: EncodedContact, other: EncodedContact, from: EncodedContact, mayBeMerge: boolean): void {
+    const { contacts, arbitration, redelivery, now } = this.#parts;
+    const isMerge = mayBeMerge && arbitration.merges(own);
+    const refusal = contacts.reported({ ...hearsay(other, now() + limits.registrationMs), isMerge }, from);
+    // The host of an older signed version must learn of ours, too.
+    if (!this.#check(refusal, from) && refusal?.code !== 'STALE_SEQ') return;
+    const isOutranked = arbitration.decide(other, own) === own && !arbitration.isPart(own);
+    if (isOutranked && !haveSameAddresses(other, own)) redelivery.toHost(other);
+  }
+
+  /** Whether the holder's arbiter prefers an earlier contact to ours, and ours would not. */
+  #isMismatch(own: EncodedContact, { exact, conflicts, copy }: Nodes): boolean {
+    const kept = conflicts.find((other) => exact?.contact.equals(other));
+    if (kept === undefined || copy?.isMerge) return false;
+    const { arbitration } = this.#parts;
+    return arbitration.decide(kept, own) !== kept && arbitration.decide(own, kept) !== kept;
   }
 
   /** Reports an invalid contact, unless it is only an older version or has another owner. */
-  #check(observed: Observed | Refusal, from: EncodedContact): void {
-    const isInvalid = observed instanceof Refusal && !CONFLICT_CODES.has(observed.code);
-    if (isInvalid) this.#parts.onBadAnswer(from, observed);
+  #check(refusal: Refusal | undefined, from: EncodedContact): boolean {
+    if (refusal instanceof Refusal && !CONFLICT_CODES.has(refusal.code))
+      this.#parts.onBadAnswer(from, refusal);
+    return refusal === undefined;
   }
 }

@@ -1,6 +1,5 @@
-// A holder cannot distinguish a delayed announce from a new registration of a withdrawn contact. So it
-// answers with the number of its last tombstone. A host that still has the contact repeats the announce with
-// that number, which lifts the tombstone.
+// A holder of an earlier release ignores the announce of a withdrawn contact, and answers with the number of
+// its last tombstone. A host that still has the contact repeats the announce with that number.
 
 import { Refusal } from '../../../base/errors.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';

@@ -1,22 +1,24 @@
 // Sends announces and withdrawals: one id by a lookup, many ids by a sweep. They go to the holders, to the
-// relays of a dial-only node, and to the former host of an entity that has moved here.
+// relays of a dial-only node, and to the hosts of contacts that ours outrank.
 
-import { DisgoverError, isContactRefused } from '../../../base/errors.js';
+import { DisgoverError, isContactRefused, isRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
 import { TickBudget } from '../../../base/runtime/tick-budget.js';
-import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { addressesOf } from '../../../base/wire/addresses.js';
+import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
-import { type DialTarget, wasNotDialled } from '../../../net/session/dial-policy.js';
+import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import type { Relays } from '../../relay/relays.js';
 import type { RegistrarParts } from '../parts.js';
 import type { RelayedEntities } from '../relayed-entities.js';
+import type { Standing } from '../standing.js';
 import { Sweep, type SweepParts, type SweepTask } from '../sweep/sweep.js';
-import { SweptAnswers, type SweptAnswersParts } from '../sweep/swept-answers.js';
 import type { AckLevel, OnSwept } from './acks.js';
-import { announce, announceQuery, withdraw } from './announce.js';
-import { FormerHosts } from './former-hosts.js';
+import { type AnnounceParts, announce, announceQuery, withdraw } from './announce.js';
+import { Answers } from './answers.js';
+import { type Receiver, Redelivery } from './redelivery.js';
 import { Refusals } from './refusals.js';
 
 /** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
@@ -27,12 +29,13 @@ export class Publisher {
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
   readonly #refusals: Refusals;
-  readonly #formerHosts: FormerHosts;
-  readonly #sendParts: SweepParts & SweptAnswersParts;
+  readonly #standing: Standing;
+  readonly #redelivery: Redelivery;
+  readonly #sendParts: SweepParts & AnnounceParts;
   /** Finishes one region per turn of the event loop, since each may resume a thousand callers. */
   readonly #regionBudget: TickBudget;
 
-  constructor(parts: RegistrarParts, relays: Relays, relayed: RelayedEntities) {
+  constructor(parts: RegistrarParts, relays: Relays, relayed: RelayedEntities, standing: Standing) {
     const { contacts, lookupRunner, alarms, arbitration, reports } = parts;
     const { runtime } = parts.options;
     this.#parts = parts;
@@ -40,14 +43,13 @@ export class Publisher {
     this.#relayed = relayed;
     this.#refusals = new Refusals(parts);
     this.#regionBudget = new TickBudget(runtime, 1);
-    this.#formerHosts = new FormerHosts({
-      now: () => runtime.now(),
+    this.#standing = standing;
+    const now = () => runtime.now();
+    this.#redelivery = new Redelivery({
+      now,
       alarms,
-      send: (host, query, signal) => this.#send(host, query, signal),
-      current: (id) => {
-        const own = contacts.registrations.own(id);
-        return own !== undefined && contacts.hosted(id)?.equals(own) ? own : undefined;
-      },
+      send: (to, announced) => this.#redeliver(to, announced),
+      own: (id) => contacts.registrations.own(id),
     });
     this.#sendParts = {
       runtime,
@@ -55,11 +57,13 @@ export class Publisher {
       contacts,
       lookupRunner,
       findNode: (contact, query, signal) => parts.findNode(contact, query, { signal }),
-      decide: (incumbent, candidate) => arbitration.decide(incumbent, candidate),
+      arbitration,
+      now,
+      redelivery: this.#redelivery,
+      holderCount: () => Math.min(parts.options.k, parts.routing.size),
       count: (what) => reports.count(what),
       onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
       onNotHeld: (own, holder, code) => this.#refusals.report(own, holder, code),
-      notifyHost: (host, query, signal) => this.#formerHosts.notify(host, query, signal),
     };
   }
 
@@ -76,14 +80,22 @@ export class Publisher {
 
   /** @throws as the function `announce`. */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
-    const { contacts, self } = this.#parts;
+    const { contacts, self, outOfReach, options } = this.#parts;
     if (self.isDialOnly) await this.#renewRelayed(id, signal);
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted) return 'none';
+    const sentAt = options.runtime.now();
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
     const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
-    this.#refusals.onAnnounced(id, ackLevel);
+    // Holders that we cannot dial may have a rival. A bridge that searches there also tells the loser.
+    if (await outOfReach.hasNodes()) await this.#standing.review(id);
+    else if (
+      ackLevel === 'enough' &&
+      contacts.registrations.own(id) === own &&
+      !this.#parts.arbitration.isPart(own)
+    )
+      contacts.registrations.onAnnounced(id, sentAt);
     return ackLevel;
   }
 
@@ -97,23 +109,26 @@ export class Publisher {
   /** @throws the signal's reason. */
   async announceMany(ids: readonly ContactId[], onSwept: OnSwept, signal: Abortable): Promise<void> {
     const { contacts } = this.#parts;
-    const answers = new SweptAnswers(this.#sendParts, signal);
+    const answers = new Answers(this.#sendParts);
+    // A refusal does not name the rival, so these are announced one by one. Bounded by the ids of a region.
+    const refused: EncodedContact[] = [];
     const task: SweepTask = {
       how: 'announced',
       ids,
       isOwn: (id) => contacts.hosted(id) !== undefined,
       contactOf: (id) => contacts.registrations.own(id),
       onAnswer: (nodes, from, sent) => answers.handle(nodes, from, sent),
-      onRefused: (own) => answers.refused(own),
+      onRefused: (own) => refused.push(own),
+      onMissed: (holder, missed) => {
+        for (const { id } of missed) this.#redelivery.toHolder(holder, id);
+      },
       onSwept: async (swept, ackLevel) => {
-        await answers.settle();
+        await Promise.all([this.#announceEach(refused.splice(0), signal), this.#redelivery.flush()]);
         await this.#regionBudget.next();
-        this.#refusals.onAnnounced(swept[0], ackLevel);
         onSwept(swept, ackLevel);
       },
     };
     await new Sweep(task, this.#sendParts, signal).run();
-    await answers.end();
   }
 
   /** @throws the signal's reason. */
@@ -142,8 +157,19 @@ export class Publisher {
     for (const announced of this.#relayed.batches()) await this.#send(relay, { target: { key }, announced });
   }
 
+  /** Announces our registration to the host of another contact of its id, until that host answers. */
+  notifyLater(other: EncodedContact): void {
+    if (this.#parts.self.isAt(addressesOf(other))) return;
+    this.#redelivery.toHost(other);
+    void this.#redelivery.flush();
+  }
+
+  get redeliveries(): number {
+    return this.#redelivery.size;
+  }
+
   close(): void {
-    this.#formerHosts.close();
+    this.#redelivery.close();
   }
 
   /** Renews an outdated contact. It first announces the old version, to learn if the entity has moved. */
@@ -165,11 +191,42 @@ export class Publisher {
     await Promise.all(this.#relays.contacts.map((relay) => this.#send(relay, query, signal)));
   }
 
-  /** Sends the query. Resolves to false if a retry may help: the target may be dialled, but is silent. */
-  #send(target: DialTarget, query: NodesQuery, signal?: Abortable): Promise<boolean> {
-    return this.#parts.client.findNode(target, query, { signal }).then(
-      () => true,
-      (error) => isContactRefused(error) || (error instanceof DisgoverError && wasNotDialled(error)),
-    );
+  /** Never rejects. */
+  #send(relay: EncodedContact, query: NodesQuery, signal?: Abortable): Promise<unknown> {
+    return this.#parts.client.findNode(relay, query, { signal }).catch(() => {});
+  }
+
+  /** Announces a few at a time. Failures are ignored, since the next republish retries them. */
+  async #announceEach(contacts: readonly EncodedContact[], signal: Abortable): Promise<void> {
+    const rest = contacts.values();
+    const worker = async () => {
+      for (const own of rest) await announce(own, this.#sendParts, { signal }).catch(() => {});
+    };
+    await Promise.all(Array.from({ length: Math.min(contacts.length, limits.announcesAtOnce) }, worker));
+  }
+
+  /** Resolves to false if another attempt may help: the node is silent, or has not verified our address. */
+  async #redeliver(to: Receiver, announced: readonly EncodedContact[]): Promise<boolean> {
+    const answers = new Answers(this.#sendParts);
+    const query = { ...announceQuery(announced), exactWillDo: true };
+    try {
+      if (to instanceof EncodedContact) {
+        const nodes = await this.#parts.findNode(to, query, {});
+        answers.handle(nodes, to, announced, announced.length === 1);
+        void this.#redelivery.flush();
+        return !nodes.deferred && !nodes.unreached;
+      }
+      // A host names its own contact among the conflicts. Only its verdict counts, or we would tell it again.
+      return await this.#parts.client.findNode(to, query, {}, (nodes, { peer }) => {
+        answers.handleExact(announced[0] as EncodedContact, nodes, peer as EncodedContact);
+        return !nodes.deferred && !nodes.unreached;
+      });
+    } catch (error) {
+      return (
+        isContactRefused(error) ||
+        isRefused(error) ||
+        (error instanceof DisgoverError && wasNotDialled(error))
+      );
+    }
   }
 }

@@ -47,6 +47,8 @@ export interface SweepTask {
   readonly onAnswer?: (nodes: Nodes, from: EncodedContact, sent: readonly EncodedContact[]) => void;
   /** A live node has refused the contact. */
   readonly onRefused?: (contact: EncodedContact) => void;
+  /** A node has not got these contacts, and may be running. */
+  readonly onMissed?: (node: EncodedContact, contacts: readonly EncodedContact[]) => void;
   /** These ids are finished. The sweep waits for the promise, which must not reject. */
   readonly onSwept: (ids: readonly ContactId[], ackLevel: AckLevel) => Promise<void>;
 }
@@ -215,6 +217,7 @@ export class Sweep {
     for (const frame of framesOf(contacts)) {
       if (await this.#send(node, { key: target }, frame, state)) continue;
       state.known.fail(node);
+      this.#task.onMissed?.(node, contacts);
       return;
     }
   }

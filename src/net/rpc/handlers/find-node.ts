@@ -1,45 +1,49 @@
 // Answers FIND-NODE. Stores the announced and withdrawn contacts, then replies with the exact contact and the
-// closest nodes. A lookup on behalf of the peer delays the reply.
+// closest nodes. A question to the contact's host, or a lookup on behalf of the peer, delays the reply.
 
 import { Refusal } from '../../../base/errors.js';
 import { type ContactId, contactIdOfBytes } from '../../../base/id/contact-id.js';
-import { compareDistance } from '../../../base/id/distance.js';
 import { type Key, keyOf } from '../../../base/id/key.js';
 import { limits } from '../../../base/limits.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import type { FindNode, HandedOver, Nodes } from '../../../base/wire/messages.js';
+import {
+  type Exact,
+  type FindNode,
+  type HandedOver,
+  isAnnouncing,
+  type Nodes,
+  type Wanted,
+} from '../../../base/wire/messages.js';
 import type { Session } from '../../session/session.js';
 import { type Taken, type TakeParts, takeAnnounced } from './take-announced.js';
 
-/** The contact with the requested id, and its remaining lifetime. */
-export interface Exact {
-  readonly contact: EncodedContact;
-  readonly ttlMs: number;
-}
-
 export interface FindNodeParts extends TakeParts {
-  own(): EncodedContact;
   /** The maximum number of nodes in a reply. */
   readonly k: number;
-  /** The contact of an id that is hosted or held here. */
-  exact(id: ContactId): Exact | undefined;
-  /** Whether a held contact may be a stale replica. */
-  isInDoubt(contact: EncodedContact): boolean;
+  /** The value of an id that is hosted or held here. With `wanted`, old copies are confirmed first. */
+  exact(id: ContactId, wanted?: Wanted): Exact | undefined | Promise<Exact | undefined>;
   /** The closest verified nodes that the asker can dial, closest first. */
   closest(target: Key, count: number, asker: Session): readonly EncodedContact[];
+  /** Whether this node is among the k closest of those nodes. */
+  isHolder(target: Key, asker: Session): boolean;
   /** Whether this node knows nodes that the asker cannot dial. */
   isBeyond(asker: Session): boolean;
   /** Whether the last check of the asker's address failed. */
   isUnreached(asker: Session): boolean;
-  /** Our last tombstone's number, if the asker's own withdrawal blocks a contact that it now announces. */
-  markFor(announced: readonly EncodedContact[], asker: Session): number | undefined;
+  /** Whether the asker's contacts wait for a check of its address. */
+  isDeferred(asker: Session): boolean;
+  /** Whether the store has no room for the contact. */
+  isDeclined(contact: EncodedContact): boolean;
   /** Runs a lookup for the asker. Returns or resolves to a Refusal if too many such lookups run. */
-  findFor(id: ContactId, asker: Session): Promise<Exact | undefined | Refusal> | Refusal;
+  findFor(id: ContactId, asker: Session, wanted: Wanted): Promise<Exact | undefined | Refusal> | Refusal;
   joined(session: Session): void;
   handedOver(contacts: readonly HandedOver[]): void;
 }
 
 type Answer = Nodes | Refusal | Promise<Nodes | Refusal>;
+
+/** Nodes of earlier releases say nothing, and count a slower holder as failed. */
+const RELEASED: Wanted = { maxAgeMs: limits.cacheMs, waitMs: 250, alive: false };
 
 export function answerFindNode(request: FindNode, session: Session, parts: FindNodeParts): Answer {
   const taken = takeAnnounced(request, session, parts);
@@ -55,14 +59,13 @@ function answerWith(before: Taken, request: FindNode, session: Session, parts: F
   const answer = (exact: Exact | undefined) => nodesOf(request, session, parts, exact, before);
   if ('key' in target) return answer(undefined);
   const id = contactIdOfBytes(target.id);
-  const exact = parts.exact(id);
-  // A held contact that may be stale is sent with a TTL of 0, unless the request announces contacts.
-  const isInDoubt = exact !== undefined && request.announced.length === 0 && parts.isInDoubt(exact.contact);
-  if (exact !== undefined && !isInDoubt) return answer(exact);
-  if (!request.onBehalf) return answer(exact && { contact: exact.contact, ttlMs: 0 });
-  const found = parts.findFor(id, session);
-  if (found instanceof Refusal) return found;
-  return found.then((outcome) => (outcome instanceof Refusal ? outcome : answer(outcome)));
+  const { wanted = RELEASED } = request;
+  const later = (exact: Exact | undefined | Refusal) =>
+    exact instanceof Refusal ? exact : { ...answer(exact), waited: true };
+  const found = request.onBehalf
+    ? parts.findFor(id, session, wanted)
+    : parts.exact(id, isAnnouncing(request) ? undefined : wanted);
+  return found instanceof Promise ? found.then(later) : found instanceof Refusal ? found : answer(found);
 }
 
 function nodesOf(
@@ -73,25 +76,28 @@ function nodesOf(
   before: readonly EncodedContact[],
 ): Nodes {
   const key = 'id' in target ? keyOf(target.id) : target.key;
-  const nearest = parts.closest(key, parts.k + 1, session);
-  const others = nearest.filter(({ id }) => id !== session.peer?.id);
-  // Unless we are among the k closest (counting the asker), always name nodes so that the lookup continues.
-  const furthest = nearest[parts.k - 1];
-  const isHolder = furthest === undefined || compareDistance(key, parts.own().key, furthest.key) < 0;
   const ttlSeconds = Math.floor((exact?.ttlMs ?? 0) / 1_000);
-  const closest = exactWillDo && ttlSeconds > 0 && isHolder ? [] : others;
-  const room = { bytes: limits.frameBytes - limits.envelopeBytes - (exact?.contact.bytes.length ?? 0) };
-  const beyond = exact === undefined && 'id' in target && parts.isBeyond(session);
-  const mark = announced.length === 0 ? undefined : parts.markFor(announced, session);
+  // Unless we are among the k closest, always name nodes so that the lookup continues.
+  const willDo =
+    exactWillDo && ttlSeconds > 0 && exact?.facts.silence !== 'all' && parts.isHolder(key, session);
+  const closest = willDo
+    ? []
+    : parts.closest(key, parts.k + 1, session).filter(({ id }) => id !== session.peer?.id);
+  const declined = announced.flatMap((contact, i) => (parts.isDeclined(contact) ? [i] : []));
+  const exactBytes =
+    exact === undefined ? 0 : exact.contact.bytes.length + limits.envelopeBytes + limits.idBytes;
+  const room = { bytes: limits.frameBytes - limits.envelopeBytes - exactBytes - 2 * declined.length };
+  const beyond = 'id' in target && parts.isBeyond(session);
   return {
     type: 'nodes',
     requestId,
     contacts: fitting(closest.slice(0, parts.k), room),
-    conflicts: fitting(before, room),
-    ...(exact && { exact: { contact: exact.contact, ttlSeconds } }),
+    conflicts: fitting(before.slice(0, limits.contactsInAnnounce), room),
+    ...(exact && { exact: { contact: exact.contact, ttlSeconds }, copy: exact.facts }),
     ...(beyond && { beyond }),
     ...(parts.isUnreached(session) && { unreached: true }),
-    ...(mark !== undefined && { mark }),
+    ...(announced.length > 0 && parts.isDeferred(session) && { deferred: true }),
+    ...(declined.length > 0 && { declined }),
   };
 }
 

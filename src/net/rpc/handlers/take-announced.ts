@@ -12,16 +12,12 @@ export interface TakeParts {
   ready(request: FindNode, session: Session): Promise<void> | undefined;
   /** Returns `undefined` if the next batch may be processed now, or else a promise to wait for. */
   turn(): Promise<void> | undefined;
-  /** Stores an announced contact. Returns the previous contact if it differs, or a Refusal. */
-  announced(
-    contact: EncodedContact,
-    session: Session,
-    afterMark?: number,
-  ): EncodedContact | undefined | Refusal;
-  withdrawn(contact: EncodedContact, session: Session): Refusal | undefined;
+  /** Stores an announced contact. Returns the other contacts of its id, or a Refusal. */
+  announced(contact: EncodedContact, session: Session, request: FindNode): Taken;
+  withdrawn(contact: EncodedContact, session: Session, request: FindNode): Refusal | undefined;
 }
 
-/** The previous contacts that differ from the announced ones, or the refusal of the request. */
+/** The other contacts of the announced ids, or the refusal of the request. */
 export type Taken = readonly EncodedContact[] | Refusal;
 
 /** Stores the request's contacts. While the work waits, the session is paused (backpressure). */
@@ -95,16 +91,16 @@ class BatchedIntake {
 
   #takeWithdrawn(i: number): Refusal | undefined {
     const contact = this.#request.withdrawn[i] as EncodedContact;
-    return this.#parts.withdrawn(contact, this.#session)?.within(`withdrawn[${i}]`);
+    return this.#parts.withdrawn(contact, this.#session, this.#request)?.within(`withdrawn[${i}]`);
   }
 
   #takeAnnounced(i: number): Refusal | undefined {
     const contact = this.#request.announced[i] as EncodedContact;
-    const outcome = this.#parts.announced(contact, this.#session, this.#request.afterMark);
+    const outcome = this.#parts.announced(contact, this.#session, this.#request);
     // Keep only the bytes: 3 KB of empty arrays take 40 KB when parsed.
     contact.forgetParsed();
     if (outcome instanceof Refusal) return outcome.within(`announced[${i}]`);
-    if (outcome !== undefined) this.#before.push(outcome);
+    this.#before.push(...outcome);
     return undefined;
   }
 }

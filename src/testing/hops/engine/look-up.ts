@@ -39,7 +39,7 @@ export async function find(
     roundTrips: cost.ms / nodes.roundTripMs,
   });
   const mayHold = askers?.has(asker) === false && nodes.closest(id, host).includes(asker.id);
-  if (mayHold && (await holds(asker, id))) return outcome(FREE, 0);
+  if (mayHold && (await holds(nodes, asker, id))) return outcome(FREE, 0);
   askers?.add(asker);
   const cost = meterOf(nodes, asker, id);
   // A reply triggers the next requests before its step is seen here, so its cost is taken on arrival.
@@ -95,12 +95,13 @@ function meterOf({ scenario }: SimulatedNodes, asker: LiveNode, id: string): () 
   return () => ({ ...cost(), requests });
 }
 
-/** A find that is aborted at once succeeds only if it needs no request. */
-async function holds({ node }: LiveNode, id: string): Promise<boolean> {
+/** A find that trusts copies, and is aborted before any time passes, succeeds only if it needs no request. */
+async function holds({ scenario }: SimulatedNodes, { node }: LiveNode, id: string): Promise<boolean> {
   const controller = new AbortController();
-  const finding = node.find(id, { signal: controller.signal });
+  const finding = node.find(id, { signal: controller.signal, maxAgeMs: Infinity }).catch(() => undefined);
+  await Promise.race([finding, scenario.sleep(0)]);
   controller.abort();
-  return (await finding.catch(() => undefined)) !== undefined;
+  return (await finding) !== undefined;
 }
 
 /** Ends without an error if the lookup times out or reaches no node. That is a result. */

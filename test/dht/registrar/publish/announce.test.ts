@@ -1,14 +1,12 @@
 import { expect } from 'chai';
 import { partsOfHolder } from '../../../../bench/lib/played-node.js';
 import { vectorClock } from '../../../../src/base/arbiter/vector-clock.js';
-import type { TransportInfo } from '../../../../src/base/contracts/transport.js';
 import type { Refusal } from '../../../../src/base/errors.js';
 import { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
 import { Arbitration } from '../../../../src/dht/contacts/arbitrate.js';
 import { Contacts } from '../../../../src/dht/contacts/contacts.js';
 import type { AckLevel } from '../../../../src/dht/registrar/publish/acks.js';
 import { type AnnounceParts, announce, withdraw } from '../../../../src/dht/registrar/publish/announce.js';
-import type { NodesQuery } from '../../../../src/net/rpc/client.js';
 import { encodedNodeOf } from '../../../support/contacts.js';
 import { expectCode } from '../../../support/expect-code.js';
 import { LookupNetwork, type LookupNetworkOptions } from '../../../support/lookup-network.js';
@@ -16,7 +14,10 @@ import { addressOf } from '../../../support/sessions.js';
 
 class Announced extends LookupNetwork {
   readonly refusals: Refusal[] = [];
-  readonly told: (readonly [TransportInfo, NodesQuery])[] = [];
+  /** The outranked contacts, whose hosts are told. */
+  readonly told: EncodedContact[] = [];
+  /** The holders that get the announce again. */
+  readonly missed: number[] = [];
   readonly contacts: Contacts;
   readonly deps: AnnounceParts;
   readonly own = this.version(1, 'here');
@@ -25,18 +26,20 @@ class Announced extends LookupNetwork {
     super(options);
     const node = encodedNodeOf('here');
     const now = () => this.runtime.now();
-    this.contacts = new Contacts(
-      partsOfHolder({
-        own: node,
-        now,
-        arbitration: new Arbitration(vectorClock().arbiter, now, () => {}),
-      }),
-    );
+    const arbitration = new Arbitration(vectorClock().arbiter, now, () => {});
+    this.contacts = new Contacts(partsOfHolder({ own: node, now, arbitration }));
     this.contacts.register(this.own);
     this.deps = {
       lookupRunner: this.lookupRunner,
       contacts: this.contacts,
-      notifyHost: async (host, query) => void this.told.push([host as TransportInfo, query]),
+      arbitration,
+      now,
+      holderCount: () => this.lookupRunner.k,
+      redelivery: {
+        toHolder: (holder) => this.missed.push(this.network.distanceOf(holder)),
+        toHost: (contact) => this.told.push(contact),
+        flush: async () => {},
+      },
       onBadAnswer: (_from, refusal) => this.refusals.push(refusal),
       onNotHeld: () => {},
     };
@@ -85,6 +88,13 @@ describe('announce', () => {
     expect(announced.tellees).to.include.members([2, 3]);
   });
 
+  it('repeats the announce to a holder that has not answered', async () => {
+    const announced = new Announced({ start: [6], knows });
+    announced.dead.add(2);
+    await announced.announce();
+    expect(announced.missed).to.deep.equal([2]);
+  });
+
   it('reports when too few holders have acknowledged', async () => {
     const announced = new Announced({ start: [6], knows, k: 6 });
     announced.dead.add(1);
@@ -127,28 +137,8 @@ describe('announce', () => {
       announced.holds.set(1, announced.own.contact);
       announced.conflicts.set(1, [announced.version(0, 'elsewhere')]);
       await announced.announce();
-      expect(announced.told.map(([host]) => host)).to.deep.equal([addressOf('elsewhere')]);
-      expect(announced.told[0]?.[1].announced).to.deep.equal([announced.own]);
+      expect(announced.told.map(({ contact }) => contact.transport)).to.deep.equal([addressOf('elsewhere')]);
       expect(announced.contacts.hosted(announced.id)).to.equal(announced.own);
-    });
-
-    it('does not notify itself of its own older contact', async () => {
-      const announced = new Announced({ start: [1] });
-      announced.holds.set(1, announced.own.contact);
-      announced.conflicts.set(1, [announced.version(0, 'here')]);
-      await announced.announce();
-      expect(announced.told).to.deep.equal([]);
-    });
-
-    it('notifies eight hosts at most', async () => {
-      const announced = new Announced({ start: [1] });
-      announced.holds.set(1, announced.own.contact);
-      announced.conflicts.set(
-        1,
-        Array.from({ length: 12 }, (_, i) => announced.version(0, `host-${i}`)),
-      );
-      await announced.announce();
-      expect(announced.told).to.have.length(8);
     });
   });
 

@@ -1,0 +1,55 @@
+// Random histories of plain nodes in virtual time, compared with the reference model in test/find-histories.
+
+import { historyOf, titleOf } from '../test/find-histories/history.js';
+import { commandOf, explain, run as runHistory } from '../test/find-histories/run.js';
+import type { flags } from './histories.js';
+import type { Given } from './lib/parameters.js';
+import { record } from './lib/results.js';
+import { printFigures } from './processes/figures.js';
+
+export async function runPlain(parameters: Given<typeof flags>): Promise<void> {
+  const { seed: first, seeds, only, shrink, trace } = parameters;
+  const byKind = new Map<string, number[]>();
+  const total = { checks: 0, exact: 0 };
+  const before = process.cpuUsage();
+  for (let seed = first; seed < first + seeds; seed++) {
+    const whole = historyOf(seed);
+    const steps = whole.steps.filter(({ index }) => only.length === 0 || only.includes(index));
+    if (trace) console.log(titleOf(whole));
+    const { failures, story, counts } = await runHistory(
+      { ...whole, steps },
+      { print: trace ? console.log : undefined },
+    );
+    total.checks += counts.checks;
+    total.exact += counts.exact;
+    if (failures.size === 0) continue;
+    for (const kind of failures.keys()) byKind.set(kind, [...(byKind.get(kind) ?? []), seed]);
+    console.log(`seed ${seed}, ${titleOf(whole)}: ${[...failures.keys()].join('; ')}`);
+    if (only.length > 0 && !trace) console.log(story.join('\n'));
+  }
+  const { user, system } = process.cpuUsage(before);
+  const kinds = [...byKind].sort(([, a], [, b]) => b.length - a.length);
+  for (const [kind, wrong] of kinds.slice(0, trace || only.length > 0 ? 0 : shrink)) {
+    const smallest = wrong.map(historyOf).reduce((a, b) => (b.nodes < a.nodes ? b : a));
+    console.log(`\n${await explain(smallest, kind)}`);
+  }
+  for (const [kind, wrong] of kinds) {
+    console.log(`\n${wrong.length} × ${kind}: seeds ${wrong.slice(0, 20).join(' ')}`);
+    console.log(`  ${commandOf(historyOf(wrong[0] as number))}`);
+  }
+  const wrong = [...new Set(kinds.flatMap(([, some]) => some))].sort((a, b) => a - b);
+  const figures = [
+    { name: 'histories', value: seeds, unit: '' },
+    { name: 'wrong ones', value: wrong.length, unit: '', most: 0 },
+    { name: 'checks', value: total.checks, unit: '' },
+    {
+      name: 'checks that allow one outcome',
+      value: (100 * total.exact) / Math.max(1, total.checks),
+      unit: '%',
+    },
+    { name: 'processor time of a history', value: (user + system) / 1_000 / seeds, unit: 'ms' },
+  ];
+  printFigures({ histories: { figures } });
+  if (wrong.length > 0) process.exitCode = 1;
+  record(parameters.json, { bench: 'histories', parameters, figures, wrong });
+}

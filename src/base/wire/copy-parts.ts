@@ -1,0 +1,114 @@
+// The bytes of the optional parts that tell where a copy comes from and how true it is. A reader throws a
+// Refusal if a part is too short. It ignores further bytes, so that later versions can add fields.
+
+import { bytesOfContactId, type ContactId, contactIdOfBytes } from '../id/contact-id.js';
+import { ByteReader } from './byte-reader.js';
+import { ByteWriter } from './byte-writer.js';
+import type { EncodedContact } from './contact-codec.js';
+import {
+  ANY_AGE,
+  type CopyFacts,
+  type HostWord,
+  type Origin,
+  type Question,
+  SILENCES,
+  type Wanted,
+} from './messages.js';
+import { copyOf } from './slab.js';
+
+const writer = new ByteWriter();
+const NO_HOST = new Uint8Array(0);
+
+/** The bytes that `write` produces, or `undefined` without a value. */
+export function partOf<Value>(
+  value: Value | undefined,
+  write: (writer: ByteWriter, value: Value) => unknown,
+): Uint8Array | undefined {
+  if (value === undefined) return undefined;
+  write(writer.start(0), value);
+  return copyOf(writer.frame(), 1);
+}
+
+/** Reads items up to the end of a part. */
+export function readAll<Item>(bytes: Uint8Array, read: (reader: ByteReader) => Item): Item[] {
+  const reader = new ByteReader(bytes);
+  const items: Item[] = [];
+  while (reader.at < bytes.length) items.push(read(reader));
+  return items;
+}
+
+export function writeStamp(to: ByteWriter, stamp: number): ByteWriter {
+  return to.u16(Math.floor(stamp / 2 ** 32)).u32(stamp >>> 0);
+}
+
+export function readStamp(reader: ByteReader): number {
+  return reader.u16('stamp') * 2 ** 32 + reader.u32('stamp');
+}
+
+export function writeHost(to: ByteWriter, host: ContactId | undefined): ByteWriter {
+  return to.short(host === undefined ? NO_HOST : bytesOfContactId(host));
+}
+
+export function readHost(reader: ByteReader): ContactId | undefined {
+  const bytes = reader.short('host');
+  return bytes.length === 0 ? undefined : contactIdOfBytes(bytes);
+}
+
+export function writeOrigin(to: ByteWriter, { stamp, host }: Origin): ByteWriter {
+  return writeHost(writeStamp(to, stamp), host);
+}
+
+export function readOrigin(reader: ByteReader): Origin {
+  return { stamp: readStamp(reader), host: readHost(reader) };
+}
+
+export function writeWanted(to: ByteWriter, { maxAgeMs, waitMs, alive }: Wanted): ByteWriter {
+  return to.u32(Math.min(maxAgeMs, ANY_AGE)).u16(waitMs).u8(Number(alive));
+}
+
+export function readWanted(reader: ByteReader): Wanted {
+  const maxAgeMs = reader.u32('max age');
+  return {
+    maxAgeMs: maxAgeMs === ANY_AGE ? Infinity : maxAgeMs,
+    waitMs: reader.u16('wait'),
+    alive: reader.u8('alive') === 1,
+  };
+}
+
+export function writeFacts(to: ByteWriter, facts: CopyFacts): ByteWriter {
+  const { ageMs, isMerge, silence } = facts;
+  return writeOrigin(to, facts)
+    .u32(Math.min(ageMs, ANY_AGE))
+    .u8(Number(isMerge))
+    .u8(SILENCES.indexOf(silence));
+}
+
+export function readFacts(reader: ByteReader): CopyFacts {
+  return {
+    stamp: readStamp(reader),
+    host: readHost(reader),
+    ageMs: reader.u32('age'),
+    isMerge: reader.u8('merge') === 1,
+    silence: SILENCES[reader.u8('silence')] ?? 'all',
+  };
+}
+
+export function writeQuestion(to: ByteWriter, { host, isOutranked }: Question): ByteWriter {
+  return writeHost(to, host).u8(Number(isOutranked));
+}
+
+export function readQuestion(reader: ByteReader): Question {
+  return { host: readHost(reader), isOutranked: reader.u8('outranked') === 1 };
+}
+
+export function writeWord(to: ByteWriter, word: HostWord): ByteWriter {
+  const { isStarting, better } = word;
+  writeOrigin(to, word).u8(Number(isStarting));
+  return better === undefined ? to.u8(0) : writeOrigin(to.u8(1).long(better.contact.bytes), better);
+}
+
+export function readWord(reader: ByteReader, readBetter: () => EncodedContact | undefined): HostWord {
+  const word = { stamp: readStamp(reader), host: readHost(reader), isStarting: reader.u8('starting') === 1 };
+  const contact = readBetter();
+  return contact === undefined ? word : { ...word, better: { contact, ...readOrigin(reader) } };
+}

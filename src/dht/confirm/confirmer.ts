@@ -1,0 +1,92 @@
+// Computes the value of an id from copies, and asks the hosts of those that are too old. Holders run it before
+// they answer. Finders run it for their own replicas, and for answers that no holder has confirmed.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { limits } from '../../base/limits.js';
+import type { Wanted } from '../../base/wire/messages.js';
+import { type Copy, isYoung, NEVER, type Word } from '../contacts/copy.js';
+import type { Values } from '../contacts/values.js';
+import type { HostChecks } from './host-checks.js';
+
+export interface ConfirmerParts {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly contacts: { readonly values: Values };
+  readonly hostChecks: Pick<HostChecks, 'askWithin'>;
+}
+
+export interface Needs extends Wanted {
+  /** Whether a refused connection counts as a denial. Default: as silence. */
+  readonly dropsRefused?: boolean;
+}
+
+/** The most better contacts that one call follows. Each host may name one. */
+const MAX_NAMED = 3;
+/** A burst of dials to hosts that other hosts have named. They refill at limits.verificationsPerSecond. */
+const NAMED_AT_ONCE = 100;
+
+export class Confirmer {
+  readonly #parts: ConfirmerParts;
+  /** When the allowance of dials to named hosts is full again. */
+  #namedFullAt = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: ConfirmerParts) {
+    this.#parts = parts;
+  }
+
+  /** The value. It is a promise only if a host must be asked, and it never rejects. */
+  valueOf(copies: readonly Copy[], needs: Needs): Copy | undefined | Promise<Copy | undefined> {
+    const since = this.#parts.options.runtime.now() - needs.maxAgeMs;
+    const value = this.#parts.contacts.values.of(copies);
+    const deciding = value?.isMerge ? copies : value === undefined ? [] : [value];
+    return deciding.every((copy) => isYoung(copy, since)) ? value : this.#confirm(copies, since, needs);
+  }
+
+  /** Asks all hosts at once, so that a silent winner leaves time for the next best. */
+  async #confirm(copies: readonly Copy[], since: number, needs: Needs): Promise<Copy | undefined> {
+    const { contacts, hostChecks, options } = this.#parts;
+    const { values } = contacts;
+    const deadline = options.runtime.now() + needs.waitMs;
+    const met = [...copies];
+    const living = new Set(copies);
+    const silent: Copy[] = [];
+    const open = new Map<Copy, Promise<void>>();
+    const ask = (copy: Copy) => {
+      const word = hostChecks.askWithin(copy, deadline - options.runtime.now(), needs.maxAgeMs);
+      open.set(
+        copy,
+        word.then((answer) => onWord(copy, answer)),
+      );
+    };
+    const onWord = (copy: Copy, word: Word) => {
+      open.delete(copy);
+      living.delete(copy);
+      if (word.type === 'confirmed') living.add(word.copy);
+      else if (copy.seenAt !== NEVER && word.type === 'trusted') living.add(copy);
+      else if (copy.seenAt !== NEVER && word.type === 'silent' && !(word.isRefused && needs.dropsRefused))
+        silent.push(copy);
+      const better = 'better' in word ? word.better : undefined;
+      if (better === undefined || met.some(({ contact }) => contact.equals(better.contact))) return;
+      if (met.push(better) > copies.length + MAX_NAMED || !this.#mayDialNamed()) return;
+      living.add(better);
+      ask(better);
+    };
+    for (const copy of copies) if (!isYoung(copy, since)) ask(copy);
+    while (open.size > 0) {
+      const value = values.of([...living]) as Copy;
+      if (!value.isMerge && !open.has(value)) break;
+      await (open.get(value) ?? Promise.all(open.values()));
+    }
+    const known = [...living].filter((copy) => !open.has(copy));
+    // A merge counts only together with a host.
+    if (known.some(({ isMerge }) => !isMerge)) return values.among(known, silent, needs.alive);
+    return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
+  }
+
+  #mayDialNamed(): boolean {
+    const now = this.#parts.options.runtime.now();
+    const intervalMs = 1_000 / limits.verificationsPerSecond;
+    if (this.#namedFullAt - now >= NAMED_AT_ONCE * intervalMs) return false;
+    this.#namedFullAt = Math.max(now, this.#namedFullAt) + intervalMs;
+    return true;
+  }
+}

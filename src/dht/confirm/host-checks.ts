@@ -1,0 +1,139 @@
+// Asks hosts whether they still have their registrations. One PING at a time goes to a host, for all copies
+// that wait. The answers update the stores, even if they come too late for the caller.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError, isRefused } from '../../base/errors.js';
+import { binaryText } from '../../base/id/bytes.js';
+import { limits } from '../../base/limits.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { LatestMap } from '../../base/runtime/latest-map.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { type Resolvers, withResolvers } from '../../base/runtime/with-resolvers.js';
+import { isRelayedOnly } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { batchesOf } from '../../base/wire/frames.js';
+import { CLAIM_HASH_BYTES } from '../../base/wire/messages.js';
+import { wasNotDialled } from '../../net/session/dial-policy.js';
+import { type Copy, hostKeyOf, type Word } from '../contacts/copy.js';
+import { askAbout, askClaims, type QuestionParts, SILENT } from './questions.js';
+
+export interface HostChecksParts extends QuestionParts {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly alarms: Alarms;
+  readonly reports: { fault(error: unknown): void };
+}
+
+interface Check extends Resolvers<Word> {
+  readonly copy: Copy;
+  isOutranked: boolean;
+}
+
+interface Host {
+  /** By the bytes of the contact. Bounded by the copies that this node has. */
+  readonly waiting: Map<string, Check>;
+  /** When the PING in flight was sent. */
+  askedAt: number;
+}
+
+/** How long a host's silence is remembered. A caller that wants younger news asks again after MIN_SILENCE_MS. */
+const SILENCE_MS = 5_000;
+const MIN_SILENCE_MS = 1_000;
+/** Copies in one batch. Each may need a PING of its own, and a relay passes on only 64 at a time. */
+const BATCH = 48;
+const TRUSTED: Word = Object.freeze({ type: 'trusted' });
+
+export class HostChecks {
+  readonly #parts: HostChecksParts;
+  // The hosts that are being asked. Bounded by the copies that this node has.
+  readonly #hosts = new LazyMap<string, Host>();
+  readonly #silent = new LatestMap<string, { readonly word: Word; readonly at: number }>(limits.silentHosts);
+
+  constructor(parts: HostChecksParts) {
+    this.#parts = parts;
+  }
+
+  get silentHosts(): number {
+    return this.#silent.size;
+  }
+
+  /** The host's word, from after this call. `isOutranked` makes the host ask the holders. Never rejects. */
+  ask(copy: Copy, isOutranked = false): Promise<Word> {
+    const key = hostKeyOf(copy.contact, copy.host);
+    const running = this.#hosts.get(key);
+    const host = running ?? { waiting: new Map(), askedAt: this.#now };
+    const text = binaryText(copy.contact.bytes);
+    const check = host.waiting.get(text) ?? { copy, isOutranked, ...withResolvers<Word>() };
+    check.isOutranked ||= isOutranked;
+    host.waiting.set(text, check);
+    if (running === undefined) void this.#run(key, host);
+    return check.promise;
+  }
+
+  /** Like `ask`, but the host is silent if it has just been so, or if it does not answer within `waitMs`. */
+  askWithin(copy: Copy, waitMs: number, maxAgeMs: number): Promise<Word> {
+    const key = hostKeyOf(copy.contact, copy.host);
+    const silent = this.#silent.get(key);
+    const silentMs = Math.min(SILENCE_MS, Math.max(maxAgeMs, MIN_SILENCE_MS));
+    if (silent !== undefined && this.#now - silent.at < silentMs) return Promise.resolve(silent.word);
+    const word = this.ask(copy);
+    return new Promise((resolve) => {
+      const { askedAt } = this.#hosts.get(key) as Host;
+      const alarm = this.#parts.alarms.at(askedAt + waitMs, () => resolve(SILENT));
+      void word.then(resolve).then(() => alarm.cancel());
+    });
+  }
+
+  /** The host of the contact has just announced it. */
+  heardFrom(contact: EncodedContact, { id }: EncodedContact): void {
+    if (this.#silent.size > 0) this.#silent.delete(hostKeyOf(contact, id));
+  }
+
+  get #now(): number {
+    return this.#parts.options.runtime.now();
+  }
+
+  async #run(key: string, host: Host): Promise<void> {
+    this.#hosts.set(key, host);
+    await undefined; // copies that are asked in one loop share a PING
+    while (host.waiting.size > 0) {
+      const bytesOf = ([, { copy }]: [string, Check]) => 1 + copy.contact.idBytes.length + CLAIM_HASH_BYTES;
+      const [batch = []] = batchesOf(limits.partsBytes, host.waiting, bytesOf, BATCH);
+      for (const [text] of batch) host.waiting.delete(text);
+      const checks = batch.map(([, check]) => check);
+      host.askedAt = this.#now;
+      try {
+        await this.#askAll(checks, host.askedAt);
+        this.#silent.delete(key);
+      } catch (error) {
+        const word = this.#failed(key, error);
+        for (const check of [...checks, ...host.waiting.values()]) check.resolve(word);
+        break;
+      }
+    }
+    this.#hosts.delete(key);
+  }
+
+  async #askAll(checks: readonly Check[], askedAt: number): Promise<void> {
+    const { contacts } = this.#parts;
+    const copies = checks.map(({ copy }) => copy);
+    const isBatch = copies.length > 1 && !isRelayedOnly((copies[0] as Copy).contact);
+    const known = isBatch ? await askClaims(copies, this.#parts, askedAt) : [];
+    const askOne = async ({ copy, isOutranked, resolve }: Check, i: number) => {
+      const word = (!isOutranked && known[i]) || (await askAbout(copy, isOutranked, this.#parts, askedAt));
+      if (word.type === 'confirmed') contacts.replicas.confirmed(copy, word.copy);
+      else if (word.type === 'denied') contacts.replicas.denied(copy, askedAt);
+      resolve(word);
+    };
+    await Promise.all(checks.map(askOne));
+  }
+
+  #failed(key: string, error: unknown): Word {
+    if (!(error instanceof DisgoverError)) this.#parts.reports.fault(error);
+    else if (wasNotDialled(error)) return TRUSTED;
+    // Our own overload says nothing about the host.
+    else if (error.code === 'ERR_BUSY') return SILENT;
+    const word: Word = { type: 'silent', isRefused: isRefused(error) };
+    this.#silent.set(key, { word, at: this.#now });
+    return word;
+  }
+}

@@ -1,0 +1,45 @@
+// Tells hosts that they are outranked, if the winner's host cannot. Such a host then announces again, and
+// learns the value from the holders. So a false notice costs it no more than that announce.
+
+import { limits } from '../../base/limits.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import { type Copy, hostKeyOf } from '../contacts/copy.js';
+import type { HostChecks } from './host-checks.js';
+
+export interface NoticesParts {
+  readonly alarms: Alarms;
+  readonly hostChecks: Pick<HostChecks, 'ask'>;
+}
+
+/** A silent host is asked for three minutes. One that is away for longer notices that, and republishes. */
+const ATTEMPTS = 12;
+const PAUSE_MS = 15_000;
+
+export class Notices {
+  readonly #parts: NoticesParts;
+  // By id and host. Bounded by limits.noticesAtOnce.
+  readonly #running = new Set<string>();
+
+  constructor(parts: NoticesParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#running.size;
+  }
+
+  tell(loser: Copy): void {
+    const key = `${loser.contact.id} ${hostKeyOf(loser.contact, loser.host)}`;
+    if (this.#running.has(key) || this.#running.size >= limits.noticesAtOnce) return;
+    this.#running.add(key);
+    void this.#tell(loser).then(() => this.#running.delete(key));
+  }
+
+  async #tell(loser: Copy): Promise<void> {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const word = await this.#parts.hostChecks.ask(loser, true);
+      if (word.type !== 'silent' || word.isRefused) return;
+      await this.#parts.alarms.sleep(PAUSE_MS);
+    }
+  }
+}

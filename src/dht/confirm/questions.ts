@@ -1,0 +1,117 @@
+// The PINGs that ask a host about its registrations, and the meaning of their answers.
+
+import type { TransportInfo } from '../../base/contracts/transport.js';
+import { DisgoverError } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { addressesOf, addressKey, haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
+import { claimOf } from '../../base/wire/claims.js';
+import { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Ping, Question } from '../../base/wire/messages.js';
+import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
+import type { Arbitration } from '../contacts/arbitrate.js';
+import type { Contacts } from '../contacts/contacts.js';
+import { type Copy, hearsay, type Word } from '../contacts/copy.js';
+import { type AskingParts, askRelays } from '../relay/ask-host.js';
+import { wordOfReleased } from './released.js';
+
+export const SILENT: Word = Object.freeze({ type: 'silent', isRefused: false });
+
+export interface QuestionParts extends AskingParts {
+  readonly contacts: Pick<Contacts, 'replicas' | 'screening'>;
+  readonly arbitration: Arbitration;
+  readonly registrar: { wordOn(id: ContactId, question: Question): HostAnswer };
+}
+
+/** Asks about many copies of one host. The result lacks those that need `askAbout`. @throws as a ping. */
+export async function askClaims(
+  copies: readonly Copy[],
+  parts: QuestionParts,
+  seenAt: number,
+): Promise<readonly (Word | undefined)[]> {
+  const [first] = copies as [Copy];
+  if (isOurs(first, parts)) return [];
+  const claims = copies.map(({ contact }) => claimOf(contact));
+  const [{ confirmed }, { id: host }] = await askDirectly(
+    first,
+    { id: parts.self.contact.idBytes, claims },
+    parts,
+  );
+  return copies.map((copy, i) =>
+    confirmed?.[i] ? { type: 'confirmed', copy: { ...copy, seenAt, host } } : undefined,
+  );
+}
+
+/** Asks the host of one copy, through its relays if it cannot be dialled. @throws as a ping. */
+export async function askAbout(
+  asked: Copy,
+  isOutranked: boolean,
+  parts: QuestionParts,
+  seenAt: number,
+): Promise<Word> {
+  const { contact } = asked;
+  const read = (answer: HostAnswer, host: ContactId | undefined) =>
+    wordOf(asked, answer, { ...asked, seenAt, host }, parts);
+  if (isOurs(asked, parts)) {
+    const answer = parts.registrar.wordOn(contact.id, { isOutranked });
+    return answer.contact === undefined ? { type: 'denied' } : read(answer, parts.self.contact.id);
+  }
+  if (!isRelayedOnly(contact)) {
+    const [pong, from] = await askDirectly(asked, { id: contact.idBytes, question: { isOutranked } }, parts);
+    return read(pong, from.id);
+  }
+  const answer = await askRelays(contact, parts, undefined, { host: asked.host, isOutranked });
+  // A relay's empty answer is silence.
+  return (answer.contact ?? answer.word) ? read(answer, asked.host ?? answer.word?.host) : SILENT;
+}
+
+function isOurs({ contact, host }: Copy, { self }: QuestionParts): boolean {
+  return host === self.contact.id || self.isAt(addressesOf(contact));
+}
+
+/** A dial that names the node can use an open session, and needs no signature if the two have met. */
+async function askDirectly(
+  { contact, host }: Copy,
+  ping: Pick<Ping, 'id' | 'claims' | 'question'>,
+  { client, routing, self }: QuestionParts,
+) {
+  if (!self.canDial(contact))
+    throw new DisgoverError('NO_TRANSPORT_FOR', 'no address that this node can dial');
+  const addresses = addressesOf(contact);
+  if (host === undefined) return client.confirm(addresses, ping);
+  try {
+    const answer = await client.confirm(EncodedContact.from({ id: host, transport: addresses }), ping);
+    // An open session may lead to a node that only claims the address.
+    const [, from, dialledAt] = answer;
+    const isThere = (address: TransportInfo) =>
+      (dialledAt && addressKey(dialledAt) === addressKey(address)) || routing.hasAnsweredAt(address, from);
+    if (addresses.some(isThere)) return answer;
+  } catch (error) {
+    // The host may have restarted with another key.
+    if ((error as DisgoverError).code !== 'ERR_ID_MISMATCH') throw error;
+  }
+  return client.confirm(addresses, ping);
+}
+
+/** `seen`: the copy as it is if the host confirms it. */
+function wordOf(
+  asked: Copy,
+  { contact, word }: HostAnswer,
+  seen: Copy,
+  { contacts, arbitration }: QuestionParts,
+): Word {
+  if (contact === undefined) return word?.isStarting ? SILENT : { type: 'denied' };
+  const isValid = (other: EncodedContact) =>
+    other.id === asked.contact.id && !contacts.screening.refusalOf(other);
+  const named = word?.better;
+  const better = named && isValid(named.contact) ? hearsay(named.contact, asked.until, named) : undefined;
+  const copy = { ...seen, stamp: word?.stamp ?? asked.stamp };
+  if (contact.equals(asked.contact)) return { type: 'confirmed', copy, better };
+  if (!isValid(contact)) return { type: 'denied' };
+  if (word === undefined) return wordOfReleased(asked, copy, contact, arbitration);
+  const next: Word = { type: 'confirmed', copy: { ...copy, contact }, better };
+  if (isRelayedOnly(asked.contact)) return word.host === seen.host && isRelayedOnly(contact) ? next : SILENT;
+  // Another address counts once the host has answered there.
+  return haveSameAddresses(contact, asked.contact)
+    ? next
+    : { type: 'denied', better: hearsay(contact, asked.until, word) };
+}

@@ -1,0 +1,241 @@
+// The events in the life of a held copy: its host announces, confirms, denies or withdraws it. They change only
+// the copy of that host, whatever the arbiter prefers.
+
+import { Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { wallClock } from '../../base/runtime/wall-clock.js';
+import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { isWithin } from '../routing/reach.js';
+import { reportConflict } from './conflict.js';
+import { type Copy, isSameHost, lifetimeMsOf, NEVER } from './copy.js';
+import type { ContactStores, ContactsParts } from './parts.js';
+import {
+  hostOf,
+  isHostOrRelay,
+  mayReplace,
+  refusalIfForeign,
+  refusalOfAnnounce,
+  type Sender,
+} from './rights.js';
+import type { Screening } from './screening.js';
+
+interface Stores extends ContactStores {
+  readonly screening: Screening;
+  copiesOf(id: ContactId): readonly Copy[];
+  isBuriedBy(withdrawn: EncodedContact, contact: EncodedContact): boolean;
+  rank(id: ContactId, other?: Copy, keepsRival?: boolean, isConfirmed?: boolean): void;
+}
+
+/** The most copies of other hosts that an announcer is told of. */
+const MAX_RIVALS = 8;
+
+export class Replicas {
+  readonly #parts: ContactsParts;
+  readonly #stores: Stores;
+
+  constructor(parts: ContactsParts, stores: Stores) {
+    this.#parts = parts;
+    this.#stores = stores;
+  }
+
+  /**
+   * Returns the other contacts of the id, which the host should know, or `undefined` if a third node has only
+   * repeated a signed contact. `isStray`: we are no holder, so we only update an id that we have.
+   */
+  announced(contact: EncodedContact, sender: Sender, isStray = false) {
+    const { arbitration, options, self } = this.#parts;
+    const { held, registrations, values } = this.#stores;
+    const { id } = contact;
+    const verdict = this.#verdictOn(contact, sender, false);
+    if (verdict instanceof Refusal) return verdict;
+    if (id === self.contact.id)
+      return reportConflict(this.#parts, self.contact, contact) ? [self.contact] : [];
+    if (verdict.isEcho) return undefined;
+    const foreign = refusalOfAnnounce(contact, sender);
+    if (foreign !== undefined && !verdict.isVouched) return foreign;
+    const buried = held.tombstones.of(id, sender.from.id);
+    if (buried !== undefined && verdict.isVouched && arbitration.keeps(buried, contact)) return [buried];
+    const before = held.of(id);
+    if (isStray && before.length === 0 && !registrations.has(id)) return [];
+
+    const now = options.runtime.now();
+    const same = before.find((copy) => isOf(copy, contact));
+    // A host of an earlier release sends no stamp, and a relay of one names no host.
+    const stamp = contact.stamp ?? same?.stamp ?? Math.floor(wallClock(options.runtime));
+    const host = hostOf(contact, sender) ?? same?.host;
+    // An announce that its host's withdrawal has overtaken looks like a new one, so the host is asked.
+    const mayBeLate =
+      buried && haveSameAddresses(buried, contact) && this.#stores.isBuriedBy(buried, contact);
+    // A third node's announce is not the host's word, and a loser's word must name the winner.
+    const ageMs = foreign !== undefined || sender.knowsRival ? limits.registrationMs : 0;
+    const seenAt = mayBeLate ? NEVER : now - ageMs;
+    const copy = { contact, until: now + lifetimeMsOf(contact), seenAt, stamp, host };
+    const ended = verdict.isVouched ? undefined : held.tombstones.of(id);
+    const previous = values.of(this.#stores.copiesOf(id));
+    const value = this.#hold(copy, (other) => mayReplace(other, contact, sender), same === undefined);
+    // The new version should follow the withdrawn one, which caches may still have.
+    if (previous === undefined)
+      return ended && !ended.equals(contact) && arbitration.keeps(ended, contact) && !values.isSet(copy)
+        ? [ended]
+        : [];
+    // The announcer tells the hosts that it can dial.
+    const canTell = sender.reach !== undefined && isWithin(sender.reach, previous.contact);
+    if (same === undefined && value === copy && !canTell) this.#tell(previous, copy);
+    if (arbitration.isPart(contact)) return [];
+    const latest = held.of(id).toSorted((a, b) => b.stamp - a.stamp);
+    const others = value.isMerge ? [value] : [value, previous, ...latest.slice(0, MAX_RIVALS)];
+    const named = [contact, ...others.map((other) => other.contact)];
+    return named.filter((one, i) => named.findIndex((other) => other.equals(one)) === i).slice(1);
+  }
+
+  withdrawn(contact: EncodedContact, sender: Sender): Refusal | undefined {
+    const { arbitration, self } = this.#parts;
+    const { held, cache, registrations } = this.#stores;
+    const { id } = contact;
+    const verdict = this.#verdictOn(contact, sender, true);
+    if (verdict instanceof Refusal) return verdict;
+    const { isVouched } = verdict;
+    const refusal = isVouched ? undefined : refusalIfForeign(contact, sender);
+    if (refusal !== undefined || id === self.contact.id) return refusal;
+    const isOfSender = (copy: Copy) => isVouched || mayReplace(copy, contact, sender);
+    // A late withdrawal and that of a restarted host look alike, so the host of a better copy is asked.
+    const isBetter = (copy: Copy) => !arbitration.isPart(contact) && arbitration.keeps(copy.contact, contact);
+    const before = held.of(id);
+    const after = before.flatMap((copy) => {
+      if (!isOfSender(copy)) return copy;
+      return isBetter(copy) ? { ...copy, seenAt: isVouched ? copy.seenAt : NEVER } : [];
+    });
+    held.set(id, after);
+    // Any node may clear the cache entry: that only makes the next find ask the network.
+    cache.delete(id);
+    const isProved = isVouched || after.length < before.length;
+    if (!after.some(isOfSender)) held.tombstones.add(contact, isProved ? undefined : sender.from.id);
+    const rival = registrations.rival(id);
+    if (rival !== undefined && isOfSender(rival) && !isBetter(rival)) this.#stores.rank(id);
+    return undefined;
+  }
+
+  /** The host of `asked` has the registration `copy`. It is stored if we hold or host the id. */
+  confirmed(asked: Copy, copy: Copy): void {
+    const { held, registrations } = this.#stores;
+    const { id } = copy.contact;
+    const copies = held.of(id);
+    const stored = copies.find((other) => isOf(other, asked.contact));
+    // An announce after the question is the later word.
+    if (stored !== undefined && stored.seenAt > copy.seenAt) return;
+    if (stored !== undefined && isOf(stored, copy.contact)) {
+      const renewed = { ...stored, seenAt: copy.seenAt, stamp: copy.stamp, host: stored.host ?? copy.host };
+      held.set(id, copies.with(copies.indexOf(stored), renewed));
+    } else if (copies.length > 0 || registrations.has(id)) this.handedOver(copy, stored);
+  }
+
+  /** The host has answered a question from `askedAt`, and does not have the registration. */
+  denied({ contact }: Copy, askedAt: number): void {
+    const { held, cache, registrations } = this.#stores;
+    const { id } = contact;
+    const isEnded = (copy: Copy | undefined) => copy && copy.seenAt <= askedAt && isOf(copy, contact);
+    const copies = held.of(id);
+    const others = copies.filter((copy) => !isEnded(copy));
+    held.set(id, others);
+    // A denial does not free a signed name.
+    if (this.#parts.admission?.hasOwners && others.length < copies.length) held.tombstones.add(contact);
+    if (isEnded(cache.get(id))) cache.delete(id);
+    if (isEnded(registrations.rival(id))) this.#stores.rank(id);
+  }
+
+  /** Stores a copy that its host has confirmed but not announced here, in place of `former`. */
+  handedOver(copy: Copy, former?: Copy): void {
+    const { held, screening, values } = this.#stores;
+    const { contact } = copy;
+    if (copy.host === this.#parts.self.contact.id || screening.refusalOf(contact)) return;
+    if (held.has(contact)) return former && this.denied(former, copy.seenAt);
+    const previous = values.of(this.#stores.copiesOf(contact.id));
+    // Only a relay could have lied about the host.
+    const isReplaced = (other: Copy) =>
+      (former && isOf(other, former.contact)) || (!isRelayedOnly(contact) && isSameHost(other, copy));
+    const value = this.#hold(copy, isReplaced, true);
+    // The two hosts may never have heard of each other.
+    if (previous !== undefined) this.#tell(value === copy ? previous : copy, value);
+  }
+
+  /** Other holders have this merge. In this way a new holder gets the members of hosts that have gone. */
+  merged(merge: Copy): void {
+    const copies = this.#stores.held.of(merge.contact.id);
+    if (copies.length > 0) this.#store(merge.contact.id, [...copies, merge]);
+  }
+
+  /** Another node now answers at the address of `node`, which ends its parts of sets. */
+  replaced(node: EncodedContact): void {
+    const isEnded = ({ contact, host }: Copy) => host === node.id && this.#parts.arbitration.isPart(contact);
+    this.#stores.held.dropWhere(({ host }) => host === node.id, isEnded);
+  }
+
+  #verdictOn(contact: EncodedContact, sender: Sender, isWithdrawal: boolean) {
+    const parsed = contact.parse();
+    if (parsed instanceof Refusal) return parsed;
+    const isFromHost = this.#parts.admission !== undefined && isHostOrRelay(contact, sender);
+    return this.#stores.screening.verdictOn(contact, {
+      from: sender.from,
+      isAnnounced: true,
+      isWithdrawal,
+      isFromHost,
+    });
+  }
+
+  /** Stores a copy in place of those of its host, and returns the value of its id. */
+  #hold(copy: Copy, isReplaced: (copy: Copy) => boolean, isNew: boolean): Copy {
+    const { admission, arbitration, registrar } = this.#parts;
+    const { held, cache, registrations, values } = this.#stores;
+    const { contact } = copy;
+    const { id } = contact;
+    const before = held.of(id);
+    const isOwned = admission?.hasOwners === true;
+    const copies = [...before.filter((other) => !(isOwned ? isOf(other, contact) : isReplaced(other))), copy];
+    const isFull = copies.filter(({ isMerge }) => !isMerge).length > (isOwned ? 1 : limits.partsOfContact);
+    const dropped = isFull ? (values.worstOf(copies) ?? copy) : undefined;
+    this.#store(
+      id,
+      copies.filter((other) => other !== dropped),
+    );
+    if (isNew) held.tombstones.forget(id, copy.host);
+    if (isNew) cache.delete(id);
+    const own = registrations.own(id);
+    const incumbent = own ?? before[0]?.contact;
+    const standing = incumbent && values.of(this.#stores.copiesOf(id));
+    const value = standing === undefined || isOf(standing, contact) ? copy : standing;
+    if (isNew && incumbent !== undefined && value !== copy && !arbitration.isPart(contact))
+      reportConflict(this.#parts, value.isMerge ? incumbent : value.contact, contact, value.contact);
+    if (own === undefined) return value;
+    const rival = registrations.rival(id);
+    if (rival === undefined && value === copy) registrations.overtaken.add(own);
+    this.#stores.rank(id, copy, rival !== undefined && !isSameHost(rival, copy), copy.seenAt !== NEVER);
+    if (isNew && registrations.rival(id) === undefined) registrar.onClaimRefused(id);
+    return value;
+  }
+
+  /** Stores the copies of an id. Those of a set without leases are also merged into its lasting merge. */
+  #store(id: ContactId, copies: readonly Copy[]): void {
+    const { arbitration } = this.#parts;
+    const { held, values } = this.#stores;
+    const value = values.of(copies) as Copy;
+    const hosted = copies.filter(({ isMerge }) => !isMerge);
+    if (arbitration.isPart(value.contact)) return held.set(id, hosted);
+    // What another node calls a merge may be a lie. It expires, unless our arbiter is one that merges.
+    const isLasting = value.isMerge && arbitration.merges(value.contact);
+    const merge = isLasting ? { ...value, until: Infinity } : copies.findLast(({ isMerge }) => isMerge);
+    held.set(id, merge === undefined ? hosted : [{ ...merge, seenAt: Infinity }, ...hosted]);
+  }
+
+  #tell(loser: Copy, winner: Copy): void {
+    const isOurs = loser.host === this.#parts.self.contact.id;
+    if (!isOurs && !loser.isMerge && !this.#stores.values.isSet(winner) && !isSameHost(loser, winner))
+      this.#parts.notices.tell(loser);
+  }
+}
+
+/** Whether the copy is a host's copy of exactly this contact. */
+function isOf(copy: Copy, contact: EncodedContact): boolean {
+  return !copy.isMerge && copy.contact.equals(contact);
+}

@@ -1,0 +1,91 @@
+// Which contacts of other nodes may count at all: the arbiter's admission and the extensions have a veto.
+
+import type { Verdict } from '../../base/contracts/arbiter.js';
+import type { Staleness } from '../../base/contracts/extension.js';
+import { Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Circumstances } from './admission.js';
+import { reportConflict } from './conflict.js';
+import { type Copy, lifetimeMsOf, NEVER } from './copy.js';
+import type { ContactStores, ContactsParts } from './parts.js';
+
+/** `known` counts only if this node has no version of the id. */
+type How = Partial<Omit<Circumstances, 'from'>> & { readonly from?: EncodedContact | undefined };
+
+/** Within this time after its announce, a part is in the cluster list of every member. */
+const LISTED_MS = 5_000;
+const NOT_VOUCHED: Verdict = Object.freeze({ isVouched: false });
+
+export class Screening {
+  readonly #parts: ContactsParts;
+  readonly #stores: ContactStores;
+
+  constructor(parts: ContactsParts, stores: ContactStores) {
+    this.#parts = parts;
+    this.#stores = stores;
+  }
+
+  /** A Refusal if the contact does not parse, or the arbiter's admission keeps it out. */
+  verdictOn(contact: EncodedContact, how: How): Verdict | Refusal {
+    const parsed = contact.parse();
+    if (parsed instanceof Refusal) return parsed;
+    const { admission, reports, self } = this.#parts;
+    if (admission === undefined || contact.id === self.contact.id) return NOT_VOUCHED;
+    const { from, isWithdrawal = false, isAnnounced = false, isFromHost = false } = how;
+    const known = this.#owned(contact.id) ?? how.known;
+    const verdict = admission.ask(contact, { known, isWithdrawal, isAnnounced, isFromHost, from: from?.id });
+    if (known === undefined) return verdict;
+    // Two keys claim the id, and this node cannot tell which one owns it.
+    if (verdict instanceof Refusal && verdict.code === 'ID_KEY_MISMATCH')
+      reportConflict(this.#parts, known, contact);
+    else if (!(verdict instanceof Refusal) && verdict.isEquivocal)
+      reports.happened('equivocation', { incumbent: known.contact, candidate: contact.contact });
+    known.forgetParsed(); // or refused announces would leave each registration parsed
+    return verdict;
+  }
+
+  refusalOf(contact: EncodedContact, how: How = {}): Refusal | undefined {
+    const verdict = this.verdictOn(contact, how);
+    return verdict instanceof Refusal ? verdict : undefined;
+  }
+
+  /** How stale the copy is, judged by dead hosts and extensions. `undefined` if they have no objection. */
+  staleness({ contact, isMerge }: Pick<Copy, 'contact' | 'isMerge'>): Staleness | undefined {
+    const { extensions, arbitration, self } = this.#parts;
+    if (isMerge) return undefined;
+    if (this.#stores.deadHosts.hasHostOf(contact)) return 'ended';
+    const staleness = extensions?.isEmpty === false ? extensions.vet(contact) : undefined;
+    if (staleness === undefined || arbitration.isPart(contact)) return undefined;
+    if (staleness === 'ended' || !haveSameAddresses(contact, self.contact)) return staleness;
+    return this.#stores.registrations.own(contact.id)?.equals(contact) ? undefined : 'ended';
+  }
+
+  /** Leaves out the copies that have ended for an extension. Its own contact of the id takes their place. */
+  vetted(id: ContactId, copies: readonly Copy[]): readonly Copy[] {
+    const { extensions, arbitration, options } = this.#parts;
+    if (extensions?.isEmpty !== false && this.#stores.deadHosts.size === 0) return copies;
+    const now = options.runtime.now();
+    const isListed = ({ contact, host, until }: Copy) =>
+      host &&
+      now >= until - lifetimeMsOf(contact) + LISTED_MS &&
+      extensions?.covers(host) &&
+      arbitration.isPart(contact);
+    const vetted = copies.flatMap((copy) => {
+      const staleness = isListed(copy) ? 'ended' : this.staleness(copy);
+      return staleness === 'ended' ? [] : staleness === 'doubtful' ? { ...copy, seenAt: NEVER } : copy;
+    });
+    const contact = vetted.length < copies.length ? extensions?.find(id) : undefined;
+    if (contact === undefined || vetted.some((copy) => copy.contact.equals(contact))) return vetted;
+    return [...vetted, { contact, until: now + limits.cacheMs, seenAt: now, stamp: 0 }];
+  }
+
+  /** The version that shows the owner of an id. It does so even if it has ended. */
+  #owned(id: ContactId): EncodedContact | undefined {
+    const { registrations, held, cache, values } = this.#stores;
+    const known = registrations.current(id) ?? (values.of(held.of(id)) ?? cache.get(id))?.contact;
+    return known ?? held.tombstones.of(id);
+  }
+}

@@ -1,0 +1,92 @@
+// Reads the copy in each answer of a search, and asks its host if the holder has not done so.
+
+import { Refusal } from '../../base/errors.js';
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { haveSameAddresses } from '../../base/wire/addresses.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Nodes, Wanted } from '../../base/wire/messages.js';
+import type { Extensions } from '../../net/extensions.js';
+import type { Confirmer } from '../confirm/confirmer.js';
+import { assumedFacts, orMerge } from '../confirm/released.js';
+import type { Arbitration } from '../contacts/arbitrate.js';
+import type { Contacts } from '../contacts/contacts.js';
+import { type Copy, isYoung } from '../contacts/copy.js';
+import type { Reports } from '../reports.js';
+import type { QueryStep } from './run-lookup.js';
+
+export interface AnsweredCopiesParts {
+  readonly self: { readonly contact: EncodedContact; readonly isDialOnly: boolean };
+  readonly contacts: Contacts;
+  readonly arbitration: Arbitration;
+  readonly confirmer: Confirmer;
+  readonly extensions: Pick<Extensions, 'isEmpty' | 'find' | 'areVetted' | 'covers'>;
+  readonly reports: Pick<Reports, 'refused'>;
+}
+
+export class AnsweredCopies {
+  /** Whether a copy has turned out to be ended, whose holder may have those of other hosts. */
+  hasDropped = false;
+  readonly #parts: AnsweredCopiesParts;
+  readonly #id: ContactId;
+  readonly #wanted: Wanted;
+  readonly #startedAt: number;
+  // Bounded by the requests of a lookup.
+  readonly #copies = new Map<Nodes, Copy | undefined>();
+  /** The first admitted contact. In a signed group it shows the owner. */
+  #first: EncodedContact | undefined;
+
+  constructor(parts: AnsweredCopiesParts, id: ContactId, wanted: Wanted, startedAt: number) {
+    this.#parts = parts;
+    this.#id = id;
+    this.#wanted = wanted;
+    this.#startedAt = startedAt;
+  }
+
+  /** The confirmed or silent copy in the answer of a step. */
+  of(step: QueryStep): Copy | undefined {
+    return step.type === 'answered' ? this.#copies.get(step.nodes) : undefined;
+  }
+
+  /** For `RunOptions.check`. */
+  readonly check = (nodes: Nodes, from: EncodedContact): Promise<void> | undefined => {
+    const { contacts, arbitration, extensions, reports, self } = this.#parts;
+    if (nodes.exact === undefined) return undefined;
+    const { contact, ttlSeconds } = nodes.exact;
+    const id = this.#id;
+    const refusal =
+      contact.id === id
+        ? contacts.screening.refusalOf(contact, { from, known: this.#first })
+        : new Refusal('ID_MISMATCH', `asked ${id} got ${contact.id}`);
+    if (refusal !== undefined) return void reports.refused(from.id, refusal);
+    this.#first ??= contact;
+    const keep = (copy: Copy | undefined): undefined => {
+      this.#copies.set(nodes, copy);
+      this.hasDropped ||= copy === undefined && nodes.copy !== undefined;
+    };
+    if (id === self.contact.id) return keep(contacts.ownCopy(id));
+
+    const { ageMs, stamp, host, silence, isMerge } = nodes.copy ?? assumedFacts(contact, from, arbitration);
+    const until = this.#startedAt + Math.min(1_000 * ttlSeconds || limits.cacheMs, limits.registrationMs);
+    const seenAt = this.#startedAt - ageMs;
+    const copy = { contact, until, seenAt, stamp, host, silence, isMerge: isMerge && arbitration.mayMerge };
+    const staleness = contacts.screening.staleness(copy);
+    if (staleness === 'ended') return keep(undefined);
+    if (copy.isMerge) return keep(copy);
+    // The holder, an extension or our own tombstone has reason to doubt the copy.
+    const isDoubted =
+      ttlSeconds === 0 || staleness !== undefined || contacts.held.tombstones.of(id)?.equals(contact);
+    const isOurs = host === self.contact.id || (!self.isDialOnly && haveSameAddresses(contact, self.contact));
+    // A cluster's complete list lacks it, so it may be from a member's earlier process.
+    const dropsRefused = extensions.covers(self.contact.id) && !extensions.find(id)?.equals(contact);
+    const isSettled = silence === 'all' || isYoung(copy, this.#startedAt - this.#wanted.maxAgeMs);
+    if (isSettled && !isDoubted && !isOurs && !dropsRefused) return keep(copy);
+
+    const old = { ...copy, silence: undefined, seenAt: Math.min(seenAt, this.#startedAt - 1) };
+    const confirmed = this.#parts.confirmer.valueOf([old], { ...this.#wanted, maxAgeMs: 0, dropsRefused });
+    return Promise.resolve(confirmed).then((value) => {
+      if (value?.silence === 'all') keep(isDoubted ? undefined : value);
+      else keep(nodes.copy === undefined ? orMerge(copy, value, arbitration) : value);
+    });
+  };
+}

@@ -1,0 +1,198 @@
+// One search for the value of an id: this node's replicas, then a lookup, then bridges.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import { DisgoverError } from '../../base/errors.js';
+import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
+import { type Key, keyOf } from '../../base/id/key.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Wanted } from '../../base/wire/messages.js';
+import { type Copy, isSameHost } from '../contacts/copy.js';
+import type { OwnNode } from '../own-node.js';
+import type { OutOfReach } from '../relay/out-of-reach.js';
+import { isBridging } from '../routing/reach.js';
+import { AnsweredCopies, type AnsweredCopiesParts } from './answered-copies.js';
+import { FindTally } from './find-tally.js';
+import type { LookupEnd } from './lookup.js';
+import type { LookupRunner, RunOptions } from './lookup-runner.js';
+import type { QueryStep } from './run-lookup.js';
+import { isSilence, type SilentNodes } from './silent-nodes.js';
+
+export interface SearchParts extends AnsweredCopiesParts {
+  readonly options: {
+    readonly runtime: Pick<Runtime, 'now'>;
+    readonly k: number;
+    readonly expected?: number | undefined;
+  };
+  readonly self: Pick<OwnNode, 'contact' | 'isDialOnly' | 'transportNames'>;
+  readonly lookupRunner: LookupRunner;
+  readonly routing: { isTooFarToHold(key: Key): boolean };
+  readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
+  readonly bootstrap: { readonly state: string };
+  readonly silentNodes: SilentNodes;
+  readonly notices: { tell(loser: Copy): void };
+}
+
+export interface SearchOptions
+  extends Required<Pick<RunOptions, 'signal' | 'timeoutMs' | 'paths' | 'onBehalf'>> {
+  readonly wanted: Wanted;
+  /** How many holders must answer with a contact. */
+  readonly agree: number;
+  /** Whether to ask other nodes even if this one is a holder. */
+  readonly fresh: boolean;
+}
+
+/**
+ * A search ends after this many of the k closest nodes have answered without the id. A few holders may lack a
+ * live contact, until the host has repeated its announce to them.
+ */
+const DENIALS = 8;
+
+const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
+
+export class Search {
+  /** Set if nodes outside our reach may have the id and were not asked. A miss is then not cached. */
+  hasGaps = false;
+  readonly #parts: SearchParts;
+  readonly #id: ContactId;
+  readonly #options: SearchOptions;
+  readonly #tally: FindTally;
+  readonly #startedAt: number;
+  readonly #key: Key;
+  readonly #copies: AnsweredCopies;
+  // The nodes that answers have named, and those that have failed silently. Bounded by the requests.
+  readonly #named: (readonly EncodedContact[])[] = [];
+  readonly #silent: EncodedContact[] = [];
+  /** Whether there are nodes beyond our reach: `assumed` from before this search, or `said` by a node in it. */
+  #beyond: 'none' | 'assumed' | 'said' | 'searched' = 'none';
+
+  constructor(parts: SearchParts, id: ContactId, options: SearchOptions) {
+    this.#parts = parts;
+    this.#id = id;
+    this.#options = options;
+    this.#startedAt = parts.options.runtime.now();
+    this.#key = keyOf(bytesOfContactId(id));
+    this.#copies = new AnsweredCopies(parts, id, options.wanted, this.#startedAt);
+    const { values } = parts.contacts;
+    const start = {
+      key: this.#key,
+      k: parts.options.k,
+      agree: options.agree,
+      own: parts.contacts.ownCopy(id),
+    };
+    this.#tally = new FindTally(values, start);
+  }
+
+  /** The value, or `undefined` if the id is absent. @throws if neither is known; as `LookupRunner.run`. */
+  async run(): Promise<Copy | undefined> {
+    const { contacts, confirmer, lookupRunner, outOfReach, routing, self } = this.#parts;
+    const { wanted, signal, onBehalf, fresh, agree, paths } = this.#options;
+    // Each transport may have other copies. A bridge asks all of their holders, and another node asks a bridge.
+    const { isDivided } = outOfReach;
+    const asksBridges = onBehalf && (await outOfReach.hasNodes(wanted.waitMs));
+    if (asksBridges) this.#beyond = 'assumed';
+    const local = contacts.copiesOf(this.#id);
+    const isHolder = local.length > 0 && !self.isDialOnly && !routing.isTooFarToHold(this.#key);
+    if (isHolder) {
+      const value = await confirmer.valueOf(local, wanted);
+      const isOwn = contacts.registrations.has(this.#id);
+      // Our own registration is no answer of a holder.
+      const isEnough =
+        !(isOwn && value?.host === self.contact.id) && this.#tally.add(self.contact, 'holder', value);
+      if (isEnough && !fresh && !isOwn && !isDivided && !asksBridges) return value;
+    }
+    let end: LookupEnd | DisgoverError | undefined;
+    const query = { target: { id: bytesOfContactId(this.#id) }, wanted };
+    const oneWillDo = agree === 1;
+    const denials = fresh || !oneWillDo ? undefined : DENIALS;
+    const { check } = this.#copies;
+    const timeoutMs = this.leftMs;
+    const run = { signal, timeoutMs, paths, onBehalf, asksBridges, oneWillDo, denials, check };
+    try {
+      end = await lookupRunner.run(query, run, (step) => this.#visit(step) && !isDivided);
+    } catch (error) {
+      if (!(error instanceof DisgoverError && INCOMPLETE.has(error.code)) || signal?.aborted) throw error;
+      end = error;
+    }
+    const value = await this.#value(isHolder ? [] : local);
+    if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
+    if (value === undefined) this.#checkMiss(end);
+    // A silent host's contact may have ended or lost, and only the closest nodes would know.
+    if (value === undefined || value.silence === 'all')
+      this.#checkHeard(value !== undefined && end instanceof DisgoverError);
+    return value;
+  }
+
+  get leftMs(): number {
+    return Math.ceil(this.#startedAt + this.#options.timeoutMs - this.#parts.options.runtime.now());
+  }
+
+  /** Whether a holder has answered with a copy that has turned out to be ended. */
+  get hasDropped(): boolean {
+    return this.#copies.hasDropped;
+  }
+
+  #visit(step: QueryStep): boolean {
+    const { peer, isOnBehalf } = step;
+    if (step.type === 'failed') {
+      this.hasGaps ||= isOnBehalf === true;
+      if (!isOnBehalf && isSilence(step.error)) this.#silent.push(peer.contact);
+      return false;
+    }
+    this.#named.push(step.nodes.contacts);
+    if (isOnBehalf) this.#beyond = 'searched';
+    else if (step.nodes.beyond && !this.#options.onBehalf) this.hasGaps = true;
+    else if (step.nodes.beyond) this.#beyond = 'said';
+    else if (this.#beyond === 'assumed' && isBridging(this.#parts.self.transportNames, peer.contact))
+      this.#beyond = 'none';
+    const role = isOnBehalf ? 'bridge' : peer.isHolder ? 'holder' : 'other';
+    return this.#tally.add(peer.contact, role, this.#copies.of(step));
+  }
+
+  /** `local`: our own copies, if we are no holder. */
+  async #value(local: readonly Copy[]): Promise<Copy | undefined> {
+    const { contacts, notices } = this.#parts;
+    const { values } = contacts;
+    const { wanted } = this.#options;
+    let { living } = this.#tally;
+    const best = values.of(living);
+    // Former holders get no withdrawals and no new members. Their copies count if their hosts say so now.
+    const hints = [...this.#tally.hints, ...local].filter((hint) => {
+      if (best === undefined) return true;
+      return !hint.isMerge && !best.isMerge && !isSameHost(hint, best) && values.of([best, hint]) === hint;
+    });
+    const waitMs = Math.min(wanted.waitMs, this.leftMs);
+    if (hints.length > 0 && waitMs > 0) {
+      const hinted = await this.#parts.confirmer.valueOf(hints, { ...wanted, waitMs, maxAgeMs: 0 });
+      if (hinted !== undefined && hinted.silence !== 'all') living = [...living, hinted];
+    }
+    const value = values.among(living, this.#tally.silent, wanted.alive);
+    if (value === undefined || (value.silence === 'all' && wanted.alive)) return undefined;
+    // Holders that disagree, as those of two transports do, may each serve a host that knows of no other.
+    for (const loser of values.isSet(value) || value.silence === 'all' ? [] : living)
+      if (!loser.isMerge && !loser.contact.equals(value.contact) && !isSameHost(loser, value))
+        notices.tell(loser);
+    // A copy that cannot be confirmed is as good as it gets, so the cache may use it.
+    return value.seenAt >= this.#startedAt - wanted.maxAgeMs ? value : { ...value, seenAt: this.#startedAt };
+  }
+
+  /** @throws if the search was cut short. */
+  #checkMiss(end: LookupEnd | DisgoverError | undefined): void {
+    const { options, bootstrap } = this.#parts;
+    if (end instanceof DisgoverError && !(options.expected === 1 && bootstrap.state === 'alone')) throw end;
+    if (end === 'requests') throw unknown('the lookup has used all its requests');
+    if (this.#beyond === 'assumed' || this.#beyond === 'said')
+      throw unknown('no bridge has searched the nodes that this one cannot dial');
+  }
+
+  /** @throws if most of the closest nodes of a transport are silent. `isCutOff`: however long they have been. */
+  #checkHeard(isCutOff: boolean): void {
+    const { options, silentNodes, self } = this.#parts;
+    const silent = silentNodes.among(this.#named.flat(), isCutOff ? -Infinity : options.runtime.now());
+    if ([...self.transportNames].some((name) => this.#tally.isUnheard([...this.#silent, ...silent], name)))
+      throw unknown('most of the closest nodes do not answer');
+  }
+}
+
+function unknown(why: string): DisgoverError {
+  return new DisgoverError('LOOKUP_TIMEOUT', `the id may exist: ${why}`);
+}

@@ -1,0 +1,117 @@
+// Sends announces to single nodes until they arrive: to holders that have missed one, and to the hosts of
+// contacts that ours outranks. No confirmation reveals a copy that a holder never got, and an outranked host
+// must be able to name the better contact.
+
+import type { TransportInfo } from '../../../base/contracts/transport.js';
+import type { ContactId } from '../../../base/id/contact-id.js';
+import { limits } from '../../../base/limits.js';
+import type { Alarm, Alarms } from '../../../base/runtime/alarms.js';
+import { LazyMap } from '../../../base/runtime/lazy-map.js';
+import { addressesOf } from '../../../base/wire/addresses.js';
+import type { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { framesOf } from '../../../base/wire/frames.js';
+import { hostKeyOf } from '../../contacts/copy.js';
+
+export type Receiver = EncodedContact | readonly TransportInfo[];
+
+export interface RedeliveryParts {
+  readonly now: () => number;
+  readonly alarms: Alarms;
+  /** Resolves to false if another attempt may help. Never rejects. */
+  readonly send: (to: Receiver, announced: readonly EncodedContact[]) => Promise<boolean>;
+  readonly own: (id: ContactId) => EncodedContact | undefined;
+}
+
+interface Delivery {
+  readonly to: Receiver;
+  /** When the attempts end. */
+  until: number;
+  /** Bounded by the registrations. */
+  readonly ids: Set<ContactId>;
+  /** Absent until the first attempt. */
+  next?: Alarm | Promise<void>;
+}
+
+const PAUSE_MS = 5_000;
+/** A holder that is away for longer leaves its neighbours' tables, and gets a hand-over when it returns. */
+const HOLDER_MS = 180_000;
+
+export class Redelivery {
+  readonly #parts: RedeliveryParts;
+  // By node or by address. Bounded by limits.sweepHosts.
+  readonly #deliveries = new LazyMap<string, Delivery>();
+
+  constructor(parts: RedeliveryParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#deliveries.size;
+  }
+
+  /** The holder lacks our registration of the id. It is sent again after a pause. */
+  toHolder(holder: EncodedContact, id: ContactId): void {
+    const delivery = this.#add(holder.id, holder, id, HOLDER_MS);
+    if (delivery !== undefined) delivery.next ??= this.#retryLater(holder.id, delivery);
+  }
+
+  /** The host of another contact must learn of our registration before its next republish. See `flush`. */
+  toHost(contact: EncodedContact): void {
+    const addresses = addressesOf(contact);
+    if (addresses.length > 0) this.#add(hostKeyOf(contact), addresses, contact.id, limits.republishMs);
+  }
+
+  /** Makes the first attempt for each new host. Hosts that have been silent are not awaited again. */
+  flush(): Promise<unknown> {
+    const attempts: Promise<void>[] = [];
+    for (const [key, delivery] of this.#deliveries) {
+      if (delivery.next !== undefined) continue;
+      delivery.next = this.#attempt(key, delivery);
+      attempts.push(delivery.next);
+    }
+    return Promise.all(attempts);
+  }
+
+  close(): void {
+    for (const { next } of this.#deliveries.values()) if (!(next instanceof Promise)) next?.cancel();
+    this.#deliveries.clear();
+  }
+
+  #add(key: string, to: Receiver, id: ContactId, ms: number): Delivery | undefined {
+    const delivery = this.#deliveries.get(key) ?? { to, until: 0, ids: new Set() };
+    if (delivery.ids.size === 0 && this.#deliveries.size >= limits.sweepHosts) return undefined;
+    delivery.until = this.#parts.now() + ms;
+    delivery.ids.add(id);
+    this.#deliveries.set(key, delivery);
+    return delivery;
+  }
+
+  #retryLater(key: string, delivery: Delivery): Alarm {
+    return this.#parts.alarms.after(PAUSE_MS, () => {
+      delivery.next = this.#attempt(key, delivery);
+    });
+  }
+
+  async #attempt(key: string, delivery: Delivery): Promise<void> {
+    const { send, now } = this.#parts;
+    for (const announced of framesOf(this.#take(delivery.ids))) {
+      const hasArrived = await send(delivery.to, announced);
+      if (this.#deliveries.get(key) !== delivery) return;
+      if (hasArrived) continue;
+      for (const { id } of announced) delivery.ids.add(id);
+      break;
+    }
+    await undefined; // the caller stores this promise first
+    if (delivery.ids.size > 0 && now() < delivery.until) delivery.next = this.#retryLater(key, delivery);
+    else this.#deliveries.delete(key);
+  }
+
+  /** Yields our registrations of the ids. Each id leaves the set once the caller has asked for the next. */
+  *#take(ids: Set<ContactId>): Iterable<EncodedContact> {
+    for (const id of ids) {
+      const own = this.#parts.own(id);
+      if (own !== undefined) yield own;
+      ids.delete(id);
+    }
+  }
+}

@@ -1,0 +1,85 @@
+// Tells the application when another host has outranked a registration. A rival that only holders have named
+// may have ended, so it counts once a find has confirmed it.
+
+import type { ContactId } from '../../base/id/contact-id.js';
+import { limits } from '../../base/limits.js';
+import { AbortScope } from '../../base/runtime/abort.js';
+import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { Semaphore } from '../../base/runtime/semaphore.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import { type Copy, NEVER } from '../contacts/copy.js';
+import type { RegistrarParts } from './parts.js';
+
+export interface StandingParts
+  extends Pick<RegistrarParts, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
+  /** Whether a call of `register` runs for the id. It may still win, and reviews the id when it ends. */
+  readonly isRegistering: (id: ContactId) => boolean;
+  /** A better contact does not count, because its host is silent. That host may come back. */
+  readonly onSilentRival: (rival: Copy) => void;
+}
+
+export class Standing {
+  readonly #parts: StandingParts;
+  // The winner that was last reported for each registration.
+  readonly #reported = new WeakMap<EncodedContact, EncodedContact>();
+  // Bounded by the registrations.
+  readonly #reviews = new LazyMap<ContactId, Promise<void>>();
+  readonly #slots = new Semaphore(limits.announcesAtOnce, Number.POSITIVE_INFINITY, 'reviews');
+
+  constructor(parts: StandingParts) {
+    this.#parts = parts;
+  }
+
+  /** The rival of a registration may have changed. `isConfirmed`: its host has just said that it has it. */
+  onRanked(id: ContactId, isConfirmed: boolean): void {
+    const { contacts, reports, isRegistering } = this.#parts;
+    const own = contacts.registrations.own(id);
+    const winner = this.winnerOver(id);
+    if (own === undefined || isRegistering(id)) return;
+    if (winner === undefined) return void this.#reported.delete(own);
+    if (this.#reported.get(own)?.equals(winner.contact)) return;
+    if (!isConfirmed) return void this.review(id);
+    this.#reported.set(own, winner.contact);
+    reports.happened('displaced', { own: own.contact, standing: winner.contact.contact });
+  }
+
+  /** The contact of another host that beats our registration, as far as this node has heard. */
+  winnerOver(id: ContactId): Copy | undefined {
+    const rival = this.#parts.contacts.rivalOf(id);
+    return rival?.isMerge ? undefined : rival;
+  }
+
+  /** Whether holders have named other hosts, whose contacts or parts may have ended. */
+  needsReview(id: ContactId): boolean {
+    const { contacts, arbitration } = this.#parts;
+    const cached = contacts.cache.get(id);
+    return (
+      this.winnerOver(id) !== undefined || (cached?.seenAt === NEVER && arbitration.isPart(cached.contact))
+    );
+  }
+
+  /** Finds the value of a registered id. Never rejects. */
+  review(id: ContactId): Promise<void> {
+    const review = this.#reviews.get(id) ?? this.#review(id);
+    this.#reviews.set(id, review);
+    return review;
+  }
+
+  async #review(id: ContactId): Promise<void> {
+    const { contacts, arbitration, finder, onSilentRival } = this.#parts;
+    const release = await this.#slots.acquire(new AbortScope());
+    const own = contacts.registrations.own(id);
+    const stamp = own?.stamp;
+    const heard = this.winnerOver(id);
+    // Only a living rival displaces. A set needs no such proof, which would cost a PING for each part.
+    const isSet = own !== undefined && arbitration.isPart(own);
+    const asked = isSet ? { fresh: true, maxAgeMs: limits.cacheMs } : { fresh: true, alive: true };
+    const value = own && (await finder.valueOf(id, asked).catch(() => undefined));
+    release();
+    this.#reviews.delete(id);
+    if (contacts.registrations.own(id)?.stamp !== stamp) return this.onRanked(id, false);
+    if (value === undefined) return;
+    if (heard !== undefined && !heard.contact.equals(value.contact)) onSilentRival(heard);
+    this.onRanked(id, this.winnerOver(id)?.contact.equals(value.contact) === true);
+  }
+}

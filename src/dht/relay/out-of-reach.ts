@@ -1,0 +1,70 @@
+// Whether the network has nodes that some others cannot dial. Hosts announce only to nodes that they can dial,
+// so each transport may then have other copies of an id, and a find has to ask all of them.
+
+import type { Runtime } from '../../base/contracts/runtime.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
+import type { EncodedContact } from '../../base/wire/contact-codec.js';
+import type { Nodes } from '../../base/wire/messages.js';
+import type { NodesQuery, RequestOptions } from '../../net/rpc/client.js';
+import { isBridging, type Reach } from '../routing/reach.js';
+
+export interface OutOfReachParts {
+  readonly options: { readonly runtime: Pick<Runtime, 'now'> };
+  readonly alarms: Alarms;
+  readonly self: { readonly transportNames: Reach };
+  readonly routing: { isBeyond(reach: Reach): boolean };
+  readonly bridges: { readonly size: number; readonly contacts: readonly EncodedContact[] };
+  findNode(contact: EncodedContact, query: NodesQuery, options: RequestOptions): Promise<Nodes>;
+}
+
+/** How long a bridge's word holds. Another bridge may know more, so "yes" outlasts "no". */
+const YES_MS = 60_000;
+const NO_MS = 20_000;
+
+export class OutOfReach {
+  readonly #parts: OutOfReachParts;
+  #yesUntil = Number.NEGATIVE_INFINITY;
+  #noUntil = Number.NEGATIVE_INFINITY;
+  #asking: Promise<boolean> | undefined;
+
+  constructor(parts: OutOfReachParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether this node has several transports, and none of them reaches all the nodes that it knows. */
+  get isDivided(): boolean {
+    const { self, routing } = this.#parts;
+    const names = self.transportNames;
+    return names.size > 1 && [...names].every((name) => routing.isBeyond(new Set([name])));
+  }
+
+  /** A node has answered a request for an id. */
+  heard({ beyond, exact, copy }: Nodes, from: EncodedContact): void {
+    const { options, self, bridges } = this.#parts;
+    // An earlier release says `beyond` only if it lacks the id.
+    const isNo =
+      bridges.size > 0 &&
+      (exact === undefined || copy !== undefined) &&
+      isBridging(self.transportNames, from);
+    if (beyond) this.#yesUntil = options.runtime.now() + YES_MS;
+    else if (isNo) this.#noUntil = options.runtime.now() + NO_MS;
+  }
+
+  /** Whether bridges know nodes that this node cannot dial. If none has said so lately, one is asked. */
+  async hasNodes(waitMs = 1_000): Promise<boolean> {
+    const { options, alarms, bridges } = this.#parts;
+    const now = options.runtime.now();
+    if (now < this.#yesUntil || now < this.#noUntil || bridges.size === 0) return now < this.#yesUntil;
+    this.#asking ??= this.#ask(bridges.contacts[0] as EncodedContact);
+    // If this bridge is silent, the find asks the others.
+    return Promise.race([this.#asking, alarms.sleep(waitMs).then(() => true)]);
+  }
+
+  async #ask(bridge: EncodedContact): Promise<boolean> {
+    const query = { target: { id: bridge.idBytes }, exactWillDo: true };
+    const nodes = await this.#parts.findNode(bridge, query, {}).catch(() => undefined);
+    this.#asking = undefined;
+    if (nodes !== undefined) this.#noUntil = this.#parts.options.runtime.now() + NO_MS;
+    return nodes === undefined || nodes.beyond === true;
+  }
+}

@@ -1,0 +1,51 @@
+import { expect } from 'chai';
+import { DisgoverError } from '../../../src/base/errors.js';
+import { limits } from '../../../src/base/limits.js';
+import { Notices } from '../../../src/dht/confirm/notices.js';
+import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
+
+const MINUTE = 60_000;
+const loser = hostedAt('host');
+
+function told() {
+  const world = new AskedHosts();
+  const notices = new Notices(world);
+  for (let i = 0; i < 2; i++) notices.tell(world.copy(loser));
+  return { world, notices };
+}
+
+describe('Notices', () => {
+  it('tells a host once that it is outranked, and does not repeat it to one that is gone', async () => {
+    for (const answer of [wordOn(loser), new DisgoverError('DIAL_FAILED', 'refused')]) {
+      const { world, notices } = told();
+      world.answers.set('host', answer);
+      await world.runtime.advance(MINUTE);
+      expect([world.pings.map(({ question }) => question?.isOutranked), notices.size]).to.deep.equal([
+        [true],
+        0,
+      ]);
+    }
+  });
+
+  it('tells a silent host soon after its return', async () => {
+    const { world, notices } = told();
+    await world.runtime.advance(2 * MINUTE);
+    expect(notices.size).to.equal(1);
+    world.answers.set('host', wordOn(loser));
+    await world.runtime.advance(20_000);
+    expect(notices.size).to.equal(0);
+  });
+
+  it('gives up a host that stays silent', async () => {
+    const { world, notices } = told();
+    await world.runtime.advance(10 * MINUTE);
+    expect([world.pings.length, notices.size]).to.deep.equal([12, 0]);
+  });
+
+  it('runs a bounded number at once', () => {
+    const { world, notices } = told();
+    for (let i = 0; i < limits.noticesAtOnce; i++)
+      notices.tell(world.copy(hostedAt('host', {}, `thing-${i}`)));
+    expect(notices.size).to.equal(limits.noticesAtOnce);
+  });
+});

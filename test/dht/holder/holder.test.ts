@@ -1,0 +1,46 @@
+import { expect } from 'chai';
+import { limits } from '../../../src/base/limits.js';
+import { ANY_COPY, type Wanted } from '../../../src/base/wire/messages.js';
+import { NEVER } from '../../../src/dht/contacts/copy.js';
+import { Holder, type HolderParts } from '../../../src/dht/holder/holder.js';
+import { AskedHosts, hostedAt, wordOn } from '../../support/asked-hosts.js';
+
+const thing = hostedAt('host');
+const usual = { maxAgeMs: 30_000, waitMs: 250, alive: false };
+
+function holding(ageMs = 60_000) {
+  const world = new AskedHosts();
+  world.contacts.held.set(thing.id, [world.copy(thing, ageMs)]);
+  const holder = new Holder({ ...world, options: { runtime: world.runtime } } as unknown as HolderParts);
+  const exact = (wanted: Wanted = usual) =>
+    world.runtime.run(Promise.resolve(holder.exact(thing.id, wanted)));
+  return { world, holder, exact };
+}
+
+describe('Holder.exact', () => {
+  it('confirms an old copy once for all later askers', async () => {
+    const { world, exact } = holding();
+    world.answers.set('host', wordOn(thing));
+    expect((await exact())?.facts).to.include({ ageMs: 0, silence: 'none' });
+    await world.runtime.advance(20_000);
+    expect((await exact())?.facts.ageMs).to.be.closeTo(20_000, 20);
+    expect(world.asked).to.deep.equal(['host']);
+  });
+
+  it('answers when the wait of the asker ends, and says that the host is silent', async () => {
+    const { world, exact } = holding();
+    const start = world.now;
+    expect((await exact())?.facts).to.include({ ageMs: 60_000, silence: 'all' });
+    expect(world.now - start).to.be.within(250, 266);
+  });
+
+  it('gives the lifetime 0 to a copy that its host has never confirmed', async () => {
+    for (const wanted of [usual, ANY_COPY]) expect((await holding(-NEVER).exact(wanted))?.ttlMs).to.equal(0);
+  });
+
+  it('leaves the confirmation to the asker when too many answers wait', () => {
+    const { holder } = holding();
+    for (let i = 0; i < limits.answersWaiting; i++) void holder.exact(thing.id, usual);
+    expect(holder.exact(thing.id, usual)).to.have.nested.property('facts.ageMs', 60_000);
+  });
+});

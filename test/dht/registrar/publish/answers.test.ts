@@ -1,0 +1,89 @@
+import { expect } from 'chai';
+import type { EncodedContact } from '../../../../src/base/wire/contact-codec.js';
+import type { Nodes } from '../../../../src/base/wire/messages.js';
+import { Answers } from '../../../../src/dht/registrar/publish/answers.js';
+import { AskedHosts, hostedAt } from '../../../support/asked-hosts.js';
+import { encodedNodeOf } from '../../../support/contacts.js';
+
+const version = (name: string, clock: number, host: string) => hostedAt(host, { clock }, name);
+
+/** A node that has announced two registrations to four holders. */
+function announced() {
+  const { contacts, arbitration, runtime } = new AskedHosts();
+  const sent = ['a', 'b'].map((name) => contacts.register(version(name, 5, 'own')));
+  const [a, b] = sent as [EncodedContact, EncodedContact];
+  const toHosts: EncodedContact[] = [];
+  const toHolders: string[] = [];
+  const notHeld: unknown[] = [];
+  const answers = new Answers({
+    contacts,
+    arbitration,
+    now: () => runtime.now(),
+    redelivery: {
+      toHolder: (_holder, id) => toHolders.push(id),
+      toHost: (contact) => toHosts.push(contact),
+      flush: async () => {},
+    },
+    holderCount: () => 4,
+    onBadAnswer: () => {},
+    onNotHeld: (own, _holder, code) => notHeld.push([own.id, code]),
+  });
+  const hear = (said: Partial<Nodes>, isOfTarget = false) => {
+    const nodes = { type: 'nodes', requestId: 0, contacts: [], conflicts: [], ...said } as const;
+    answers.handle(nodes, encodedNodeOf('holder'), isOfTarget ? [a] : sent, isOfTarget);
+  };
+  return { contacts, a, b, hear, toHosts, toHolders, notHeld };
+}
+
+describe('Answers', () => {
+  it('tells the host of an outranked contact, unless that is this node', () => {
+    const { hear, toHosts } = announced();
+    const older = version('a', 1, 'elsewhere');
+    hear({ conflicts: [older, version('b', 1, 'own')] });
+    expect(toHosts).to.deep.equal([older]);
+  });
+
+  it('gives way to a newer contact', () => {
+    const { contacts, a, b, hear, toHosts } = announced();
+    const newer = version('a', 9, 'elsewhere');
+    hear({ conflicts: [newer] });
+    expect([contacts.hosted(a.id), contacts.hosted(b.id), toHosts]).to.deep.equal([newer, b, []]);
+  });
+
+  it('takes the contact for a tombstone if the holder has nothing of the id', () => {
+    const { contacts, a, hear } = announced();
+    const withdrawn = version('a', 9, 'own');
+    hear({ conflicts: [withdrawn] }, true);
+    expect([contacts.hosted(a.id), contacts.displacerOf(a)]).to.deep.equal([a, withdrawn]);
+  });
+
+  it('ignores the answer for an id that was registered again meanwhile', () => {
+    const { contacts, hear, toHosts } = announced();
+    contacts.register(version('a', 7, 'own'));
+    hear({ conflicts: [version('a', 6, 'elsewhere')] });
+    expect(toHosts).to.deep.equal([]);
+  });
+
+  it('announces again to a holder that has not verified our address', () => {
+    for (const said of [{ deferred: true }, { unreached: true }]) {
+      const { a, b, hear, toHolders } = announced();
+      hear(said);
+      expect(toHolders).to.deep.equal([a.id, b.id]);
+    }
+  });
+
+  it('reports a contact once most holders have declined it', () => {
+    const { b, hear, notHeld } = announced();
+    for (let i = 0; i < 2; i++) hear({ declined: [1, 99] });
+    expect(notHeld).to.deep.equal([]);
+    hear({ declined: [1] });
+    expect(notHeld).to.deep.equal([[b.id, 'TOO_MANY_CONTACTS']]);
+  });
+
+  it('reports a holder that keeps a contact which our arbiter ranks lower', () => {
+    const { a, hear, notHeld } = announced();
+    const older = version('a', 1, 'elsewhere');
+    hear({ conflicts: [older], exact: { contact: older, ttlSeconds: 60 } }, true);
+    expect(notHeld).to.deep.equal([[a.id, 'ARBITER_MISMATCH']]);
+  });
+});

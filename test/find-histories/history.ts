@@ -1,0 +1,89 @@
+// Random histories of plain nodes, as data. A step that does not apply does nothing, so any part of a history
+// is a history.
+
+import { type Choose, chooser } from '../histories/history.js';
+import { type ArbiterName, arbiterNames } from './arbiters.js';
+
+/** How often each kind of step comes. */
+const operations = { register: 6, change: 3, move: 3, race: 2, unregister: 4, unreachable: 2 };
+const faults = { kill: 4, close: 4, restart: 9, join: 3, pause: 4, cut: 8, loss: 2, replace: 1, resize: 2 };
+
+export type Operation = keyof typeof operations;
+export type Fault = keyof typeof faults;
+
+export interface Step {
+  /** The position in the whole history. */
+  readonly index: number;
+  readonly kind: Operation | Fault | 'settle';
+  /** Seeds the choices of the step: node, name, options. */
+  readonly seed: number;
+  readonly waitMs: number;
+}
+
+export interface History {
+  readonly seed: number;
+  readonly arbiter: ArbiterName;
+  readonly nodes: number;
+  readonly k: number;
+  /** The nodes in the first slots are the seeds of all. */
+  readonly seeds: number;
+  /** Whether there are two transports. The seeds have both, and most other nodes have one. */
+  readonly isMixed: boolean;
+  readonly hasDialOnly: boolean;
+  /** Whether all nodes prove their ids. Signatures take most of the time of such a history. */
+  readonly hasKeys: boolean;
+  readonly steps: readonly Step[];
+}
+
+export const names = ['db', 'api', 'job', 'cart'];
+
+const weighted = <Key extends string>(weights: Record<Key, number>) =>
+  Object.entries<number>(weights).flatMap(([key, weight]) => Array<Key>(weight).fill(key as Key));
+
+/** Nodes and k. In a network of up to k nodes, finds reach the host itself, which hides faults. */
+const sizes = weighted({ '3 4': 4, '8 4': 22, '8 20': 3, '25 4': 7, '25 20': 2, '60 4': 1, '60 20': 1 });
+const calmWaits = [0, 50, 1_000, 4_000, 12_000, 33_000];
+const faultWaits = [0, 0, 5, 20, 300, 1_000, 4_000, 12_000, 36_000];
+
+/** Operations in a calm network, then faults among operations, then the comparison at every node. */
+function roundOf(choose: Choose): Pick<Step, 'kind' | 'waitMs'>[] {
+  const some = (counts: number[], make: () => Pick<Step, 'kind' | 'waitMs'>[]) =>
+    Array.from({ length: choose(counts) }, make).flat();
+  const operation = (waits: number[]) => [{ kind: choose(weighted(operations)), waitMs: choose(waits) }];
+  return [
+    ...some([3, 5, 7], () => operation(calmWaits)),
+    ...some([0, 1, 1, 2, 2, 4], () => [
+      ...some([0, 1], () => operation([0, 5, 20])),
+      { kind: choose(weighted(faults)), waitMs: choose(faultWaits) },
+      ...some([0, 1, 2, 3], () => operation(faultWaits)),
+    ]),
+    { kind: 'settle', waitMs: 0 },
+  ];
+}
+
+export function historyOf(seed: number): History {
+  const choose = chooser(seed);
+  const arbiter = arbiterNames[seed % arbiterNames.length] as ArbiterName;
+  const [nodes, k] = choose(sizes).split(' ').map(Number) as [number, number];
+  const oneIn = (count: number) => choose(Array.from({ length: count }, (_, i) => i === 0));
+  const hasKeys = oneIn(nodes <= 8 ? 8 : 20) || arbiter === 'signed';
+  const rounds = nodes === 60 || (nodes === 25 && hasKeys) ? 1 : 2;
+  return {
+    seed,
+    arbiter,
+    nodes,
+    k,
+    seeds: choose([1, 2]),
+    isMixed: oneIn(5),
+    hasDialOnly: oneIn(4),
+    hasKeys,
+    steps: Array.from({ length: rounds }, () => roundOf(choose))
+      .flat()
+      .map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
+  };
+}
+
+export function titleOf({ arbiter, nodes, k, isMixed, hasDialOnly, hasKeys }: History): string {
+  const traits = [isMixed && 'mixed', hasDialOnly && 'dial-only', hasKeys && 'keys'].filter(Boolean);
+  return [arbiter, `${nodes} nodes`, `k = ${k}`, ...traits].join(', ');
+}

@@ -1,0 +1,88 @@
+import { expect } from 'chai';
+import { type Entry, expected, faultOf, hasOneOutcome, type Rule, type View } from './model.js';
+
+const NOW = 1_000_000;
+
+/** The value is also the host. */
+function entry(value: number, rank: number, { from = 0, endedAt = Infinity, ttlMs = 3_600_000 } = {}): Entry {
+  return {
+    host: value,
+    values: [value],
+    rank,
+    ttlMs,
+    from,
+    sureAt: from,
+    calledAt: from,
+    endingAt: endedAt,
+    endedAt,
+  };
+}
+
+/** By default the network is calm, and the hosts of ended entries are dead. */
+function allowed(rule: Rule, entries: Entry[], view: Partial<View> = {}) {
+  return expected(rule, entries, {
+    from: NOW,
+    to: NOW,
+    maxAgeMs: 30_000,
+    isAlive: false,
+    isCalm: true,
+    reaches: (host) => entries.some((one) => one.host === host && one.endedAt === Infinity),
+    isDenied: () => false,
+    isTrusted: () => false,
+    isHandedOver: () => true,
+    ...view,
+  });
+}
+
+describe('the model of finds', () => {
+  const ended = { endedAt: 500_000 };
+
+  it('allows only the best living entry', () => {
+    const entries = [entry(1, 1), entry(2, 2), entry(3, 3, ended)];
+    const want = allowed('greatest', entries);
+    expect(hasOneOutcome('greatest', want)).to.equal(true);
+    expect([[1], [2], [3], undefined].map((values) => faultOf(entries, want, values))).to.deep.equal([
+      'outranked contact',
+      undefined,
+      'ended contact',
+      'miss of a living id',
+    ]);
+  });
+
+  it('lets a find be behind by its maxAgeMs', () => {
+    const entries = [entry(1, 1), entry(2, 2, { from: NOW - 20_000 })];
+    expect(allowed('greatest', entries).may).to.deep.equal([1, 2]);
+    expect(allowed('greatest', entries, { maxAgeMs: 0 }).may).to.deep.equal([2]);
+  });
+
+  it('allows no miss while an id moves between hosts that are reached', () => {
+    const entries = [entry(1, 1, { endedAt: NOW - 5_000 }), entry(2, 2, { from: NOW - 6_000 })];
+    expect(allowed('greatest', entries, { reaches: () => true }).canMiss).to.equal(false);
+  });
+
+  it("allows a dead host's contact, unless it is expired or denied, or the find asks for a living one", () => {
+    const entries = [entry(1, 1, ended)];
+    expect(allowed('greatest', entries)).to.deep.include({ may: [1], canMiss: true });
+    expect(allowed('greatest', [entry(1, 1, { ...ended, ttlMs: 10_000 })]).may).to.deep.equal([]);
+    expect(allowed('greatest', entries, { isDenied: () => true }).may).to.deep.equal([]);
+    expect(allowed('greatest', entries, { isAlive: true }).may).to.deep.equal([]);
+  });
+
+  it('gives a tie to the later call, or to either of two concurrent ones', () => {
+    expect(allowed('later wins a tie', [entry(2, 1), entry(1, 1, { from: 9_000 })]).may).to.deep.equal([1]);
+    expect(allowed('later wins a tie', [entry(2, 1), entry(1, 1, { from: 9 })]).may).to.deep.equal([2, 1]);
+  });
+
+  it('does not demand a signed version that is older than an ended one', () => {
+    expect(allowed('signed', [entry(1, 10), entry(2, 20, ended)]).canMiss).to.equal(true);
+  });
+
+  it('keeps the member of a dead host in a set, but not in a set with leases', () => {
+    const entries = [entry(1, 0), entry(2, 0, ended)];
+    const faultOfSet = (rule: Rule, values: number[]) =>
+      faultOf(entries, allowed(rule, entries, { isAlive: true }), values);
+    expect(faultOfSet('set', [1])).to.equal('set has lost its merge');
+    expect(faultOfSet('set with leases', [1, 2])).to.equal('ended contact');
+    expect(faultOfSet('set with leases', [1])).to.equal(undefined);
+  });
+});

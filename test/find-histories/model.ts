@@ -1,0 +1,127 @@
+// What a find may return: the arbiter's result for the current registrations of the hosts. The model knows
+// no holders and no copies, and shares no code with the engine. Times are milliseconds.
+
+export type Rule = 'greatest' | 'later wins a tie' | 'signed' | 'set' | 'set with leases';
+
+/** The default of `maxAgeMs`. */
+export const MAX_AGE_MS = 30_000;
+/** For messages under way. */
+export const SLACK_MS = 2_000;
+
+/** One version of one host's registration. A time is `Infinity` until it has come. */
+export interface Entry<Host = unknown> {
+  readonly host: Host;
+  /** The value of a single contact, or the host's members of a set. No two calls have the same value. */
+  readonly values: readonly number[];
+  rank: number;
+  ttlMs: number;
+  /** The entry may count from `from` to `endedAt`, and does count from `sureAt` to `endingAt`. */
+  readonly from: number;
+  sureAt: number;
+  endingAt: number;
+  endedAt: number;
+  /** The end of the last `register` that kept or made the entry. It bounds the order of registration. */
+  calledAt: number;
+}
+
+/** One find, and the state of the network as its node has seen it. */
+export interface View<Host = unknown> {
+  readonly from: number;
+  readonly to: number;
+  readonly maxAgeMs: number;
+  readonly isAlive: boolean;
+  /** The last fault ended 60 s ago. */
+  readonly isCalm: boolean;
+  /** The node has been in one network with this running host for 30 s. */
+  reaches(host: Host): boolean;
+  /** The host of the ended entry, or its next process, has been there to deny it for 30 s. */
+  isDenied(entry: Entry<Host>): boolean;
+  /** A node that cannot dial the entry's host may have passed the entry on. */
+  isTrusted(entry: Entry<Host>): boolean;
+  /** The holders of the entry's time have had the time to hand over what they held. */
+  isHandedOver(entry: Entry<Host>): boolean;
+}
+
+export interface Expected {
+  readonly canMiss: boolean;
+  /** A single contact has one of these values. A set has no other members. */
+  readonly may: readonly number[];
+  /** The members that a set has. `kept` are those that only its merge still has. */
+  readonly must: readonly number[];
+  readonly kept: readonly number[];
+}
+
+export const isSet = (rule: Rule) => rule === 'set' || rule === 'set with leases';
+
+/** Whether the arbiter prefers `a` in every order that the rules allow. */
+export function beats(rule: Rule, a: Entry, b: Entry): boolean {
+  if (isSet(rule) || a.rank !== b.rank) return a.rank > b.rank;
+  if (rule === 'later wins a tie') return a.from > b.calledAt + SLACK_MS;
+  return rule === 'greatest' && Math.max(...a.values) > Math.max(...b.values);
+}
+
+/** `entries`: all that were ever registered under one id. */
+export function expected<Host>(rule: Rule, entries: readonly Entry<Host>[], view: View<Host>): Expected {
+  const horizon = view.from - view.maxAgeMs - SLACK_MS;
+  const lives = (entry: Entry) => entry.endingAt > view.to;
+  // A signed version binds after its end, and its withdrawal has the next `seq`.
+  const isBarred = (entry: Entry) =>
+    rule === 'signed' &&
+    entries.some(
+      (one) => one !== entry && one.rank + 1 >= entry.rank && !(lives(one) && view.reaches(one.host)),
+    );
+  const reached = entries.filter((entry) => view.reaches(entry.host) && !isBarred(entry));
+  const isLast = (entry: Entry) => entries.findLast(({ host }) => host === entry.host) === entry;
+  const sure = reached.filter(
+    (entry) => view.isCalm && lives(entry) && isLast(entry) && entry.sureAt < horizon,
+  );
+
+  const unexpired = entries.filter((entry) => entry.endedAt + entry.ttlMs + MAX_AGE_MS >= horizon);
+  const confirmed = unexpired.filter((entry) => entry.endedAt >= horizon || view.isTrusted(entry));
+  const silent = unexpired.filter((entry) => !view.isAlive && !view.isDenied(entry));
+
+  let registeredUntil = horizon;
+  for (const { sureAt, endingAt } of reached.toSorted((a, b) => a.sureAt - b.sureAt))
+    if (sureAt <= registeredUntil) registeredUntil = Math.max(registeredUntil, endingAt);
+  const canMiss = registeredUntil <= view.to;
+
+  const valuesOf = (some: readonly Entry[]) => [...new Set(some.flatMap(({ values }) => values))];
+  if (!isSet(rule)) {
+    const unbeaten = confirmed.filter((entry) => !sure.some((one) => beats(rule, one, entry)));
+    return {
+      canMiss,
+      may: valuesOf(sure.length > 0 ? unbeaten : [...confirmed, ...silent]),
+      must: [],
+      kept: [],
+    };
+  }
+  const must = valuesOf(sure);
+  if (rule === 'set with leases')
+    return { canMiss, may: valuesOf([...confirmed, ...silent]), must, kept: [] };
+  // No host can confirm a merge. It lasts as long as any copy, also one whose withdrawal a holder has missed.
+  const hasCopy =
+    confirmed.length > 0 || unexpired.some((entry) => !view.isDenied(entry) || !view.isHandedOver(entry));
+  const isMerged = (entry: Entry<Host>) =>
+    view.isHandedOver(entry) &&
+    sure.some((one) => Math.max(one.sureAt, entry.sureAt) < Math.min(horizon, entry.endingAt - SLACK_MS));
+  return { canMiss, may: hasCopy ? valuesOf(entries) : [], must, kept: valuesOf(entries.filter(isMerged)) };
+}
+
+/** The kind of fault in the values of a result, if any. `undefined` values are a miss. */
+export function faultOf(entries: readonly Entry[], want: Expected, values: readonly number[] | undefined) {
+  if (values === undefined) return want.canMiss ? undefined : 'miss of a living id';
+  const wrong = values.find((value) => !want.may.includes(value));
+  if (wrong !== undefined) {
+    const entry = entries.findLast((one) => one.values.includes(wrong));
+    if (entry === undefined) return 'value that was never registered';
+    return entry.endedAt === Infinity ? 'outranked contact' : 'ended contact';
+  }
+  if (values.length === 0 || want.must.some((one) => !values.includes(one)))
+    return 'set lacks a living member';
+  return want.kept.some((one) => !values.includes(one)) ? 'set has lost its merge' : undefined;
+}
+
+export function hasOneOutcome(rule: Rule, { canMiss, may, must, kept }: Expected): boolean {
+  if (canMiss) return may.length === 0;
+  return may.length === (isSet(rule) ? new Set([...must, ...kept]).size : 1);
+}

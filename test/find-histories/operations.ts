@@ -1,0 +1,149 @@
+// The calls of applications. Each runs beside the next steps, so that faults and other calls overlap with it.
+
+import type { GivenContact } from '../../src/index.js';
+import type { Choose } from '../histories/history.js';
+import { checkRegistered, checkRejection, find } from './checks.js';
+import { names, type Operation } from './history.js';
+import { type Entry, isSet } from './model.js';
+import type { Registration, Scene } from './scene.js';
+import type { Machine } from './world.js';
+
+export type Action = (scene: Scene, choose: Choose) => void | Promise<void>;
+
+const HOUR_MS = 3_600_000;
+const numbers = Array.from({ length: 8_000 }, (_, i) => i);
+
+/** Ends the entry now, unless it has ended before. */
+export function end(scene: Scene, entry: Entry): void {
+  entry.endingAt = Math.min(entry.endingAt, scene.now);
+  entry.endedAt = Math.min(entry.endedAt, scene.now);
+  scene.wroteAt = scene.now;
+}
+
+/** Returns the call, so that its choices are made at the step even if it starts later. */
+export function registering(scene: Scene, choose: Choose, name: string): (host: Machine) => Promise<void> {
+  const { kit } = scene;
+  const value = scene.newValue(choose(numbers));
+  const rank = kit.isVersioned || isSet(kit.rule) ? 0 : choose([0, 1, 1, 2, 3]);
+  const ttlMs = choose([10_000, 30_000, ...Array<number>(8).fill(HOUR_MS)]);
+  const given = { name, ...kit.fieldsOf(value, rank) } as GivenContact;
+
+  async function register(host: Machine): Promise<void> {
+    const known = scene.registrationOf(host, name);
+    if (known?.isBusy || host.stoppedAt <= scene.now || host.process.isPaused) return;
+    const from = scene.now;
+    const old = known?.entry;
+    const values = old !== undefined && kit.rule === 'set' ? [...old.values, value] : [value];
+    const never = { sureAt: Infinity, endingAt: Infinity, endedAt: Infinity, calledAt: Infinity };
+    const next = { host, values, rank, ttlMs, from, ...never };
+    // The arbiter also decides between a process's registration and its next one.
+    const isTieLost = kit.rule === 'greatest' && old?.rank === rank && (old.values[0] as number) > value;
+    const entry = old !== undefined && !kit.isVersioned && (old.rank > rank || isTieLost) ? old : next;
+    const registration = Object.assign(known ?? { name, host, wasDisplaced: false }, { entry, isBusy: true });
+    if (entry === next) scene.entriesOf(name).push(entry);
+    entry.ttlMs = Math.max(entry.ttlMs, ttlMs);
+    entry.calledAt = Infinity;
+    scene.wroteAt = from;
+    scene.registrations.add(registration);
+    const details = `${kit.isVersioned || isSet(kit.rule) ? '' : `, rank ${rank}`}${ttlMs < HOUR_MS ? `, ttlMs ${ttlMs}` : ''}`;
+    scene.note(host, `registers ${name} ${value}${details}`);
+    const result = await host.node
+      .register(given, { ttlMs })
+      .catch((error) => checkRejection(scene, host, `register ${name}`, from, error));
+    if (host.stoppedAt <= scene.now) return;
+    registration.isBusy = false;
+    entry.calledAt = scene.wroteAt = scene.now;
+    if (old !== undefined && old !== entry) end(scene, old);
+    // A failed call undoes a new registration, and keeps a changed one.
+    if (!result && old === undefined) {
+      scene.registrations.delete(registration);
+      return end(scene, entry);
+    }
+    entry.sureAt = Math.min(entry.sureAt, scene.now);
+    if (!result) return;
+    scene.note(host, `register ${name} ${value} gives ${kit.valuesOf(result)}, rank ${kit.rankOf(result)}`);
+    checkRegistered(scene, name, entry, from, result);
+  }
+  return (host) => scene.call(host, `register ${name}`, () => register(host));
+}
+
+function unregister(scene: Scene, registration: Registration, isByContact: boolean): Promise<void> {
+  const { name, host } = registration;
+  return scene.call(host, `unregister ${name}`, async () => {
+    if (!idle(scene).includes(registration)) return;
+    const { entry } = registration;
+    const contact = isByContact ? registration.contact : undefined;
+    const from = scene.now;
+    scene.note(host, `unregisters ${name} ${entry.values}${contact ? ' by its contact' : ''}`);
+    registration.isBusy = true;
+    entry.endingAt = scene.wroteAt = from;
+    const hasEnded = await host.node
+      .unregister(contact ?? { name })
+      .catch((error) => checkRejection(scene, host, `unregister ${name}`, from, error));
+    if (host.stoppedAt <= scene.now) return;
+    registration.isBusy = false;
+    if (hasEnded === false) {
+      scene.note(host, `keeps ${name}: the arbiter prefers another contact`);
+      entry.endingAt = Infinity;
+    } else {
+      entry.endedAt = from;
+      scene.registrations.delete(registration);
+    }
+  });
+}
+
+function idle({ registrations }: Scene): Registration[] {
+  return [...registrations].filter(({ host, isBusy }) => !isBusy && !host.process.isPaused);
+}
+
+export const operations: Record<Operation, Action> = {
+  register(scene, choose) {
+    const host = choose(scene.world.running);
+    if (host !== undefined) void registering(scene, choose, choose(names))(host);
+  },
+
+  change(scene, choose) {
+    const old = choose(idle(scene));
+    if (old !== undefined) void registering(scene, choose, old.name)(old.host);
+  },
+
+  /** Another host registers the name. Then the old host may unregister it. */
+  move(scene, choose) {
+    const old = choose(idle(scene));
+    const host = choose(scene.world.running.filter((one) => one !== old?.host));
+    if (old === undefined || host === undefined) return;
+    const isReleased = choose([true, true, false]);
+    void registering(
+      scene,
+      choose,
+      old.name,
+    )(host).then(async () => {
+      if (isReleased) await unregister(scene, old, false);
+    });
+  },
+
+  race(scene, choose) {
+    const name = choose(names);
+    for (const host of new Set(Array.from({ length: choose([2, 2, 3]) }, () => choose(scene.world.running))))
+      if (host !== undefined) void registering(scene, choose, name)(host);
+  },
+
+  unregister(scene, choose) {
+    const registration = choose(idle(scene));
+    if (registration !== undefined) void unregister(scene, registration, choose([false, false, true]));
+  },
+
+  /** A call to the entity has failed, so the caller reports the contact and asks again. */
+  unreachable(scene, choose) {
+    const [finder, name] = [choose(scene.world.running), choose([...scene.registrations])?.name];
+    if (finder === undefined || name === undefined) return;
+    const asked = choose([{}, { fresh: true }]);
+    void scene.call(finder, `find ${name}`, async () => {
+      const contact = await find(scene, finder, name, {});
+      if (contact === undefined || !scene.world.running.includes(finder)) return;
+      scene.note(finder, `reports ${name} ${scene.kit.valuesOf(contact)} as unreachable`);
+      finder.node.unreachable(contact);
+      await find(scene, finder, name, asked);
+    });
+  },
+};
