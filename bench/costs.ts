@@ -23,8 +23,10 @@ const ROWS: Readonly<Record<Step, string>> = {
   upkeep: 'upkeep until the tables settle, cpu µs',
   register: 'register, cold, cpu µs',
   findCold: 'find of an entity, cold, cpu µs',
+  findTrusting: 'the same with maxAgeMs: Infinity, cpu µs',
   miss: 'absent id, cold, cpu µs',
-  findWarm: 'find of an entity, sessions open, cpu µs',
+  findYoung: 'find, sessions open, young copies, cpu µs',
+  findOld: 'find, sessions open, copies older than 30 s, cpu µs',
 };
 
 /** A silence comes before each group but the first. */
@@ -32,7 +34,8 @@ const GROUPS: readonly (readonly Step[])[] = [
   ['join', 'memory', 'upkeep'],
   ['register'],
   ['findCold'],
-  ['miss', 'findWarm'],
+  ['findTrusting'],
+  ['miss', 'findYoung', 'findOld'],
 ];
 const STEP_MS = 600_000;
 

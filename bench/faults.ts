@@ -1,7 +1,6 @@
 // The writes of the random histories on real agents that are killed, stopped and cut off.
 
 import { AssertionError } from 'node:assert';
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,11 +9,11 @@ import { chooser } from '../test/histories/history.js';
 import { gate } from './agent/gates.js';
 import { Firewall } from './faults/firewall.js';
 import { Judge, type Kind } from './faults/judge.js';
+import { enterNamespace } from './faults/namespace.js';
 import { RealScene } from './faults/real-scene.js';
 import { heal, steps } from './faults/steps.js';
 import { file, type Given, integer, seed } from './lib/parameters.js';
 import { record } from './lib/results.js';
-import { UsageError } from './lib/usage-error.js';
 
 export const flags = {
   minutes: integer(1, 60, 'how long it runs', 10),
@@ -24,15 +23,12 @@ export const flags = {
   json: file('where the figures and all steps are written'),
 };
 
-/** Set for the process that has a network namespace of its own. */
-const INSIDE = 'BENCH_FAULTS_INSIDE';
 /** An hour of steps stays below the ports that the system hands out. */
 const FIRST_VALUE = 2_000;
 const WAITS_MS = [0, 0, 0, 0, 5, 5, 50, 50, 300, 1_000];
 
 export async function run(given: Given<typeof flags>): Promise<void> {
-  if (process.env[INSIDE] === undefined) return runInNamespace();
-  execFileSync('ip', ['link', 'set', 'lo', 'up']);
+  if (!enterNamespace()) return;
   const scene = new RealScene(given.members, mkdtempSync(join(tmpdir(), 'disgover-faults-')));
   const firewall = new Firewall(scene.machines);
   const judge = new Judge(scene);
@@ -64,15 +60,6 @@ export async function run(given: Given<typeof flags>): Promise<void> {
   record(given.json, { bench: 'faults', parameters: given, results, story: scene.story });
   if (judge.findings.size === 0) rmSync(scene.folder, { recursive: true });
   else console.error(`the story, the logs and the data folders are in ${scene.folder}`);
-}
-
-function runInNamespace(): void {
-  if (process.getuid?.() !== 0) throw new UsageError('needs root, unshare, iproute2 and nftables');
-  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  const env = { ...process.env, [INSIDE]: '1' };
-  const { status, error } = spawnSync('unshare', ['--net', ...command], { env, stdio: 'inherit' });
-  if (error !== undefined) throw error;
-  process.exitCode = status ?? 1;
 }
 
 async function play(given: Given<typeof flags>, scene: RealScene, firewall: Firewall, judge: Judge) {

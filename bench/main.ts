@@ -37,6 +37,7 @@ const cases: Readonly<Record<string, () => Promise<Case>>> = {
   resolve: () => import('./resolve.js'),
   dns: () => import('./dns.js'),
   faults: () => import('./faults.js'),
+  finds: () => import('./finds.js'),
   rolling: () => import('./rolling.js'),
   upgrade: () => import('./upgrade.js'),
 };

@@ -3,7 +3,14 @@
 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { Disgover, memory, type Disgover as Node, SimulatedNetwork, VirtualRuntime } from './lib/disgover.js';
+import {
+  type Contact,
+  Disgover,
+  memory,
+  type Disgover as Node,
+  SimulatedNetwork,
+  VirtualRuntime,
+} from './lib/disgover.js';
 import { choices, file, flag, type Given, integer, refuseGiven } from './lib/parameters.js';
 import { digits, printTable } from './lib/report.js';
 import { libraryNames } from './peers/libraries.js';
@@ -12,6 +19,8 @@ import { libraryNames } from './peers/libraries.js';
 const GATE_BYTES = 600;
 /** Of how many it is timed what they cost, beside the least that could be done with them. */
 const TIMED = 100_000;
+/** Fewer than a holder keeps. */
+const REPLICAS = 20_000;
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
@@ -61,6 +70,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   if (registered !== entities) throw new Error(`${registered} registrations`);
 
   const each = (after - before) / entities;
+  const replica = await replicaBytes();
   const timed = await timeOf(node);
   console.log(`memory / entities ${digits(entities, 0)}`);
   printTable([
@@ -68,6 +78,7 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
     ['before', digits(before, 0)],
     ['after', digits(after, 0)],
     ['an entity', digits(each, 0)],
+    ['a replica of it at a holder', digits(replica, 0)],
   ]);
   console.log(`routing tables: 1, of ${node.routing.size} nodes`);
   console.log(
@@ -78,6 +89,27 @@ export async function run(parameters: Given<typeof flags>): Promise<void> {
   );
   if (each > GATE_BYTES) process.exitCode = 1;
   await node.close();
+}
+
+/** What the process grows by with each entity if its host has a holder, beyond what it does without one. */
+async function replicaBytes(): Promise<number> {
+  const growthWith = async (holders: number) => {
+    const runtime = new VirtualRuntime({ seed: 1 });
+    const network = new SimulatedNetwork(runtime);
+    const start = (host: string, seeds: Contact[]) =>
+      runtime.run(Disgover.start({ transport: memory({ network, host }), runtime, seeds }));
+    const host = await start('host', []);
+    const holder = holders === 0 ? undefined : await start('holder', [host.contact]);
+    const before = await bytesUsed();
+    await runtime.run(registerAll(host, REPLICAS));
+    await runtime.run(runtime.sleep(60_000));
+    const bytes = (await bytesUsed()) - before;
+    const held = holder?.snapshot().collections.find(({ name }) => name === 'held')?.size ?? 0;
+    if (held !== holders * REPLICAS) throw new Error(`${held} replicas`);
+    await runtime.run(Promise.all([host.close({ withdraw: false }), holder?.close()]));
+    return bytes / REPLICAS;
+  };
+  return (await growthWith(1)) - (await growthWith(0));
 }
 
 /** Side by side in turns, so that both meet the same machine. */

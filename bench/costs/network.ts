@@ -1,5 +1,6 @@
 // The process of one network in `costs`. It runs the step that it is asked for, and answers with its cost.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from '../lib/child.js';
 import { closest } from '../lib/closest.js';
 import { chooser, shuffle } from '../lib/random.js';
@@ -28,12 +29,14 @@ interface Find {
 const REHEARSED = 4;
 /** Finds by each node in a cold step. More would reuse the sessions of the first ones. */
 const COLD_FINDS = 2;
-const WARM_FINDS = 20;
+const ENTITIES_EACH = 10;
+/** Copies need a confirmation after 30 s, and idle sessions close after 60 s. */
+const AGING_MS = 31_000;
 
 let library: Library;
 let nodes: readonly PeerNode[];
 let heapBefore: number;
-/** The finds of entities that are still to be made, by node. No node asks for an id twice. */
+/** The finds of entities, by node. */
 const finds = new Map<PeerNode, Find[]>();
 
 /** Memory is in KiB for each node. The other figures are µs of processor time for each node or call. */
@@ -58,17 +61,27 @@ const steps = {
     const figure = await timed(nodes.length, async () => {
       for (const node of nodes) ids.push(await node.register());
     });
+    while (ids.length < ENTITIES_EACH * nodes.length)
+      for (const node of nodes) ids.push(await node.register());
     planFinds(ids);
     return figure;
   },
 
-  findCold: () => find(take(COLD_FINDS)),
+  findCold: () => find(some(0, COLD_FINDS)),
 
-  miss: () => find(take(COLD_FINDS).map(({ asker }) => ({ asker, id: library.unusedId() }))),
+  findTrusting: () => find(some(COLD_FINDS, 2 * COLD_FINDS), Number.POSITIVE_INFINITY),
 
-  async findWarm(): Promise<number> {
-    await find(take(WARM_FINDS));
-    return find(take(WARM_FINDS));
+  miss: () => find(some(0, COLD_FINDS).map(({ asker }) => ({ asker, id: library.unusedId() }))),
+
+  async findYoung(): Promise<number> {
+    // These finds open the sessions to the holders, and from the holders to the hosts. They renew the copies.
+    for (let i = 0; i < 2; i++) await find(some(), 0);
+    return find(some());
+  },
+
+  async findOld(): Promise<number> {
+    await sleep(AGING_MS);
+    return find(some());
   },
 };
 
@@ -78,32 +91,39 @@ async function load({ library: name, folder }: Command): Promise<Library> {
   return name === 'released' ? ofPackage(folder as string) : overTcp;
 }
 
-/** Gives each node the entities that it neither hosts nor holds, in a random order. */
+/**
+ * Gives each entity to one node that neither hosts nor holds it. A second find would meet copies that the
+ * first has had confirmed. `ids` are of all nodes in turn.
+ */
 function planFinds(ids: readonly string[]): void {
   const nodeIds = nodes.map(({ address }) => address.id);
-  const holders = ids.map((id) => new Set(closest(id, nodeIds, library.k + 1, library.keyOf)));
   const choose = chooser(1);
-  for (const asker of nodes) {
-    const foreign = nodes.flatMap((host, i) =>
-      host === asker || holders[i]?.has(asker.address.id)
-        ? []
-        : [{ asker, id: ids[i] as string, where: host.address.where }],
+  for (const node of nodes) finds.set(node, []);
+  const plannedAt = (node: PeerNode) => finds.get(node) as Find[];
+  for (const [i, id] of shuffle([...ids.entries()], choose)) {
+    const host = nodes[i % nodes.length] as PeerNode;
+    const holders = new Set(closest(id, nodeIds, library.k + 1, library.keyOf));
+    const foreign = nodes.filter((node) => node !== host && !holders.has(node.address.id));
+    const asker = shuffle(foreign, choose).reduce((a, b) =>
+      plannedAt(b).length < plannedAt(a).length ? b : a,
     );
-    finds.set(asker, shuffle(foreign, choose));
+    plannedAt(asker).push({ asker, id, where: host.address.where });
   }
 }
 
-function take(countEach: number): readonly Find[] {
+/** This range of the finds of each node. */
+function some(from = 0, to?: number): readonly Find[] {
   return shuffle(
-    [...finds.values()].flatMap((planned) => planned.splice(0, countEach)),
+    [...finds.values()].flatMap((planned) => planned.slice(from, to)),
     chooser(1),
   );
 }
 
-function find(planned: readonly Find[]): Promise<number> {
+function find(planned: readonly Find[], maxAgeMs?: number): Promise<number> {
   return timed(planned.length, async () => {
     for (const { asker, id, where } of planned) {
-      const isRight = where === undefined ? await asker.misses?.(id) : (await asker.find(id)) === where;
+      const isRight =
+        where === undefined ? await asker.misses?.(id) : (await asker.find(id, maxAgeMs)) === where;
       if (!isRight) throw new Error(`${library.name} gave a wrong answer for ${id}`);
     }
   });

@@ -15,10 +15,11 @@ export class Child {
   #end: string | undefined;
   #stderr = '';
 
-  /** `module`: one that calls `serve`. */
-  constructor(module: URL, args: readonly string[] = []) {
+  /** `module`: one that calls `serve`. `gid`: the group of the process, by which a firewall can tell it. */
+  constructor(module: URL, args: readonly string[] = [], gid?: number) {
     const loader = module.pathname.endsWith('.ts') ? ['--import=tsx'] : [];
     this.#process = fork(module, [...args], {
+      gid,
       execArgv: [...loader, '--no-deprecation', '--expose-gc'],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       // Where a test starts it: what it runs is not what the test covers.
@@ -41,6 +42,11 @@ export class Child {
     return this.#process.pid as number;
   }
 
+  /** How the process has ended, if it has. */
+  get ending(): string | undefined {
+    return this.#end;
+  }
+
   /** @throws Error with what the child threw, how it ended, or that it took too long; it is of no use after it has ended. */
   ask<Result>(command: object, timeoutMs: number): Promise<Result> {
     const number = ++this.#asked;
@@ -59,8 +65,12 @@ export class Child {
     });
   }
 
+  signal(name: NodeJS.Signals): void {
+    this.#process.kill(name);
+  }
+
   end(): void {
-    this.#process.kill('SIGKILL');
+    this.signal('SIGKILL');
   }
 
   #lastWords(): string {

@@ -2,7 +2,7 @@
 
 import type { Key } from '../../src/base/id/key.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
-import type { Conflict, Displacement, Equivocation } from '../../src/dht/contacts/conflict.js';
+import type { Conflict, Equivocation } from '../../src/dht/contacts/conflict.js';
 import type { ContactsParts } from '../../src/dht/contacts/parts.js';
 import type { LookupRunnerParts } from '../../src/dht/lookup/lookup-runner.js';
 
@@ -49,26 +49,26 @@ export function partsOf(node: PlayedNode): LookupRunnerParts {
 export interface PlayedHolder extends Pick<ContactsParts, 'arbitration' | 'admission'> {
   readonly own: EncodedContact;
   readonly now: () => number;
-  readonly isTooFarToHold?: ContactsParts['routing']['isTooFarToHold'];
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
-  readonly onDisplaced?: (displacement: Displacement) => void;
+  readonly onRanked?: ContactsParts['registrar']['onRanked'];
+  readonly tell?: ContactsParts['notices']['tell'];
   readonly onClaimRefused?: ContactsParts['registrar']['onClaimRefused'];
 }
 
 export function partsOfHolder(holder: PlayedHolder): ContactsParts {
-  const { own, now, arbitration, admission, onConflict, onEquivocation, onDisplaced } = holder;
+  const { own, now, arbitration, admission, onConflict, onEquivocation } = holder;
   const heard = { conflict: onConflict, equivocation: onEquivocation };
   return {
     options: { runtime: { now } },
     self: { contact: own },
     arbitration,
     admission,
-    routing: { isTooFarToHold: holder.isTooFarToHold ?? (() => false) },
+    notices: { tell: holder.tell ?? (() => {}) },
     reports: { happened: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
     registrar: {
       onClaimRefused: holder.onClaimRefused ?? (() => {}),
-      onDisplaced: (lost, standing) => onDisplaced?.({ own: lost.contact, standing: standing.contact }),
+      onRanked: holder.onRanked ?? (() => {}),
     },
   };
 }

@@ -2,13 +2,11 @@
 // the cache would have known. `closest` follows absent ids to all of the k closest nodes, where a find ends sooner.
 
 import { createHash, randomBytes } from 'node:crypto';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { CountingTransport } from '../lib/counting-transport.js';
 import { type Contact, Disgover, Hub, memory, type Transport, tcp, ws } from '../lib/disgover.js';
 import { FaultyTransport } from '../lib/faulty-transport.js';
 import { SparingTransport } from '../lib/sparing-transport.js';
+import { exportsOf } from '../upgrade/released.js';
 import type { Address, Library, PeerNode, Pingable, StartOptions } from './peer.js';
 
 const hub = new Hub();
@@ -23,10 +21,11 @@ export const startByHand = (): Promise<Pingable> => start(Disgover, tcp(), { see
 
 /** Another build of disgover, over TCP. */
 export async function ofPackage(folder: string): Promise<Library> {
-  const { resolve } = createRequire(join(folder, 'package.json'));
-  const load = (subPath: string) => import(pathToFileURL(resolve(`disgover${subPath}`)).href);
-  const [main, transport] = [await load(''), await load('/transports/tcp')];
-  return library(folder, () => transport.tcp(), false, main.Disgover);
+  const other = await exportsOf<{ Disgover: typeof Disgover; tcp: typeof tcp }>(folder, [
+    '',
+    '/transports/tcp',
+  ]);
+  return library(folder, () => other.tcp(), false, other.Disgover);
 }
 
 function library(name: string, transport: () => Transport, toClosest = false, engine = Disgover): Library {
@@ -74,8 +73,9 @@ async function start(
       return { send: () => node.ping(contact), idIn: (answer) => (answer as Contact | undefined)?.id };
     },
     register: async () => (await node.register({})).id,
-    find: async (id) => {
-      const contact = await node.find(id, { fresh: true });
+    find: async (id, maxAgeMs = 30_000) => {
+      // With the usual age, `fresh` only skips this node's cache and replicas. Earlier releases have no ages.
+      const contact = await node.find(id, { fresh: true, ...(engine === Disgover && { maxAgeMs }) });
       return contact && whereOf(contact);
     },
     misses: async (id) => (await node.find(id)) === undefined,

@@ -33,8 +33,8 @@ export interface PeerNode extends Pingable {
   links?(): number;
   /** Makes something findable, and resolves to its id when it is: see `finds`. */
   register(): Promise<string>;
-  /** Resolves to where the host is, `undefined` when the id was not found. */
-  find(id: string): Promise<string | undefined>;
+  /** Resolves to where the host is, `undefined` when the id was not found. `maxAgeMs`: where copies have an age; default 30 s. */
+  find(id: string, maxAgeMs?: number): Promise<string | undefined>;
   /** Looks for an id that nobody has, as an application does, and resolves to whether that ends with nothing. Absent: by `findClosest`, or `find`. */
   misses?(id: string): Promise<boolean>;
   /** Looks for an id that nobody has, and resolves to the ids of the nodes that it ends with. Absent: it ends with nobody in particular. */
