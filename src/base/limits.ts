@@ -208,8 +208,8 @@ export const limits = Object.freeze({
   /** Known nodes with a transport that we lack. They are asked to run such a lookup if no closer node can. */
   bridges: 16,
   /** Concurrent lookups on behalf of other nodes. */
-  findsForOthers: 16,
-  findsForOthersPerSession: 4,
+  findsForOthers: 48,
+  findsForOthersPerSession: 16,
   lookups: 64,
   lookupsQueued: 512,
 

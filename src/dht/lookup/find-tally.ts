@@ -17,8 +17,6 @@ export interface FindStart {
   readonly k: number;
   /** How many holders must answer with a contact. */
   readonly agree: number;
-  /** The registration of this node. */
-  readonly own: Copy | undefined;
 }
 
 /** `holder`: one of the k closest. `bridge`: it has searched for us. `other`: it may have missed other hosts. */
@@ -61,8 +59,7 @@ export class FindTally {
   }
 
   /** The confirmed copies of holders and our own. Of one host's versions, the latest counts. */
-  get living(): readonly Copy[] {
-    const { own } = this.#start;
+  living(own?: Copy): readonly Copy[] {
     // As in `silent`, a minority may have missed the withdrawal of a part.
     const whole = this.#living.filter((copy) => !hasSilentParts(copy));
     const held = whole.length > this.#living.length / 2 ? whole : this.#living;

@@ -72,14 +72,8 @@ export class Search {
     this.#startedAt = parts.options.runtime.now();
     this.#key = keyOf(bytesOfContactId(id));
     this.#copies = new AnsweredCopies(parts, id, options.wanted, this.#startedAt);
-    const { values } = parts.contacts;
-    const start = {
-      key: this.#key,
-      k: parts.options.k,
-      agree: options.agree,
-      own: parts.contacts.ownCopy(id),
-    };
-    this.#tally = new FindTally(values, start);
+    const start = { key: this.#key, k: parts.options.k, agree: options.agree };
+    this.#tally = new FindTally(parts.contacts.values, start);
   }
 
   /** The value, or `undefined` if the id is absent. @throws if neither is known; as `LookupRunner.run`. */
@@ -153,7 +147,7 @@ export class Search {
     const { contacts, notices } = this.#parts;
     const { values } = contacts;
     const { wanted } = this.#options;
-    let { living } = this.#tally;
+    let living = this.#tally.living(contacts.ownCopy(this.#id));
     const best = values.of(living);
     // Former holders get no withdrawals and no new members. Their copies count if their hosts say so now.
     const hints = [...this.#tally.hints, ...local].filter((hint) => {

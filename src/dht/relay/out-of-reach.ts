@@ -25,7 +25,7 @@ export class OutOfReach {
   readonly #parts: OutOfReachParts;
   #yesUntil = Number.NEGATIVE_INFINITY;
   #noUntil = Number.NEGATIVE_INFINITY;
-  #asking: Promise<boolean> | undefined;
+  #asking: Promise<boolean | undefined> | undefined;
 
   constructor(parts: OutOfReachParts) {
     this.#parts = parts;
@@ -56,15 +56,16 @@ export class OutOfReach {
     const now = options.runtime.now();
     if (now < this.#yesUntil || now < this.#noUntil || bridges.size === 0) return now < this.#yesUntil;
     this.#asking ??= this.#ask(bridges.contacts[0] as EncodedContact);
-    // If this bridge is silent, the find asks the others.
-    return Promise.race([this.#asking, alarms.sleep(waitMs).then(() => true)]);
+    // If this bridge is silent, the last word holds. Without one, the find asks the other bridges.
+    const answer = await Promise.race([this.#asking, alarms.sleep(waitMs)]);
+    return answer ?? this.#yesUntil >= this.#noUntil;
   }
 
-  async #ask(bridge: EncodedContact): Promise<boolean> {
+  async #ask(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
     const nodes = await this.#parts.findNode(bridge, query, {}).catch(() => undefined);
     this.#asking = undefined;
     if (nodes !== undefined) this.#noUntil = this.#parts.options.runtime.now() + NO_MS;
-    return nodes === undefined || nodes.beyond === true;
+    return nodes && nodes.beyond === true;
   }
 }

@@ -10,7 +10,7 @@ const silent: Copy = { ...copy, silence: 'all' };
 const at = (distance: number) => contactAtDistance(copy.contact.key, distance);
 
 function tallyOf(start: Partial<FindStart> = {}): FindTally {
-  const usual = { key: copy.contact.key, k: 4, agree: 1, alive: false, own: undefined };
+  const usual = { key: copy.contact.key, k: 4, agree: 1 };
   return new FindTally(world.contacts.values, { ...usual, ...start });
 }
 
@@ -22,7 +22,7 @@ describe('FindTally', () => {
   it('ends with the first confirmed copy, although closer nodes lack it', () => {
     const tally = tallyOf();
     expect(hear(tally, undefined, undefined, copy)).to.deep.equal([false, false, true]);
-    expect(tally.living).to.deep.equal([copy]);
+    expect(tally.living()).to.deep.equal([copy]);
   });
 
   it('waits for three holders of a set', () => {
@@ -38,28 +38,28 @@ describe('FindTally', () => {
   it('takes the copy of a node that is no holder as a hint', () => {
     const tally = tallyOf();
     expect(tally.add(at(9), 'other', copy)).to.equal(false);
-    expect([tally.living, tally.hints]).to.deep.equal([[], [copy]]);
+    expect([tally.living(), tally.hints]).to.deep.equal([[], [copy]]);
   });
 
   it('keeps only the latest version of a host, even if the arbiter prefers an earlier one', () => {
     const tally = tallyOf({ agree: 2 });
     const later = { ...copy, stamp: 2 };
     hear(tally, world.copy(hostedAt('host', { clock: 9 }), 0, { stamp: 1 }), later);
-    expect(tally.living).to.deep.equal([later]);
+    expect(tally.living()).to.deep.equal([later]);
   });
 
   it('takes our registration in place of the copies that holders have of it', () => {
     const own = world.copy(hostedAt('own'), 0);
-    const tally = tallyOf({ own });
+    const tally = tallyOf();
     hear(tally, world.copy(hostedAt('own', { clock: 9 }), 0, { stamp: 5 }), copy);
-    expect(tally.living).to.deep.equal([own, copy]);
+    expect(tally.living(own)).to.deep.equal([own, copy]);
   });
 
   it("keeps a silent host's copy only if half of the closest nodes hold it", () => {
     const [half, fewer] = [tallyOf(), tallyOf()];
     expect(hear(half, silent, undefined, undefined, silent, undefined)).not.to.include(true);
     hear(fewer, silent, undefined, undefined, undefined, silent);
-    expect([half.silent[0], half.living, fewer.silent]).to.deep.equal([silent, [], []]);
+    expect([half.silent[0], half.living(), fewer.silent]).to.deep.equal([silent, [], []]);
   });
 
   it('does not expect the copy at nodes that its host cannot dial', () => {
