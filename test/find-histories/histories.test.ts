@@ -4,8 +4,8 @@ import { sized } from '../support/size.js';
 import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
-/** A history takes a third of a second. `npm run bench -- histories --plain` runs thousands. */
-const HISTORIES = sized(65, 400);
+/** A history takes two thirds of a second. `npm run bench -- histories --plain` runs thousands. */
+const HISTORIES = sized(45, 400);
 
 describe('plain nodes under faults', function () {
   this.timeout(600_000);
