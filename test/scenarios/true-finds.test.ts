@@ -241,6 +241,22 @@ describe('a holder that is cut off', () => {
     }));
 });
 
+describe('a host with many registrations', () => {
+  it('withdraws them all on closing, although a node is silent', () =>
+    world({ k: 20 }, async (nodes) => {
+      const [host, finder, silent] = nodes.hosts();
+      const names = Array.from({ length: 100 }, (_, i) => `e${i}`);
+      await Promise.all(names.map((name) => host.register({ name })));
+      const heal = nodes.cutOff(nodes.nameOf(silent));
+      await host.close();
+      await nodes.kill(host);
+      heal();
+      await nodes.runtime.sleep(31_000);
+      const found = await Promise.all(names.map((name) => finder.find({ name })));
+      expect(found.filter(Boolean)).to.deep.equal([]);
+    }));
+});
+
 describe('holders that restart with their ids, one after the other', () => {
   it('get their copies back', () =>
     world({ k: 12 }, async (nodes) => {

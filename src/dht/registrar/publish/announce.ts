@@ -82,6 +82,9 @@ export function withdrawalFanout(k: number): number {
   return Math.ceil(1.5 * k);
 }
 
+/** How long a withdrawal looks for holders. A closing node cannot wait until a silent one has failed. */
+export const WITHDRAWAL_PATIENCE_MS = 500;
+
 /** Sends a withdrawal to the holders. `host`: the node for which a relay does so. @throws as `announce`. */
 export function withdraw(
   own: EncodedContact,
@@ -91,8 +94,7 @@ export function withdraw(
 ): Promise<AckLevel> {
   const query = { target: { id: own.idBytes }, withdrawn: [own], host };
   const count = withdrawalFanout(parts.lookupRunner.k);
-  // A closing node cannot wait until a silent holder has failed.
-  return sendToHolders(query, parts, { ...options, count, approachMs: 700 });
+  return sendToHolders(query, parts, { ...options, count, approachMs: WITHDRAWAL_PATIENCE_MS });
 }
 
 /** Runs a plain lookup of the target until `isDone` accepts an answer. */

@@ -15,13 +15,14 @@ import { type Abortable, abortable } from '../../../base/runtime/abort.js';
 import type { Alarms } from '../../../base/runtime/alarms.js';
 import { Semaphore } from '../../../base/runtime/semaphore.js';
 import { awaitedSlices, type InSlice } from '../../../base/runtime/time-slicer.js';
+import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import type { LookupRunner } from '../../lookup/lookup-runner.js';
 import { type AckLevel, ackLevelOf } from '../publish/acks.js';
-import { withdrawalFanout } from '../publish/announce.js';
+import { WITHDRAWAL_PATIENCE_MS, withdrawalFanout } from '../publish/announce.js';
 import { KeyOrder } from './key-order.js';
 import { KnownNodes } from './known-nodes.js';
 import type { Region } from './region.js';
@@ -146,21 +147,21 @@ export class Sweep {
     const region = known.regionAround(prefixOf(key), this.#holderCount);
     if (known.covers(region)) return true;
     count('sweepLookup');
+    const timeoutMs = this.#task.how === 'withdrawn' ? WITHDRAWAL_PATIENCE_MS : limits.lookupMs;
+    // Only the closest alpha nodes have to answer. The requests of the sweep itself query the others.
+    const options = { signal: this.#signal, count: lookupRunner.alpha, timeoutMs };
     try {
-      // Only the closest alpha nodes have to answer. The requests of the sweep itself query the others.
-      await lookupRunner.run(
-        { target: { key } },
-        { signal: this.#signal, count: lookupRunner.alpha },
-        (step) => {
-          if (step.type !== 'failed') this.#addNodes([step.peer.contact, ...step.nodes.contacts], known);
-          return false;
-        },
-      );
-      return known.size > 0;
-    } catch {
+      await lookupRunner.run({ target: { key } }, options, (step) => {
+        if (step.type !== 'failed') this.#addNodes([step.peer.contact, ...step.nodes.contacts], known);
+        return false;
+      });
+    } catch (error) {
       this.#signal.throwIfAborted();
-      return false;
+      if (timeoutMs === limits.lookupMs || (error as DisgoverError).code !== 'ERR_LOOKUP_TIMEOUT')
+        return false;
+      this.#addNodes(lookupRunner.nearest(key, this.#holderCount).items, known);
     }
+    return known.size > 0;
   }
 
   /** `next`: the first key after the region. */
@@ -178,14 +179,16 @@ export class Sweep {
       const assignments = await this.#inSlice(() => sweep.next());
       if (assignments.length === 0) break;
       const contacts = await this.#contactsOf(ids);
-      await Promise.all(
-        assignments.map(({ node, due }, i) => {
-          const isForNext = next !== undefined && round === 0 && i % 2 === 1;
-          const own = keys[Math.floor(((i + 0.5) / assignments.length) * keys.length)] as Key;
-          const toSend = due.map((index) => contacts[index]).filter((contact) => contact !== undefined);
-          return this.#sendAll(node, toSend, isForNext ? next : own, state);
-        }),
-      );
+      const open = new Set(assignments.map(({ node }) => node));
+      const sends = assignments.map(async ({ node, due }, i) => {
+        const isForNext = next !== undefined && round === 0 && i % 2 === 1;
+        const own = keys[Math.floor(((i + 0.5) / assignments.length) * keys.length)] as Key;
+        const toSend = due.map((index) => contacts[index]).filter((contact) => contact !== undefined);
+        await this.#sendAll(node, toSend, isForNext ? next : own, state);
+        open.delete(node);
+      });
+      await (this.#task.how === 'withdrawn' ? this.#mostOf(sends) : Promise.all(sends));
+      for (const node of open) known.fail(node);
     }
     const { onSwept } = this.#task;
     const nodes = known.in(region).length;
@@ -193,6 +196,19 @@ export class Sweep {
       await onSwept([...state.acked], ackLevelOf(nodes, nodes + known.missingIn(region)));
     const unacked = ids.filter((id) => !state.acked.has(id));
     if (unacked.length > 0) await onSwept(unacked, 'none');
+  }
+
+  /** Waits for all sends, but not much longer than half of them have taken. */
+  async #mostOf(sends: readonly Promise<void>[]): Promise<void> {
+    const { runtime } = this.#parts;
+    const startMs = runtime.now();
+    const half = withResolvers();
+    let left = Math.ceil(sends.length / 2);
+    const all = Promise.all(sends.map((send) => send.then(() => --left === 0 && half.resolve())));
+    const late = half.promise.then(() =>
+      this.#pause(WITHDRAWAL_PATIENCE_MS / 2 + 2 * (runtime.now() - startMs)),
+    );
+    await Promise.race([all, late]);
   }
 
   /** Adds the nodes to `known`. Those that have failed recently get no request, but count as unavailable. */
