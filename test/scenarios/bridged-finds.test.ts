@@ -69,3 +69,16 @@ describe('many finds at once, after a move to the other transport', () => {
     });
   });
 });
+
+describe('a register among two transports', () => {
+  it('follows the version of a host that has crashed', () => {
+    const world = new SimulatedNodes(1, { k: 4 });
+    return world.run(async () => {
+      await startMixed(world);
+      await world.runtime.sleep(30_000);
+      await world.get('n4').register({ name: 'e', vectorClock: 5 });
+      world.network.crash('n4');
+      expect((await world.get('n6').register({ name: 'e' })).vectorClock).to.equal(6);
+    });
+  });
+});

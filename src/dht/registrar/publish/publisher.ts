@@ -89,8 +89,10 @@ export class Publisher {
     const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
     // Holders that we cannot dial may have a rival. A bridge that searches there also tells the loser.
-    if (await outOfReach.hasNodes()) await this.#standing.review(id);
-    else if (
+    if (await outOfReach.hasNodes()) {
+      // A review would forget a rival that has ended, although `register` must still follow its version.
+      if (this.#standing.winnerOver(id) === undefined) await this.#standing.review(id);
+    } else if (
       ackLevel === 'enough' &&
       contacts.registrations.own(id) === own &&
       !this.#parts.arbitration.isPart(own)
