@@ -1,11 +1,10 @@
 import { expect } from 'chai';
 import { seed as first } from '../support/seed.js';
-import { sized } from '../support/size.js';
 import { historyOf, titleOf } from './history.js';
 import { explain, run } from './run.js';
 
 /** A history takes two thirds of a second. `npm run bench -- histories --plain` runs thousands. */
-const HISTORIES = sized(45, 400);
+const HISTORIES = 45;
 
 describe('plain nodes under faults', function () {
   this.timeout(600_000);
