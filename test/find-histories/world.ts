@@ -107,9 +107,16 @@ export class World {
     network.restart(host);
     const began = this.now;
     machine.node = await Disgover.start({
-      transport: transports.map((name) =>
-        renamed(memory({ network, host, port: ports[name] as number, listen: !isDialOnly }), name),
-      ),
+      transport: transports.map((name) => {
+        const inner = renamed(
+          memory({ network, host, port: ports[name] as number, listen: !isDialOnly }),
+          name,
+        );
+        // An ended process still reacts to its broken links, and must not dial when its host is back.
+        const dial: typeof inner.dial = (...args) =>
+          process.hasEnded ? new Promise(() => {}) : inner.dial(...args);
+        return { ...inner, dial };
+      }),
       seeds: addresses
         .slice(0, seeds)
         .filter((other) => other !== host)
@@ -135,7 +142,6 @@ export class World {
     if (close !== undefined) await close();
     machine.process.end();
     this.network.crash(machine.address);
-    // The ended process would dial again if its host returned before its links have broken.
     await this.runtime.sleep(50);
   }
 
