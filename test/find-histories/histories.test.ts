@@ -5,11 +5,13 @@ import { explain, run } from './run.js';
 
 /** A history takes two thirds of a second. `npm run bench -- histories --plain` runs thousands. */
 const HISTORIES = 45;
+/** Rare cases: a relay that hosts the id which it passes on; an announce that arrives during a find. */
+const RARE = [350, 20260398];
 
 describe('plain nodes under faults', function () {
   this.timeout(600_000);
 
-  for (const history of Array.from({ length: HISTORIES }, (_, i) => historyOf(first + i))) {
+  for (const history of [...RARE, ...Array.from({ length: HISTORIES }, (_, i) => first + i)].map(historyOf)) {
     it(`agree with the model in history ${history.seed} (${titleOf(history)})`, async () => {
       const [kind] = (await run(history)).failures.keys();
       if (kind !== undefined) expect.fail(await explain(history, kind));

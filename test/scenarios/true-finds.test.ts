@@ -107,6 +107,32 @@ describe('a backup', () => {
     }));
 });
 
+describe('a primary that one holder cannot reach', () => {
+  it('is found by all others', () =>
+    world(byPriority, async (nodes) => {
+      const [primary, backup] = nodes.hosts();
+      await primary.register({ id, data: 2 });
+      await backup.register({ id, data: 1 });
+      nodes.network.partition([nodes.byDistance[0] as string], [nodes.nameOf(primary)]);
+      await nodes.runtime.sleep(31_000);
+      for (const node of nodes.all) expect((await node.find(id, { fresh: true }))?.data).to.equal(2);
+    }));
+});
+
+describe('a host that only dials, and an arbiter without versions', () => {
+  it('is confirmed after all its relays have died, although the arbiter prefers its first contact', () => {
+    const arbiter = (a: Contact | undefined, b: Contact) => (a && priorityOf(a) >= priorityOf(b) ? a : b);
+    return world({ arbiter }, async (nodes) => {
+      const host = await nodes.start('browser', ['node-0'], { listen: false });
+      const { transport } = await host.register({ id, data: 1 });
+      const relays = [transport].flat().map((address) => address?.via);
+      for (const node of nodes.all) if (relays.includes(node.id)) await nodes.kill(node);
+      await nodes.runtime.sleep(60_000);
+      expect(await nodes.found({ alive: true })).to.deep.equal(['1']);
+    });
+  });
+});
+
 describe('an entity whose host is killed', () => {
   it('is found until its lifetime ends, but not with alive', () =>
     world({}, async (nodes) => {

@@ -158,7 +158,7 @@ export interface Wanted {
 /** For lookups that need only the nodes of the answers. */
 export const ANY_COPY: Wanted = Object.freeze({ maxAgeMs: Infinity, waitMs: 0, alive: false });
 
-/** How many hosts of a value do not answer. Only a set can have `some`. */
+/** How many hosts of a value do not answer. `some`: those of some parts, or that of a better contact. */
 export type Silence = 'none' | 'some' | 'all';
 export const SILENCES: readonly Silence[] = ['none', 'some', 'all'];
 

@@ -50,7 +50,9 @@ export function refusalIfForeign(contact: EncodedContact, { from }: Sender): Ref
 export function mayReplace(copy: Copy, contact: EncodedContact, sender: Sender): boolean {
   const { from, isAddressProved } = sender;
   if (copy.isMerge) return false;
-  if (copy.host === from.id || (isAddressProved === true && isAt(copy.contact, from))) return true;
+  // A relay that passes a contact on may host the id, too.
+  const isOwn = copy.host === from.id || (isAddressProved === true && isAt(copy.contact, from));
+  if (isOwn) return !isRelayFor(contact, from);
   const isByRelay = isRelayFor(copy.contact, from);
   if (isByRelay && sender.host !== undefined && copy.host !== undefined) return copy.host === sender.host;
   // A relay of an earlier release does not say for which of its hosts it speaks.

@@ -9,8 +9,8 @@ import { type Copy, isSameHost } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
 import { isWithin } from '../routing/reach.js';
 
-/** A find for a set asks at least this many holders. A new holder may not know all hosts of the set yet. */
-const HOLDERS_OF_SET = 3;
+/** A find asks this many holders if one may not know all hosts of a set, or cannot reach the best host. */
+const HOLDERS_IN_DOUBT = 3;
 
 export interface FindStart {
   readonly key: Key;
@@ -29,7 +29,7 @@ interface Answer {
   readonly copy: Copy | undefined;
 }
 
-const hasSilentParts = ({ silence }: Copy) => silence === 'some';
+const hasSilentParts = ({ silence, isMerge }: Copy) => silence === 'some' && isMerge === true;
 
 export class FindTally {
   readonly #values: Values;
@@ -55,7 +55,8 @@ export class FindTally {
     if (this.#living.length < agree) return false;
     const { length: withSilent } = this.#living.filter(hasSilentParts);
     if (withSilent > 0 && Math.max(withSilent, this.#living.length - withSilent) < k / 2) return false;
-    return this.#living.length >= HOLDERS_OF_SET || !this.#living.some((one) => this.#values.isSet(one));
+    const isInDoubt = (one: Copy) => one.silence === 'some' || this.#values.isSet(one);
+    return this.#living.length >= HOLDERS_IN_DOUBT || !this.#living.some(isInDoubt);
   }
 
   /** The confirmed copies of holders and our own. Of one host's versions, the latest counts. */

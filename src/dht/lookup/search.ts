@@ -107,7 +107,8 @@ export class Search {
       if (!(error instanceof DisgoverError && INCOMPLETE.has(error.code)) || signal?.aborted) throw error;
       end = error;
     }
-    const value = await this.#value(isHolder ? [] : local);
+    const isUnasked = ({ seenAt }: Copy) => !isHolder || seenAt > this.#startedAt;
+    const value = await this.#value(contacts.copiesOf(this.#id).filter(isUnasked));
     if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
     if (value === undefined) this.#checkMiss(end);
     // A silent host's contact may have ended or lost, and only the closest nodes would know.
@@ -142,7 +143,7 @@ export class Search {
     return this.#tally.add(peer.contact, role, this.#copies.of(step));
   }
 
-  /** `local`: our own copies, if we are no holder. */
+  /** `local`: our copies that the tally lacks, because we are no holder or they have just arrived. */
   async #value(local: readonly Copy[]): Promise<Copy | undefined> {
     const { contacts, notices } = this.#parts;
     const { values } = contacts;

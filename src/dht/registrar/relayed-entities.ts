@@ -75,15 +75,11 @@ export class RelayedEntities {
     const { registrations } = contacts;
     const [given, own, current] = [this.#given.get(id), registrations.own(id), registrations.current(id)];
     if (given === undefined || own === undefined || current === undefined) return;
-    if (current !== own) {
-      // A newer version would outrank the rival, so only the addresses change.
-      const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
-      moved.stamp = own.stamp;
-      return registrations.set(moved);
-    }
     // If the application set the version fields, they yield no newer version. So try again without them.
     const { data } = given.contact;
-    for (const fields of [given.contact, { id, ...(data !== undefined && { data }) }]) {
+    for (const fields of current === own
+      ? [given.contact, { id, ...(data !== undefined && { data }) }]
+      : []) {
       const renewed = this.#builder.fill(copyOfJson(fields), current);
       const winner = arbitration.decide(own, renewed);
       if (winner.equals(own) || !isAt(winner, this.#relays.addresses)) continue;
@@ -91,6 +87,10 @@ export class RelayedEntities {
       contacts.register(renewed).stamp = own.stamp;
       return;
     }
+    // The arbiter has no versions, or a newer one would outrank the rival. So only the addresses change.
+    const moved = EncodedContact.from({ ...own.contact, transport: this.#relays.addresses });
+    moved.stamp = own.stamp;
+    if (this.#parts.admission === undefined) registrations.set(moved);
   }
 
   /**
