@@ -67,7 +67,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     reports.table('nodeAdded', node);
     bootstrap.onNode(node);
     registrar.onNode(node);
-    handOver.joined(node);
+    handOver.sender.joined(node);
   }
 
   onRemoved(node: EncodedContact): void {
@@ -75,7 +75,7 @@ export class Dispatcher implements ClientEvents, RoutingEvents {
     reports.table('nodeRemoved', node);
     contacts.cache.forgetHost(node);
     registrar.triggers.onTableChanged('removed');
-    handOver.left(node);
+    handOver.sender.left(node);
     bootstrap.onNodeGone(node.id);
   }
 

@@ -188,12 +188,12 @@ export class Inbound implements SessionHost, ReceiveParts {
     return this.#parts.contacts.held.isDeclined(contact);
   }
 
-  findFor(id: ContactId, asker: Session, wanted: Wanted): ReturnType<RelayService['find']> {
-    return this.#parts.relayService.find(id, asker, wanted);
+  findFor(id: ContactId, asker: Session, wanted: Wanted): ReturnType<RelayService['finds']['run']> {
+    return this.#parts.relayService.finds.run(id, asker, wanted);
   }
 
-  passOn(id: ContactId, asker: Session, question?: Question): ReturnType<RelayService['ping']> {
-    return this.#parts.relayService.ping(id, asker, question);
+  passOn(id: ContactId, asker: Session, question?: Question): ReturnType<RelayService['hosts']['ping']> {
+    return this.#parts.relayService.hosts.ping(id, asker, question);
   }
 
   ready(request: FindNode, session: Session): Promise<void> | undefined {
@@ -210,11 +210,11 @@ export class Inbound implements SessionHost, ReceiveParts {
   }
 
   joined({ peer }: Session): void {
-    this.#parts.handOver.joined(peer as EncodedContact);
+    this.#parts.handOver.sender.joined(peer as EncodedContact);
   }
 
   handedOver(contacts: readonly HandedOver[]): void {
-    this.#parts.handOver.take(contacts);
+    this.#parts.handOver.receiver.take(contacts);
   }
 
   isAnnounced(claim: Claim): boolean {

@@ -62,7 +62,7 @@ export function snapshotOf(engine: Engine): Snapshot {
       { name: 'notices', size: engine.notices.size, cap: limits.noticesAtOnce },
       { name: 'redeliveries', size: redeliveries, cap: limits.sweepHosts },
       { name: 'deadHosts', size: contacts.deadHosts.size, cap: limits.deadHosts },
-      { name: 'unconfirmed', size: handOver.unconfirmed, cap: MAX_UNCONFIRMED },
+      { name: 'unconfirmed', size: handOver.receiver.size, cap: MAX_UNCONFIRMED },
       { name: 'tombstones', size: contacts.held.tombstones.size, cap: limits.tombstones },
       { name: 'unreachable', size: unreachable.size, cap: limits.quarantined },
       { name: 'relayed', size: relayed, cap: limits.relayedIds },

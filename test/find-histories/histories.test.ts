@@ -5,8 +5,11 @@ import { explain, run } from './run.js';
 
 /** A history takes two thirds of a second. `npm run bench -- histories --plain` runs thousands. */
 const HISTORIES = 45;
-/** Rare cases: a relay that hosts the id which it passes on; an announce that arrives during a find. */
-const RARE = [350, 20260398];
+/**
+ * Rare cases: a relay that hosts the id which it passes on; a holder that cannot dial the best host; an
+ * announce that arrives during a find.
+ */
+const RARE = [350, 1070, 20260398];
 
 describe('plain nodes under faults', function () {
   this.timeout(600_000);

@@ -3,6 +3,7 @@
 
 import type { Runtime } from '../../base/contracts/runtime.js';
 import { limits } from '../../base/limits.js';
+import { RateLimit } from '../../base/runtime/rate-limit.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import { type Copy, isYoung, NEVER, type Word } from '../contacts/copy.js';
 import type { Values } from '../contacts/values.js';
@@ -21,13 +22,12 @@ export interface Needs extends Wanted {
 
 /** The most better contacts that one call follows. Each host may name one. */
 const MAX_NAMED = 3;
-/** A burst of dials to hosts that other hosts have named. They refill at limits.verificationsPerSecond. */
+/** A burst of dials to hosts that other hosts have named. */
 const NAMED_AT_ONCE = 100;
 
 export class Confirmer {
   readonly #parts: ConfirmerParts;
-  /** When the allowance of dials to named hosts is full again. */
-  #namedFullAt = Number.NEGATIVE_INFINITY;
+  readonly #named = new RateLimit(NAMED_AT_ONCE, limits.verificationsPerSecond);
 
   constructor(parts: ConfirmerParts) {
     this.#parts = parts;
@@ -49,6 +49,7 @@ export class Confirmer {
     const met = [...copies];
     const living = new Set(copies);
     const silent: Copy[] = [];
+    const unreached: Copy[] = [];
     const open = new Map<Copy, Promise<void>>();
     const ask = (copy: Copy) => {
       const word = hostChecks.askWithin(copy, deadline - options.runtime.now(), needs.maxAgeMs);
@@ -64,9 +65,10 @@ export class Confirmer {
       else if (copy.seenAt !== NEVER && word.type === 'trusted') living.add(copy);
       else if (copy.seenAt !== NEVER && word.type === 'silent' && !(word.isRefused && needs.dropsRefused))
         silent.push(copy);
+      if (word.type !== 'confirmed' && word.type !== 'denied') unreached.push(copy);
       const better = 'better' in word ? word.better : undefined;
       if (better === undefined || met.some(({ contact }) => contact.equals(better.contact))) return;
-      if (met.push(better) > copies.length + MAX_NAMED || !this.#mayDialNamed()) return;
+      if (met.push(better) > copies.length + MAX_NAMED || !this.#named.take(options.runtime.now())) return;
       living.add(better);
       ask(better);
     };
@@ -78,15 +80,11 @@ export class Confirmer {
     }
     const known = [...living].filter((copy) => !open.has(copy));
     // A merge counts only together with a host.
-    if (known.some(({ isMerge }) => !isMerge)) return values.among(known, silent, needs.alive);
-    return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
-  }
-
-  #mayDialNamed(): boolean {
-    const now = this.#parts.options.runtime.now();
-    const intervalMs = 1_000 / limits.verificationsPerSecond;
-    if (this.#namedFullAt - now >= NAMED_AT_ONCE * intervalMs) return false;
-    this.#namedFullAt = Math.max(now, this.#namedFullAt) + intervalMs;
-    return true;
+    if (known.every(({ isMerge }) => isMerge))
+      return silent.length === 0 ? undefined : values.among([], [...known, ...silent], needs.alive);
+    const value = values.among(known, silent, needs.alive) as Copy;
+    // Other nodes may reach a better host, so the answer says that there is one.
+    const best = values.isSet(value) || value.silence === 'all' ? value : values.of([value, ...unreached]);
+    return best?.contact.equals(value.contact) || best?.isMerge ? value : { ...value, silence: 'some' };
   }
 }

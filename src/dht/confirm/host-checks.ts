@@ -14,7 +14,7 @@ import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import { batchesOf } from '../../base/wire/frames.js';
 import { CLAIM_HASH_BYTES } from '../../base/wire/messages.js';
 import { wasNotDialled } from '../../net/session/dial-policy.js';
-import { type Copy, hostKeyOf, type Word } from '../contacts/copy.js';
+import { type Copy, hostKeyOf, keptOf, type Word } from '../contacts/copy.js';
 import { askAbout, askClaims, type QuestionParts, SILENT } from './questions.js';
 
 export interface HostChecksParts extends QuestionParts {
@@ -120,7 +120,7 @@ export class HostChecks {
     const known = isBatch ? await askClaims(copies, this.#parts, askedAt) : [];
     const askOne = async ({ copy, isOutranked, resolve }: Check, i: number) => {
       const word = (!isOutranked && known[i]) || (await askAbout(copy, isOutranked, this.#parts, askedAt));
-      if (word.type === 'confirmed') contacts.replicas.confirmed(copy, word.copy);
+      if (word.type === 'confirmed') contacts.replicas.confirmed(copy, keptOf(word), askedAt);
       else if (word.type === 'denied') contacts.replicas.denied(copy, askedAt);
       resolve(word);
     };

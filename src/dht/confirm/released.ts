@@ -1,11 +1,14 @@
-// How to read the answers of earlier releases. Their holders tell neither the age of a copy nor whether it is
+// What only nodes of earlier releases need. Their holders tell neither the age of a copy nor whether it is
 // a merge, and their hosts and relays answer a question as they do any PING.
 
+import { Refusal } from '../../base/errors.js';
 import { limits } from '../../base/limits.js';
 import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { CopyFacts } from '../../base/wire/messages.js';
+import type { CopyFacts, Nodes } from '../../base/wire/messages.js';
+import type { NodesQuery, RequestOptions, RpcClient } from '../../net/rpc/client.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
+import type { Contacts } from '../contacts/contacts.js';
 import { type Copy, hearsay, NEVER, type Word } from '../contacts/copy.js';
 
 type Arbiter = Pick<Arbitration, 'mayMerge' | 'merges' | 'keeps'>;
@@ -34,4 +37,39 @@ export function wordOfReleased(asked: Copy, seen: Copy, contact: EncodedContact,
     return { type: 'confirmed', copy: { ...seen, contact } };
   const better = hearsay(contact, asked.until);
   return asked.seenAt === NEVER ? { type: 'denied', better } : { type: 'confirmed', copy: seen, better };
+}
+
+export interface LiftWithdrawalsParts {
+  readonly client: Pick<RpcClient, 'findNode'>;
+  readonly contacts: Pick<Contacts, 'registrations' | 'isBuriedBy' | 'buried'>;
+  readonly relayService: { isRelayed(contact: EncodedContact): boolean };
+}
+
+/**
+ * The holder has ignored the announce of a withdrawn contact, and named its last tombstone. Repeats the announce
+ * with that number, and resolves to the answer as if there had been no tombstones. @throws as a request.
+ */
+export async function liftWithdrawals(
+  holder: EncodedContact,
+  query: NodesQuery,
+  first: Nodes,
+  { client, contacts, relayService }: LiftWithdrawalsParts,
+  options: RequestOptions,
+): Promise<Nodes> {
+  const isOwn = (contact: EncodedContact) => contacts.registrations.own(contact.id)?.equals(contact) === true;
+  const announced = query.announced?.filter((one) => isOwn(one) || relayService.isRelayed(one)) ?? [];
+  if (announced.length === 0) return first;
+  const second = await client.findNode(holder, { ...query, announced, afterMark: first.mark }, options);
+  const byId = new Map(announced.map((contact) => [contact.id, contact]));
+  const conflicts = [...second.conflicts];
+  for (const { id } of conflicts) byId.delete(id);
+  for (const before of first.conflicts) {
+    const contact = byId.get(before.id);
+    if (contact === undefined || before.equals(contact)) continue;
+    // The first announce has replaced `before` at the holder, so the second answer does not report it.
+    if (before.parse() instanceof Refusal || !contacts.isBuriedBy(before, contact)) conflicts.push(before);
+    // Caches may still have the withdrawn version, so the registration needs a newer one.
+    else if (isOwn(contact)) contacts.buried(before, holder);
+  }
+  return { ...second, conflicts };
 }

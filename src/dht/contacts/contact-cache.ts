@@ -14,8 +14,7 @@ interface Clock {
 
 export class ContactCache {
   readonly #clock: Clock;
-  // Bounded by limits.cacheEntries and limits.cacheBytes. Created on first use, because an LRUCache allocates
-  // all its entries at once (bench: `memory`).
+  // Bounded by limits.cacheEntries. Created on first use (bench: `memory`).
   #cache: LRUCache<ContactId, Copy> | undefined;
   // The negative cache: ids that were not found. Bounded by limits.misses, and created on first use.
   #misses: LRUCache<ContactId, true> | undefined;
@@ -27,10 +26,6 @@ export class ContactCache {
 
   get size(): number {
     return this.#cache?.size ?? 0;
-  }
-
-  get bytes(): number {
-    return this.#cache?.calculatedSize ?? 0;
   }
 
   get misses(): number {
@@ -46,12 +41,8 @@ export class ContactCache {
     this.delete(id);
     const ttl = Math.ceil(Math.min(value.until - this.#clock.perf.now(), maxMs));
     if (ttl <= 0) return;
-    this.#cache ??= new LRUCache({
-      ...this.#clock,
-      max: limits.cacheEntries,
-      maxSize: limits.cacheBytes,
-      sizeCalculation: ({ contact }) => contact.bytes.length,
-    });
+    // With `max`, an LRUCache would allocate all its entries at once.
+    this.#cache ??= new LRUCache({ ...this.#clock, maxSize: limits.cacheEntries, sizeCalculation: () => 1 });
     this.#cache.set(id, value, { ttl });
   }
 

@@ -35,6 +35,11 @@ export function hearsay(contact: EncodedContact, until: number, origin?: Origin)
   return { contact, until, seenAt: NEVER, stamp: origin?.stamp ?? 0, host: origin?.host };
 }
 
+/** The confirmed copy as a holder keeps it. A loser's is never young, since only its host names the winner. */
+export function keptOf({ copy, better }: Extract<Word, { type: 'confirmed' }>): Copy {
+  return better === undefined ? copy : { ...copy, seenAt: copy.seenAt - limits.registrationMs };
+}
+
 /** Whether the copy may be used without asking its host, if the host's word must be from `since` or later. */
 export function isYoung({ seenAt, isMerge }: Copy, since: number): boolean {
   return isMerge === true || (seenAt >= since && seenAt !== NEVER);

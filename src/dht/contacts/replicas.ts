@@ -118,13 +118,13 @@ export class Replicas {
   }
 
   /** The host of `asked` has the registration `copy`. It is stored if we hold or host the id. */
-  confirmed(asked: Copy, copy: Copy): void {
+  confirmed(asked: Copy, copy: Copy, askedAt = copy.seenAt): void {
     const { held, registrations } = this.#stores;
     const { id } = copy.contact;
     const copies = held.of(id);
     const stored = copies.find((other) => isOf(other, asked.contact));
     // An announce after the question is the later word.
-    if (stored !== undefined && stored.seenAt > copy.seenAt) return;
+    if (stored !== undefined && stored.seenAt > askedAt) return;
     if (stored !== undefined && isOf(stored, copy.contact)) {
       const renewed = { ...stored, seenAt: copy.seenAt, stamp: copy.stamp, host: stored.host ?? copy.host };
       held.set(id, copies.with(copies.indexOf(stored), renewed));
@@ -150,7 +150,7 @@ export class Replicas {
     const { held, screening, values } = this.#stores;
     const { contact } = copy;
     if (copy.host === this.#parts.self.contact.id || screening.refusalOf(contact)) return;
-    if (held.has(contact)) return former && this.denied(former, copy.seenAt);
+    if (held.has(contact)) return former && this.denied(former, former.seenAt);
     const previous = values.of(this.#stores.copiesOf(contact.id));
     // Only a relay could have lied about the host.
     const isReplaced = (other: Copy) =>

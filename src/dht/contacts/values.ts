@@ -56,13 +56,9 @@ export class Values {
     // In a signed group only the owner's latest version counts.
     const isOwned = this.#parts.admission?.hasOwners === true;
     if (living.length === 0 || (isOwned && silent.includes(all))) return { ...all, silence: 'all' };
-    const confirmed = this.of(living) as Copy;
-    const isPart = this.#parts.arbitration.isPart(all.contact);
-    // Only our own link to the better host may be broken, so the answer says that there is one.
-    if (!isPart && silent.includes(all)) return { ...confirmed, silence: 'some' };
-    if (alive || !isPart) return confirmed;
+    if (alive || !this.#parts.arbitration.isPart(all.contact)) return this.of(living);
     // A silent host's part counts until its lease ends. Its age says nothing about the others.
-    return { ...all, seenAt: confirmed.seenAt, silence: 'some' };
+    return { ...all, seenAt: (this.of(living) as Copy).seenAt, silence: 'some' };
   }
 
   /** Leaves out the versions that their hosts have replaced. A signed `seq` outranks a holder's stamp. */

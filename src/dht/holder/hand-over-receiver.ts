@@ -6,7 +6,7 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { HandedOver } from '../../base/wire/messages.js';
-import { type Copy, hearsay, hostKeyOf, type Word } from '../contacts/copy.js';
+import { type Copy, hearsay, hostKeyOf, keptOf, type Word } from '../contacts/copy.js';
 
 export interface HandOverReceiverParts {
   readonly now: () => number;
@@ -119,7 +119,7 @@ export class HandOverReceiver {
       const word = await this.#parts.ask(copy);
       if (word.type === 'silent') return false;
       if (host.waiting.get(copy.contact.id) === copy) this.#forget(host, copy.contact.id);
-      if (word.type === 'confirmed' && !this.#isClosed) this.#parts.hold(word.copy);
+      if (word.type === 'confirmed' && !this.#isClosed) this.#parts.hold(keptOf(word));
       return true;
     };
     while (host.waiting.size > 0 && !this.#isClosed) {

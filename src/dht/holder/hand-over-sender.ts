@@ -65,6 +65,7 @@ export class HandOverSender {
     this.#parts = parts;
   }
 
+  /** The node has said that it is joining, or has entered the routing table. */
   joined(node: EncodedContact): void {
     // To a node that has just started, all others seem to join. Their real joins must still count.
     if (this.#parts.contacts.held.size === 0) return;

@@ -4,7 +4,7 @@
 import { contactIdOfBytes } from '../../base/id/contact-id.js';
 import { isClaimOf } from '../../base/wire/claims.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Claim, HandedOver } from '../../base/wire/messages.js';
+import type { Claim } from '../../base/wire/messages.js';
 import type { RpcClient } from '../../net/rpc/client.js';
 import type { SessionPool } from '../../net/session/session-pool.js';
 import type { HostChecks } from '../confirm/host-checks.js';
@@ -35,8 +35,8 @@ const VISIT_MS = 30_000;
 
 export class HandOver {
   readonly #parts: HandOverParts;
-  readonly #sender: HandOverSender;
-  readonly #receiver: HandOverReceiver;
+  readonly sender: HandOverSender;
+  readonly receiver: HandOverReceiver;
   readonly #sets: SetCompletion;
   readonly #startedAt: number;
 
@@ -46,8 +46,8 @@ export class HandOver {
     const now = () => options.runtime.now();
     this.#startedAt = now();
     this.#sets = new SetCompletion(parts);
-    this.#sender = new HandOverSender(parts);
-    this.#receiver = new HandOverReceiver({
+    this.sender = new HandOverSender(parts);
+    this.receiver = new HandOverReceiver({
       now,
       alarms,
       isWanted: (contact) => this.#isWanted(contact),
@@ -58,25 +58,6 @@ export class HandOver {
         this.#sets.onHeld(copy.contact.id);
       },
     });
-  }
-
-  /** The number of replicas that wait for their host's confirmation. */
-  get unconfirmed(): number {
-    return this.#receiver.size;
-  }
-
-  /** Called when `node` has said that it is joining, or has entered the routing table. */
-  joined(node: EncodedContact): void {
-    this.#sender.joined(node);
-  }
-
-  /** Called when `node` has left the routing table. */
-  left(node: EncodedContact): void {
-    this.#sender.left(node);
-  }
-
-  take(handedOver: readonly HandedOver[]): void {
-    this.#receiver.take(handedOver);
   }
 
   /** Whether the claim matches a registration of this node that no other contact outranks. */
@@ -91,7 +72,7 @@ export class HandOver {
    * Opens sessions to our neighbours before we close, so that they get our goodbye and stop counting us as a
    * holder. Returns `undefined` if no session needs opening. The promise never rejects.
    */
-  greetNeighbours(): Promise<void> | undefined {
+  greetNeighbours(): Promise<unknown> | undefined {
     const { alarms, options, self, routing, contacts, client, pool } = this.#parts;
     const isVisitor = contacts.held.size === 0 && options.runtime.now() - this.#startedAt < VISIT_MS;
     // No routing table has a node that only dials.
@@ -100,15 +81,12 @@ export class HandOver {
     const unconnected = neighbours.filter((node) => pool.get(node) === undefined);
     if (unconnected.length === 0) return undefined;
     const greeted = Promise.allSettled(unconnected.map((node) => client.ping(node, node.idBytes)));
-    return new Promise((resolve) => {
-      void greeted.then(() => resolve());
-      alarms.after(GOODBYE_MS, resolve);
-    });
+    return Promise.race([greeted, alarms.sleep(GOODBYE_MS)]);
   }
 
   close(): void {
-    this.#sender.close();
-    this.#receiver.close();
+    this.sender.close();
+    this.receiver.close();
   }
 
   /** Whether this node may be one of the k closest, and does not hold the contact yet. */

@@ -104,7 +104,7 @@ export class Holder {
     const dialBack = this.#dialBacks.get(session) ?? this.#startDialBack(session);
     if (dialBack.hasWaited) return undefined;
     dialBack.hasWaited = true;
-    return this.#within(ANSWER_MS, dialBack.done);
+    return Promise.race([dialBack.done, this.#parts.alarms.sleep(ANSWER_MS)]);
   }
 
   /** Whether the sender's last dial-back has failed. Its announces are then dropped. */
@@ -200,16 +200,6 @@ export class Holder {
     this.#waitingBytes += contact.bytes.length;
     dialBack.waiting.push([how, contact, said]);
     return undefined;
-  }
-
-  #within(ms: number, done: Promise<void>): Promise<void> {
-    return new Promise((resolve) => {
-      const alarm = this.#parts.alarms.after(ms, resolve);
-      void done.then(() => {
-        alarm.cancel();
-        resolve();
-      });
-    });
   }
 }
 

@@ -210,7 +210,7 @@ export class LookupRunner {
       return visit(step);
     });
     if ((end === undefined && !asksBridges) || end === 'no-nodes') return end;
-    return (await others.ask(stop, visit)) ? undefined : end;
+    return (await others.ask(stop, visit, asksBridges)) ? undefined : end;
   }
 
   #onBehalf(key: Key, findThrough: OnBehalfParts['findThrough']): OnBehalf {

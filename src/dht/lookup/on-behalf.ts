@@ -48,8 +48,12 @@ export class OnBehalf {
     this.#isBridged ||= this.#parts.isBridging(step.peer.contact);
   }
 
-  /** Asks the nodes in turn. Resolves to true once `visit` returns true. @throws the signal's reason. */
-  async ask(signal: Abortable, visit: Visit): Promise<boolean> {
+  /**
+   * Asks the nodes in turn. `isDue`: even if the bridges of this lookup know no nodes beyond our reach.
+   * Resolves to true once `visit` returns true. @throws the signal's reason.
+   */
+  async ask(signal: Abortable, visit: Visit, isDue = false): Promise<boolean> {
+    this.#isBridged &&= !isDue;
     for (const pauseMs of PAUSES_MS) {
       if (pauseMs > 0) await abortable(this.#parts.alarms.sleep(pauseMs), signal);
       const steps: QueryStep[] = [];

@@ -9,7 +9,6 @@ import type { Wanted } from '../../base/wire/messages.js';
 import { type Copy, isSameHost } from '../contacts/copy.js';
 import type { OwnNode } from '../own-node.js';
 import type { OutOfReach } from '../relay/out-of-reach.js';
-import { isBridging } from '../routing/reach.js';
 import { AnsweredCopies, type AnsweredCopiesParts } from './answered-copies.js';
 import { FindTally } from './find-tally.js';
 import type { LookupEnd } from './lookup.js';
@@ -62,8 +61,8 @@ export class Search {
   // The nodes that answers have named, and those that have failed silently. Bounded by the requests.
   readonly #named: (readonly EncodedContact[])[] = [];
   readonly #silent: EncodedContact[] = [];
-  /** Whether there are nodes beyond our reach: `assumed` from before this search, or `said` by a node in it. */
-  #beyond: 'none' | 'assumed' | 'said' | 'searched' = 'none';
+  /** Whether there are nodes beyond our reach that no bridge has searched. */
+  #awaitsBridge = false;
 
   constructor(parts: SearchParts, id: ContactId, options: SearchOptions) {
     this.#parts = parts;
@@ -83,7 +82,7 @@ export class Search {
     // Each transport may have other copies. A bridge asks all of their holders, and another node asks a bridge.
     const { isDivided } = outOfReach;
     const asksBridges = onBehalf && (await outOfReach.hasNodes(wanted.waitMs));
-    if (asksBridges) this.#beyond = 'assumed';
+    this.#awaitsBridge = asksBridges;
     const local = contacts.copiesOf(this.#id);
     const isHolder = local.length > 0 && !self.isDialOnly && !routing.isTooFarToHold(this.#key);
     if (isHolder) {
@@ -134,11 +133,9 @@ export class Search {
       return false;
     }
     this.#named.push(step.nodes.contacts);
-    if (isOnBehalf) this.#beyond = 'searched';
-    else if (step.nodes.beyond && !this.#options.onBehalf) this.hasGaps = true;
-    else if (step.nodes.beyond) this.#beyond = 'said';
-    else if (this.#beyond === 'assumed' && isBridging(this.#parts.self.transportNames, peer.contact))
-      this.#beyond = 'none';
+    if (isOnBehalf) this.#awaitsBridge = false;
+    else if (step.nodes.beyond && this.#options.onBehalf) this.#awaitsBridge = true;
+    else if (step.nodes.beyond) this.hasGaps = true;
     const role = isOnBehalf ? 'bridge' : peer.isHolder ? 'holder' : 'other';
     return this.#tally.add(peer.contact, role, this.#copies.of(step));
   }
@@ -175,8 +172,7 @@ export class Search {
     const { options, bootstrap } = this.#parts;
     if (end instanceof DisgoverError && !(options.expected === 1 && bootstrap.state === 'alone')) throw end;
     if (end === 'requests') throw unknown('the lookup has used all its requests');
-    if (this.#beyond === 'assumed' || this.#beyond === 'said')
-      throw unknown('no bridge has searched the nodes that this one cannot dial');
+    if (this.#awaitsBridge) throw unknown('no bridge has searched the nodes that this one cannot dial');
   }
 
   /** @throws if most of the closest nodes of a transport are silent. `isCutOff`: however long they have been. */

@@ -98,11 +98,7 @@ export class Registrar {
     const registered = contacts.registrations.clear();
     if (!notifiesHolders) registered.clear();
     const sent = announcer.withdrawAll(registered, (own) => builder.withdrawalOf(own));
-    if (sent === undefined) return undefined;
-    return new Promise((resolve) => {
-      void sent.then(resolve);
-      alarms.after(WITHDRAW_MS, resolve);
-    });
+    return sent && Promise.race([sent, alarms.sleep(WITHDRAW_MS)]);
   }
 
   /** A node has entered the routing table. */

@@ -16,7 +16,7 @@ export interface AskingParts {
   readonly client: RpcClient;
   readonly routing: Routing;
   /** Used if this node is itself a relay of the host. */
-  readonly relayService: Pick<RelayedHosts, 'ping'>;
+  readonly relayService: { readonly hosts: Pick<RelayedHosts, 'ping'> };
 }
 
 /**
@@ -78,7 +78,7 @@ function askerOf(
   if (via === self.contact.id) {
     return async () => {
       const passed = await abortable(
-        Promise.resolve(relayService.ping(asked.id, undefined, question)),
+        Promise.resolve(relayService.hosts.ping(asked.id, undefined, question)),
         signal,
       );
       if (passed instanceof Refusal) throw DisgoverError.from(passed);

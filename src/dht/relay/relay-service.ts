@@ -2,12 +2,10 @@
 // runs finds for nodes that have fewer transports.
 
 import { Refusal } from '../../base/errors.js';
-import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import type { Exact, Question, Wanted } from '../../base/wire/messages.js';
-import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
+import type { Exact } from '../../base/wire/messages.js';
 import type { Session } from '../../net/session/session.js';
 import type { Arbitration } from '../contacts/arbitrate.js';
 import type { Contacts } from '../contacts/contacts.js';
@@ -35,17 +33,17 @@ export interface RelayServiceParts {
 }
 
 export class RelayService {
-  readonly #hosts: RelayedHosts;
+  readonly hosts: RelayedHosts;
   readonly #forwarder: Forwarder;
-  readonly #finds: FindsForOthers<Exact>;
+  readonly finds: FindsForOthers<Exact>;
   readonly #arbitration: Pick<Arbitration, 'decide'>;
 
   constructor(parts: RelayServiceParts) {
     const { alarms, arbitration, self } = parts;
     const { runtime } = parts.options;
     this.#arbitration = arbitration;
-    this.#hosts = new RelayedHosts(self.contact.id);
-    this.#finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
+    this.hosts = new RelayedHosts(self.contact.id);
+    this.finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
       const now = runtime.now();
       const asked = { maxAgeMs, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
       const value = await parts.finder.valueOf(id, asked);
@@ -61,44 +59,34 @@ export class RelayService {
     });
   }
 
-  /** See `RelayedHosts.ping`. */
-  ping(id: ContactId, asker?: Session, question?: Question): Promise<HostAnswer> | Refusal | undefined {
-    return this.#hosts.ping(id, asker, question);
-  }
-
   /** Whether a connected host has announced exactly this contact and has not withdrawn it. */
   isRelayed(contact: EncodedContact): boolean {
-    return this.#hosts.get(contact.id)?.contact.equals(contact) === true;
-  }
-
-  /** See `FindsForOthers.run`. */
-  find(id: ContactId, asker: Session, wanted: Wanted): Promise<Exact | undefined | Refusal> | Refusal {
-    return this.#finds.run(id, asker, wanted);
+    return this.hosts.get(contact.id)?.contact.equals(contact) === true;
   }
 
   /** Handles an accepted announce. If the contact names this relay, its PINGs now go to the session. */
   announced(contact: EncodedContact, session: Session): void {
-    if (this.#hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
-    const host = this.#hosts.get(contact.id);
+    if (this.hosts.serves(contact, session)) this.#forwarder.add('announced', contact, session);
+    const host = this.hosts.get(contact.id);
     const isAnother = host !== undefined && host.session.peer?.id !== session.peer?.id;
     if (isAnother && this.#arbitration.decide(host.contact, contact) === host.contact)
       void this.#replaceSilent(contact, session);
-    else this.#hosts.add(contact, session);
+    else this.hosts.add(contact, session);
   }
 
   withdrawn(contact: EncodedContact, session: Session): void {
-    if (this.#hosts.remove(contact.id, session) || this.#hosts.serves(contact, session))
+    if (this.hosts.remove(contact.id, session) || this.hosts.serves(contact, session))
       this.#forwarder.add('withdrawn', contact, session);
   }
 
   /** Called when the session has ended. */
   forget(session: Session): void {
-    for (const part of [this.#hosts, this.#forwarder, this.#finds]) part.forget(session);
+    for (const part of [this.hosts, this.#forwarder, this.finds]) part.forget(session);
   }
 
   sizes() {
     const { size: waiting, hosts, shares } = this.#forwarder;
-    return { finds: this.#finds.size, relayed: this.#hosts.size, onward: { waiting, hosts, shares } };
+    return { finds: this.finds.size, relayed: this.hosts.size, onward: { waiting, hosts, shares } };
   }
 
   close(): void {
@@ -107,8 +95,8 @@ export class RelayService {
 
   /** Routes the id to a new host that has lost in arbitration, but only if the current host is silent. */
   async #replaceSilent(contact: EncodedContact, session: Session): Promise<void> {
-    const answer = await this.#hosts.ping(contact.id);
+    const answer = await this.hosts.ping(contact.id);
     const isSilent = !(answer instanceof Refusal) && answer?.contact === undefined;
-    if (isSilent && session.endedBy === undefined) this.#hosts.add(contact, session);
+    if (isSilent && session.endedBy === undefined) this.hosts.add(contact, session);
   }
 }

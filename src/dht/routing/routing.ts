@@ -17,7 +17,7 @@ import { Filler } from './filler.js';
 import { healthReport, type RoutingHealth } from './health-report.js';
 import { Hints } from './hints.js';
 import { LostNodes } from './lost-nodes.js';
-import { NetworkSize } from './network-size.js';
+import { networkSizeOf } from './network-size.js';
 import { type CheckedTable, NodeChecks } from './node-checks.js';
 import type { RoutingParts } from './parts.js';
 import { Quarantine } from './quarantine.js';
@@ -52,7 +52,8 @@ export class Routing implements CheckedTable {
   readonly #lost: LostNodes;
   readonly #refreshState: RefreshState;
   readonly #filler: Filler;
-  readonly #networkSize: NetworkSize;
+  /** Until the healthy entries change. */
+  #networkSize: number | undefined;
   #tick: Alarm | undefined;
   #nextCheck: Alarm | undefined;
   #failedAt = Number.NEGATIVE_INFINITY;
@@ -63,11 +64,6 @@ export class Routing implements CheckedTable {
     this.#table = new RoutingTable(parts);
     this.#replacements = new ReplacementCache(parts.own);
     this.#hints = new Hints(parts.hintBytes);
-    this.#networkSize = new NetworkSize({
-      ...parts,
-      now: () => parts.runtime.now(),
-      closest: () => this.closest(parts.own, parts.k).map(({ key }) => key),
-    });
     this.#checks = new NodeChecks(parts, this);
     this.#lost = new LostNodes({
       ...parts,
@@ -97,7 +93,9 @@ export class Routing implements CheckedTable {
 
   /** An estimate of the number of nodes in the network. */
   get networkSize(): number {
-    return this.#networkSize.size;
+    const { own, k } = this.#parts;
+    this.#networkSize ??= networkSizeOf(own, this.closest(own, k), k);
+    return this.#networkSize;
   }
 
   /** Adds a node that has answered at these addresses, and forgets other nodes that were known there. */
@@ -112,6 +110,7 @@ export class Routing implements CheckedTable {
     if (this.#isClosed || !this.#parts.isDialable(contact)) return;
     this.#quarantine.clear(contact.id);
     const outcome = this.#table.add(contact, this.#parts.runtime.now());
+    this.#networkSize = undefined;
     this.#lost.answered(contact);
     if (outcome.type === 'added') this.#parts.events.onAdded(contact);
     // A live entry is never evicted. The newcomer waits until a check finds a dead one.
@@ -196,6 +195,7 @@ export class Routing implements CheckedTable {
   }
 
   answered(contact: EncodedContact): void {
+    if (this.#table.at(contact.key)?.failures) this.#networkSize = undefined;
     if (!this.#isClosed) this.#table.touch(contact, this.#parts.runtime.now());
   }
 
@@ -219,6 +219,7 @@ export class Routing implements CheckedTable {
     if (entry.failures > 0 && askedAt < entry.failedAt) return;
     entry.failedAt = now;
     entry.failures++;
+    this.#networkSize = undefined;
     if (entry.failures < MAX_FAILURES) this.#checks.add(entry.contact);
     else {
       this.#lost.add(entry.contact);
@@ -249,6 +250,7 @@ export class Routing implements CheckedTable {
     const entry = this.#table.get(id);
     if (entry === undefined) return;
     this.#table.remove(entry.key);
+    this.#networkSize = undefined;
     this.#parts.events.onRemoved(entry.contact);
     this.#promote(entry.key);
   }

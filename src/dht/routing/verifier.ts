@@ -3,6 +3,7 @@
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
+import { RateLimit } from '../../base/runtime/rate-limit.js';
 import { withResolvers } from '../../base/runtime/with-resolvers.js';
 import { addressKey } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
@@ -31,13 +32,11 @@ export class Verifier {
   readonly #queue = new LazyMap<string, Check>();
   // Bounded by `atOnce`.
   readonly #inFlight = new Set<Check>();
-  #tokens: number = limits.verificationsPerSecond;
-  #filledAt: number;
+  readonly #rate = new RateLimit(limits.verificationsPerSecond, limits.verificationsPerSecond);
   #alarm: Alarm | undefined;
 
   constructor(parts: VerifierParts) {
     this.#parts = parts;
-    this.#filledAt = parts.now();
   }
 
   get size(): number {
@@ -93,19 +92,16 @@ export class Verifier {
   }
 
   #run(): void {
-    const now = this.#parts.now();
-    const rate = limits.verificationsPerSecond;
-    this.#tokens = Math.min(rate, this.#tokens + ((now - this.#filledAt) * rate) / 1_000);
-    this.#filledAt = now;
+    const { now, alarms } = this.#parts;
     for (const [key, check] of this.#queue) {
       if (this.#inFlight.size >= this.#parts.atOnce) break;
-      if (!check.isAtAsker && this.#tokens < 1) continue;
-      if (!check.isAtAsker) this.#tokens--;
+      if (!check.isAtAsker && !this.#rate.take(now())) continue;
       this.#queue.delete(key);
       void this.#check(check);
     }
     this.#alarm?.cancel();
-    if (this.#queue.size > 0) this.#alarm = this.#parts.alarms.after(1_000 / rate, () => this.#run());
+    if (this.#queue.size > 0)
+      this.#alarm = alarms.after(1_000 / limits.verificationsPerSecond, () => this.#run());
   }
 }
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { limits } from '../../../src/base/limits.js';
-import { EncodedContact } from '../../../src/base/wire/contact-codec.js';
+import type { EncodedContact } from '../../../src/base/wire/contact-codec.js';
 import { ContactCache } from '../../../src/dht/contacts/contact-cache.js';
-import { contactOfLength, encodedOf } from '../../support/contacts.js';
+import { encodedOf } from '../../support/contacts.js';
 import { idOf } from '../../support/ids.js';
 
 function setUp() {
@@ -85,12 +85,7 @@ describe('ContactCache', () => {
       expect(cache.get(idOf('n1'))).to.equal(undefined);
     });
 
-    it('counts bytes', () => {
-      const { cache, set } = setUp();
-      const large = EncodedContact.from(contactOfLength(limits.contactBytes));
-      set(large, 1_000);
-      expect(cache.bytes).to.equal(limits.contactBytes);
-      // As many as fit by number would not fit by bytes if all of them were as large as a contact may be.
+    it('stays within its bytes, even with the largest contacts', () => {
       expect(limits.cacheEntries * limits.contactBytes).to.be.below(limits.cacheBytes);
     });
   });

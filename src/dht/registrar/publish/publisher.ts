@@ -1,7 +1,7 @@
 // Sends announces and withdrawals: one id by a lookup, many ids by a sweep. They go to the holders, to the
 // relays of a dial-only node, and to the hosts of contacts that ours outrank.
 
-import { DisgoverError, isContactRefused, isRefused } from '../../../base/errors.js';
+import { DisgoverError, type FaultCode, isContactRefused, isRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
@@ -19,7 +19,6 @@ import type { AckLevel, OnSwept } from './acks.js';
 import { type AnnounceParts, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
 import { type Receiver, Redelivery } from './redelivery.js';
-import { Refusals } from './refusals.js';
 
 /** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
 const MIN_IDS_PER_REGION = 2;
@@ -28,7 +27,7 @@ export class Publisher {
   readonly #parts: RegistrarParts;
   readonly #relays: Relays;
   readonly #relayed: RelayedEntities;
-  readonly #refusals: Refusals;
+  readonly #refusals = new WeakMap<EncodedContact, Set<FaultCode>>();
   readonly #standing: Standing;
   readonly #redelivery: Redelivery;
   readonly #sendParts: SweepParts & AnnounceParts;
@@ -41,7 +40,6 @@ export class Publisher {
     this.#parts = parts;
     this.#relays = relays;
     this.#relayed = relayed;
-    this.#refusals = new Refusals(parts);
     this.#regionBudget = new TickBudget(runtime, 1);
     this.#standing = standing;
     const now = () => runtime.now();
@@ -63,7 +61,7 @@ export class Publisher {
       holderCount: () => Math.min(parts.options.k, parts.routing.size),
       count: (what) => reports.count(what),
       onBadAnswer: (from, refusal) => reports.refused(from.id, refusal),
-      onNotHeld: (own, holder, code) => this.#refusals.report(own, holder, code),
+      onNotHeld: (own, holder, code) => this.#reportRefusal(own, holder, code),
     };
   }
 
@@ -172,6 +170,16 @@ export class Publisher {
 
   close(): void {
     this.#redelivery.close();
+  }
+
+  /** Reports each code once, unless the registration was replaced or outranked. A rate limit is soon over. */
+  #reportRefusal(own: EncodedContact, holder: EncodedContact, code: FaultCode): void {
+    const { contacts, reports } = this.#parts;
+    const reported = this.#refusals.get(own) ?? new Set();
+    if (code === 'RATE_LIMITED' || reported.has(code)) return;
+    if (contacts.registrations.own(own.id) !== own || this.#standing.winnerOver(own.id)) return;
+    this.#refusals.set(own, reported.add(code));
+    reports.registrationRefused({ id: own.id, holder: holder.id, code });
   }
 
   /** Renews an outdated contact. It first announces the old version, to learn if the entity has moved. */
