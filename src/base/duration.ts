@@ -20,3 +20,8 @@ export function parseDuration(text: string): number {
   if (ms >= 1 && ms <= MAX_MS) return ms;
   throw new DisgoverError('BAD_DURATION', `1..${MAX_MS} ms, 10000 or "10s", got ${quote(text)}`);
 }
+
+/** Like `parseDuration`, but an age may be 0. */
+export function parseAge(text: string): number {
+  return /^0(ms|s|m|h)?$/.test(text) ? 0 : parseDuration(text);
+}

@@ -1,5 +1,6 @@
 // The client of an agent: one method for each request of its HTTP interface.
 
+import { checkDuration } from '../base/call-options.js';
 import type { ContactInput } from '../base/contracts/contact.js';
 import { DisgoverError, quote } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
@@ -140,9 +141,9 @@ export class AgentClient {
       ...call
     }: FindOptions = {},
   ): Promise<Entry<Data> | undefined> {
-    // A duration in a URL cannot be 0 or infinite. No copy lives for a day.
-    const maxAge =
-      maxAgeMs === undefined ? undefined : `${Math.min(Math.ceil(maxAgeMs === 0 ? 1 : maxAgeMs), DAY_MS)}ms`;
+    if (maxAgeMs !== Infinity) checkDuration('maxAgeMs', maxAgeMs, 0);
+    // A duration in a URL cannot be infinite. No copy lives for a day.
+    const maxAge = maxAgeMs === undefined ? undefined : `${Math.min(Math.ceil(maxAgeMs), DAY_MS)}ms`;
     const query = { fresh, alive, maxAge, health };
     return unlessUnknown(this.#lookUp<Entry<Data>>(`find/${segment(id)}`, call, query), onMiss);
   }

@@ -50,6 +50,7 @@ describe('AgentClient', () => {
     await client.put(printer);
     for (const maxAgeMs of [0, 0.5, 5_000, Infinity])
       expect((await client.find(id, { fresh: true, alive: true, maxAgeMs }))?.id).to.equal(id);
+    await expectCode(client.find(id, { maxAgeMs: '5s' as never }), 'ERR_BAD_DURATION');
     await expectCode(client.find(id, { maxAgeMs: -1 }), 'ERR_BAD_DURATION');
   });
 

@@ -2,7 +2,7 @@
 
 import { type Contact, DisgoverError } from '../../src/index.js';
 import type { Choose } from '../histories/history.js';
-import { names } from './history.js';
+import { BULK, names } from './history.js';
 import {
   beats,
   type Entry,
@@ -125,7 +125,10 @@ export async function find(
 export function probe(scene: Scene, choose: Choose): void {
   for (let left = choose([0, 1, 2, 4]); left > 0; left--) {
     const [finder, name, asked] = [choose(scene.world.running), choose(names), choose(ways)];
-    if (finder !== undefined) void scene.call(finder, `find ${name}`, () => find(scene, finder, name, asked));
+    if (finder === undefined) continue;
+    for (let i = 0; i < BULK && scene.history.hasBulk && left === 4; i++)
+      finder.node.find({ name: `${i} of 0` }).catch(() => {});
+    void scene.call(finder, `find ${name}`, () => find(scene, finder, name, asked));
   }
 }
 

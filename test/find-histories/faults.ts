@@ -111,15 +111,17 @@ export const faults: Record<Fault, Action> = {
       last(scene, choose, `${100 * share} % of frames are lost`, scene.world.lose(share));
   },
 
-  /** New nodes replace up to eight that host nothing, one after the other. */
-  replace(scene) {
+  /** New nodes, or their own next processes, replace up to eight that host nothing, one after the other. */
+  replace(scene, choose) {
     const { world, registrations } = scene;
+    const isRestart = choose([false, true]);
     const isIdle = (one: Machine) =>
       !world.isSeed(one) && ![...registrations].some(({ host }) => host === one);
     scene.during(async () => {
       for (const machine of world.running.filter(isIdle).slice(0, 8)) {
+        if (!world.running.includes(machine)) continue;
         await stop(scene, machine, 'is killed');
-        await join(scene);
+        await join(scene, isRestart ? machine : undefined);
         await world.runtime.sleep(5_000);
       }
     });

@@ -32,10 +32,14 @@ export interface History {
   readonly hasDialOnly: boolean;
   /** Whether all nodes prove their ids. Signatures take most of the time of such a history. */
   readonly hasKeys: boolean;
+  /** Whether applications work in bulk: many registrations at once, and bursts of finds. */
+  readonly hasBulk: boolean;
   readonly steps: readonly Step[];
 }
 
 export const names = ['db', 'api', 'job', 'cart'];
+/** The size of a batch or a burst. From 17 registrations on, a host announces and withdraws by a sweep. */
+export const BULK = 20;
 
 const weighted = <Key extends string>(weights: Record<Key, number>) =>
   Object.entries<number>(weights).flatMap(([key, weight]) => Array<Key>(weight).fill(key as Key));
@@ -77,13 +81,19 @@ export function historyOf(seed: number): History {
     isMixed: oneIn(5),
     hasDialOnly: oneIn(4),
     hasKeys,
+    hasBulk: seed % 9 === 4 && !hasKeys,
     steps: Array.from({ length: rounds }, () => roundOf(choose))
       .flat()
       .map((step, index) => ({ index, ...step, seed: 1_000 * seed + index })),
   };
 }
 
-export function titleOf({ arbiter, nodes, k, isMixed, hasDialOnly, hasKeys }: History): string {
-  const traits = [isMixed && 'mixed', hasDialOnly && 'dial-only', hasKeys && 'keys'].filter(Boolean);
+export function titleOf({ arbiter, nodes, k, isMixed, hasDialOnly, hasKeys, hasBulk }: History): string {
+  const traits = [
+    isMixed && 'mixed',
+    hasDialOnly && 'dial-only',
+    hasKeys && 'keys',
+    hasBulk && 'bulk',
+  ].filter(Boolean);
   return [arbiter, `${nodes} nodes`, `k = ${k}`, ...traits].join(', ');
 }

@@ -3,7 +3,7 @@
 import type { GivenContact } from '../../src/index.js';
 import type { Choose } from '../histories/history.js';
 import { checkRegistered, checkRejection, find } from './checks.js';
-import { names, type Operation } from './history.js';
+import { BULK, names, type Operation } from './history.js';
 import { type Entry, isSet } from './model.js';
 import type { Registration, Scene } from './scene.js';
 import type { Machine } from './world.js';
@@ -47,6 +47,8 @@ export function registering(scene: Scene, choose: Choose, name: string): (host: 
     scene.registrations.add(registration);
     const details = `${kit.isVersioned || isSet(kit.rule) ? '' : `, rank ${rank}`}${ttlMs < HOUR_MS ? `, ttlMs ${ttlMs}` : ''}`;
     scene.note(host, `registers ${name} ${value}${details}`);
+    for (let i = 0; i < BULK && scene.history.hasBulk; i++)
+      host.node.register({ name: `${i} of ${host.slot}`, ...kit.fieldsOf(value, rank) }).catch(() => {});
     const result = await host.node
       .register(given, { ttlMs })
       .catch((error) => checkRejection(scene, host, `register ${name}`, from, error));

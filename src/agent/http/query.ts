@@ -91,9 +91,9 @@ export function yes(description: string): Parameter<boolean> {
 }
 
 /** `30s`, read as milliseconds. */
-export function duration(description: string): Parameter<number> {
+export function duration(description: string, parse = parseDuration): Parameter<number> {
   const schema = { type: 'string', pattern: '^\\d+(ms|s|m|h)$', examples: ['30s'] };
-  return { description, schema, read: once(parseDuration, 'a duration such as 30s') };
+  return { description, schema, read: once(parse, 'a duration such as 30s') };
 }
 
 export const health: Parameter<HealthQuery> = {

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { shownContact } from '../../agent/http/shown.js';
-import { parseDuration } from '../../base/duration.js';
+import { parseAge } from '../../base/duration.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import type { Contact } from '../../client/index.js';
 import { contactLines } from '../contact-text.js';
@@ -32,9 +32,7 @@ export function define(command: Command, context: Context): void {
     .argument('[id]', 'canonical base64; for a name see --name')
     .addOption(nameFlag())
     .option('--alive', 'leave out the contacts of hosts that do not answer')
-    .addOption(
-      flag('--max-age <duration>', 'confirm an older copy with its host (default: 30s)', parseDuration),
-    )
+    .addOption(flag('--max-age <duration>', 'confirm an older copy with its host (default: 30s)', parseAge))
     .addOption(
       flag(
         '--agree <count>',
@@ -46,7 +44,7 @@ export function define(command: Command, context: Context): void {
   addAskFlags(command).action(async (id: string | undefined, { name, alive, maxAge, ...flags }: Flags) => {
     const target = targetOf(id, name);
     const { agree = 1, paths = 1 } = flags;
-    const wanted = { ...(alive && { alive }), ...(maxAge && { maxAgeMs: maxAge }) };
+    const wanted = { ...(alive && { alive }), ...(maxAge !== undefined && { maxAgeMs: maxAge }) };
     const { contact, ...miss } = await ask<Answer>(flags, context, {
       agent: async (agent, call) => {
         const contact = await agent.find(target, { ...call, ...wanted, onMiss: () => {} });

@@ -5,6 +5,7 @@ import { Refusal } from '../../base/errors.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { limits } from '../../base/limits.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
+import { isRelayedOnly } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { MAX_STAMP } from '../../base/wire/messages.js';
 import { settle } from './conflict.js';
@@ -139,6 +140,9 @@ export class Contacts {
     const others = held.of(id).filter((other) => !isSameHost(other, copy));
     held.set(id, others);
     this.rank(id, this.screening.staleness(known) === 'ended' || isSameHost(known, copy) ? undefined : known);
+    // We may be the only holder of a host that cannot be dialled.
+    const relayed = others.filter((other) => isRelayedOnly(other.contact));
+    if (registrations.rival(id) === undefined) this.replicas.tellLosers(relayed, copy);
     return own;
   }
 

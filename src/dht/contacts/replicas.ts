@@ -7,7 +7,7 @@ import { limits } from '../../base/limits.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { haveSameAddresses, isRelayedOnly } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
-import { isWithin } from '../routing/reach.js';
+import { isWithin, type Reach } from '../routing/reach.js';
 import { reportConflict } from './conflict.js';
 import { type Copy, isSameHost, lifetimeMsOf, NEVER } from './copy.js';
 import type { ContactStores, ContactsParts } from './parts.js';
@@ -80,10 +80,10 @@ export class Replicas {
       return ended && !ended.equals(contact) && arbitration.keeps(ended, contact) && !values.isSet(copy)
         ? [ended]
         : [];
-    // The announcer tells the hosts that it can dial.
-    const canTell = sender.reach !== undefined && isWithin(sender.reach, previous.contact);
-    if (same === undefined && value === copy && !canTell) this.#tell(previous, copy);
-    if (arbitration.isPart(contact)) return [];
+    if (same === undefined && value === copy) this.tellLosers(before, copy, sender.reach);
+    // One other part shows that there is more to find. Earlier releases would take it for a rival.
+    const part = contact.stamp === undefined ? undefined : before.find((other) => !isSameHost(other, copy));
+    if (arbitration.isPart(contact)) return part === undefined ? [] : [part.contact];
     const latest = held.of(id).toSorted((a, b) => b.stamp - a.stamp);
     const others = value.isMerge ? [value] : [value, previous, ...latest.slice(0, MAX_RIVALS)];
     const named = [contact, ...others.map((other) => other.contact)];
@@ -157,7 +157,7 @@ export class Replicas {
       (former && isOf(other, former.contact)) || (!isRelayedOnly(contact) && isSameHost(other, copy));
     const value = this.#hold(copy, isReplaced, true);
     // The two hosts may never have heard of each other.
-    if (previous !== undefined) this.#tell(value === copy ? previous : copy, value);
+    if (previous !== undefined) this.tellLosers([value === copy ? previous : copy], value);
   }
 
   /** Other holders have this merge. In this way a new holder gets the members of hosts that have gone. */
@@ -170,6 +170,15 @@ export class Replicas {
   replaced(node: EncodedContact): void {
     const isEnded = ({ contact, host }: Copy) => host === node.id && this.#parts.arbitration.isPart(contact);
     this.#stores.held.dropWhere(({ host }) => host === node.id, isEnded);
+  }
+
+  /** Tells outranked hosts, except those within `reach`: the winner's host dials them itself. */
+  tellLosers(losers: readonly Copy[], winner: Copy, reach?: Reach): void {
+    const { self, notices } = this.#parts;
+    for (const loser of this.#stores.values.isSet(winner) ? [] : losers) {
+      const isTold = loser.host === self.contact.id || (reach && isWithin(reach, loser.contact));
+      if (!isTold && !loser.isMerge && !isSameHost(loser, winner)) notices.tell(loser);
+    }
   }
 
   #verdictOn(contact: EncodedContact, sender: Sender, isWithdrawal: boolean) {
@@ -226,12 +235,6 @@ export class Replicas {
     const isLasting = value.isMerge && arbitration.merges(value.contact);
     const merge = isLasting ? { ...value, until: Infinity } : copies.findLast(({ isMerge }) => isMerge);
     held.set(id, merge === undefined ? hosted : [{ ...merge, seenAt: Infinity }, ...hosted]);
-  }
-
-  #tell(loser: Copy, winner: Copy): void {
-    const isOurs = loser.host === this.#parts.self.contact.id;
-    if (!isOurs && !loser.isMerge && !this.#stores.values.isSet(winner) && !isSameHost(loser, winner))
-      this.#parts.notices.tell(loser);
   }
 }
 

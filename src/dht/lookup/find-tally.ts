@@ -59,6 +59,11 @@ export class FindTally {
     return this.#living.length >= HOLDERS_IN_DOUBT || !this.#living.some(isInDoubt);
   }
 
+  /** Whether each holder has heard of a better contact, and could not reach its host. */
+  get isOutranked(): boolean {
+    return this.#living.length > 0 && this.#living.every((one) => one.silence === 'some' && !one.isMerge);
+  }
+
   /** The confirmed copies of holders and our own. Of one host's versions, the latest counts. */
   living(own?: Copy): readonly Copy[] {
     // As in `silent`, a minority may have missed the withdrawal of a part.

@@ -45,8 +45,8 @@ export interface RunOptions {
   readonly start?: readonly EncodedContact[];
   /** Whether to ask nodes with other transports to search for the target after the lookup. Default false. */
   readonly onBehalf?: boolean;
-  /** With `onBehalf`: whether to ask them even if `visit` has ended the lookup. Default false. */
-  readonly asksBridges?: boolean;
+  /** With `onBehalf`: whether to ask them even if `visit` has ended the lookup. Called at its end. */
+  readonly asksBridges?: () => boolean;
   /** Gets each answer first. The lookup waits for the promise, as for a slow node. */
   readonly check?: (nodes: Nodes, from: EncodedContact) => Promise<void> | undefined;
 }
@@ -209,8 +209,9 @@ export class LookupRunner {
       others.note(step);
       return visit(step);
     });
-    if ((end === undefined && !asksBridges) || end === 'no-nodes') return end;
-    return (await others.ask(stop, visit, asksBridges)) ? undefined : end;
+    const isDue = asksBridges?.() === true;
+    if ((end === undefined && !isDue) || end === 'no-nodes') return end;
+    return (await others.ask(stop, visit, isDue)) ? undefined : end;
   }
 
   #onBehalf(key: Key, findThrough: OnBehalfParts['findThrough']): OnBehalf {

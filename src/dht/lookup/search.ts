@@ -81,8 +81,8 @@ export class Search {
     const { wanted, signal, onBehalf, fresh, agree, paths } = this.#options;
     // Each transport may have other copies. A bridge asks all of their holders, and another node asks a bridge.
     const { isDivided } = outOfReach;
-    const asksBridges = onBehalf && (await outOfReach.hasNodes(wanted.waitMs));
-    this.#awaitsBridge = asksBridges;
+    this.#awaitsBridge = onBehalf && (await outOfReach.hasNodes(wanted.waitMs));
+    const asksBridges = () => this.#awaitsBridge || this.#tally.isOutranked;
     const local = contacts.copiesOf(this.#id);
     const isHolder = local.length > 0 && !self.isDialOnly && !routing.isTooFarToHold(this.#key);
     if (isHolder) {
@@ -91,7 +91,7 @@ export class Search {
       // Our own registration is no answer of a holder.
       const isEnough =
         !(isOwn && value?.host === self.contact.id) && this.#tally.add(self.contact, 'holder', value);
-      if (isEnough && !fresh && !isOwn && !isDivided && !asksBridges) return value;
+      if (isEnough && !fresh && !isOwn && !isDivided && !asksBridges()) return value;
     }
     let end: LookupEnd | DisgoverError | undefined;
     const query = { target: { id: bytesOfContactId(this.#id) }, wanted };

@@ -35,6 +35,7 @@ describe('a find at an agent, of an entity outside the cluster', () => {
       expect(await statusOf('alive=true')).to.equal(200);
       expect(await statusOf('alive=true&maxAge=1s')).to.equal(404);
       expect(await statusOf('maxAge=1s')).to.equal(200);
+      expect(await statusOf('alive=true&maxAge=0s')).to.equal(404);
     }),
   );
 });

@@ -24,12 +24,12 @@ describe('a find among nodes of which some cannot be dialled', () => {
       expect(finding.askedOnBehalf).to.deep.equal([2, 3]);
     });
 
-    it('asks no bridge if a holder has the contact', async () => {
+    it('asks a bridge even if a holder has the contact, since those nodes may have a better one', async () => {
       const finding = new Finding({ start: [1, 2] });
       finding.beyond.add(1);
       finding.holds.set(2, finding.thing());
       expect(await finding.find()).to.deep.equal(finding.thing());
-      expect(finding.askedOnBehalf).to.deep.equal([]);
+      expect(finding.askedOnBehalf).to.deep.equal([1]);
     });
 
     it('asks at most three bridges, and caches the miss', async () => {

@@ -1,5 +1,6 @@
 // Routes that look an id or a name up in the whole network.
 
+import { parseAge } from '../../../base/duration.js';
 import type { AgentParts } from '../../parts.js';
 import { json } from '../answer.js';
 import type { Call } from '../call.js';
@@ -12,7 +13,7 @@ const query = {
   health,
   fresh: yes('Ask the network even if this agent knows the contact.'),
   alive: yes('Outside the cluster list: leave out the contacts of hosts that do not answer.'),
-  maxAge: duration('Outside the cluster list: confirm an older copy with its host; default 30s.'),
+  maxAge: duration('Outside the cluster list: confirm an older copy with its host; default 30s.', parseAge),
   timeout: duration('Longest time; default 10s.'),
 };
 type Query = typeof query;
@@ -33,7 +34,7 @@ async function foundOutside(call: Call<Query>, { registry, cluster }: AgentParts
     signal: call.signal,
     fresh,
     alive,
-    ...(maxAge && { maxAgeMs: maxAge }),
+    ...(maxAge !== undefined && { maxAgeMs: maxAge }),
     ...(timeout && { timeoutMs: timeout }),
   };
   const contact = await registry.find(call.id, options);

@@ -78,7 +78,7 @@ export class Publisher {
 
   /** @throws as the function `announce`. */
   async announce(id: ContactId, signal: Abortable): Promise<AckLevel> {
-    const { contacts, self, outOfReach, options } = this.#parts;
+    const { contacts, self, arbitration, options } = this.#parts;
     if (self.isDialOnly) await this.#renewRelayed(id, signal);
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted) return 'none';
@@ -86,15 +86,8 @@ export class Publisher {
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
     const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
-    // Holders that we cannot dial may have a rival. A bridge that searches there also tells the loser.
-    if (await outOfReach.hasNodes()) {
-      // A review would forget a rival that has ended, although `register` must still follow its version.
-      if (this.#standing.winnerOver(id) === undefined) await this.#standing.review(id);
-    } else if (
-      ackLevel === 'enough' &&
-      contacts.registrations.own(id) === own &&
-      !this.#parts.arbitration.isPart(own)
-    )
+    const isHeard = !(await this.#askBeyond([id])) && ackLevel === 'enough';
+    if (isHeard && contacts.registrations.own(id) === own && !arbitration.isPart(own))
       contacts.registrations.onAnnounced(id, sentAt);
     return ackLevel;
   }
@@ -124,7 +117,7 @@ export class Publisher {
       },
       onSwept: async (swept, ackLevel) => {
         await Promise.all([this.#announceEach(refused.splice(0), signal), this.#redelivery.flush()]);
-        await this.#regionBudget.next();
+        await Promise.all([this.#askBeyond(swept), this.#regionBudget.next()]);
         onSwept(swept, ackLevel);
       },
     };
@@ -170,6 +163,14 @@ export class Publisher {
 
   close(): void {
     this.#redelivery.close();
+  }
+
+  /** Holders that we cannot dial may have rivals, so a bridge searches there. Resolves to whether there are any. */
+  async #askBeyond(ids: readonly ContactId[]): Promise<boolean> {
+    if (!(await this.#parts.outOfReach.hasNodes())) return false;
+    // A review would forget a rival that has ended, although `register` must still follow its version.
+    await Promise.all(ids.map((id) => this.#standing.winnerOver(id) ?? this.#standing.review(id)));
+    return true;
   }
 
   /** Reports each code once, unless the registration was replaced or outranked. A rate limit is soon over. */
