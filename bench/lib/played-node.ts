@@ -51,9 +51,8 @@ export interface PlayedHolder extends Pick<ContactsParts, 'arbitration' | 'admis
   readonly now: () => number;
   readonly onConflict?: (conflict: Conflict) => void;
   readonly onEquivocation?: (equivocation: Equivocation) => void;
-  readonly onRanked?: ContactsParts['registrar']['onRanked'];
   readonly tell?: ContactsParts['notices']['tell'];
-  readonly onClaimRefused?: ContactsParts['registrar']['onClaimRefused'];
+  readonly onClaimRefused?: ContactsParts['registrar']['triggers']['onRivalClaim'];
 }
 
 export function partsOfHolder(holder: PlayedHolder): ContactsParts {
@@ -67,8 +66,8 @@ export function partsOfHolder(holder: PlayedHolder): ContactsParts {
     notices: { tell: holder.tell ?? (() => {}) },
     reports: { happened: (name: keyof typeof heard, event: never) => heard[name]?.(event) },
     registrar: {
-      onClaimRefused: holder.onClaimRefused ?? (() => {}),
-      onRanked: holder.onRanked ?? (() => {}),
+      triggers: { onRivalClaim: holder.onClaimRefused ?? (() => {}) },
+      standing: { onRanked() {} },
     },
   };
 }

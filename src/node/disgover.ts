@@ -229,7 +229,7 @@ export class Disgover {
     }
     if (isIdAlone(target)) return this.#pingHost(target, signal);
     const asked = EncodedContact.from(withId(target));
-    if (engine.isHostOf(asked)) return Promise.resolve(engine.contacts.hosted(asked.id)?.contact);
+    if (engine.isHostOf(asked)) return Promise.resolve(engine.registrar.standing.current(asked.id)?.contact);
     // Closing the sessions fails the request. Waiting for `#closed` would cost a third more (bench: `rpc`).
     return askHost(asked, engine, signal, (contact) => this.#pinged(asked, contact));
   }

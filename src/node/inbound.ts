@@ -153,7 +153,7 @@ export class Inbound implements SessionHost, ReceiveParts {
   }
 
   hosted(id: ContactId): EncodedContact | undefined {
-    return this.#parts.contacts.hosted(id);
+    return this.#parts.registrar.standing.current(id);
   }
 
   wordOn(id: ContactId, question: Question): ReturnType<Registrar['wordOn']> {

@@ -40,6 +40,7 @@ export interface Facts {
   now(): number;
   isUp(slot: number): boolean;
   failsCheck(value: number): boolean;
+  hasBadDisk(slot: number): boolean;
 }
 
 /** An agent counts a lease from a moment between the request and its answer. */
@@ -206,7 +207,9 @@ export class Model {
   #end(entry: Entry, slot: number, isSure: boolean): void {
     entry.mayBeGone = true;
     if (isSure && entry.slot === slot) entry.isDropped = true;
-    else if (isSure) entry.tombstoneAt.add(slot);
+    // An entry that has lost gets no tombstone, and returns if its agent could not store the loss.
+    else if (isSure && !(entry.rivals.size > 0 && this.#facts.hasBadDisk(entry.slot)))
+      entry.tombstoneAt.add(slot);
   }
 
   #isOver(entry: Entry, time: 'leaseMs' | 'heartbeatMs', marginMs: number): boolean {

@@ -98,6 +98,7 @@ export class Scene {
     this.#startedAt = this.now;
     this.model = new Model({
       now: () => this.now,
+      hasBadDisk: (slot) => this.world.machines.some((one) => one.slot === slot && one.disk.fault),
       isUp: (slot) =>
         this.world.machines.some((one) => one.slot === slot && one.isUp && !this.outsiders.has(one)),
       failsCheck: (value) => targetsOf(value).some((target) => this.world.failing.has(target)),

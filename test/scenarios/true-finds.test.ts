@@ -119,6 +119,21 @@ describe('a primary that one holder cannot reach', () => {
     }));
 });
 
+describe('a new host that reaches neither the old one nor a holder', () => {
+  it('is found by all, and the old host is displaced', () =>
+    world({}, async (nodes) => {
+      const [old, next] = nodes.hosts();
+      const displaced: unknown[] = [];
+      old.on('displaced', ({ standing }) => displaced.push(standing.data));
+      await old.register({ id, data: 1 });
+      nodes.network.partition([nodes.nameOf(next)], [nodes.nameOf(old), nodes.byDistance[0] as string]);
+      await next.register({ id, data: 2 });
+      await nodes.runtime.sleep(31_000);
+      expect(displaced).to.deep.equal([2]);
+      expect(await nodes.found()).to.deep.equal(['2']);
+    }));
+});
+
 describe('a host that only dials, and an arbiter without versions', () => {
   it('is confirmed after all its relays have died, although the arbiter prefers its first contact', () => {
     const arbiter = (a: Contact | undefined, b: Contact) => (a && priorityOf(a) >= priorityOf(b) ? a : b);
@@ -131,6 +146,19 @@ describe('a host that only dials, and an arbiter without versions', () => {
       expect(await nodes.found({ alive: true })).to.deep.equal(['1']);
     });
   });
+});
+
+describe('a host that has only heard of a better contact', () => {
+  it('answers a ping with its own until that is confirmed', () =>
+    world(byPriority, async (nodes) => {
+      const [primary, backup, caller] = nodes.hosts();
+      await primary.register({ id, data: 2 });
+      nodes.cutOff(nodes.nameOf(primary));
+      const registered = backup.register({ id, data: 1 });
+      await nodes.runtime.sleep(300);
+      expect((await caller.ping({ ...backup.contact, id }))?.data).to.equal(1);
+      await registered;
+    }));
 });
 
 describe('an entity whose host is killed', () => {
@@ -268,19 +296,21 @@ describe('a holder that is cut off', () => {
 });
 
 describe('a host with many registrations', () => {
-  it('withdraws them all on closing, although a node is silent', () =>
-    world({ k: 20 }, async (nodes) => {
-      const [host, finder, silent] = nodes.hosts();
-      const names = Array.from({ length: 100 }, (_, i) => `e${i}`);
-      await Promise.all(names.map((name) => host.register({ name })));
-      const heal = nodes.cutOff(nodes.nameOf(silent));
-      await host.close();
-      await nodes.kill(host);
-      heal();
-      await nodes.runtime.sleep(31_000);
-      const found = await Promise.all(names.map((name) => finder.find({ name })));
-      expect(found.filter(Boolean)).to.deep.equal([]);
-    }));
+  for (const listen of [true, false])
+    it(`withdraws them all on closing, although a node is silent, if it ${listen ? 'listens' : 'only dials'}`, () =>
+      world({ k: 20 }, async (nodes) => {
+        const [finder, silent] = nodes.hosts();
+        const host = await nodes.start('host', ['node-0'], { listen });
+        const names = Array.from({ length: 100 }, (_, i) => `e${i}`);
+        await Promise.all(names.map((name) => host.register({ name })));
+        const heal = nodes.cutOff(nodes.nameOf(silent));
+        await host.close();
+        await nodes.kill(host);
+        heal();
+        await nodes.runtime.sleep(31_000);
+        const found = await Promise.all(names.map((name) => finder.find({ name })));
+        expect(found.filter(Boolean)).to.deep.equal([]);
+      }));
 });
 
 describe('holders that restart with their ids, one after the other', () => {

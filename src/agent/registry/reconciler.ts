@@ -82,7 +82,8 @@ export class Reconciler {
       const isEarlier = winner.state
         ? winner.state.stamp < record.stamp
         : this.#announcing.has(record.contact) && !rows.host.versions.isOvertaken(id);
-      await this.#resolveConflict(record, winner.contact, isRecent && isEarlier);
+      const takesOver = (isRecent && isEarlier) || rivals.isOnlyRenewed(winner, record);
+      await this.#resolveConflict(record, winner.contact, takesOver);
     });
   }
 

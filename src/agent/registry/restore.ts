@@ -79,8 +79,9 @@ async function restoreRecord(
   // Schema 2 did not mark the services of Consul.
   const mark = !stored.isOfConsul && hasConsulId(stored.contact, host.contact.id) && { isOfConsul: true };
   const record = withCheckList({ ...stored, contact, ...mark }, host.contact.id);
+  const winner = rivals.winnerOver(record);
   if (rivals.isDeleted(record)) records.dropStored(record, DELETED);
-  else if (rivals.winnerOver(record) !== undefined) records.dropStored(record, LOST);
+  else if (winner !== undefined && !rivals.isOnlyRenewed(winner, record)) records.dropStored(record, LOST);
   else if (!isSigned) await records.restore(record, hasNewFields || mark !== false);
   else {
     // The last process has signed a withdrawal, or may have. The new version has to follow that.

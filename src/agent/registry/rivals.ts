@@ -78,6 +78,11 @@ export class Rivals {
     });
   }
 
+  /** Whether the winner is an earlier put that has only been signed again, as each start of its agent does. */
+  isOnlyRenewed({ state }: Listing, { stamp }: RegistrationRecord): boolean {
+    return this.#rows.host.refusalOf !== undefined && state !== undefined && state.stamp < stamp;
+  }
+
   /** The row that has taken the place of a registration whose record has gone. */
   successorOf(id: ContactId, { stamp, isStandby }: Handle): Listing | undefined {
     if (isStandby || this.#shared.has(id)) return undefined;

@@ -81,6 +81,8 @@ export class Founding {
       await found();
     } catch (error) {
       if (!(error instanceof DisgoverError) || error.fault !== 'CONTROL_UNAVAILABLE') throw error;
+      // The controller may have found a control plane in its store meanwhile, and has then reported that.
+      if (this.#isOver) return;
       onFailed(detailOf(error));
       void sleep(runtime, RETRY_MS, this.#end)
         .then(() => this.#found())

@@ -224,7 +224,7 @@ export class Contacts {
     const own = this.registrations.own(id);
     if (own === undefined || this.#parts.arbitration.isPart(own)) return;
     this.registrations.setRival(id, value.contact.equals(own) ? undefined : value);
-    this.#parts.registrar.onRanked(id, isConfirmed);
+    this.#parts.registrar.standing.onRanked(id, isConfirmed);
   }
 
   /** Caches a contact that finds must not use unconfirmed. */

@@ -3,6 +3,7 @@
 import type { Staleness } from '../../base/contracts/extension.js';
 import type { Runtime } from '../../base/contracts/runtime.js';
 import type { ContactId } from '../../base/id/contact-id.js';
+import type { Key } from '../../base/id/key.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Admission } from './admission.js';
 import type { Arbitration } from './arbitrate.js';
@@ -33,13 +34,12 @@ export interface ContactsParts {
     happened(name: 'equivocation', equivocation: Equivocation): void;
   };
   readonly registrar: {
-    /** Another node's claim to an id that is registered here has lost. Our contact should be republished. */
-    onClaimRefused(id: ContactId): void;
-    /** The rival of a registration may have changed. `isConfirmed`: its host has just said that it has it. */
-    onRanked(id: ContactId, isConfirmed: boolean): void;
+    readonly triggers: { onRivalClaim(id: ContactId): void };
+    readonly standing: { onRanked(id: ContactId, isConfirmed: boolean): void };
   };
   /** Tells the host of a copy that it is outranked. */
-  readonly notices: { tell(loser: Copy): void };
+  readonly notices: { tell(loser: Copy, afterMs?: number): void };
+  readonly routing?: { isAmongClosest(key: Key, count: number): boolean };
 }
 
 export interface ContactStores {

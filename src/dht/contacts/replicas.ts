@@ -30,6 +30,9 @@ interface Stores extends ContactStores {
 
 /** The most copies of other hosts that an announcer is told of. */
 const MAX_RIVALS = 8;
+/** So many holders tell an outranked host after this time, in case the winner's link to it is broken. */
+const TELLERS = 3;
+const BACK_UP_MS = 3_000;
 
 export class Replicas {
   readonly #parts: ContactsParts;
@@ -172,12 +175,13 @@ export class Replicas {
     this.#stores.held.dropWhere(({ host }) => host === node.id, isEnded);
   }
 
-  /** Tells outranked hosts, except those within `reach`: the winner's host dials them itself. */
+  /** Tells outranked hosts. The winner's host dials those within `reach`, so a few holders only back it up. */
   tellLosers(losers: readonly Copy[], winner: Copy, reach?: Reach): void {
-    const { self, notices } = this.#parts;
+    const { self, notices, routing } = this.#parts;
     for (const loser of this.#stores.values.isSet(winner) ? [] : losers) {
-      const isTold = loser.host === self.contact.id || (reach && isWithin(reach, loser.contact));
-      if (!isTold && !loser.isMerge && !isSameHost(loser, winner)) notices.tell(loser);
+      if (loser.host === self.contact.id || loser.isMerge || isSameHost(loser, winner)) continue;
+      if (reach === undefined || !isWithin(reach, loser.contact)) notices.tell(loser);
+      else if (routing?.isAmongClosest(winner.contact.key, TELLERS)) notices.tell(loser, BACK_UP_MS);
     }
   }
 
@@ -220,7 +224,7 @@ export class Replicas {
     const rival = registrations.rival(id);
     if (rival === undefined && value === copy) registrations.overtaken.add(own);
     this.#stores.rank(id, copy, rival !== undefined && !isSameHost(rival, copy), copy.seenAt !== NEVER);
-    if (isNew && registrations.rival(id) === undefined) registrar.onClaimRefused(id);
+    if (isNew && registrations.rival(id) === undefined) registrar.triggers.onRivalClaim(id);
     return value;
   }
 

@@ -2,8 +2,6 @@
 // Mazières 2002, §2.5). Otherwise each departure would cost a replica until the next republish.
 
 import type { ContactId } from '../../base/id/contact-id.js';
-import { compareDistance } from '../../base/id/distance.js';
-import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import type { Alarm, Alarms } from '../../base/runtime/alarms.js';
 import { LazyMap } from '../../base/runtime/lazy-map.js';
@@ -22,7 +20,7 @@ export interface HandOverSenderParts {
   readonly alarms: Alarms;
   readonly options: Pick<ResolvedOptions, 'k' | 'runtime'>;
   readonly self: Pick<OwnNode, 'contact'>;
-  readonly routing: Pick<Routing, 'closest' | 'known'>;
+  readonly routing: Pick<Routing, 'closest' | 'known' | 'isAmongClosest'>;
   readonly contacts: Pick<Contacts, 'held'>;
   readonly client: Pick<RpcClient, 'findNode'>;
 }
@@ -79,9 +77,9 @@ export class HandOverSender {
   }
 
   left(node: EncodedContact): void {
-    const { self, options } = this.#parts;
+    const { self, options, routing } = this.#parts;
     if (this.#gone.size >= limits.changesRemembered) return;
-    if (!this.#isAmongClosest(node.key, self.contact.key, AROUND * options.k)) return;
+    if (!routing.isAmongClosest(self.contact.key, AROUND * options.k, node.key)) return;
     this.#gone.set(node.id, node);
     this.#runSoon();
   }
@@ -107,7 +105,7 @@ export class HandOverSender {
 
   /** Takes the recent joins and departures. Returns `undefined` if we need not hand anything over. */
   #takeChanges(): Changes | undefined {
-    const { options, self, routing } = this.#parts;
+    const { options, routing } = this.#parts;
     const now = options.runtime.now();
     const isKnown = (node: EncodedContact) => routing.known(node) !== undefined;
     const settling = new Set<ContactId>();
@@ -121,16 +119,10 @@ export class HandOverSender {
     const gone = [...this.#gone.values()].filter((node) => !isKnown(node)).map(({ key }) => key);
     this.#gone.clear();
     // The routing table includes the newcomer itself, hence + 1.
-    const isServing = joined.some(({ key }) => this.#isAmongClosest(self.contact.key, key, SERVING + 1));
+    const isServing = joined.some(({ key }) => routing.isAmongClosest(key, SERVING + 1));
     return isServing || gone.length > 0
       ? { joined: new Set(joined.map(({ id }) => id)), settling, gone }
       : undefined;
-  }
-
-  /** Whether fewer than `count` known nodes are closer to the target than `key`. */
-  #isAmongClosest(key: Key, target: Key, count: number): boolean {
-    const furthest = this.#parts.routing.closest(target, count)[count - 1];
-    return furthest === undefined || compareDistance(target, key, furthest.key) < 0;
   }
 
   async #handOver(changes: Changes): Promise<void> {

@@ -19,7 +19,7 @@ import { SetCompletion, type SetCompletionParts } from './set-completion.js';
 /** The constructor may use only the parts that `Engine` has already created. */
 export interface HandOverParts extends HandOverSenderParts, SetCompletionParts {
   readonly self: Pick<OwnNode, 'contact' | 'isDialOnly'>;
-  readonly routing: Pick<Routing, 'closest' | 'isTooFarToHold' | 'known' | 'size'>;
+  readonly routing: HandOverSenderParts['routing'] & Pick<Routing, 'isTooFarToHold' | 'size'>;
   readonly contacts: Pick<Contacts, 'held' | 'registrations' | 'replicas'>;
   readonly client: Pick<RpcClient, 'ping' | 'findNode'>;
   readonly hostChecks: Pick<HostChecks, 'ask'>;

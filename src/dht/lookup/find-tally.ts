@@ -37,6 +37,7 @@ export class FindTally {
   // By node and role. Bounded by the requests of a lookup.
   readonly #answers = new Map<string, Answer>();
   readonly #living: Copy[] = [];
+  readonly #sides = new WeakMap<Copy, string>();
 
   constructor(values: Values, start: FindStart) {
     this.#values = values;
@@ -50,6 +51,7 @@ export class FindTally {
     this.#answers.set(name, { node, key: node.key, role, copy });
     if (copy !== undefined && copy.silence !== 'all' && role !== 'other' && !isRepeated)
       this.#living.push(copy);
+    if (copy !== undefined) this.#sides.set(copy, role + node.addresses.map(({ type }) => type));
     const { agree, k } = this.#start;
     if (role === 'bridge' && copy !== undefined) return true;
     if (this.#living.length < agree) return false;
@@ -66,9 +68,14 @@ export class FindTally {
 
   /** The confirmed copies of holders and our own. Of one host's versions, the latest counts. */
   living(own?: Copy): readonly Copy[] {
-    // As in `silent`, a minority may have missed the withdrawal of a part.
-    const whole = this.#living.filter((copy) => !hasSilentParts(copy));
-    const held = whole.length > this.#living.length / 2 ? whole : this.#living;
+    // As in `silent`, a minority may have missed a silent host's last change. Each transport has its own parts.
+    const held = this.#living.filter((copy) => {
+      if (!hasSilentParts(copy)) return true;
+      const side = this.#living.filter((other) => this.#sides.get(other) === this.#sides.get(copy));
+      const isCommon = ({ contact }: Copy) =>
+        side.filter((one) => one.contact.equals(contact)).length > side.length / 2;
+      return isCommon(copy) || !side.some(isCommon);
+    });
     const all = own === undefined ? held : [own, ...held.filter((one) => !isSameHost(one, own))];
     return this.#values.latestOf(all);
   }

@@ -34,6 +34,7 @@ const STARTING_MS = 10_000;
 
 export class Registrar {
   readonly versions: ExactVersions;
+  readonly standing: Standing;
   readonly triggers: RepublishTriggers;
   readonly #node: RegistrarParts;
   readonly #parts: CallParts;
@@ -71,6 +72,7 @@ export class Registrar {
       standing,
       calls: new CallQueue(runtime),
     };
+    this.standing = standing;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();
     this.versions = new ExactVersions(this.#parts);
@@ -108,22 +110,12 @@ export class Registrar {
     this.#parts.relays.onNode(contact);
   }
 
-  /** Another node has claimed an id that is registered here, and has lost. */
-  onClaimRefused(id: ContactId): void {
-    this.triggers.onRivalClaim(id);
-  }
-
-  /** See `Standing.onRanked`. */
-  onRanked(id: ContactId, isConfirmed: boolean): void {
-    this.#parts.standing.onRanked(id, isConfirmed);
-  }
-
   /** Answers a holder that asks for our registration of the id. */
   wordOn(id: ContactId, { isOutranked }: Question): HostAnswer {
     const { contacts, options, self } = this.#node;
     const { registrations } = contacts;
     const contact = registrations.own(id);
-    const better = this.#parts.standing.winnerOver(id);
+    const better = this.standing.winnerOver(id);
     if (contact !== undefined && isOutranked && better === undefined) this.triggers.onRivalClaim(id);
     const isYoung = options.runtime.now() - this.#startedAt < STARTING_MS;
     const isStarting = isYoung && contact === undefined && !registrations.hasEnded(id);

@@ -49,6 +49,12 @@ export class Standing {
     return rival?.isMerge ? undefined : rival;
   }
 
+  /** What a PING gets for a registered id. A rival that no find has confirmed may have ended. */
+  current(id: ContactId): EncodedContact | undefined {
+    const own = this.#parts.contacts.registrations.own(id);
+    return own && this.winnerOver(id) ? (this.#reported.get(own) ?? own) : this.#parts.contacts.hosted(id);
+  }
+
   /** Whether holders have named other hosts, whose contacts or parts may have ended. */
   needsReview(id: ContactId): boolean {
     const { contacts, arbitration } = this.#parts;
@@ -63,6 +69,13 @@ export class Standing {
     const review = this.#reviews.get(id) ?? this.#review(id);
     this.#reviews.set(id, review);
     return review;
+  }
+
+  /** Learns the best contact that holders have, as an announce does. Its host is not asked. Never rejects. */
+  async survey(id: ContactId): Promise<void> {
+    const release = await this.#slots.acquire(new AbortScope());
+    await this.#parts.finder.valueOf(id, { fresh: true, maxAgeMs: Infinity }).catch(() => {});
+    release();
   }
 
   async #review(id: ContactId): Promise<void> {

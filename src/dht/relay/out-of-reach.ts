@@ -6,6 +6,7 @@ import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import type { NodesQuery, RequestOptions } from '../../net/rpc/client.js';
+import { isSilence } from '../lookup/silent-nodes.js';
 import { isBridging, type Reach } from '../routing/reach.js';
 
 export interface OutOfReachParts {
@@ -63,9 +64,15 @@ export class OutOfReach {
 
   async #ask(bridge: EncodedContact): Promise<boolean | undefined> {
     const query = { target: { id: bridge.idBytes }, exactWillDo: true };
-    const nodes = await this.#parts.findNode(bridge, query, {}).catch(() => undefined);
+    const { options } = this.#parts;
+    const nodes = await this.#parts.findNode(bridge, query, {}).catch((error) => {
+      // Silent bridges are soon forgotten, and misses would then look certain.
+      if (isSilence(error) && this.#yesUntil >= this.#noUntil)
+        this.#yesUntil = options.runtime.now() + YES_MS;
+      return undefined;
+    });
     this.#asking = undefined;
-    if (nodes !== undefined) this.#noUntil = this.#parts.options.runtime.now() + NO_MS;
+    if (nodes !== undefined) this.#noUntil = options.runtime.now() + NO_MS;
     return nodes && nodes.beyond === true;
   }
 }

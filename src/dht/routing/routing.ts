@@ -302,6 +302,11 @@ export class Routing implements CheckedTable {
     return this.#table.areCloser(times * k, key, own, reach);
   }
 
+  /** Whether fewer than `count` known nodes are closer to the target than we are, or than `key` is. */
+  isAmongClosest(target: Key, count: number, key = this.#parts.own): boolean {
+    return !this.#table.areCloser(count, target, key);
+  }
+
   /** The healthy entries closest to a key, closest first. Replies to other nodes use this list. */
   closest(target: Key, count: number, reach?: Reach): readonly EncodedContact[] {
     return this.#table.closest(target, count, { reach }).map(({ contact }) => contact);

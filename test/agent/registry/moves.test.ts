@@ -501,6 +501,27 @@ describe('an entity of a program', () => {
 
 describe('a signed name', () => {
   it(
+    'stays with the later put, although an agent that could not store its loss restarts first',
+    story(
+      async ({ world, a, b, c, sleep, agreed }) => {
+        await put(a, 'db', { data: 'old' });
+        a.disk.fault = 'full';
+        const program = await world.add('program');
+        await program.node.register({ id: idOf('db'), data: 'program' });
+        await sleep(3_000);
+        await put(b, 'db', { data: 'new' });
+        await sleep(1_000);
+        for (const machine of [a, b, c, program]) await machine.stop();
+        a.disk.fault = undefined;
+        for (const machine of [a, c, b]) await machine.start();
+        await sleep(30_000);
+        expect(await agreed('db')).to.equal('new');
+      },
+      { node: () => signed({ identity: identityOf('owner') }) },
+    ),
+  );
+
+  it(
     'returns to the agent that has outranked a program, after its maintenance and its restart',
     story(
       async ({ world, a, sleep, agreed }) => {

@@ -169,7 +169,10 @@ export async function operate(scene: Scene, plane: ControlPlane): Promise<number
       const controller = plane.controllers.find(isAdmitted);
       const needsApproval =
         !plane.isController(machine) && !decisions.staying.has(id) && decisions.of(id).includes('undecided');
-      if (controller && needsApproval && isWanted(machine) && machine.cluster.control.state === 'guest')
+      // A member of a lost control plane stays `degraded` while it waits.
+      const isListed = controller?.cluster.guests.some((guest) => guest.id === id);
+      const isWaiting = isListed || machine.cluster.control.state === 'guest';
+      if (controller && needsApproval && isWanted(machine) && isWaiting)
         await decide(scene, controller, 'approve', machine);
     }
   }

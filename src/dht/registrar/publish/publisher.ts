@@ -8,6 +8,7 @@ import type { Abortable } from '../../../base/runtime/abort.js';
 import { TickBudget } from '../../../base/runtime/tick-budget.js';
 import { addressesOf } from '../../../base/wire/addresses.js';
 import { EncodedContact } from '../../../base/wire/contact-codec.js';
+import { framesOf } from '../../../base/wire/frames.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import type { Relays } from '../../relay/relays.js';
@@ -70,9 +71,11 @@ export class Publisher {
   }
 
   isWorthSweeping(count: number): boolean {
-    const { options, self, routing } = this.#parts;
-    // A sweep cannot send to relays, nor to a separate k holders for each of several transports.
-    if (count <= limits.announcesAtOnce || options.transports.length !== 1 || self.isDialOnly) return false;
+    const { options, self, routing, contacts } = this.#parts;
+    // Each announce of a host that only dials may need new relays. Its last withdrawals do not.
+    if (count <= limits.announcesAtOnce || (self.isDialOnly && contacts.registrations.size > 0)) return false;
+    // A sweep cannot send to a separate k holders for each transport.
+    if ([...self.transportNames].some((name) => routing.isBeyond(new Set([name])))) return false;
     return count * options.k >= MIN_IDS_PER_REGION * routing.networkSize;
   }
 
@@ -137,7 +140,11 @@ export class Publisher {
       isOwn: (id) => this.#parts.contacts.hosted(id) !== undefined,
       contactOf,
       onSwept: async (swept, ackLevel) => {
-        await this.#regionBudget.next();
+        const relayed = this.#relays.size === 0 ? [] : swept.flatMap((id) => contactOf(id) ?? []);
+        const toRelays = Array.from(framesOf(relayed), (withdrawn) =>
+          this.#sendToRelays({ target: { key: this.#parts.self.contact.key }, withdrawn }, signal),
+        );
+        await Promise.all([...toRelays, this.#regionBudget.next()]);
         onSwept(swept, ackLevel);
       },
     };
@@ -167,9 +174,15 @@ export class Publisher {
 
   /** Holders that we cannot dial may have rivals, so a bridge searches there. Resolves to whether there are any. */
   async #askBeyond(ids: readonly ContactId[]): Promise<boolean> {
-    if (!(await this.#parts.outOfReach.hasNodes())) return false;
-    // A review would forget a rival that has ended, although `register` must still follow its version.
-    await Promise.all(ids.map((id) => this.#standing.winnerOver(id) ?? this.#standing.review(id)));
+    const { outOfReach, contacts, arbitration } = this.#parts;
+    if (!(await outOfReach.hasNodes())) return false;
+    const asked = ids.map((id) => {
+      const own = contacts.registrations.own(id);
+      // A find would forget a rival that has ended, although `register` must still follow its version.
+      if (own === undefined || this.#standing.winnerOver(id)) return undefined;
+      return arbitration.isPart(own) ? this.#standing.review(id) : this.#standing.survey(id);
+    });
+    await Promise.all(asked);
     return true;
   }
 
