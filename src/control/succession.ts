@@ -28,6 +28,8 @@ export class Succession {
   readonly #parts: SuccessionParts;
   #conflict: Conflict | undefined;
   #since = 0;
+  /** The last check at which no other controller worked. */
+  #unrivalledAt = 0;
   #isChecking = false;
 
   constructor(parts: SuccessionParts) {
@@ -94,6 +96,7 @@ export class Succession {
     if (this.#conflict === undefined) {
       this.#conflict = 'resolving';
       this.#since = now;
+      this.#unrivalledAt = now;
       // Other controllers of this store need time to notice the conflict, and to say so.
       return onChange();
     }
@@ -102,11 +105,13 @@ export class Succession {
       .controllers()
       .filter(({ health }) => health === 'normal' || position.cluster !== log.cluster);
     const isWorking = rivals.some(({ health, isSuspect }) => health === 'normal' && !isSuspect);
+    // One that returns to this store looks healthy until it has read it.
+    if (!isWorking) this.#unrivalledAt = now;
     if (log.supersededIn !== undefined) this.#giveWay();
     // The epoch admits the running members, so this node should know them first.
     else if (host.isJoining() && now - this.#since < JOINING_MS) return;
     else if (rivals.length === 0) await this.#outrank(position);
-    else if (isWorking && now - this.#since >= RIVAL_MS)
+    else if (now - this.#unrivalledAt >= RIVAL_MS)
       await log.markSuperseded(Math.max(position.epoch, log.epoch));
   }
 

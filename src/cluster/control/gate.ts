@@ -98,10 +98,13 @@ export class Gate {
   }
 
   greeting(): Uint8Array {
-    const { own, decisions, isController, isLed } = this.#parts;
-    const { system } = decisions;
-    if (system === undefined || !this.isCurrent || !this.isAdmitted(own)) return greetingOf();
-    return greetingOf({ ...system, isController, isLeaderless: !isLed() });
+    const { decisions, isController, isLed } = this.#parts;
+    const system = this.#hasPass ? decisions.system : undefined;
+    return greetingOf(system && { ...system, isController, isLeaderless: !isLed() });
+  }
+
+  get #hasPass(): boolean {
+    return this.hasCurrentDecisions && this.isAdmitted(this.#parts.own);
   }
 
   /** Records the greeting of a session. */
@@ -123,11 +126,10 @@ export class Gate {
     return this.isReader(peer) ? 'reader' : 'NOT_ADMITTED';
   }
 
-  /** A guest asks for admission when it sees a pass. So a session without one ends when the decisions arrive. */
+  /** A guest asks for admission when it sees a pass. So a session without one ends once we have a pass. */
   #isUninformed(greeting: Uint8Array): boolean {
-    const { decisions, isController } = this.#parts;
-    if (decisions.system !== undefined) return this.#early.has(greeting);
-    if (isController) this.#early.add(greeting);
+    if (this.#hasPass) return this.#early.has(greeting);
+    if (this.#parts.isController) this.#early.add(greeting);
     return false;
   }
 

@@ -415,9 +415,10 @@ export class ControlLog {
     }, above);
   }
 
-  #isFulfilled({ above, former: [latest] }: EpochRequest): boolean {
+  #isFulfilled(request: EpochRequest): boolean {
     const { epoch, cluster, former } = this.decided;
-    return epoch > above && (latest === undefined || latest === cluster || former.includes(latest));
+    const wanted = request.former.filter((id) => id !== cluster).slice(0, limits.formerClusters);
+    return epoch > request.above && wanted.every((id) => former.includes(id));
   }
 
   #commit(change: Commit): Promise<number | undefined> {
