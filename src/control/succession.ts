@@ -1,6 +1,7 @@
 // Notices decisions at members that the log does not have, and begins an epoch above them. This happens after
 // a backup was restored, or the store was lost.
 
+import { limits } from '../base/limits.js';
 import type { Alarms } from '../base/runtime/alarms.js';
 import type { AuthorityHost } from '../cluster/control/authority.js';
 import type { LogPosition } from '../cluster/control/decisions.js';
@@ -130,9 +131,12 @@ export class Succession {
     return this.#includes(position);
   }
 
-  #includes({ cluster, epoch, entry, at }: LogPosition): boolean {
+  #includes({ cluster, former, epoch, entry, at }: LogPosition): boolean {
     const { log } = this.#parts;
     const { decided } = log;
+    // A restore may lose a take-over, whose members would then be strangers.
+    const isLost = (id: string) => id !== decided.cluster && !decided.former.includes(id);
+    if (decided.former.length < limits.formerClusters && former.some(isLost)) return false;
     if (cluster !== decided.cluster) return decided.former.includes(cluster) && epoch < decided.epoch;
     if (epoch !== decided.epoch) return epoch < decided.epoch;
     const [known] = log.known(entry - 1, 1);

@@ -144,7 +144,7 @@ export class Finder {
     const stamp = contacts.registrations.own(id)?.stamp;
     const value = await search.run();
     // A holder answers only with its best copy. If that has ended, it must ask the host to see the next best.
-    if (value === undefined && search.hasDropped && wanted.maxAgeMs > 0 && search.leftMs > 0)
+    if (value === undefined && search.copies.hasDropped && wanted.maxAgeMs > 0 && search.leftMs > 0)
       return this.#search(id, { ...options, wanted: { ...wanted, maxAgeMs: 0 }, timeoutMs: search.leftMs });
     // Our own registration has changed meanwhile, so the next find must not get this value.
     if (contacts.registrations.own(id)?.stamp !== stamp) return value;

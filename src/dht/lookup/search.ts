@@ -51,13 +51,13 @@ const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIM
 export class Search {
   /** Set if nodes outside our reach may have the id and were not asked. A miss is then not cached. */
   hasGaps = false;
+  readonly copies: AnsweredCopies;
   readonly #parts: SearchParts;
   readonly #id: ContactId;
   readonly #options: SearchOptions;
   readonly #tally: FindTally;
   readonly #startedAt: number;
   readonly #key: Key;
-  readonly #copies: AnsweredCopies;
   // The nodes that answers have named, and those that have failed silently. Bounded by the requests.
   readonly #named: (readonly EncodedContact[])[] = [];
   readonly #silent: EncodedContact[] = [];
@@ -70,7 +70,7 @@ export class Search {
     this.#options = options;
     this.#startedAt = parts.options.runtime.now();
     this.#key = keyOf(bytesOfContactId(id));
-    this.#copies = new AnsweredCopies(parts, id, options.wanted, this.#startedAt);
+    this.copies = new AnsweredCopies(parts, id, options.wanted, this.#startedAt);
     const start = { key: this.#key, k: parts.options.k, agree: options.agree };
     this.#tally = new FindTally(parts.contacts.values, start);
   }
@@ -97,7 +97,7 @@ export class Search {
     const query = { target: { id: bytesOfContactId(this.#id) }, wanted };
     const oneWillDo = agree === 1;
     const denials = fresh || !oneWillDo ? undefined : DENIALS;
-    const { check } = this.#copies;
+    const { check } = this.copies;
     const timeoutMs = this.leftMs;
     const run = { signal, timeoutMs, paths, onBehalf, asksBridges, oneWillDo, denials, check };
     try {
@@ -120,11 +120,6 @@ export class Search {
     return Math.ceil(this.#startedAt + this.#options.timeoutMs - this.#parts.options.runtime.now());
   }
 
-  /** Whether a holder has answered with a copy that has turned out to be ended. */
-  get hasDropped(): boolean {
-    return this.#copies.hasDropped;
-  }
-
   #visit(step: QueryStep): boolean {
     const { peer, isOnBehalf } = step;
     if (step.type === 'failed') {
@@ -137,7 +132,7 @@ export class Search {
     else if (step.nodes.beyond && this.#options.onBehalf) this.#awaitsBridge = true;
     else if (step.nodes.beyond) this.hasGaps = true;
     const role = isOnBehalf ? 'bridge' : peer.isHolder ? 'holder' : 'other';
-    return this.#tally.add(peer.contact, role, this.#copies.of(step));
+    return this.#tally.add(peer.contact, role, this.copies.of(step));
   }
 
   /** `local`: our copies that the tally lacks, because we are no holder or they have just arrived. */

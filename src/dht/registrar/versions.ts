@@ -6,9 +6,8 @@ import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Caller } from './announce-queue.js';
 import type { CallParts } from './calls/call.js';
-import { type Registering, registerVersion } from './calls/register-call.js';
+import { registerVersion } from './calls/register-call.js';
 import { endRegistration } from './calls/unregister-call.js';
-import type { ContactBuilder } from './contact-builder.js';
 
 const ignore = () => {};
 const NO_CALLER: Caller = { onDone: ignore, onAbort: ignore };
@@ -49,7 +48,14 @@ export class ExactVersions implements Versions {
     // The arbiter must not choose between this version and the one that it replaces.
     if (contacts.registrations.has(contact.id)) contacts.registrations.set(contact);
     contacts.registrations.setRival(contact.id);
-    registerVersion(this.#parts, contact, new Publication(contact, builder, onDone));
+    registerVersion(this.#parts, contact, {
+      get given() {
+        return builder.read(contact.contact);
+      },
+      lifetimeSeconds: contact.lifetimeSeconds,
+      onDone,
+      onAbort: () => onDone(),
+    });
   }
 
   reinstate(id: ContactId): void {
@@ -66,29 +72,5 @@ export class ExactVersions implements Versions {
     // An id has one state, and a registration of this process is the later one.
     if (withdrawal !== undefined && this.own(withdrawal.id) === undefined)
       this.#parts.announcer.withdraw(withdrawal.id, withdrawal, NO_CALLER);
-  }
-}
-
-class Publication implements Registering {
-  readonly onDone: () => void;
-  readonly #contact: EncodedContact;
-  readonly #builder: ContactBuilder;
-
-  constructor(contact: EncodedContact, builder: ContactBuilder, onDone: () => void) {
-    this.#contact = contact;
-    this.#builder = builder;
-    this.onDone = onDone;
-  }
-
-  get given(): EncodedContact {
-    return this.#builder.read(this.#contact.contact);
-  }
-
-  get lifetimeSeconds(): number | undefined {
-    return this.#contact.lifetimeSeconds;
-  }
-
-  onAbort(): void {
-    this.onDone();
   }
 }

@@ -52,21 +52,16 @@ export async function announce(
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => refusedBy.set(fault, holder);
   const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(nodes, from, [own], true);
   const onMissed = (holder: EncodedContact) => parts.redelivery.toHolder(holder, own.id);
-  const reportRefusals = () => {
+  try {
+    const ackLevel = await sendToHolders(query, parts, options, { onNodes, onRefused, onMissed });
+    // A refusal does not carry the rival contact, so a lookup fetches it.
+    if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
+      await lookUpUntil(query, parts, options, (nodes, from) => answers.handleExact(own, nodes, from));
+    await parts.redelivery.flush();
+    return ackLevel;
+  } finally {
     for (const [code, holder] of refusedBy) parts.onNotHeld(own, holder, code);
-  };
-  const ackLevel = await sendToHolders(query, parts, options, { onNodes, onRefused, onMissed }).catch(
-    (error) => {
-      reportRefusals();
-      throw error;
-    },
-  );
-  // A refusal does not carry the rival contact, so a lookup fetches it.
-  if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
-    await lookUpUntil(query, parts, options, (nodes, from) => answers.handleExact(own, nodes, from));
-  reportRefusals();
-  await parts.redelivery.flush();
-  return ackLevel;
+  }
 }
 
 /** Announces a contact for a host that this node relays. Ignores conflicts. @throws as `announce`. */
