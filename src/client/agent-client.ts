@@ -1,8 +1,7 @@
 // The client of an agent: one method for each request of its HTTP interface.
 
-import { checkDuration } from '../base/call-options.js';
 import type { ContactInput } from '../base/contracts/contact.js';
-import { DisgoverError, quote } from '../base/errors.js';
+import { DisgoverError, quote, shown } from '../base/errors.js';
 import { type ContactId, contactIdOf, type IdInput } from '../base/id/contact-id.js';
 import { isWholeId } from '../base/id/whole-id.js';
 import type { Twin } from '../cluster/index.js';
@@ -141,7 +140,8 @@ export class AgentClient {
       ...call
     }: FindOptions = {},
   ): Promise<Entry<Data> | undefined> {
-    if (maxAgeMs !== Infinity) checkDuration('maxAgeMs', maxAgeMs, 0);
+    if (maxAgeMs !== undefined && !(typeof maxAgeMs === 'number' && maxAgeMs >= 0))
+      throw new DisgoverError('BAD_DURATION', `maxAgeMs: 0 ms or more, got ${shown(maxAgeMs)}`);
     // A duration in a URL cannot be infinite. No copy lives for a day.
     const maxAge = maxAgeMs === undefined ? undefined : `${Math.min(Math.ceil(maxAgeMs), DAY_MS)}ms`;
     const query = { fresh, alive, maxAge, health };
