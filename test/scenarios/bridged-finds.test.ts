@@ -1,17 +1,25 @@
 // Two transports with four bridges, which are cut off or busy.
 
 import { expect } from 'chai';
+import { gSet } from '../../arbiters/g-set.js';
 import type { Disgover } from '../../src/index.js';
 import { memory } from '../../transports/memory/index.js';
 import { renamed } from '../support/renamed.js';
 import { SimulatedNodes } from '../support/simulated-nodes.js';
 
 const PORTS = { red: 1, blue: 2 };
+const batch = Array.from({ length: 20 }, (_, i) => `e${i}`);
 
-async function startMixed(world: SimulatedNodes): Promise<void> {
+const cutOff = ({ network, byName }: SimulatedNodes, name: string) =>
+  network.partition(
+    [name],
+    [...byName.keys()].filter((other) => other !== name),
+  );
+
+async function startMixed(world: SimulatedNodes, bridges = 4): Promise<void> {
   const { network } = world;
   for (let i = 0; i < 30; i++) {
-    const types = i < 4 ? (['red', 'blue'] as const) : ([i % 2 === 0 ? 'red' : 'blue'] as const);
+    const types = i < bridges ? (['red', 'blue'] as const) : ([i % 2 === 0 ? 'red' : 'blue'] as const);
     const host = `n${i}`;
     const transport = types.map((type) => renamed(memory({ network, host, port: PORTS[type] }), type));
     await world.start(host, [], { transport, seeds: world.all.slice(0, 2).map(({ contact }) => contact) });
@@ -79,6 +87,53 @@ describe('a register among two transports', () => {
       await world.get('n4').register({ name: 'e', vectorClock: 5 });
       world.network.crash('n4');
       expect((await world.get('n6').register({ name: 'e' })).vectorClock).to.equal(6);
+    });
+  });
+
+  it('follows the version of a silent host of the other transport', () => {
+    const world = new SimulatedNodes(1, { k: 4 });
+    return world.run(async () => {
+      await startMixed(world);
+      await world.runtime.sleep(30_000);
+      await Promise.all(batch.map((name) => world.get('n4').register({ name, vectorClock: 5 })));
+      cutOff(world, 'n4');
+      await world.runtime.sleep(35_000);
+      const registered = await Promise.all(batch.map((name) => world.get('n5').register({ name })));
+      expect([...new Set(registered.map(({ vectorClock }) => vectorClock))]).to.deep.equal([6]);
+    });
+  });
+});
+
+describe('a set with leases and a silent host of the other transport', () => {
+  it('has the members of all hosts', () => {
+    const world = new SimulatedNodes(1, { k: 4, ...gSet({ path: 'of', leases: true }) });
+    return world.run(async () => {
+      await startMixed(world);
+      await world.runtime.sleep(30_000);
+      for (const host of ['n4', 'n5', 'n6'])
+        await Promise.all(batch.map((name) => world.get(host).register({ name, data: { of: [host] } })));
+      cutOff(world, 'n4');
+      await world.runtime.sleep(35_000);
+      for (const name of batch)
+        expect((await world.get('n7').find({ name }))?.data).to.deep.equal({ of: ['n4', 'n5', 'n6'] });
+    });
+  });
+});
+
+describe('a host whose peers all have its two transports', () => {
+  it('withdraws many registrations on closing, although a node is silent', () => {
+    const world = new SimulatedNodes(1, { k: 8 });
+    return world.run(async () => {
+      await startMixed(world, 30);
+      await world.runtime.sleep(30_000);
+      const names = Array.from({ length: 100 }, (_, i) => `e${i}`);
+      await Promise.all(names.map((name) => world.get('n4').register({ name })));
+      const heal = cutOff(world, 'n5');
+      await world.get('n4').close();
+      heal();
+      await world.runtime.sleep(31_000);
+      const found = await Promise.all(names.map((name) => world.get('n6').find({ name })));
+      expect(found.filter(Boolean)).to.deep.equal([]);
     });
   });
 });
