@@ -313,6 +313,25 @@ describe('a host with many registrations', () => {
       }));
 });
 
+describe('a host with short lifetimes that cannot reach some nodes', () => {
+  for (const count of [14, 40])
+    it(`keeps its ${count} registrations findable`, () =>
+      world({ k: 8 }, async (nodes) => {
+        const [host, finder] = nodes.hosts();
+        const names = Array.from({ length: count }, (_, i) => `e${i}`);
+        await Promise.all(names.map((name) => host.register({ name }, { ttlMs: 10_000 })));
+        nodes.network.partition(
+          [nodes.nameOf(host)],
+          nodes.byDistance.filter((_, i) => i % 4 === 0 && i < 20),
+        );
+        for (let second = 0; second < 25; second++) {
+          await nodes.runtime.sleep(1_000);
+          const found = await Promise.all(names.map((name) => finder.find({ name })));
+          expect(found).not.to.include(undefined);
+        }
+      }));
+});
+
 describe('holders that restart with their ids, one after the other', () => {
   it('get their copies back', () =>
     world({ k: 12 }, async (nodes) => {

@@ -77,7 +77,8 @@ export class Replicas {
     const copy = { contact, until: now + lifetimeMsOf(contact), seenAt, stamp, host };
     const ended = verdict.isVouched ? undefined : held.tombstones.of(id);
     const previous = values.of(this.#stores.copiesOf(id));
-    const value = this.#hold(copy, (other) => mayReplace(other, contact, sender), same === undefined);
+    const isReplaced = (other: Copy) => mayReplace(other, contact, sender) || this.#hasNewRelays(other, copy);
+    const value = this.#hold(copy, isReplaced, same === undefined);
     // The new version should follow the withdrawn one, which caches may still have.
     if (previous === undefined)
       return ended && !ended.equals(contact) && arbitration.keeps(ended, contact) && !values.isSet(copy)
@@ -183,6 +184,12 @@ export class Replicas {
       if (reach === undefined || !isWithin(reach, loser.contact)) notices.tell(loser);
       else if (routing?.isAmongClosest(winner.contact.key, TELLERS)) notices.tell(loser, BACK_UP_MS);
     }
+  }
+
+  /** Whether `next` is the same registration behind other relays. Any node may say so, but only by winning. */
+  #hasNewRelays(old: Copy, next: Copy): boolean {
+    const isSame = isRelayedOnly(old.contact) && old.stamp === next.stamp && isSameHost(old, next);
+    return isSame && !this.#stores.values.isSet(next) && this.#stores.values.of([old, next]) === next;
   }
 
   #verdictOn(contact: EncodedContact, sender: Sender, isWithdrawal: boolean) {

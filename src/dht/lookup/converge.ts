@@ -12,7 +12,7 @@ import type { NodesQuery } from '../../net/rpc/client.js';
 import type { LookupRunner, RunOptions } from './lookup-runner.js';
 import type { QueryStep } from './run-lookup.js';
 
-export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count'> {
+export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count' | 'timeoutMs'> {
   /** Receives the start nodes and all nodes in replies, whether they are alive or not. */
   readonly onNamed?: (contacts: readonly EncodedContact[]) => void;
   /** If given, the burst begins after this time at the latest. */
@@ -23,12 +23,12 @@ export interface ConvergeOptions extends Pick<RunOptions, 'signal' | 'count'> {
 export async function* converge(
   lookupRunner: LookupRunner,
   query: NodesQuery,
-  { signal, count = lookupRunner.k, approachMs = limits.lookupMs, onNamed = () => {} }: ConvergeOptions = {},
+  { count = lookupRunner.k, approachMs = limits.lookupMs, onNamed = () => {}, ...run }: ConvergeOptions = {},
 ): AsyncGenerator<QueryStep, void, undefined> {
   const { target } = query;
   const nearest = lookupRunner.nearest('key' in target ? target.key : keyOf(target.id), count);
   onNamed(nearest.items);
-  const first = { signal, count: lookupRunner.alpha, timeoutMs: approachMs };
+  const first = { ...run, count: lookupRunner.alpha, timeoutMs: approachMs };
   const approach = lookupRunner.run({ target, wanted: ANY_COPY }, first, (step) => {
     if (step.type === 'failed') return false;
     onNamed(step.nodes.contacts);
@@ -41,5 +41,5 @@ export async function* converge(
   await approach.catch((error) => {
     if (approachMs === limits.lookupMs || error?.code !== 'ERR_LOOKUP_TIMEOUT') throw error;
   });
-  yield* lookupRunner.steps(query, { signal, count, start: nearest.items, concurrency: count });
+  yield* lookupRunner.steps(query, { ...run, count, start: nearest.items, concurrency: count });
 }

@@ -14,6 +14,7 @@ import type { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { ANY_COPY, type Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import { lifetimeMsOf } from '../../contacts/copy.js';
 import { type ConvergeOptions, converge } from '../../lookup/converge.js';
 import type { LookupRunner, RunOptions } from '../../lookup/lookup-runner.js';
 import { AckCounter, type AckLevel } from './acks.js';
@@ -52,8 +53,11 @@ export async function announce(
   const onRefused = (holder: EncodedContact, { fault }: RequestRefused) => refusedBy.set(fault, holder);
   const onNodes = (nodes: Nodes, from: EncodedContact) => answers.handle(nodes, from, [own], true);
   const onMissed = (holder: EncodedContact) => parts.redelivery.toHolder(holder, own.id);
+  // The next announce waits for this one, and must come before the copies expire.
+  const timeoutMs = Math.min(limits.lookupMs, lifetimeMsOf(own) / 4);
+  const timed = { ...options, timeoutMs, approachMs: timeoutMs };
   try {
-    const ackLevel = await sendToHolders(query, parts, options, { onNodes, onRefused, onMissed });
+    const ackLevel = await sendToHolders(query, parts, timed, { onNodes, onRefused, onMissed });
     // A refusal does not carry the rival contact, so a lookup fetches it.
     if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
       await lookUpUntil(query, parts, options, (nodes, from) => answers.handleExact(own, nodes, from));
@@ -143,9 +147,9 @@ async function sendToHolders(
       acks.ack(contact);
     }
   } catch (error) {
-    // The lookup fails if all nodes refuse the contact, but here a refusal counts as an ack.
-    const hasAck = acks.ackLevel !== 'none' && (error as DisgoverError).code === 'ERR_NO_NODES';
-    if (!hasAck) throw error;
+    // The lookup fails if some nodes are late or all refuse the contact. Here a refusal counts as an ack.
+    const isIncomplete = /^ERR_(NO_NODES|LOOKUP_TIMEOUT)$/.test((error as DisgoverError).code);
+    if (!isIncomplete || acks.ackLevel === 'none') throw error;
   }
   for (const holder of acks.missing) if (!gone.has(holder.id)) onMissed?.(holder);
   return acks.ackLevel;

@@ -23,6 +23,7 @@ import { type Receiver, Redelivery } from './redelivery.js';
 
 /** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
 const MIN_IDS_PER_REGION = 2;
+const SHORT_LIFETIME_MS = 120_000;
 
 export class Publisher {
   readonly #parts: RegistrarParts;
@@ -110,6 +111,7 @@ export class Publisher {
     const refused: EncodedContact[] = [];
     const task: SweepTask = {
       how: 'announced',
+      isUrgent: ids.some((id) => contacts.registrations.lifetimeMs(id) <= SHORT_LIFETIME_MS),
       ids,
       isOwn: (id) => contacts.hosted(id) !== undefined,
       contactOf: (id) => contacts.registrations.own(id),
@@ -136,6 +138,7 @@ export class Publisher {
   ): Promise<void> {
     const task: SweepTask = {
       how: 'withdrawn',
+      isUrgent: true,
       ids,
       isOwn: (id) => this.#parts.contacts.hosted(id) !== undefined,
       contactOf,

@@ -39,6 +39,8 @@ export interface SweepParts {
 
 export interface SweepTask {
   readonly how: 'announced' | 'withdrawn';
+  /** Whether not to wait for late nodes: the host may be closing, or the copies would expire meanwhile. */
+  readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
   readonly ids: readonly ContactId[];
   /** Whether an id belongs to this node. */
@@ -147,7 +149,7 @@ export class Sweep {
     const region = known.regionAround(prefixOf(key), this.#holderCount);
     if (known.covers(region)) return true;
     count('sweepLookup');
-    const timeoutMs = this.#task.how === 'withdrawn' ? WITHDRAWAL_PATIENCE_MS : limits.lookupMs;
+    const timeoutMs = this.#task.isUrgent ? WITHDRAWAL_PATIENCE_MS : limits.lookupMs;
     // Only the closest alpha nodes have to answer. The requests of the sweep itself query the others.
     const options = { signal: this.#signal, count: lookupRunner.alpha, timeoutMs };
     try {
@@ -187,7 +189,7 @@ export class Sweep {
         await this.#sendAll(node, toSend, isForNext ? next : own, state);
         open.delete(node);
       });
-      await (this.#task.how === 'withdrawn' ? this.#mostOf(sends) : Promise.all(sends));
+      await (this.#task.isUrgent ? this.#mostOf(sends) : Promise.all(sends));
       for (const node of open) known.fail(node);
     }
     const { onSwept } = this.#task;
