@@ -35,6 +35,20 @@ describe('a cluster with a control plane', () => {
   );
 
   it(
+    'leaves a guest isolated for as long as it waits',
+    controlled(async (world) => {
+      await world.begin({ control: world.controller({ admit: () => 'guest' }) });
+      await world.join('b', ['a']);
+      await world.runtime.sleep(10_000);
+      const states: string[] = [];
+      world.get('b').on('state', ({ state }) => states.push(state));
+      await world.runtime.sleep(30_000);
+      expect(states).to.deep.equal([]);
+      expect(world.get('b').bootstrap.state).to.equal('isolated');
+    }),
+  );
+
+  it(
     'refuses a node that the rule rejects',
     controlled(async (world) => {
       await world.begin({ control: world.controller({ admit: () => false }) });

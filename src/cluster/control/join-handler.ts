@@ -1,7 +1,7 @@
 // Answers requests for admission. The leading controller decides; other members forward the request to it.
 
 import type { Contact } from '../../base/contracts/contact.js';
-import type { ExtensionHost } from '../../base/contracts/extension.js';
+import type { AskOptions, ExtensionHost } from '../../base/contracts/extension.js';
 import type { ContactId } from '../../base/id/contact-id.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
 import { itemBytes, readItems } from '../codec.js';
@@ -89,7 +89,7 @@ export class JoinHandler {
     // The answer names the leader, so that the new member can fetch the rows elsewhere.
     if (decided !== undefined) return { id, ...decided, leader: isLed() ? leader : undefined };
     const contact = leader && leader !== host().contact.id ? contactOf(leader) : undefined;
-    const answer = contact && (await askPeer(host(), contact.contact, ask, DECIDING_MS));
+    const answer = contact && (await askPeer(host(), contact.contact, ask, { timeoutMs: DECIDING_MS }));
     return answer ?? { id, standing: 'guest' };
   }
 
@@ -107,9 +107,10 @@ export async function askPeer(
   host: ExtensionHost,
   peer: Contact,
   ask: EncodedContact,
-  timeoutMs = ANSWER_MS,
+  { timeoutMs = ANSWER_MS, visit = false }: Pick<AskOptions, 'timeoutMs' | 'visit'> = {},
 ): Promise<Contact | undefined> {
-  const bytes = await host.ask(peer, itemBytes({ type: 'ask', contact: ask }), { timeoutMs }).catch(() => {});
+  const question = itemBytes({ type: 'ask', contact: ask });
+  const bytes = await host.ask(peer, question, { timeoutMs, visit }).catch(() => {});
   for (const item of readItems(bytes ?? new Uint8Array()))
     if (item.type === 'answer' && item.contact.id === ask.id) return item.contact.contact;
   return undefined;

@@ -152,7 +152,8 @@ export class JoinRequester {
     const peers = host.peers();
     const chosen = peers.filter(({ id }) => id === only);
     const answers = (chosen.length > 0 ? chosen : peers).map(async (peer) => {
-      const answer = await askPeer(host, peer, ask);
+      // A peer answers this question even to a guest, so the answer must not put it into the routing table.
+      const answer = await askPeer(host, peer, ask, { visit: true });
       if (answer === undefined) throw new Error('no answer');
       onAnswer(peer.id as ContactId, answer);
       if (answer.standing !== 'member' && outranks(answer, this.#lastDenial)) this.#lastDenial = answer;
