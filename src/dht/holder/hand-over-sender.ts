@@ -138,14 +138,8 @@ export class HandOverSender {
         const ttlMs = Math.min(until - runtime.now(), limits.registrationMs);
         if (ttlMs < MIN_LEFT * lifetimeMsOf(contact)) continue;
         const handedOver = { contact, ttlSeconds: Math.floor(ttlMs / 1_000), origin: { stamp, host } };
-        for (const node of newHoldersOf(
-          contact,
-          self.contact,
-          routing.closest(contact.key, k),
-          k,
-          changes,
-          servers,
-        ))
+        const closest = routing.closest(contact.key, k);
+        for (const node of newHoldersOf(contact, self.contact, closest, k, changes, servers))
           lists.set(node, [...(lists.get(node) ?? []), handedOver]);
         contact.forgetParsed();
       }

@@ -33,21 +33,21 @@ export function newHoldersOf(
 ): readonly EncodedContact[] {
   const { key } = contact;
   const furthest = others[k - 1];
-  const isHolder = furthest === undefined || compareDistance(key, own.key, furthest.key) < 0;
   const isAffected =
     others.some(({ id }) => joined.has(id)) ||
     gone.some((former) => furthest === undefined || compareDistance(key, former, furthest.key) < 0);
-  if (!isHolder || !isAffected) return [];
-  const holders = closestOf(key, [own, ...others], k);
+  if (!isAffected) return [];
   const former: EncodedContact[] = [];
   const added: EncodedContact[] = [];
   // The number of closer nodes that were present before the changes.
   let before = 0;
-  for (const holder of holders) {
+  for (const [place, holder] of closestOf(key, [own, ...others], k + 1).entries()) {
     const goneCloser = gone.filter((other) => compareDistance(key, other, holder.key) < 0).length;
     const hasJoined = joined.has(holder.id);
-    if (hasJoined || before + goneCloser >= k) added.push(holder);
-    else if (!settling.has(holder.id)) former.push(holder);
+    const isNew = hasJoined || before + goneCloser >= k;
+    if (isNew && place < k) added.push(holder);
+    // The holder that a newcomer has pushed out may be the only one close to it. Others do not rely on it.
+    else if (!isNew && !settling.has(holder.id) && (place < k || holder === own)) former.push(holder);
     if (!hasJoined) before++;
   }
   if (added.length === 0) return [];

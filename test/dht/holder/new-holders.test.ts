@@ -65,16 +65,20 @@ describe('newHoldersOf', () => {
     expect(handedBy({ live: [1, 2, 3, 6], joined: [3], gone: [5] })).to.deep.equal(['2>3']);
   });
 
+  it('lets the holder that a newcomer has pushed out hand over, if no other is as close to it', () => {
+    expect(handedBy({ live: [1, 2, 6, 7], joined: [6] })).to.include('7>6');
+  });
+
   it('does not choose a sender that has only just joined', () => {
-    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], settling: [4] })).to.deep.equal(['1>5']);
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], settling: [4] })).to.deep.equal(['1>5', '6>5']);
   });
 
   it('chooses another sender if the closest holder is the host', () => {
-    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], host: 4 })).to.deep.equal(['1>5']);
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], host: 4 })).to.deep.equal(['1>5', '6>5']);
   });
 
   it('chooses several senders on request', () => {
-    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], servers: 3 })).to.deep.equal(['1>5', '4>5']);
+    expect(handedBy({ live: [1, 4, 5, 6], joined: [5], servers: 3 })).to.deep.equal(['1>5', '4>5', '6>5']);
   });
 
   it('hands over to every newcomer if there are fewer than k nodes', () => {
