@@ -82,7 +82,6 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
   const sweep = new Sweep(
     {
       how: 'announced',
-      isOwn: () => false,
       ids: [...contacts.keys()],
       contactOf: (id) => contacts.get(id),
       onAnswer: () => {},
@@ -91,7 +90,14 @@ export async function runSwept({ nodes: count, entities, seed, k, deadPercent, s
         if (ackLevel !== 'none') heard += ids.length;
       },
     },
-    { runtime, lookupRunner, alarms, findNode, count: (what) => counts[what]++ },
+    {
+      runtime,
+      lookupRunner,
+      alarms,
+      findNode,
+      contacts: { hosted: () => undefined },
+      count: (what) => counts[what]++,
+    },
     new AbortScope(),
   );
   const startMs = runtime.now();

@@ -22,6 +22,7 @@ import { type ContactId, contactIdOf, type IdInput, isIdAlone } from '../base/id
 import { bareNameText, looksLikeName } from '../base/id/name.js';
 import { unknownName } from '../base/option-names.js';
 import { AbortScope, abortable, onAbort } from '../base/runtime/abort.js';
+import { haveSameAddresses } from '../base/wire/addresses.js';
 import { EncodedContact } from '../base/wire/contact-codec.js';
 import type { BootstrapView, JoinState } from '../dht/bootstrap/report.js';
 import { parseAddress } from '../dht/bootstrap/seed.js';
@@ -229,9 +230,12 @@ export class Disgover {
     }
     if (isIdAlone(target)) return this.#pingHost(target, signal);
     const asked = EncodedContact.from(withId(target));
-    if (engine.isHostOf(asked)) return Promise.resolve(engine.registrar.standing.current(asked.id)?.contact);
+    const read = (contact: EncodedContact | undefined, from?: EncodedContact) =>
+      this.#pinged(asked, contact, from, signal);
+    if (engine.isHostOf(asked))
+      return Promise.resolve(read(engine.registrar.standing.current(asked.id), engine.self.contact));
     // Closing the sessions fails the request. Waiting for `#closed` would cost a third more (bench: `rpc`).
-    return askHost(asked, engine, signal, (contact) => this.#pinged(asked, contact));
+    return askHost(asked, engine, signal, read) as Promise<Contact | undefined>;
   }
 
   async #pingHost(id: IdInput, signal: AbortSignal | undefined): Promise<Contact | undefined> {
@@ -239,15 +243,24 @@ export class Disgover {
     return found && this.#ping(found, signal);
   }
 
-  #pinged(asked: EncodedContact, contact: EncodedContact | undefined): Contact | undefined {
+  #pinged(
+    asked: EncodedContact,
+    contact: EncodedContact | undefined,
+    from: EncodedContact | undefined,
+    signal: AbortSignal | undefined,
+  ): Contact | undefined | Promise<Contact> {
     this.#check(undefined);
     if (contact === undefined) return undefined;
-    const { contacts, options } = this.#engine;
+    const { contacts, options, arbitration, finder } = this.#engine;
     const isSame = contact === asked || equalBytes(contact.bytes, asked.bytes);
     if (isSame && options.arbiterAdmission === undefined) return asked.contact;
     const refusal = contacts.pinged(contact);
     if (refusal !== undefined) throw DisgoverError.from(refusal);
-    return contact.contact;
+    const isOwn = isSame || (from !== undefined && haveSameAddresses(contact, from));
+    if (isOwn || arbitration.isSet(contact)) return contact.contact;
+    // The host has named its rival, which may have ended since. If the find fails, the host's word stands.
+    const found = finder.valueOf(asked.id, { fresh: true, signal }).catch(() => this.#check(signal));
+    return found.then((value) => (value || { contact }).contact.contact);
   }
 
   /**

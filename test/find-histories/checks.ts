@@ -14,7 +14,7 @@ import {
   SLACK_MS,
   type View,
 } from './model.js';
-import type { Scene } from './scene.js';
+import type { Registration, Scene } from './scene.js';
 import type { Machine } from './world.js';
 
 export interface Asked {
@@ -121,6 +121,18 @@ export async function find(
   return contact;
 }
 
+/** A host's answer to a ping is as true as a find, also if it is the contact of a rival. */
+async function ping(scene: Scene, asker: Machine, { name, host, entry }: Registration): Promise<void> {
+  if (host.isDialOnly || !scene.world.canDial(asker, host) || isSet(scene.kit.rule)) return;
+  const from = scene.now;
+  const call = `ping ${name} at node ${host.slot}`;
+  const contact = await asker.node
+    .ping({ name, transport: host.node.contact.transport })
+    .catch((error) => checkRejection(scene, asker, call, from, error));
+  if (!contact || scene.kit.valuesOf(contact)[0] === entry.values[0]) return;
+  compare(scene, asker, call, scene.entriesOf(name), viewOf(scene, asker, name, from, {}), contact);
+}
+
 /** Finds after a step. They are few, because a find also mends the copies that it meets. */
 export function probe(scene: Scene, choose: Choose): void {
   for (let left = choose([0, 1, 2, 4]); left > 0; left--) {
@@ -214,6 +226,7 @@ export async function checkSettled(scene: Scene, choose: Choose): Promise<void> 
       `${name} ${describe(scene, entry)} lost to ${describe(scene, winner.entry)}`,
     );
   }
+  if (choose([true, false])) for (const one of settled) await ping(scene, choose(running), one);
   for (const name of names.filter((one) => scene.entriesOf(one).length > 0)) {
     const some = new Set(Array.from({ length: 5 }, () => choose(running)));
     await Promise.all([...some].map((finder) => find(scene, finder, name, {})));
@@ -223,4 +236,10 @@ export async function checkSettled(scene: Scene, choose: Choose): Promise<void> 
     if (kit.rule === 'later wins a tie' && !history.isMixed && values.size > 1)
       scene.fail('nodes disagree', undefined, `${name} is ${[...values].join(' and ')}`);
   }
+  // A registration that has been found again must hear of its next rival, too.
+  const isAlone = (one: Registration) =>
+    [...scene.registrations].every((other) => other === one || other.name !== one.name);
+  const restored = settled.filter((one) => one.wasDisplaced && isAlone(one) && kit.rule !== 'signed');
+  if (restored.length > 0) await world.runtime.sleep(10_000);
+  for (const one of restored) one.wasDisplaced = false;
 }

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { ContactId } from '../../src/base/id/contact-id.js';
 import { limits } from '../../src/base/limits.js';
 import type { EncodedContact } from '../../src/base/wire/contact-codec.js';
 import type { Message } from '../../src/base/wire/messages.js';
@@ -51,9 +52,9 @@ class Liar {
     return link;
   }
 
-  async announce(link: RawLink, announced: readonly EncodedContact[]): Promise<void> {
-    const target = { id: idBytesOf(thing) };
-    this.end.send({ type: 'findNode', requestId: this.#next(link), target, announced, withdrawn: [] }, link);
+  async announce(link: RawLink, announced: readonly EncodedContact[], host?: ContactId): Promise<void> {
+    const request = { target: { id: idBytesOf(thing) }, announced, withdrawn: [], host };
+    this.end.send({ type: 'findNode', requestId: this.#next(link), ...request }, link);
     await this.#nodes.runtime.sleep(100);
   }
 
@@ -89,6 +90,20 @@ describe('a lying host that cannot be dialled', () => {
       expect(found.transport).to.deep.equal([{ ...addressOf('node-1'), via: idOf('node-1') }]);
       expect(await nodes.get('node-2').ping(found)).to.equal(undefined);
       expect([liar.pings, relayedAt(nodes, 'node-0'), relayedAt(nodes, 'node-1')]).to.deep.equal([0, 0, 0]);
+    }));
+
+  it('cannot replace the copy of another host by posing as its new relay, with a contact that loses', () =>
+    withLiar(async (nodes, liar) => {
+      const host = await nodes.start('browser', ['node-0'], { listen: false });
+      const stamp = Math.floor(nodes.runtime.wallClock());
+      const own = await host.register({ id: thing, vectorClock: 5 });
+      const links = await Promise.all([0, 1, 2].map((i) => liar.dial(`node-${i}`)));
+      // The liar tries each stamp that the registration may have.
+      for (let ms = 0; ms < 200; ms++) {
+        const forged = Object.assign(through('liar'), { stamp: stamp + ms });
+        await Promise.all(links.map((link) => liar.announce(link, [forged], host.id)));
+      }
+      expect(await nodes.get('node-2').find(thing, { fresh: true })).to.deep.equal(own);
     }));
 
   it('cannot make a node pass for another relay', () =>

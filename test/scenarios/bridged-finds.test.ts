@@ -90,6 +90,19 @@ describe('a register among two transports', () => {
     });
   });
 
+  it('follows the version of the other transport, although the bridges have cached a miss', () => {
+    const world = new SimulatedNodes(1, { k: 4 });
+    return world.run(async () => {
+      await startMixed(world);
+      await world.runtime.sleep(30_000);
+      for (const name of batch) {
+        await world.get('n5').find({ name });
+        await world.get('n4').register({ name, vectorClock: 5 });
+        expect((await world.get('n5').register({ name })).vectorClock).to.equal(6);
+      }
+    });
+  });
+
   it('follows the version of a silent host of the other transport', () => {
     const world = new SimulatedNodes(1, { k: 4 });
     return world.run(async () => {

@@ -92,6 +92,34 @@ describe('a backup', () => {
       expect(await nodes.found()).to.deep.equal(['1']);
     }));
 
+  it('answers a ping with the primary while that lives, and then with itself', () =>
+    world(byPriority, async (nodes) => {
+      const [primary, backup, asker] = nodes.hosts();
+      const own = await backup.register({ id, data: 1 });
+      await primary.register({ id, data: 2 });
+      await nodes.runtime.sleep(60_000);
+      expect((await asker.ping(own))?.data).to.equal(2);
+      await nodes.kill(primary);
+      expect((await asker.ping(own))?.data).to.equal(1);
+    }));
+
+  it('is displaced again by a primary that returns, if it has been found meanwhile', () =>
+    world(byPriority, async (nodes) => {
+      const [primary, backup, asker] = nodes.hosts();
+      const displaced: unknown[] = [];
+      backup.on('displaced', ({ standing }) => displaced.push(standing.data));
+      await backup.register({ id, data: 1 });
+      for (let round = 0; round < 2; round++) {
+        await primary.register({ id, data: 2 });
+        await nodes.runtime.sleep(5_000);
+        await primary.unregister(id);
+        await nodes.runtime.sleep(35_000);
+        expect((await asker.find(id))?.data).to.equal(1);
+        await nodes.runtime.sleep(5_000);
+      }
+      expect(displaced).to.deep.equal([2, 2]);
+    }));
+
   it('wins while the primary is silent, and is displaced when that returns', () =>
     world(byPriority, async (nodes) => {
       const [primary, backup] = nodes.hosts();
@@ -131,6 +159,23 @@ describe('a new host that reaches neither the old one nor a holder', () => {
       await nodes.runtime.sleep(31_000);
       expect(displaced).to.deep.equal([2]);
       expect(await nodes.found()).to.deep.equal(['2']);
+    }));
+});
+
+describe('a host that only dials, and is cut off while its entities move', () => {
+  it('does not win them back with the versions for its new relays', () =>
+    world({}, async (nodes) => {
+      const host = await nodes.start('browser', ['node-0'], { listen: false });
+      const next = nodes.get('node-5');
+      const names = Array.from({ length: 12 }, (_, i) => `e${i}`);
+      for (const name of names) await host.register({ name, data: 'old' });
+      await nodes.runtime.sleep(3_000);
+      const heal = nodes.cutOff('browser');
+      await Promise.all(names.map((name) => next.register({ name, data: 'new' })));
+      await nodes.runtime.sleep(10_000);
+      heal();
+      await nodes.runtime.sleep(40_000);
+      for (const name of names) expect((await next.find({ name }, { fresh: true }))?.data).to.equal('new');
     }));
 });
 

@@ -7,13 +7,8 @@ import { haveSameAddresses } from '../../base/wire/addresses.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Copy } from './copy.js';
 
-interface Clock {
-  readonly perf: { readonly now: () => number };
-  readonly ttlResolution: 0;
-}
-
 export class ContactCache {
-  readonly #clock: Clock;
+  readonly #clock: { readonly perf: { readonly now: () => number }; readonly ttlResolution: 0 };
   // Bounded by limits.cacheEntries. Created on first use (bench: `memory`).
   #cache: LRUCache<ContactId, Copy> | undefined;
   // The negative cache: ids that were not found. Bounded by limits.misses, and created on first use.

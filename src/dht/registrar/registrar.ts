@@ -51,10 +51,7 @@ export class Registrar {
     const relayed = new RelayedEntities(node, builder, relays);
     const overlaps = new Overlaps();
     const standing: Standing = new Standing({
-      contacts,
-      arbitration: node.arbitration,
-      finder: node.finder,
-      reports,
+      ...node,
       isRegistering: (id) => overlaps.has(id),
       onSilentRival: (rival) => publisher.notifyLater(rival.contact),
     });
@@ -117,6 +114,7 @@ export class Registrar {
     const contact = registrations.own(id);
     const better = this.standing.winnerOver(id);
     if (contact !== undefined && isOutranked && better === undefined) this.triggers.onRivalClaim(id);
+    this.standing.onAsked(id, isOutranked);
     const isYoung = options.runtime.now() - this.#startedAt < STARTING_MS;
     const isStarting = isYoung && contact === undefined && !registrations.hasEnded(id);
     const word = { stamp: contact?.stamp ?? 0, host: self.contact.id, isStarting, better };

@@ -12,11 +12,15 @@ import type { RegistrarParts } from './parts.js';
 
 export interface StandingParts
   extends Pick<RegistrarParts, 'contacts' | 'arbitration' | 'finder' | 'reports'> {
+  readonly options: { readonly runtime: { now(): number } };
   /** Whether a call of `register` runs for the id. It may still win, and reviews the id when it ends. */
   readonly isRegistering: (id: ContactId) => boolean;
   /** A better contact does not count, because its host is silent. That host may come back. */
   readonly onSilentRival: (rival: Copy) => void;
 }
+
+/** Several holders send a notice of one winner within this time. */
+const NOTICED_MS = 5_000;
 
 export class Standing {
   readonly #parts: StandingParts;
@@ -43,6 +47,13 @@ export class Standing {
     reports.happened('displaced', { own: own.contact, standing: winner.contact.contact });
   }
 
+  /** A holder asks for the id, or sends a notice. Nobody tells a loser that its winner has ended, so it looks. */
+  onAsked(id: ContactId, isNotice: boolean): void {
+    const { options, isRegistering } = this.#parts;
+    const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);
+    if ((this.winnerOver(id)?.seenAt ?? since) < since && !isRegistering(id)) void this.review(id);
+  }
+
   /** The contact of another host that beats our registration, as far as this node has heard. */
   winnerOver(id: ContactId): Copy | undefined {
     const rival = this.#parts.contacts.rivalOf(id);
@@ -58,10 +69,10 @@ export class Standing {
   /** Whether holders have named other hosts, whose contacts or parts may have ended. */
   needsReview(id: ContactId): boolean {
     const { contacts, arbitration } = this.#parts;
+    // A part that this node has just begun to hold clears the cache.
     const cached = contacts.cache.get(id);
-    return (
-      this.winnerOver(id) !== undefined || (cached?.seenAt === NEVER && arbitration.isPart(cached.contact))
-    );
+    const other = cached?.seenAt === NEVER ? cached : contacts.held.of(id)[0];
+    return this.winnerOver(id) !== undefined || (other !== undefined && arbitration.isPart(other.contact));
   }
 
   /** Finds the value of a registered id. Never rejects. */

@@ -28,7 +28,7 @@ export function askHost<Result>(
   asked: EncodedContact,
   parts: AskingParts,
   signal: Abortable | undefined,
-  read: (contact: EncodedContact | undefined) => Result,
+  read: (contact: EncodedContact | undefined, from?: EncodedContact) => Result,
 ): Promise<Result> {
   const addresses = addressesOf(asked);
   for (const { type } of addresses) {
@@ -36,7 +36,7 @@ export function askHost<Result>(
     return parts.client.ping(addresses, asked.idBytes, { signal, visit: true }, (pong, { isVisit, peer }) => {
       // The id belongs to the answering node itself, which makes it a candidate for the routing table.
       if (isVisit && peer?.id === asked.id) parts.routing.verify(peer);
-      return read(contactIn(pong, asked));
+      return read(contactIn(pong, asked), peer);
     });
   }
   return askRelays(asked, parts, signal).then(({ contact }) => read(contact));

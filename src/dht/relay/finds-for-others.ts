@@ -47,12 +47,7 @@ export class FindsForOthers<Found> {
     this.#inFlight.get(asker)?.stop.abort(left);
   }
 
-  async #run(
-    id: ContactId,
-    asker: Session,
-    wanted: Wanted,
-    finds: Finds,
-  ): Promise<Found | undefined | Refusal> {
+  async #run(id: ContactId, asker: Session, wanted: Wanted, finds: Finds) {
     try {
       return await this.#find(id, wanted, finds.stop);
     } catch (error) {

@@ -45,7 +45,9 @@ export class RelayService {
     this.hosts = new RelayedHosts(self.contact.id);
     this.finds = new FindsForOthers(async (id, { maxAgeMs, alive }, signal) => {
       const now = runtime.now();
-      const asked = { maxAgeMs, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
+      // Our cache would answer such a find with a value of any age.
+      const fresh = maxAgeMs > limits.cacheMs;
+      const asked = { maxAgeMs, fresh, alive, signal, timeoutMs: limits.onBehalfMs, onBehalf: false };
       const value = await parts.finder.valueOf(id, asked);
       return value && exactOf(value, now);
     });

@@ -16,6 +16,7 @@ class Host extends Finding {
     contacts: this.contacts,
     arbitration: this.hosts.arbitration,
     finder: this.finder,
+    options: { runtime: this.hosts.runtime },
     reports: {
       happened: (_name: string, { standing }: Displacement) => this.displacedBy.push(standing),
     } as unknown as StandingParts['reports'],

@@ -17,6 +17,7 @@ import { wasNotDialled } from '../../../net/session/dial-policy.js';
 import { lifetimeMsOf } from '../../contacts/copy.js';
 import { type ConvergeOptions, converge } from '../../lookup/converge.js';
 import type { LookupRunner, RunOptions } from '../../lookup/lookup-runner.js';
+import type { QueryStep } from '../../lookup/run-lookup.js';
 import { AckCounter, type AckLevel } from './acks.js';
 import { Answers, type AnswersParts, CONFLICT_CODES } from './answers.js';
 
@@ -58,9 +59,13 @@ export async function announce(
   const timed = { ...options, timeoutMs, approachMs: timeoutMs };
   try {
     const ackLevel = await sendToHolders(query, parts, timed, { onNodes, onRefused, onMissed });
-    // A refusal does not carry the rival contact, so a lookup fetches it.
+    // A refusal does not carry the rival contact, so a lookup fetches it. The announce stands if that fails.
+    const hasRival = (step: QueryStep) =>
+      step.type !== 'failed' && answers.handleExact(own, step.nodes, step.peer.contact);
     if ([...refusedBy.keys()].some((code) => CONFLICT_CODES.has(code)))
-      await lookUpUntil(query, parts, options, (nodes, from) => answers.handleExact(own, nodes, from));
+      await parts.lookupRunner
+        .run({ target: query.target, wanted: ANY_COPY }, options, hasRival)
+        .catch(() => {});
     await parts.redelivery.flush();
     return ackLevel;
   } finally {
@@ -81,8 +86,8 @@ export function withdrawalFanout(k: number): number {
   return Math.ceil(1.5 * k);
 }
 
-/** How long a withdrawal looks for holders. A closing node cannot wait until a silent one has failed. */
-export const WITHDRAWAL_PATIENCE_MS = 500;
+/** How long an urgent send looks for holders. A closing node cannot wait until a silent one has failed. */
+export const PATIENCE_MS = 500;
 
 /** Sends a withdrawal to the holders. `host`: the node for which a relay does so. @throws as `announce`. */
 export function withdraw(
@@ -93,25 +98,7 @@ export function withdraw(
 ): Promise<AckLevel> {
   const query = { target: { id: own.idBytes }, withdrawn: [own], host };
   const count = withdrawalFanout(parts.lookupRunner.k);
-  return sendToHolders(query, parts, { ...options, count, approachMs: WITHDRAWAL_PATIENCE_MS });
-}
-
-/** Runs a plain lookup of the target until `isDone` accepts an answer. */
-async function lookUpUntil(
-  { target }: NodesQuery,
-  { lookupRunner }: Parts,
-  options: Options,
-  isDone: (nodes: Nodes, from: EncodedContact) => boolean,
-): Promise<void> {
-  try {
-    await lookupRunner.run(
-      { target, wanted: ANY_COPY },
-      options,
-      (step) => step.type !== 'failed' && isDone(step.nodes, step.peer.contact),
-    );
-  } catch {
-    // The announce itself has succeeded. Only the rival contact stays unknown.
-  }
+  return sendToHolders(query, parts, { ...options, count, approachMs: PATIENCE_MS });
 }
 
 interface Listeners {

@@ -52,8 +52,8 @@ export class Answers {
       // If the holder has no contact after our announce, `other` is a tombstone that has blocked ours.
       if (other.equals(own) || (isOfTarget && nodes.exact === undefined))
         this.#check(contacts.buried(other, from), from);
-      else if (!nodes.exact?.contact.equals(other))
-        this.#handleOther(own, other, from, nodes.copy === undefined);
+      else if (!isOfTarget || !nodes.exact?.contact.equals(other))
+        this.#handleOther(own, other, from, !isOfTarget || nodes.copy === undefined);
       own.forgetParsed(); // saves memory with many registrations
     }
     const [own] = sent as [EncodedContact];

@@ -11,6 +11,7 @@ import { EncodedContact } from '../../../base/wire/contact-codec.js';
 import { framesOf } from '../../../base/wire/frames.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import { wasNotDialled } from '../../../net/session/dial-policy.js';
+import { lifetimeMsOf } from '../../contacts/copy.js';
 import type { Relays } from '../../relay/relays.js';
 import type { RegistrarParts } from '../parts.js';
 import type { RelayedEntities } from '../relayed-entities.js';
@@ -19,7 +20,7 @@ import { Sweep, type SweepParts, type SweepTask } from '../sweep/sweep.js';
 import type { AckLevel, OnSwept } from './acks.js';
 import { type AnnounceParts, announce, announceQuery, withdraw } from './announce.js';
 import { Answers } from './answers.js';
-import { type Receiver, Redelivery } from './redelivery.js';
+import { REDELIVERY_MS, type Receiver, Redelivery } from './redelivery.js';
 
 /** With this many ids per region of k nodes, a sweep needs fewer requests than single announces. */
 const MIN_IDS_PER_REGION = 2;
@@ -113,7 +114,6 @@ export class Publisher {
       how: 'announced',
       isUrgent: ids.some((id) => contacts.registrations.lifetimeMs(id) <= SHORT_LIFETIME_MS),
       ids,
-      isOwn: (id) => contacts.hosted(id) !== undefined,
       contactOf: (id) => contacts.registrations.own(id),
       onAnswer: (nodes, from, sent) => answers.handle(nodes, from, sent),
       onRefused: (own) => refused.push(own),
@@ -140,7 +140,6 @@ export class Publisher {
       how: 'withdrawn',
       isUrgent: true,
       ids,
-      isOwn: (id) => this.#parts.contacts.hosted(id) !== undefined,
       contactOf,
       onSwept: async (swept, ackLevel) => {
         const relayed = this.#relays.size === 0 ? [] : swept.flatMap((id) => contactOf(id) ?? []);
@@ -201,12 +200,15 @@ export class Publisher {
 
   /** Renews an outdated contact. It first announces the old version, to learn if the entity has moved. */
   async #renewRelayed(id: ContactId, signal: Abortable): Promise<void> {
-    const { contacts, reports } = this.#parts;
+    const { contacts, reports, alarms } = this.#parts;
     await this.#relays.ready();
     const own = contacts.registrations.own(id);
     if (own === undefined || signal.aborted || !this.#relayed.isOutdated(id)) return;
-    await announce(own, this.#sendParts, { signal });
-    if (!this.#relayed.isOutdated(id)) return;
+    // After a cut, the holders that know of a move hear from us only by redelivery.
+    if ((await announce(own, this.#sendParts, { signal })) !== 'enough')
+      await alarms.sleep(Math.min(1.5 * REDELIVERY_MS, lifetimeMsOf(own) / 8));
+    await this.#askBeyond([id]);
+    if (signal.aborted || !this.#relayed.isOutdated(id)) return;
     try {
       this.#relayed.renew(id);
     } catch (error) {

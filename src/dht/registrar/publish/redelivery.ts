@@ -32,7 +32,7 @@ interface Delivery {
   next?: Alarm | Promise<void>;
 }
 
-const PAUSE_MS = 5_000;
+export const REDELIVERY_MS = 5_000;
 /** A holder that is away for longer leaves its neighbours' tables, and gets a hand-over when it returns. */
 const HOLDER_MS = 180_000;
 
@@ -87,7 +87,7 @@ export class Redelivery {
   }
 
   #retryLater(key: string, delivery: Delivery): Alarm {
-    return this.#parts.alarms.after(PAUSE_MS, () => {
+    return this.#parts.alarms.after(REDELIVERY_MS, () => {
       delivery.next = this.#attempt(key, delivery);
     });
   }

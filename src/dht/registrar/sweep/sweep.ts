@@ -22,7 +22,7 @@ import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import type { LookupRunner } from '../../lookup/lookup-runner.js';
 import { type AckLevel, ackLevelOf } from '../publish/acks.js';
-import { WITHDRAWAL_PATIENCE_MS, withdrawalFanout } from '../publish/announce.js';
+import { PATIENCE_MS, withdrawalFanout } from '../publish/announce.js';
 import { KeyOrder } from './key-order.js';
 import { KnownNodes } from './known-nodes.js';
 import type { Region } from './region.js';
@@ -32,6 +32,7 @@ export interface SweepParts {
   readonly runtime: Runtime;
   readonly lookupRunner: LookupRunner;
   readonly alarms: Alarms;
+  readonly contacts: { hosted(id: ContactId): EncodedContact | undefined };
   readonly findNode: (contact: EncodedContact, query: NodesQuery, signal: Abortable) => Promise<Nodes>;
   /** Counts a swept region or a lookup in the metrics. */
   readonly count: (what: 'sweepRegion' | 'sweepLookup') => void;
@@ -43,8 +44,6 @@ export interface SweepTask {
   readonly isUrgent?: boolean;
   /** At most `KeyOrder.maxItems`. */
   readonly ids: readonly ContactId[];
-  /** Whether an id belongs to this node. */
-  readonly isOwn: (id: ContactId) => boolean;
   /** The contact to send for an id, or `undefined` if the id no longer has to be sent. */
   readonly contactOf: (id: ContactId) => EncodedContact | undefined;
   readonly onAnswer?: (nodes: Nodes, from: EncodedContact, sent: readonly EncodedContact[]) => void;
@@ -149,7 +148,7 @@ export class Sweep {
     const region = known.regionAround(prefixOf(key), this.#holderCount);
     if (known.covers(region)) return true;
     count('sweepLookup');
-    const timeoutMs = this.#task.isUrgent ? WITHDRAWAL_PATIENCE_MS : limits.lookupMs;
+    const timeoutMs = this.#task.isUrgent ? PATIENCE_MS : limits.lookupMs;
     // Only the closest alpha nodes have to answer. The requests of the sweep itself query the others.
     const options = { signal: this.#signal, count: lookupRunner.alpha, timeoutMs };
     try {
@@ -207,18 +206,16 @@ export class Sweep {
     const half = withResolvers();
     let left = Math.ceil(sends.length / 2);
     const all = Promise.all(sends.map((send) => send.then(() => --left === 0 && half.resolve())));
-    const late = half.promise.then(() =>
-      this.#pause(WITHDRAWAL_PATIENCE_MS / 2 + 2 * (runtime.now() - startMs)),
-    );
+    const late = half.promise.then(() => this.#pause(PATIENCE_MS / 2 + 2 * (runtime.now() - startMs)));
     await Promise.race([all, late]);
   }
 
   /** Adds the nodes to `known`. Those that have failed recently get no request, but count as unavailable. */
   #addNodes(nodes: readonly EncodedContact[], known: KnownNodes): void {
-    const { lookupRunner } = this.#parts;
+    const { lookupRunner, contacts } = this.#parts;
     known.add(nodes.filter((node) => lookupRunner.isEligible(node)));
     for (const node of nodes)
-      if (!lookupRunner.isEligible(node) && !this.#task.isOwn(node.id)) known.miss(node);
+      if (!lookupRunner.isEligible(node) && !contacts.hosted(node.id)) known.miss(node);
   }
 
   /** The contact to send for each id. Runs in time slices, since each withdrawal may have to be signed. */

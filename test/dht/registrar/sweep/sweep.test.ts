@@ -32,7 +32,6 @@ class Sweeping {
     const sweep = new Sweep(
       {
         how: 'announced',
-        isOwn: () => false,
         ids,
         contactOf: (id) => this.contacts.get(id),
         onAnswer: () => {},
