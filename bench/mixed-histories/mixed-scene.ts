@@ -55,7 +55,7 @@ export class MixedScene extends Scene {
   /** The release lacks `alive` and `maxAgeMs`, and has another class of errors. */
   #adapt(machine: Machine): void {
     const { node } = machine;
-    for (const name of ['find', 'register', 'unregister'] as const) {
+    for (const name of ['find', 'register', 'unregister', 'ping'] as const) {
       const call = (node[name] as (...given: unknown[]) => Promise<unknown>).bind(node);
       const adapted = (target: { name: string }, asked?: Asked) =>
         asked?.alive || asked?.maxAgeMs
