@@ -230,12 +230,15 @@ export class Disgover {
     }
     if (isIdAlone(target)) return this.#pingHost(target, signal);
     const asked = EncodedContact.from(withId(target));
-    const read = (contact: EncodedContact | undefined, from?: EncodedContact) =>
-      this.#pinged(asked, contact, from, signal);
-    if (engine.isHostOf(asked))
-      return Promise.resolve(read(engine.registrar.standing.current(asked.id), engine.self.contact));
+    if (engine.isHostOf(asked)) {
+      const current = engine.registrar.standing.current(asked.id);
+      return Promise.resolve(current && this.#ownOrFound(current, engine.self.contact, signal));
+    }
     // Closing the sessions fails the request. Waiting for `#closed` would cost a third more (bench: `rpc`).
-    return askHost(asked, engine, signal, read) as Promise<Contact | undefined>;
+    const answer = askHost(asked, engine, signal, (contact, from) =>
+      this.#pinged(asked, contact, from, signal),
+    );
+    return answer as Promise<Contact | undefined>;
   }
 
   async #pingHost(id: IdInput, signal: AbortSignal | undefined): Promise<Contact | undefined> {
@@ -251,15 +254,22 @@ export class Disgover {
   ): Contact | undefined | Promise<Contact> {
     this.#check(undefined);
     if (contact === undefined) return undefined;
-    const { contacts, options, arbitration, finder } = this.#engine;
+    const { contacts, options } = this.#engine;
     const isSame = contact === asked || equalBytes(contact.bytes, asked.bytes);
     if (isSame && options.arbiterAdmission === undefined) return asked.contact;
     const refusal = contacts.pinged(contact);
     if (refusal !== undefined) throw DisgoverError.from(refusal);
-    const isOwn = isSame || (from !== undefined && haveSameAddresses(contact, from));
+    return isSame ? contact.contact : this.#ownOrFound(contact, from, signal);
+  }
+
+  /** `from`: the host, unless a relay has answered for it. */
+  #ownOrFound(contact: EncodedContact, from: EncodedContact | undefined, signal: AbortSignal | undefined) {
+    const { contacts, arbitration, finder } = this.#engine;
+    const isOwn =
+      (from && haveSameAddresses(contact, from)) || contact === contacts.registrations.own(contact.id);
     if (isOwn || arbitration.isSet(contact)) return contact.contact;
     // The host has named its rival, which may have ended since. If the find fails, the host's word stands.
-    const found = finder.valueOf(asked.id, { fresh: true, signal }).catch(() => this.#check(signal));
+    const found = finder.valueOf(contact.id, { fresh: true, signal }).catch(() => this.#check(signal));
     return found.then((value) => (value || { contact }).contact.contact);
   }
 

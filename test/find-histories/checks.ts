@@ -123,7 +123,9 @@ export async function find(
 
 /** A host's answer to a ping is as true as a find, also if it is the contact of a rival. */
 async function ping(scene: Scene, asker: Machine, { name, host, entry }: Registration): Promise<void> {
-  if (host.isDialOnly || !scene.world.canDial(asker, host) || isSet(scene.kit.rule)) return;
+  const { rule } = scene.kit;
+  // A ping rejects a signed version that is older than a known one.
+  if (host.isDialOnly || !scene.world.canDial(asker, host) || isSet(rule) || rule === 'signed') return;
   const from = scene.now;
   const call = `ping ${name} at node ${host.slot}`;
   const contact = await asker.node
