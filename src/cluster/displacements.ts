@@ -65,7 +65,8 @@ export class Displacements {
     const row = ownRows.get(id);
     if (own === undefined || row?.state !== undefined) return void this.#displaced.delete(id);
     const listed = directory.find(id);
-    const met = host.versions.rival(id);
+    // Only in a signed group does a version still bind after its withdrawal.
+    const met = host.versions.rival(id, host.refusalOf !== undefined);
     const isOutranked = row !== undefined && listed !== undefined && !listed.equals(own);
     const rival = isOutranked ? listed : met && EncodedContact.from(met);
     if (rival !== undefined && (directory.isMerge(rival) || host.isShared(own.contact, rival.contact)))

@@ -27,11 +27,23 @@ export interface MemberNetworkParts {
   compareWith(contact: EncodedContact): void;
 }
 
+/** How long the next process of a member may take to join the cluster. */
+const REJOIN_MS = 10_000;
+
 export class SessionNetwork implements MemberNetwork {
   readonly #parts: MemberNetworkParts;
+  // When a member's node has greeted as a plain one. Such a process answers pings, too.
+  readonly #plainSince = new WeakMap<Claim, number>();
 
   constructor(parts: MemberNetworkParts) {
     this.#parts = parts;
+  }
+
+  /** The node has opened a session without the greeting of a member. */
+  onPlain(id: ContactId): void {
+    const claim = this.#parts.claimOn(id);
+    if (claim?.state === 'alive' && !this.#plainSince.has(claim))
+      this.#plainSince.set(claim, this.#parts.host.runtime.now());
   }
 
   ping(
@@ -43,7 +55,7 @@ export class SessionNetwork implements MemberNetwork {
     if (isOutside()) return onEnd('answered');
     const claim = claimOn(contact.id);
     const how = { timeoutMs, anew: isAnew };
-    const isMissing = claim !== undefined && claim.state !== 'alive';
+    const isMissing = claim !== undefined && (claim.state !== 'alive' || this.#hasStayedPlain(claim));
     (isMissing ? this.#recall(claim, how) : this.#ping(contact, how)).then(onEnd, (error) => {
       if (isTurnedAway(error)) this.#parts.onTurnedAway(error.code);
       // This node cannot dial the member. The member counts as alive while it keeps a session open.
@@ -51,6 +63,10 @@ export class SessionNetwork implements MemberNetwork {
       if (isConnected) onEnd('answered');
       else onEnd(isRefused(error) ? 'refused' : 'silent');
     });
+  }
+
+  #hasStayedPlain(claim: Claim): boolean {
+    return this.#parts.host.runtime.now() - (this.#plainSince.get(claim) ?? Infinity) > REJOIN_MS;
   }
 
   async #ping(contact: EncodedContact, how: AskOptions): Promise<'answered'> {
@@ -67,7 +83,8 @@ export class SessionNetwork implements MemberNetwork {
     const question = new MessageBuilder(limits.partsBytes, { type: 'recall' });
     question.add({ type: 'claim', claim });
     const bytes = await host.ask(contact.contact, question.bytes, { ...how, visit: true });
-    if (bytes === undefined) return 'answered';
+    if (bytes === undefined) return this.#hasStayedPlain(claim) ? 'refused' : 'answered';
+    this.#plainSince.delete(claim);
     const answer = readItems(bytes);
     if (isOurs(answer, isKnown) === false) return 'refused';
     hear(contact.id, bytes);

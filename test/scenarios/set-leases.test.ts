@@ -54,6 +54,23 @@ describe('a set with leases', () => {
           expect(await foundBy(nodes, nodes.all)).to.equal('ada,linus');
         }));
 
+      it('loses the members of a host that registers the id without a set', () =>
+        withWorkers(async (nodes) => {
+          await nodes.get('node-2').register({ id, data: { isDraining: true } });
+          expect(await foundBy(nodes, nodes.all)).to.equal('ada,linus');
+        }));
+
+      it('keeps the members of a host that unregisters an earlier version', () =>
+        withWorkers(async (nodes) => {
+          const host = nodes.get('node-2');
+          const earlier = await host.register(set('alan'));
+          const latest = await host.register(set('grace'));
+          expect([await host.unregister(earlier), await host.unregister(latest)]).to.deep.equal([
+            false,
+            true,
+          ]);
+        }));
+
       it('loses the members of a crashed host when its lease ends', () =>
         withWorkers(async (nodes) => {
           nodes.network.crash('node-2');

@@ -162,6 +162,18 @@ describe('a new host that reaches neither the old one nor a holder', () => {
     }));
 });
 
+describe('a batch whose rivals do not fit into one reply', () => {
+  it('follows the version of each', () =>
+    world({}, async (nodes) => {
+      const [old, next] = nodes.hosts();
+      const names = Array.from({ length: 300 }, (_, i) => `e${i}`);
+      await Promise.all(names.map((name) => old.register({ name, data: 'x'.repeat(2_500), vectorClock: 5 })));
+      nodes.cutOff(nodes.nameOf(old));
+      const registered = await Promise.all(names.map((name) => next.register({ name })));
+      expect([...new Set(registered.map(({ vectorClock }) => vectorClock))]).to.deep.equal([6]);
+    }));
+});
+
 describe('a host that only dials, and is cut off while its entities move', () => {
   it('does not win them back with the versions for its new relays', () =>
     world({}, async (nodes) => {

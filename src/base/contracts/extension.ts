@@ -183,8 +183,8 @@ export interface Versions {
   next(contact: ContactInput, known: Contact | undefined): PackedContact;
   /** The version that is registered here. */
   own(id: ContactId): PackedContact | undefined;
-  /** The rival: a contact or a withdrawal that holders prefer to the version registered here. */
-  rival(id: ContactId): Contact | undefined;
+  /** The rival: a contact or, by default, a withdrawal that holders prefer to the version registered here. */
+  rival(id: ContactId, withWithdrawals?: boolean): Contact | undefined;
   /** Whether another host announced the rival after our registration. The rival is then the later write. */
   isOvertaken(id: ContactId): boolean;
   /** Registers exactly this version. `onAnnounced` runs when the holders have answered. */

@@ -2,11 +2,12 @@
 
 import { limits } from '../limits.js';
 import type { EncodedContact } from './contact-codec.js';
+import type { Nodes } from './messages.js';
 
 /** The lifetimes and stamps of this many contacts fit into the optional parts of a request. */
 export const ANNOUNCED_AT_ONCE = 400;
 
-/** Splits contacts into batches that fit a frame. The reply can hold as many bytes of conflicts. */
+/** Splits contacts into batches that fit a frame. Their conflicts may not fit the reply: see `isFull`. */
 export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly EncodedContact[]> {
   return batchesOf(
     limits.sweepFrameBytes,
@@ -14,6 +15,13 @@ export function framesOf(contacts: Iterable<EncodedContact>): Iterable<readonly 
     ({ bytes }) => LENGTH_BYTES + bytes.length,
     ANNOUNCED_AT_ONCE,
   );
+}
+
+/** Whether the reply may have had no room for some conflicts. */
+export function isFull({ contacts, conflicts }: Pick<Nodes, 'contacts' | 'conflicts'>): boolean {
+  const size = [...contacts, ...conflicts].reduce((sum, { bytes }) => sum + LENGTH_BYTES + bytes.length, 0);
+  // Room for `exact`, for the conflict that did not fit, and for the other parts.
+  return conflicts.length >= limits.contactsInAnnounce || size > limits.frameBytes - 3 * limits.contactBytes;
 }
 
 /** Splits items, in order, into batches of at most `maxBytes` and `maxItems`. */

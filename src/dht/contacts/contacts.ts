@@ -7,6 +7,7 @@ import { limits } from '../../base/limits.js';
 import { wallClock } from '../../base/runtime/wall-clock.js';
 import { isRelayedOnly } from '../../base/wire/addresses.js';
 import { EncodedContact } from '../../base/wire/contact-codec.js';
+import { canonicalJson } from '../../base/wire/json.js';
 import { MAX_STAMP } from '../../base/wire/messages.js';
 import { settle } from './conflict.js';
 import { ContactCache } from './contact-cache.js';
@@ -84,8 +85,8 @@ export class Contacts {
   /** The value of a registered id, as last heard. */
   registered(id: ContactId): EncodedContact | undefined {
     const own = this.ownCopy(id);
-    const set = own && this.#parts.arbitration.isPart(own.contact) ? this.cache.get(id) : undefined;
-    return own && set ? this.values.of([set, own])?.contact : this.hosted(id);
+    const set = own && this.cache.get(id);
+    return set && this.#hasLeases(set) ? this.values.of([set, own])?.contact : this.hosted(id);
   }
 
   /** Whether our registration loses to its rival only because it was registered earlier. */
@@ -127,9 +128,8 @@ export class Contacts {
     if (listed !== undefined) this.pinged(listed);
     const known = this.values.of(this.copiesOf(id)) ?? cache.get(id);
     const before = registrations.own(id);
-    const own = arbitration.isPart(contact)
-      ? contact
-      : located(settle(this.#parts, before, contact), contact);
+    const isPart = arbitration.isPart(contact) || (before !== undefined && arbitration.isPart(before));
+    const own = isPart ? contact : located(settle(this.#parts, before, contact), contact);
     const latest = Math.max(before?.stamp ?? 0, known?.stamp ?? 0);
     own.stamp = Math.min(Math.max(Math.floor(wallClock(options.runtime)), latest + 1), MAX_STAMP);
     registrations.set(own);
@@ -149,8 +149,13 @@ export class Contacts {
   /** Whether the arbiter prefers the known contact to the one that the application wants to unregister. */
   isKept(contact: EncodedContact): boolean {
     const { arbitration } = this.#parts;
-    const known = arbitration.isPart(contact) ? this.registrations.own(contact.id) : this.known(contact.id);
-    return known !== undefined && arbitration.keeps(known, contact);
+    const isPart = arbitration.isPart(contact);
+    const known = isPart ? this.registrations.own(contact.id) : this.known(contact.id);
+    if (known === undefined || arbitration.keeps(known, contact)) return known !== undefined;
+    // Two versions of a part are merged, so only their other fields show which is newer.
+    const versions = isPart ? [known, contact, arbitration.decide(known, contact)] : [];
+    const [ours, given, merged] = versions.map((one) => canonicalJson({ ...one.contact, data: null }));
+    return ours !== given && ours === merged;
   }
 
   /** Ends our registration of the id. `withdrawal`: the contact for the tombstone. */
@@ -189,7 +194,7 @@ export class Contacts {
     const refusal = this.screening.refusalOf(contact, { from });
     const own = this.ownCopy(contact.id);
     if (refusal !== undefined || own === undefined) return refusal;
-    if (this.#parts.arbitration.isPart(own.contact)) this.#remember(copy);
+    if (this.#hasLeases(own) || this.#hasLeases(copy)) this.#remember(copy);
     // A version of our earlier process has ended, but ours should follow it.
     else if (!isSameHost(copy, own) || this.values.of([own, copy]) === copy)
       this.rank(contact.id, copy, true);
@@ -211,7 +216,7 @@ export class Contacts {
    */
   rank(id: ContactId, other?: Copy, keepsRival = false, isConfirmed = false): void {
     const own = this.ownCopy(id);
-    if (own === undefined || this.#parts.arbitration.isPart(own.contact)) return;
+    if (own === undefined || this.#hasLeases(own)) return;
     const before = this.registrations.rival(id);
     const named = [keepsRival ? before : undefined, other].filter((copy) => copy !== undefined);
     const value = this.values.of([...this.screening.vetted(id, this.held.of(id)), ...named, own]) as Copy;
@@ -223,8 +228,13 @@ export class Contacts {
     const { id } = value.contact;
     const own = this.registrations.own(id);
     if (own === undefined || this.#parts.arbitration.isPart(own)) return;
-    this.registrations.setRival(id, value.contact.equals(own) ? undefined : value);
+    this.registrations.setRival(id, value.contact.equals(own) || this.#hasLeases(value) ? undefined : value);
     this.#parts.registrar.standing.onRanked(id, isConfirmed);
+  }
+
+  /** Such a set is no rival: as one, it would keep the members that have left. */
+  #hasLeases({ contact }: Copy): boolean {
+    return this.#parts.arbitration.isPart(contact);
   }
 
   /** Caches a contact that finds must not use unconfirmed. */

@@ -80,12 +80,13 @@ export class AnsweredCopies {
     // A cluster's complete list lacks it, so it may be from a member's earlier process.
     const dropsRefused = extensions.covers(self.contact.id) && !extensions.find(id)?.equals(contact);
     const isSettled = silence === 'all' || isYoung(copy, this.#startedAt - this.#wanted.maxAgeMs);
-    if (isSettled && !isDoubted && !isOurs && !dropsRefused) return keep(copy);
+    const isGood = isSettled && !isDoubted && !isOurs;
+    if (isGood && !dropsRefused) return keep(copy);
 
     const old = { ...copy, silence: undefined, seenAt: Math.min(seenAt, this.#startedAt - 1) };
     const confirmed = this.#parts.confirmer.valueOf([old], { ...this.#wanted, maxAgeMs: 0, dropsRefused });
     return Promise.resolve(confirmed).then((value) => {
-      if (value?.silence === 'all') keep(isDoubted ? undefined : value);
+      if (value?.silence === 'all') keep(isGood ? copy : isDoubted ? undefined : value);
       else keep(nodes.copy === undefined ? orMerge(copy, value, arbitration) : value);
     });
   };

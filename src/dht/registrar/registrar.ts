@@ -57,18 +57,8 @@ export class Registrar {
     });
     const publisher = new Publisher(node, relays, relayed, standing);
     const announcer = new Announcer({ runtime, alarms, publisher, registrations });
-    this.#parts = {
-      self,
-      contacts,
-      reports,
-      relays,
-      builder,
-      relayed,
-      announcer,
-      overlaps,
-      standing,
-      calls: new CallQueue(runtime),
-    };
+    const calls = new CallQueue(runtime);
+    this.#parts = { self, contacts, reports, relays, builder, relayed, announcer, overlaps, standing, calls };
     this.standing = standing;
     this.#publisher = publisher;
     this.#startedAt = runtime.now();

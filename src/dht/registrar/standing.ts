@@ -47,7 +47,7 @@ export class Standing {
     reports.happened('displaced', { own: own.contact, standing: winner.contact.contact });
   }
 
-  /** A holder asks for the id, or sends a notice. Nobody tells a loser that its winner has ended, so it looks. */
+  /** Someone asks for the rival. Nobody tells a loser that its winner has ended, so it looks again. */
   onAsked(id: ContactId, isNotice: boolean): void {
     const { options, isRegistering } = this.#parts;
     const since = options.runtime.now() - (isNotice ? NOTICED_MS : limits.cacheMs);

@@ -32,9 +32,11 @@ export class ExactVersions implements Versions {
     return this.#parts.contacts.registrations.own(id);
   }
 
-  rival(id: ContactId): Contact | undefined {
+  rival(id: ContactId, withWithdrawals = true): Contact | undefined {
+    const { contacts, standing } = this.#parts;
     const own = this.own(id);
-    return own && this.#parts.contacts.displacerOf(own)?.contact;
+    standing.onAsked(id, false);
+    return own && (withWithdrawals ? contacts.displacerOf(own) : contacts.rivalOf(id)?.contact)?.contact;
   }
 
   isOvertaken(id: ContactId): boolean {

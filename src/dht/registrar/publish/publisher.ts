@@ -1,7 +1,7 @@
 // Sends announces and withdrawals: one id by a lookup, many ids by a sweep. They go to the holders, to the
 // relays of a dial-only node, and to the hosts of contacts that ours outrank.
 
-import { DisgoverError, type FaultCode, isContactRefused, isRefused } from '../../../base/errors.js';
+import { type DisgoverError, type FaultCode, isContactRefused, isRefused } from '../../../base/errors.js';
 import type { ContactId } from '../../../base/id/contact-id.js';
 import { limits } from '../../../base/limits.js';
 import type { Abortable } from '../../../base/runtime/abort.js';
@@ -91,7 +91,8 @@ export class Publisher {
     const toRelays = this.#sendToRelays(announceQuery([own]), signal);
     const [ackLevel] = await Promise.all([announce(own, this.#sendParts, { signal }), toRelays]);
     if (self.isDialOnly) this.#relayed.onAnnounced(own);
-    const isHeard = !(await this.#askBeyond([id])) && ackLevel === 'enough';
+    const isHeard =
+      !(await this.#askBeyond([id])) && ackLevel === 'enough' && !this.#standing.needsReview(id);
     if (isHeard && contacts.registrations.own(id) === own && !arbitration.isPart(own))
       contacts.registrations.onAnnounced(id, sentAt);
     return ackLevel;
@@ -251,11 +252,7 @@ export class Publisher {
         return !nodes.deferred && !nodes.unreached;
       });
     } catch (error) {
-      return (
-        isContactRefused(error) ||
-        isRefused(error) ||
-        (error instanceof DisgoverError && wasNotDialled(error))
-      );
+      return isContactRefused(error) || isRefused(error) || wasNotDialled(error as DisgoverError);
     }
   }
 }

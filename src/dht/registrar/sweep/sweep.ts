@@ -17,7 +17,7 @@ import { Semaphore } from '../../../base/runtime/semaphore.js';
 import { awaitedSlices, type InSlice } from '../../../base/runtime/time-slicer.js';
 import { withResolvers } from '../../../base/runtime/with-resolvers.js';
 import type { EncodedContact } from '../../../base/wire/contact-codec.js';
-import { framesOf } from '../../../base/wire/frames.js';
+import { framesOf, isFull } from '../../../base/wire/frames.js';
 import type { Nodes } from '../../../base/wire/messages.js';
 import type { NodesQuery } from '../../../net/rpc/client.js';
 import type { LookupRunner } from '../../lookup/lookup-runner.js';
@@ -250,7 +250,7 @@ export class Sweep {
 
   /**
    * Sends one frame, and resolves to whether the node is alive. A node stops at the first contact that it
-   * refuses, and does not say which. So a refused frame is split in halves and sent again.
+   * refuses, and does not say which. So a frame is sent again in halves if it is refused, or its reply is full.
    */
   async #send(
     node: EncodedContact,
@@ -274,7 +274,7 @@ export class Sweep {
         for (const { id } of contacts) state.acked.add(id);
         onAnswer?.(nodes, node, contacts);
       });
-      return true;
+      if (contacts.length === 1 || !isFull(nodes)) return true;
     } catch (error) {
       this.#signal.throwIfAborted();
       if (!isContactRefused(error)) return false;
