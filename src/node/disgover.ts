@@ -268,7 +268,7 @@ export class Disgover {
     const isOwn =
       (from && haveSameAddresses(contact, from)) || contact === contacts.registrations.own(contact.id);
     if (isOwn || arbitration.isSet(contact)) return contact.contact;
-    // The host has named its rival, which may have ended since. If the find fails, the host's word stands.
+    // The host has named its rival, which may have ended since. If no value is found, its word stands.
     const found = finder.valueOf(contact.id, { fresh: true, signal }).catch(() => this.#check(signal));
     return found.then((value) => (value || { contact }).contact.contact);
   }

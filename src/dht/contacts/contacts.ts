@@ -86,7 +86,8 @@ export class Contacts {
   registered(id: ContactId): EncodedContact | undefined {
     const own = this.ownCopy(id);
     const set = own && this.cache.get(id);
-    return set && this.#hasLeases(set) ? this.values.of([set, own])?.contact : this.hosted(id);
+    const isSet = set && this.#parts.arbitration.isPart(set.contact);
+    return isSet ? this.values.of([set, own])?.contact : this.hosted(id);
   }
 
   /** Whether our registration loses to its rival only because it was registered earlier. */
@@ -194,7 +195,7 @@ export class Contacts {
     const refusal = this.screening.refusalOf(contact, { from });
     const own = this.ownCopy(contact.id);
     if (refusal !== undefined || own === undefined) return refusal;
-    if (this.#hasLeases(own) || this.#hasLeases(copy)) this.#remember(copy);
+    if ([own.contact, contact].some((one) => this.#parts.arbitration.isPart(one))) this.#remember(copy);
     // A version of our earlier process has ended, but ours should follow it.
     else if (!isSameHost(copy, own) || this.values.of([own, copy]) === copy)
       this.rank(contact.id, copy, true);
@@ -216,7 +217,7 @@ export class Contacts {
    */
   rank(id: ContactId, other?: Copy, keepsRival = false, isConfirmed = false): void {
     const own = this.ownCopy(id);
-    if (own === undefined || this.#hasLeases(own)) return;
+    if (own === undefined || this.#parts.arbitration.isPart(own.contact)) return;
     const before = this.registrations.rival(id);
     const named = [keepsRival ? before : undefined, other].filter((copy) => copy !== undefined);
     const value = this.values.of([...this.screening.vetted(id, this.held.of(id)), ...named, own]) as Copy;
@@ -228,13 +229,10 @@ export class Contacts {
     const { id } = value.contact;
     const own = this.registrations.own(id);
     if (own === undefined || this.#parts.arbitration.isPart(own)) return;
-    this.registrations.setRival(id, value.contact.equals(own) || this.#hasLeases(value) ? undefined : value);
+    // As a rival, a set with leases would keep the members that have left.
+    const isRival = !value.contact.equals(own) && !this.#parts.arbitration.isPart(value.contact);
+    this.registrations.setRival(id, isRival ? value : undefined);
     this.#parts.registrar.standing.onRanked(id, isConfirmed);
-  }
-
-  /** Such a set is no rival: as one, it would keep the members that have left. */
-  #hasLeases({ contact }: Copy): boolean {
-    return this.#parts.arbitration.isPart(contact);
   }
 
   /** Caches a contact that finds must not use unconfirmed. */

@@ -47,7 +47,12 @@ export class FindsForOthers<Found> {
     this.#inFlight.get(asker)?.stop.abort(left);
   }
 
-  async #run(id: ContactId, asker: Session, wanted: Wanted, finds: Finds) {
+  async #run(
+    id: ContactId,
+    asker: Session,
+    wanted: Wanted,
+    finds: Finds,
+  ): Promise<Found | undefined | Refusal> {
     try {
       return await this.#find(id, wanted, finds.stop);
     } catch (error) {

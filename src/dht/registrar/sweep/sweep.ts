@@ -274,7 +274,7 @@ export class Sweep {
         for (const { id } of contacts) state.acked.add(id);
         onAnswer?.(nodes, node, contacts);
       });
-      if (contacts.length === 1 || !isFull(nodes)) return true;
+      if (how === 'withdrawn' || contacts.length === 1 || !isFull(nodes)) return true;
     } catch (error) {
       this.#signal.throwIfAborted();
       if (!isContactRefused(error)) return false;
