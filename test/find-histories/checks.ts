@@ -85,7 +85,7 @@ function compare(
   scene.fail(kind, machine, `${text}. Entries: ${entries.map((one) => describe(scene, one)).join(', ')}`);
 }
 
-/** A call may reject with a `DisgoverError`, but not in a calm network. */
+/** A call may reject with a `DisgoverError`, but not in a calm network. A find also bears one silent node. */
 export function checkRejection(
   scene: Scene,
   machine: Machine,
@@ -96,7 +96,9 @@ export function checkRejection(
   if (!(error instanceof DisgoverError)) throw error;
   if (machine.stoppedAt <= scene.now) return;
   const text = `${call} rejects: ${error.code}, ${error.message}`;
-  if (scene.world.isCalm(from)) scene.fail('rejection', machine, text);
+  const { world } = scene;
+  if (world.isCalm(from) || (call.startsWith('find') && world.lacksOnlyOne(machine, from)))
+    scene.fail('rejection', machine, text);
   else scene.trace(machine, text);
 }
 

@@ -1,6 +1,7 @@
 // The faults of a history. Each ends by itself, and runs beside the next steps until then.
 
 import type { Choose } from '../histories/history.js';
+import { find } from './checks.js';
 import type { Fault } from './history.js';
 import { type Action, end, registering } from './operations.js';
 import type { Scene } from './scene.js';
@@ -90,6 +91,9 @@ export const faults: Record<Fault, Action> = {
       heal();
       resume();
     });
+    // A miss asks more nodes than other finds do, and so meets the silent one.
+    const finder = choose(scene.world.running);
+    if (finder) void scene.call(finder, 'find nobody', () => find(scene, finder, 'nobody', {}));
   },
 
   cut(scene, choose) {

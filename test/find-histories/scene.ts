@@ -64,7 +64,7 @@ export class Scene {
   }
 
   entriesOf(name: string): Entry<Machine>[] {
-    return this.#entries.get(name) as Entry<Machine>[];
+    return this.#entries.get(name) ?? [];
   }
 
   registrationOf(host: Machine, name: string): Registration | undefined {

@@ -183,6 +183,16 @@ export class World {
     );
   }
 
+  /** Whether the only fault since 60 s before `from` is that one other node of many, no bridge, is cut off. */
+  lacksOnlyOne(machine: Machine, from: number): boolean {
+    const [cut, another] = this.#cuts;
+    const [away, ...more] = this.up.filter(({ address }) => cut?.group?.includes(address));
+    const before = this.#disturbances.at(-2)?.at ?? -Infinity;
+    if (another || more.length > 0 || away?.transports.length !== 1 || away === machine) return false;
+    const others = this.up.filter((one) => one !== away);
+    return before <= from - SETTLE_MS && others.length >= 7 && this.#isWhole(others);
+  }
+
   /** Whether no fault lasted at any time from 60 s before `from` until `to`. */
   wasCalm(from: number, to: number): boolean {
     const isNear = this.#disturbances.some(({ at }) => at > from - SETTLE_MS && at <= to);

@@ -117,6 +117,18 @@ describe('a register among two transports', () => {
   });
 });
 
+describe('a miss across transports, while one node is silent', () => {
+  it('resolves, although the bridge has less time than a dial may take', () => {
+    const world = new SimulatedNodes(1, { k: 8 });
+    return world.run(async () => {
+      await startMixed(world);
+      await world.runtime.sleep(90_000);
+      cutOff(world, 'n5');
+      for (const name of batch) expect(await world.get('n6').find({ name })).to.equal(undefined);
+    });
+  });
+});
+
 describe('a set with leases and a silent host of the other transport', () => {
   it('has the members of all hosts', () => {
     const world = new SimulatedNodes(1, { k: 4, ...gSet({ path: 'of', leases: true }) });

@@ -21,7 +21,7 @@ import { DisjointLookup } from './disjoint-lookup.js';
 import { type Holders, likelyHolders } from './holders.js';
 import { Lookup, type LookupEnd } from './lookup.js';
 import type { LookupPeer } from './lookup-peer.js';
-import { OnBehalf, type OnBehalfParts } from './on-behalf.js';
+import { OnBehalf } from './on-behalf.js';
 import { type DriverParts, type QueryStep, runLookup, type Visit } from './run-lookup.js';
 import { stepsOf } from './steps.js';
 
@@ -202,9 +202,13 @@ export class LookupRunner {
       this.#lateMs(contact, isLikely && check !== undefined);
     const deps = { ...this.#driver, findNode, lateMs };
     if (!onBehalf) return runLookup(lookup, deps, stop, visit);
-    const others = this.#onBehalf(target, (bridge, signal) =>
-      checked(this.#parts.findThrough(bridge, query, signal), bridge),
-    );
+    const { self, bridges } = this.#parts;
+    const others = new OnBehalf(target, {
+      ...this.#driver,
+      isBridging: (contact) => isBridging(self.transportNames, contact),
+      bridges: () => bridges.contacts,
+      findThrough: (bridge, signal) => checked(this.#parts.findThrough(bridge, query, signal), bridge),
+    });
     const end = await runLookup(lookup, deps, stop, (step) => {
       others.note(step);
       return visit(step);
@@ -212,16 +216,6 @@ export class LookupRunner {
     const isDue = asksBridges?.() === true;
     if ((end === undefined && !isDue) || end === 'no-nodes') return end;
     return (await others.ask(stop, visit, isDue)) ? undefined : end;
-  }
-
-  #onBehalf(key: Key, findThrough: OnBehalfParts['findThrough']): OnBehalf {
-    const { self, bridges } = this.#parts;
-    return new OnBehalf(key, {
-      ...this.#driver,
-      isBridging: (contact) => isBridging(self.transportNames, contact),
-      bridges: () => bridges.contacts,
-      findThrough,
-    });
   }
 
   #lookup(

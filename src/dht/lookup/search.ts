@@ -63,6 +63,7 @@ export class Search {
   readonly #silent: EncodedContact[] = [];
   /** Whether there are nodes beyond our reach that no bridge has searched. */
   #awaitsBridge = false;
+  #answeredAt = Number.POSITIVE_INFINITY;
 
   constructor(parts: SearchParts, id: ContactId, options: SearchOptions) {
     this.#parts = parts;
@@ -107,9 +108,10 @@ export class Search {
       end = error;
     }
     const isUnasked = ({ seenAt }: Copy) => !isHolder || seenAt > this.#startedAt;
-    const value = await this.#value(contacts.copiesOf(this.#id).filter(isUnasked));
+    const hints = [...this.#tally.hints, ...contacts.copiesOf(this.#id).filter(isUnasked)];
+    const value = await this.#value(hints);
     if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
-    if (value === undefined) this.#checkMiss(end);
+    if (value === undefined) this.#checkMiss(end, hints.length > 0 || this.copies.hasDropped);
     // A silent host's contact may have ended or lost, and only the closest nodes would know.
     if (value === undefined || value.silence === 'all')
       this.#checkHeard(value !== undefined && end instanceof DisgoverError);
@@ -128,6 +130,7 @@ export class Search {
       return false;
     }
     this.#named.push(step.nodes.contacts);
+    this.#answeredAt = this.#parts.options.runtime.now();
     if (isOnBehalf) this.#awaitsBridge = false;
     else if (step.nodes.beyond && this.#options.onBehalf) this.#awaitsBridge = true;
     else if (step.nodes.beyond) this.hasGaps = true;
@@ -135,15 +138,15 @@ export class Search {
     return this.#tally.add(peer.contact, role, this.copies.of(step));
   }
 
-  /** `local`: our copies that the tally lacks, because we are no holder or they have just arrived. */
-  async #value(local: readonly Copy[]): Promise<Copy | undefined> {
+  /** `heard`: the copies of nodes that are no holders, and ours that the tally lacks. */
+  async #value(heard: readonly Copy[]): Promise<Copy | undefined> {
     const { contacts, notices } = this.#parts;
     const { values } = contacts;
     const { wanted } = this.#options;
     let living = this.#tally.living(contacts.ownCopy(this.#id));
     const best = values.of(living);
     // Former holders get no withdrawals and no new members. Their copies count if their hosts say so now.
-    const hints = [...this.#tally.hints, ...local].filter((hint) => {
+    const hints = heard.filter((hint) => {
       if (best === undefined) return true;
       return !hint.isMerge && !best.isMerge && !isSameHost(hint, best) && values.of([best, hint]) === hint;
     });
@@ -162,10 +165,15 @@ export class Search {
     return value.seenAt >= this.#startedAt - wanted.maxAgeMs ? value : { ...value, seenAt: this.#startedAt };
   }
 
-  /** @throws if the search was cut short. */
-  #checkMiss(end: LookupEnd | DisgoverError | undefined): void {
-    const { options, bootstrap } = this.#parts;
-    if (end instanceof DisgoverError && !(options.expected === 1 && bootstrap.state === 'alone')) throw end;
+  /** @throws if the search was cut short. `needsTime`: there are copies whose hosts must be asked. */
+  #checkMiss(end: LookupEnd | DisgoverError | undefined, needsTime: boolean): void {
+    const { options, bootstrap, lookupRunner } = this.#parts;
+    const waitedMs = options.runtime.now() - this.#answeredAt;
+    const isAlone = options.expected === 1 && bootstrap.state === 'alone';
+    // Nodes that have used up half of the time are silent, although their requests have not failed yet.
+    if (this.leftMs <= 0 && waitedMs >= this.#options.timeoutMs / 2 && !needsTime)
+      this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.k).items);
+    else if (end instanceof DisgoverError && !isAlone) throw end;
     if (end === 'requests') throw unknown('the lookup has used all its requests');
     if (this.#awaitsBridge) throw unknown('no bridge has searched the nodes that this one cannot dial');
   }
