@@ -21,11 +21,20 @@ export interface Asked {
   readonly fresh?: boolean;
   readonly alive?: boolean;
   readonly maxAgeMs?: number;
+  readonly timeoutMs?: number;
 }
 
 /** A denial in the first seconds of a process counts as silence. */
 const YOUNG_PROCESS_MS = 10_000;
-const ways: Asked[] = [{}, {}, {}, { fresh: true }, { alive: true }, { maxAgeMs: 5_000 }];
+const ways: Asked[] = [
+  {},
+  {},
+  {},
+  { fresh: true },
+  { alive: true },
+  { maxAgeMs: 5_000 },
+  { fresh: true, timeoutMs: 50 },
+];
 
 function viewOf(scene: Scene, finder: Machine, name: string, from: number, asked: Asked): View<Machine> {
   const { world, history } = scene;
@@ -115,7 +124,7 @@ export async function find(
   try {
     contact = await finder.node.find({ name }, asked);
   } catch (error) {
-    checkRejection(scene, finder, call, from, error);
+    if (asked.timeoutMs === undefined) checkRejection(scene, finder, call, from, error);
     return undefined;
   }
   if (finder.stoppedAt > scene.now)

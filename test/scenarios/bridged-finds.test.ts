@@ -129,6 +129,28 @@ describe('a miss across transports, while one node is silent', () => {
   });
 });
 
+describe('a host that only dials, after its bridges were away', () => {
+  it('withdraws its entity at the other transport', () => {
+    const world = new SimulatedNodes(1, { k: 8 });
+    const { network, runtime } = world;
+    return world.run(async () => {
+      await startMixed(world);
+      const transport = renamed(memory({ network, host: 'page', listen: false }), 'red');
+      const host = await world.start('page', [], { transport, seeds: [world.get('n0').contact] });
+      await runtime.sleep(60_000);
+      await host.register({ name: 'cart' });
+      await runtime.sleep(5_000);
+      const heal = network.partition(['page'], ['n0', 'n1', 'n2', 'n3']);
+      await runtime.sleep(50_000);
+      heal();
+      await runtime.sleep(60_000);
+      await host.unregister({ name: 'cart' });
+      await runtime.sleep(31_000);
+      expect(await world.get('n5').find({ name: 'cart' })).to.equal(undefined);
+    });
+  });
+});
+
 describe('a set with leases and a silent host of the other transport', () => {
   it('has the members of all hosts', () => {
     const world = new SimulatedNodes(1, { k: 4, ...gSet({ path: 'of', leases: true }) });

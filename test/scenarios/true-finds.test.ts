@@ -450,3 +450,26 @@ describe('the options of a find', () => {
       await expectCode(nodes.any().find(id, { alive: 1 as never }), 'ERR_BAD_OPTION');
     }));
 });
+
+describe('a find with a short deadline, in a slow network', () => {
+  it('rejects or returns the primary, and never takes its host for silent', () => {
+    const world = new World(1, { k: K, ...byPriority }, { latencyMs: 50 });
+    return world.run(async () => {
+      await world.startMany(24);
+      const [primary, standby] = world.hosts();
+      await primary.register({ id, data: 2 });
+      await standby.register({ id, data: 1 });
+      await world.runtime.sleep(31_000);
+      for (const timeoutMs of [150, 300, 380]) {
+        await world.found({ fresh: true });
+        const finds = world.all.map((node) =>
+          node.find(id, { timeoutMs, maxAgeMs: 0 }).then(
+            (contact) => contact?.data,
+            ({ code }) => code,
+          ),
+        );
+        expect([2, 'ERR_LOOKUP_TIMEOUT']).to.include.members([...new Set(await Promise.all(finds))]);
+      }
+    });
+  });
+});

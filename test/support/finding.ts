@@ -4,6 +4,7 @@ import type { FindOptions } from '../../src/base/call-options.js';
 import type { ArbiterFunction, ArbiterParts } from '../../src/base/contracts/arbiter.js';
 import type { Contact } from '../../src/base/contracts/contact.js';
 import type { Refusal } from '../../src/base/errors.js';
+import { Alarms } from '../../src/base/runtime/alarms.js';
 import type { Contacts } from '../../src/dht/contacts/contacts.js';
 import type { Copy } from '../../src/dht/contacts/copy.js';
 import { Finder } from '../../src/dht/lookup/find.js';
@@ -34,6 +35,7 @@ export class Finding extends LookupNetwork {
     const { own, contacts, arbitration, confirmer } = this.hosts;
     this.contacts = contacts;
     this.finder = new Finder({
+      alarms: new Alarms(this.runtime),
       self: { contact: own, isDialOnly: false, transportNames: new Set(['memory']) },
       contacts,
       arbitration,

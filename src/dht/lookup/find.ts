@@ -68,12 +68,9 @@ export class Finder {
       if (isUnanswered && agree === 1 && extensions.areVetted && this.#listed(id)) return undefined;
       throw error;
     };
-    const found =
-      known === undefined
-        ? await this.valueOf(id, options).catch(orListed)
-        : rival && this.#isUsable(rival)
-          ? rival
-          : undefined;
+    const isUsable = rival && !contacts.screening.staleness(rival) && !this.#isReported(rival.contact);
+    const heard = isUsable ? rival : undefined;
+    const found = known === undefined ? await this.valueOf(id, options).catch(orListed) : heard;
     const listed = known ?? this.#listed(id);
     if (listed === undefined || found === undefined || found.silence === 'all')
       return listed ?? found?.contact;
@@ -169,14 +166,10 @@ export class Finder {
       : undefined;
   }
 
-  /** A holder needs a dial and a request to ask a host. A find may meet three rounds of such waits. */
+  /** A holder needs a dial and a request to ask a host. A short deadline must not make that host look silent. */
   #wanted(maxAgeMs: number, alive: boolean, timeoutMs: number = limits.lookupMs): Wanted {
     const waitMs = Math.min(2 * this.#parts.roundTrip.deadlineMs, timeoutMs / 4, limits.requestCeilingMs);
-    return { maxAgeMs, alive, waitMs: Math.floor(waitMs) };
-  }
-
-  #isUsable(copy: Copy): boolean {
-    return this.#parts.contacts.screening.staleness(copy) === undefined && !this.#isReported(copy.contact);
+    return { maxAgeMs, alive, waitMs: Math.floor(Math.max(waitMs, 2 * limits.requestFloorMs)) };
   }
 
   #isReported(contact: EncodedContact): boolean {

@@ -6,21 +6,16 @@ import { ClosestList } from '../../base/id/closest-list.js';
 import type { Key } from '../../base/id/key.js';
 import { limits } from '../../base/limits.js';
 import { type Abortable, abortable } from '../../base/runtime/abort.js';
-import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Nodes } from '../../base/wire/messages.js';
 import { LookupPeer } from './lookup-peer.js';
-import type { QueryStep, Visit } from './run-lookup.js';
+import type { DriverParts, QueryStep, Visit } from './run-lookup.js';
 
-export interface OnBehalfParts {
-  readonly now: () => number;
-  readonly alarms: Alarms;
+export interface OnBehalfParts extends Pick<DriverParts, 'now' | 'alarms' | 'isEligible'> {
   /** Asks the node to search for the target. Rejects if it refuses or does not answer. */
   readonly findThrough: (contact: EncodedContact, signal: Abortable) => Promise<Nodes>;
   /** Whether the node has a transport that we lack. */
   readonly isBridging: (contact: EncodedContact) => boolean;
-  /** Whether a lookup may ask the contact. */
-  readonly isEligible: (contact: EncodedContact) => boolean;
   /** Known nodes with such a transport, most recently met first. */
   readonly bridges: () => readonly EncodedContact[];
 }

@@ -4,6 +4,8 @@ import type { Runtime } from '../../base/contracts/runtime.js';
 import { DisgoverError } from '../../base/errors.js';
 import { bytesOfContactId, type ContactId } from '../../base/id/contact-id.js';
 import { type Key, keyOf } from '../../base/id/key.js';
+import { abortable, withTimeout } from '../../base/runtime/abort.js';
+import type { Alarms } from '../../base/runtime/alarms.js';
 import type { EncodedContact } from '../../base/wire/contact-codec.js';
 import type { Wanted } from '../../base/wire/messages.js';
 import { type Copy, isSameHost } from '../contacts/copy.js';
@@ -23,6 +25,7 @@ export interface SearchParts extends AnsweredCopiesParts {
     readonly expected?: number | undefined;
   };
   readonly self: Pick<OwnNode, 'contact' | 'isDialOnly' | 'transportNames'>;
+  readonly alarms: Alarms;
   readonly lookupRunner: LookupRunner;
   readonly routing: { isTooFarToHold(key: Key): boolean };
   readonly outOfReach: Pick<OutOfReach, 'isDivided' | 'hasNodes'>;
@@ -78,7 +81,7 @@ export class Search {
 
   /** The value, or `undefined` if the id is absent. @throws if neither is known; as `LookupRunner.run`. */
   async run(): Promise<Copy | undefined> {
-    const { contacts, confirmer, lookupRunner, outOfReach, routing, self } = this.#parts;
+    const { contacts, lookupRunner, outOfReach, routing, self } = this.#parts;
     const { wanted, signal, onBehalf, fresh, agree, paths } = this.#options;
     // Each transport may have other copies. A bridge asks all of their holders, and another node asks a bridge.
     const { isDivided } = outOfReach;
@@ -87,7 +90,7 @@ export class Search {
     const local = contacts.copiesOf(this.#id);
     const isHolder = local.length > 0 && !self.isDialOnly && !routing.isTooFarToHold(this.#key);
     if (isHolder) {
-      const value = await confirmer.valueOf(local, wanted);
+      const value = await this.#confirm(local, wanted);
       const isOwn = contacts.registrations.has(this.#id);
       // Our own registration is no answer of a holder.
       const isEnough =
@@ -108,10 +111,9 @@ export class Search {
       end = error;
     }
     const isUnasked = ({ seenAt }: Copy) => !isHolder || seenAt > this.#startedAt;
-    const hints = [...this.#tally.hints, ...contacts.copiesOf(this.#id).filter(isUnasked)];
-    const value = await this.#value(hints);
+    const value = await this.#value(contacts.copiesOf(this.#id).filter(isUnasked));
     if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
-    if (value === undefined) this.#checkMiss(end, hints.length > 0 || this.copies.hasDropped);
+    if (value === undefined) this.#checkMiss(end);
     // A silent host's contact may have ended or lost, and only the closest nodes would know.
     if (value === undefined || value.silence === 'all')
       this.#checkHeard(value !== undefined && end instanceof DisgoverError);
@@ -138,23 +140,27 @@ export class Search {
     return this.#tally.add(peer.contact, role, this.copies.of(step));
   }
 
-  /** `heard`: the copies of nodes that are no holders, and ours that the tally lacks. */
-  async #value(heard: readonly Copy[]): Promise<Copy | undefined> {
+  /** @throws if the time is up before the hosts have answered or count as silent. */
+  #confirm(copies: readonly Copy[], wanted: Wanted): Copy | undefined | Promise<Copy | undefined> {
+    const value = this.#parts.confirmer.valueOf(copies, wanted);
+    const limit = { timers: this.#parts.alarms, ms: this.leftMs, reason: () => unknown('its host is late') };
+    return value instanceof Promise ? withTimeout(limit, (stop) => abortable(value, stop)) : value;
+  }
+
+  /** `local`: our copies that the tally lacks, because we are no holder or they have just arrived. */
+  async #value(local: readonly Copy[]): Promise<Copy | undefined> {
     const { contacts, notices } = this.#parts;
     const { values } = contacts;
     const { wanted } = this.#options;
     let living = this.#tally.living(contacts.ownCopy(this.#id));
     const best = values.of(living);
     // Former holders get no withdrawals and no new members. Their copies count if their hosts say so now.
-    const hints = heard.filter((hint) => {
+    const hints = [...this.#tally.hints, ...local].filter((hint) => {
       if (best === undefined) return true;
       return !hint.isMerge && !best.isMerge && !isSameHost(hint, best) && values.of([best, hint]) === hint;
     });
-    const waitMs = Math.min(wanted.waitMs, this.leftMs);
-    if (hints.length > 0 && waitMs > 0) {
-      const hinted = await this.#parts.confirmer.valueOf(hints, { ...wanted, waitMs, maxAgeMs: 0 });
-      if (hinted !== undefined && hinted.silence !== 'all') living = [...living, hinted];
-    }
+    const hinted = hints.length > 0 ? await this.#confirm(hints, { ...wanted, maxAgeMs: 0 }) : undefined;
+    if (hinted !== undefined && hinted.silence !== 'all') living = [...living, hinted];
     const value = values.among(living, this.#tally.silent, wanted.alive);
     if (value === undefined || (value.silence === 'all' && wanted.alive)) return undefined;
     // Holders that disagree, as those of two transports do, may each serve a host that knows of no other.
@@ -165,13 +171,13 @@ export class Search {
     return value.seenAt >= this.#startedAt - wanted.maxAgeMs ? value : { ...value, seenAt: this.#startedAt };
   }
 
-  /** @throws if the search was cut short. `needsTime`: there are copies whose hosts must be asked. */
-  #checkMiss(end: LookupEnd | DisgoverError | undefined, needsTime: boolean): void {
+  /** @throws if the search was cut short. */
+  #checkMiss(end: LookupEnd | DisgoverError | undefined): void {
     const { options, bootstrap, lookupRunner } = this.#parts;
     const waitedMs = options.runtime.now() - this.#answeredAt;
     const isAlone = options.expected === 1 && bootstrap.state === 'alone';
-    // Nodes that have used up half of the time are silent, although their requests have not failed yet.
-    if (this.leftMs <= 0 && waitedMs >= this.#options.timeoutMs / 2 && !needsTime)
+    // Nodes that take longer than a host may are silent, although their requests have not failed yet.
+    if (this.leftMs <= 0 && waitedMs > 1.25 * this.#options.wanted.waitMs && !this.copies.hasDropped)
       this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.k).items);
     else if (end instanceof DisgoverError && !isAlone) throw end;
     if (end === 'requests') throw unknown('the lookup has used all its requests');

@@ -13,6 +13,7 @@ import type { Question } from '../../base/wire/messages.js';
 import type { HostAnswer } from '../../net/rpc/handlers/ping.js';
 import type { Session } from '../../net/session/session.js';
 import { Relays } from '../relay/relays.js';
+import { isBridging } from '../routing/reach.js';
 import { Announcer } from './announcer.js';
 import { type CallParts, CallQueue } from './calls/call.js';
 import { Overlaps } from './calls/overlaps.js';
@@ -142,6 +143,7 @@ export class Registrar {
       isNeeded: () => self.isDialOnly && contacts.registrations.size > 0,
       meetNeighbours: () => peers.meetNeighbours(),
       candidates: () => bridges.aheadOf(routing.closest(key, options.k), key),
+      isBridge: (node) => isBridging(self.transportNames, node),
       ping: (relay) => client.ping(relay, relay.idBytes, {}, (_pong, session) => session),
       announceAll: async (relay) => {
         await this.#publisher.announceAllTo(relay);

@@ -21,6 +21,8 @@ export interface RelaysParts {
   readonly meetNeighbours: () => Promise<void>;
   /** Verified nodes near our own key, closest first. */
   readonly candidates: () => readonly EncodedContact[];
+  /** Whether the node has a transport that we lack. */
+  readonly isBridge: (node: EncodedContact) => boolean;
   /** Resolves to the session over which the node has answered. Rejects if it does not answer. */
   readonly ping: (relay: EncodedContact) => Promise<Session>;
   /** Announces all registrations to one relay. Does not reject. */
@@ -123,6 +125,10 @@ export class Relays {
   async #checkAll(): Promise<void> {
     this.#checkedAt = this.#parts.now();
     await Promise.all(Array.from(this.#relays.values(), (relay) => this.#keep(relay)));
+    // Only a bridge carries announces and withdrawals to the other transports, so one relay makes room for it.
+    const [last, { isBridge }] = [this.contacts[limits.relays - 1], this.#parts];
+    if (last && !this.contacts.some(isBridge) && this.#candidates().some(isBridge))
+      this.#relays.delete(last.id);
     while (!this.#isClosed && this.#relays.size < limits.relays) {
       const next = this.#candidates().slice(0, limits.relays - this.#relays.size);
       if (next.length === 0) break;
@@ -180,7 +186,7 @@ export class Relays {
   /** Updates the relay addresses. If no relay is left, the last addresses stay: those relays may return. */
   #updateAddresses(): void {
     const addresses = relayAddresses(this.contacts);
-    if (addresses.length > 0 && textOf(addresses) !== textOf(this.#addresses)) {
+    if (addresses.length > 0 && addresses.map(addressKey).join() !== this.#addresses.map(addressKey).join()) {
       this.#addresses = addresses;
       this.#isChanged = true;
     }
@@ -207,8 +213,4 @@ export class Relays {
       else this.rest();
     });
   }
-}
-
-function textOf(addresses: readonly TransportInfo[]): string {
-  return addresses.map(addressKey).join();
 }

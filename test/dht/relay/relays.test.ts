@@ -33,6 +33,7 @@ class World {
     alarms: new Alarms(this.runtime),
     isNeeded: () => this.isNeeded,
     candidates: () => [...this.nodes.values()],
+    isBridge: () => false,
     ping: async (relay) => this.#ping(relay),
     announceAll: async (relay) => void this.told.push(nameOf(relay)),
     onChanged: () => void this.changes.push(this.runtime.now()),
