@@ -451,6 +451,24 @@ describe('the options of a find', () => {
     }));
 });
 
+describe('a holder that has just been cut off', () => {
+  it('rejects an alive find, instead of leaving out the members that it cannot confirm', () =>
+    world(gSet({ path: 'of', leases: true }), async (nodes) => {
+      const [old, young] = nodes.hosts();
+      await old.register({ id, data: { of: ['old'] } });
+      await nodes.runtime.sleep(40_000);
+      await young.register({ id, data: { of: ['young'] } }, { ttlMs: 30_000 });
+      const name = nodes.byDistance[K - 1] as string;
+      await nodes.runtime.sleep(35_000);
+      nodes.cutOff(name);
+      const found = await nodes
+        .get(name)
+        .find(id, { alive: true })
+        .catch(({ code }) => code);
+      expect(found).to.be.oneOf(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
+    }));
+});
+
 describe('a find with a short deadline, in a slow network', () => {
   it('rejects or returns the primary, and never takes its host for silent', () => {
     const world = new World(1, { k: K, ...byPriority }, { latencyMs: 50 });

@@ -114,9 +114,10 @@ export class Search {
     const value = await this.#value(contacts.copiesOf(this.#id).filter(isUnasked));
     if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
     if (value === undefined) this.#checkMiss(end);
-    // A silent host's contact may have ended or lost, and only the closest nodes would know.
-    if (value === undefined || value.silence === 'all')
-      this.#checkHeard(value !== undefined && end instanceof DisgoverError);
+    // Only the closest nodes know whether a silent host's contact has ended, or whether others reach that host.
+    const isCut = end instanceof DisgoverError;
+    const mayLack = value?.silence === 'some' || (value && wanted.alive && contacts.values.isSet(value));
+    if (value === undefined || value.silence === 'all' || (mayLack && isCut)) this.#checkHeard(isCut, value);
     return value;
   }
 
@@ -173,21 +174,20 @@ export class Search {
 
   /** @throws if the search was cut short. */
   #checkMiss(end: LookupEnd | DisgoverError | undefined): void {
-    const { options, bootstrap, lookupRunner } = this.#parts;
-    const waitedMs = options.runtime.now() - this.#answeredAt;
-    const isAlone = options.expected === 1 && bootstrap.state === 'alone';
+    const { options, bootstrap } = this.#parts;
     // Nodes that take longer than a host may are silent, although their requests have not failed yet.
-    if (this.leftMs <= 0 && waitedMs > 1.25 * this.#options.wanted.waitMs && !this.copies.hasDropped)
-      this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.k).items);
-    else if (end instanceof DisgoverError && !isAlone) throw end;
+    const isStalled = options.runtime.now() - this.#answeredAt > 1.25 * this.#options.wanted.waitMs;
+    const isAlone = options.expected === 1 && bootstrap.state === 'alone';
+    if (end instanceof DisgoverError && !isAlone && (!isStalled || this.copies.hasDropped)) throw end;
     if (end === 'requests') throw unknown('the lookup has used all its requests');
     if (this.#awaitsBridge) throw unknown('no bridge has searched the nodes that this one cannot dial');
   }
 
-  /** @throws if most of the closest nodes of a transport are silent. `isCutOff`: however long they have been. */
-  #checkHeard(isCutOff: boolean): void {
-    const { options, silentNodes, self } = this.#parts;
-    const silent = silentNodes.among(this.#named.flat(), isCutOff ? -Infinity : options.runtime.now());
+  /** @throws if most of the closest nodes of a transport are silent, or have not answered before the cut. */
+  #checkHeard(isCut: boolean, value: Copy | undefined): void {
+    const { options, silentNodes, self, lookupRunner } = this.#parts;
+    if (isCut) this.#silent.push(...this.#named.flat(), ...lookupRunner.nearest(this.#key, options.k).items);
+    const silent = silentNodes.among(this.#named.flat(), isCut && value ? -Infinity : options.runtime.now());
     if ([...self.transportNames].some((name) => this.#tally.isUnheard([...this.#silent, ...silent], name)))
       throw unknown('most of the closest nodes do not answer');
   }
