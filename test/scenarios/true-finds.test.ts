@@ -451,6 +451,29 @@ describe('the options of a find', () => {
     }));
 });
 
+describe('a set', () => {
+  for (const leases of [false, true])
+    it(`keeps its members while the network doubles at once, ${leases ? 'with' : 'without'} leases`, () =>
+      world({ k: 20, ...gSet({ path: 'of', leases }) }, async (nodes) => {
+        for (const [i, host] of nodes.hosts().entries()) await host.register({ id, data: { of: [i] } });
+        await nodes.runtime.sleep(40_000);
+        await Promise.all(Array.from({ length: 30 }, (_, i) => nodes.start(`new-${i}`, ['node-0'])));
+        for (let i = 0; i < 8; i++) {
+          expect(await nodes.found({ maxAgeMs: 0 })).to.deep.equal(['{"of":[0,1,2]}']);
+          await nodes.runtime.sleep(500);
+        }
+      }));
+
+  it('without leases is missed with `alive` when all its hosts are dead', () =>
+    world(gSet({ path: 'of' }), async (nodes) => {
+      const hosts = nodes.hosts();
+      for (const [i, host] of hosts.entries()) await host.register({ id, data: { of: [i] } });
+      for (const host of hosts) await nodes.kill(host);
+      await nodes.runtime.sleep(40_000);
+      expect(await nodes.found({ alive: true })).to.deep.equal([undefined]);
+    }));
+});
+
 describe('a holder that has just been cut off', () => {
   it('rejects an alive find, instead of leaving out the members that it cannot confirm', () =>
     world(gSet({ path: 'of', leases: true }), async (nodes) => {

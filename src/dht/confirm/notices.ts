@@ -28,19 +28,16 @@ export class Notices {
     return this.#running.size;
   }
 
-  tell(loser: Copy, afterMs = 0): void {
+  async tell(loser: Copy, afterMs = 0): Promise<void> {
     const key = `${loser.contact.id} ${hostKeyOf(loser.contact, loser.host)}`;
     if (this.#running.has(key) || this.#running.size >= limits.noticesAtOnce) return;
     this.#running.add(key);
-    void this.#tell(loser, afterMs).then(() => this.#running.delete(key));
-  }
-
-  async #tell(loser: Copy, afterMs: number): Promise<void> {
     if (afterMs > 0) await this.#parts.alarms.sleep(afterMs);
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const word = await this.#parts.hostChecks.ask(loser, true);
-      if (word.type !== 'silent' || word.isRefused) return;
+      if (word.type !== 'silent' || word.isRefused) break;
       await this.#parts.alarms.sleep(PAUSE_MS);
     }
+    this.#running.delete(key);
   }
 }

@@ -53,6 +53,7 @@ export const MAYBE_DEAD = 4;
 export class Holder {
   readonly #parts: HolderParts;
   readonly #verifier: AddressVerifier;
+  readonly #newUntil: number;
   // Bounded by limits.verifications and limits.claimsAtOnce.
   readonly #dialBacks = new Map<Session, DialBack>();
   // The size of all waiting contacts. Bounded by limits.announcedWaitingBytes.
@@ -63,6 +64,7 @@ export class Holder {
   constructor(parts: HolderParts) {
     this.#parts = parts;
     this.#verifier = new AddressVerifier(parts);
+    this.#newUntil = parts.options.runtime.now() + limits.cacheMs;
   }
 
   /** The value of an id. With `wanted`, old copies are confirmed first. Never rejects. */
@@ -78,14 +80,18 @@ export class Holder {
       ...wanted,
       waitMs: Math.min(wanted.waitMs, limits.requestCeilingMs),
     });
-    if (!(value instanceof Promise)) return value && exactOf(value, now);
+    // A new holder may lack parts of a set. As for silent parts, the asker then goes on to other holders.
+    const mayLack = (copy: Copy) =>
+      now < this.#newUntil && contacts.values.isSet(copy) && copy.silence !== 'all';
+    const answer = (copy: Copy | undefined) =>
+      copy && exactOf(mayLack(copy) ? { ...copy, isMerge: true, silence: 'some' } : copy, now);
+    if (!(value instanceof Promise)) return answer(value);
     this.#answersWaiting++;
     return value.then((confirmed) => {
       this.#answersWaiting--;
       // A doubtful copy whose host has not answered gets the lifetime 0. The asker may reach that host.
       const doubtful = confirmed ? undefined : contacts.values.of(contacts.copiesOf(id));
-      const copy = doubtful ? { ...doubtful, until: now } : confirmed;
-      return copy && exactOf(copy, now);
+      return doubtful ? exactOf({ ...doubtful, until: now }, now) : answer(confirmed);
     });
   }
 

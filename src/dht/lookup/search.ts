@@ -110,8 +110,8 @@ export class Search {
       if (!(error instanceof DisgoverError && INCOMPLETE.has(error.code)) || signal?.aborted) throw error;
       end = error;
     }
-    const isUnasked = ({ seenAt }: Copy) => !isHolder || seenAt > this.#startedAt;
-    const value = await this.#value(contacts.copiesOf(this.#id).filter(isUnasked));
+    const unasked = contacts.copiesOf(this.#id).filter(({ seenAt }) => !isHolder || seenAt > this.#startedAt);
+    const value = await this.#value(unasked.every(({ isMerge }) => isMerge) ? [] : unasked);
     if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
     if (value === undefined) this.#checkMiss(end);
     // Only the closest nodes know whether a silent host's contact has ended, or whether others reach that host.

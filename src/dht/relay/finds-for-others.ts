@@ -15,6 +15,7 @@ interface Finds {
 
 /** The abort reason when the asker's session ends. No caller sees it. */
 const left = new DisgoverError('LINK_LOST', 'the asker has left');
+const tooMany = new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
 
 export class FindsForOthers<Found> {
   readonly #find: (id: ContactId, wanted: Wanted, signal: Abortable) => Promise<Found | undefined>;
@@ -35,7 +36,7 @@ export class FindsForOthers<Found> {
   run(id: ContactId, asker: Session, wanted: Wanted): Promise<Found | undefined | Refusal> | Refusal {
     const finds = this.#inFlight.get(asker) ?? { count: 0, stop: new AbortScope() };
     if (this.#count >= limits.findsForOthers || finds.count >= limits.findsForOthersPerSession)
-      return tooMany();
+      return tooMany;
     this.#inFlight.set(asker, finds);
     finds.count++;
     this.#count++;
@@ -58,15 +59,11 @@ export class FindsForOthers<Found> {
     } catch (error) {
       if (!(error instanceof DisgoverError)) throw error;
       // A bridge that knows no other node has searched all that it can. Any other failure is no miss.
-      return error.code === 'ERR_NO_NODES' ? undefined : tooMany();
+      return error.code === 'ERR_NO_NODES' ? undefined : tooMany;
     } finally {
       this.#count--;
       finds.count--;
       if (finds.count === 0) this.#inFlight.delete(asker);
     }
   }
-}
-
-function tooMany(): Refusal {
-  return new Refusal('RATE_LIMITED', 'FIND-NODEs on behalf of others');
 }
