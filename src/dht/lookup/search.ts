@@ -50,6 +50,7 @@ export interface SearchOptions
 const DENIALS = 8;
 
 const INCOMPLETE: ReadonlySet<string> = new Set(['ERR_NO_NODES', 'ERR_LOOKUP_TIMEOUT']);
+const NO_BRIDGE = 'no bridge has searched the nodes that this one cannot dial';
 
 export class Search {
   /** Set if nodes outside our reach may have the id and were not asked. A miss is then not cached. */
@@ -66,13 +67,13 @@ export class Search {
   readonly #silent: EncodedContact[] = [];
   /** Whether there are nodes beyond our reach that no bridge has searched. */
   #awaitsBridge = false;
-  #answeredAt = Number.POSITIVE_INFINITY;
+  #answeredAt: number;
 
   constructor(parts: SearchParts, id: ContactId, options: SearchOptions) {
     this.#parts = parts;
     this.#id = id;
     this.#options = options;
-    this.#startedAt = parts.options.runtime.now();
+    this.#startedAt = this.#answeredAt = parts.options.runtime.now();
     this.#key = keyOf(bytesOfContactId(id));
     this.copies = new AnsweredCopies(parts, id, options.wanted, this.#startedAt);
     const start = { key: this.#key, k: parts.options.k, agree: options.agree };
@@ -113,11 +114,15 @@ export class Search {
     const unasked = contacts.copiesOf(this.#id).filter(({ seenAt }) => !isHolder || seenAt > this.#startedAt);
     const value = await this.#value(unasked.every(({ isMerge }) => isMerge) ? [] : unasked);
     if (!isHolder && !self.isDialOnly) this.#tally.add(self.contact, 'other', undefined);
-    if (value === undefined) this.#checkMiss(end);
-    // Only the closest nodes know whether a silent host's contact has ended, or whether others reach that host.
+    // Nodes that take longer than a host may are silent, although their requests have not failed yet.
+    const isStalled = this.#parts.options.runtime.now() - this.#answeredAt > 1.25 * wanted.waitMs;
     const isCut = end instanceof DisgoverError;
+    const isEarly = isCut && this.leftMs <= 0 && !isStalled;
+    if (value === undefined) this.#checkMiss(end, isStalled && this.#named.length > 0);
+    if ((value === undefined || isEarly) && this.#awaitsBridge) throw unknown(NO_BRIDGE);
+    // Only the closest nodes know whether a silent host's contact has ended, or whether others reach that host.
     const mayLack = value?.silence === 'some' || (value && wanted.alive && contacts.values.isSet(value));
-    if (value === undefined || value.silence === 'all' || (mayLack && isCut)) this.#checkHeard(isCut, value);
+    if (!value || value.silence === 'all' || (mayLack && isCut) || isEarly) this.#checkHeard(isCut, value);
     return value;
   }
 
@@ -173,14 +178,11 @@ export class Search {
   }
 
   /** @throws if the search was cut short. */
-  #checkMiss(end: LookupEnd | DisgoverError | undefined): void {
+  #checkMiss(end: LookupEnd | DisgoverError | undefined, isStalled: boolean): void {
     const { options, bootstrap } = this.#parts;
-    // Nodes that take longer than a host may are silent, although their requests have not failed yet.
-    const isStalled = options.runtime.now() - this.#answeredAt > 1.25 * this.#options.wanted.waitMs;
     const isAlone = options.expected === 1 && bootstrap.state === 'alone';
     if (end instanceof DisgoverError && !isAlone && (!isStalled || this.copies.hasDropped)) throw end;
     if (end === 'requests') throw unknown('the lookup has used all its requests');
-    if (this.#awaitsBridge) throw unknown('no bridge has searched the nodes that this one cannot dial');
   }
 
   /** @throws if most of the closest nodes of a transport are silent, or have not answered before the cut. */
